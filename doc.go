@@ -49,6 +49,6 @@ package raftactor
 //   - The fence of such an actor: /internal/member/fence.go.
 //   - Meta: meta.go.
 //   - Alarms: /internal/value/alarms.go, /internal/value/alarmtrial.go.
-//   - Skipping a command: skip.go, /actor/internal/apply/skip.go,
-//     /actor/internal/apply/failures.go.
+//   - Skipping a command: skip.go, /internal/engine/apply/skip.go,
+//     /internal/engine/apply/failures.go.
 //   - The zones of times in commands: zones.go, /internal/value/codec/origin.go.

@@ -7,8 +7,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/actor/internal/actortest"
-	"example.com/raftactor/actor/internal/config"
+	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/node"
 )
 

@@ -4,7 +4,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/actor/internal/client"
+	"example.com/raftactor/internal/engine/client"
 )
 
 // ClientConfig configures a client. The zero value of a field means its default.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/client"
+	"example.com/raftactor/internal/engine/client"
 )
 
 // Ready waits until a member is up to date: it knows a leader, and its machine has applied all

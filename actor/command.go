@@ -1,7 +1,7 @@
 package raft
 
 import (
-	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/node"
 )
 

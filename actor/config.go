@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/actor/internal/config"
+	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/node"
 )
 

@@ -62,6 +62,6 @@
 //
 // # Design
 //
-// This package has only the API. The raft actor is in internal/driver, and the client is in
-// internal/client. The comments of these packages give maintainers the reasons for the design.
+// This package has only the API. The raft actor is in internal/engine/driver, and the client is in
+// internal/engine/client. The comments of these packages give the reasons for the design.
 package raft

@@ -3,7 +3,7 @@ package raft
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/actortest"
+	"example.com/raftactor/internal/engine/actortest"
 )
 
 func clientOfGroup(g *actortest.RealGroup, ids ...ID) *Client {

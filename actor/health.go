@@ -8,8 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/client"
 	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/engine/client"
 )
 
 // Errors that an [*UnhealthyError] matches.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/actortest"
+	"example.com/raftactor/internal/engine/actortest"
 )
 
 func TestAMemberThatIsNotThereIsNotLive(t *testing.T) {

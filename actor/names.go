@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/process"
+	"example.com/raftactor/internal/engine/process"
 )
 
 // Groups returns the names of the groups that have a member in an actor system, in order.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/actortest"
-	"example.com/raftactor/actor/internal/config"
-	"example.com/raftactor/actor/internal/driver"
+	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/driver"
 	"example.com/raftactor/node"
 )
 

@@ -3,7 +3,7 @@ package raft
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/driver"
+	"example.com/raftactor/internal/engine/driver"
 )
 
 // Spawn starts a member, and returns its PID. The member is a child of the actor whose context this

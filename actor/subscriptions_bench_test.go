@@ -7,7 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/engine/subscribe"
 )
 
 // A sink is a subscriber that costs next to nothing. It grants in halves of its credit.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/actortest"
+	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/harness/bubbletest"
 )
 

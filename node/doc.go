@@ -27,7 +27,7 @@
 //
 // # Drivers
 //
-// Package actor/internal/driver drives a node in production, and package nodetest in tests. A
+// Package internal/engine/driver drives a node in production, and package nodetest in tests. A
 // driver must
 //
 //   - give each node its own [Log], and call Step from one goroutine;
@@ -203,26 +203,26 @@ package node
 //
 //   - A leader whose entries the network loses: blocked.go.
 //   - A wrong MTU: /remote/internal/link/mtu.go.
-//   - Membership: change.go, membership.go, /actor/internal/driver/dispatch.go.
+//   - Membership: change.go, membership.go, /internal/engine/driver/dispatch.go.
 //   - System names in the configuration: change_automatic.go.
 //   - The roll call before a voter is removed or loses its vote: change_rollcall.go,
-//     /actor/internal/driver/rollcalls.go, /internal/group/older.go.
+//     /internal/engine/driver/rollcalls.go, /internal/group/older.go.
 //   - Who should lead, priorities: choice.go (leadsBetter).
 //   - Whether a handover can succeed: handover.go.
 //   - When an entry is committed: commit.go, quorum.go, durability.go.
-//   - A leader that lacks committed entries: conflict.go, /actor/internal/driver/faults.go,
-//     /actor/internal/driver/standing.go.
+//   - A leader that lacks committed entries: conflict.go, /internal/engine/driver/faults.go,
+//     /internal/engine/driver/standing.go.
 //   - Elections, succession of a stopped leader: election.go, succession.go.
-//   - Founding, moved or removed members: founding.go, /actor/internal/driver/founding.go,
-//     /actor/internal/driver/addresses.go, /actor/internal/driver/removal.go.
+//   - Founding, moved or removed members: founding.go, /internal/engine/driver/founding.go,
+//     /internal/engine/driver/addresses.go, /internal/engine/driver/removal.go.
 //   - Lost or copied storage: incarnation.go, starts.go, memo.go,
-//     /actor/internal/driver/incarnation.go.
-//   - Sending snapshots: install.go, /actor/internal/driver/transfers.go, /actor/internal/transfer.
-//   - Linearizable reads: read.go, /actor/internal/driver/reads.go, /internal/member/ready.go.
+//     /internal/engine/driver/incarnation.go.
+//   - Sending snapshots: install.go, /internal/engine/driver/transfers.go, /internal/engine/transfer.
+//   - Linearizable reads: read.go, /internal/engine/driver/reads.go, /internal/member/ready.go.
 //   - Which messages are accepted: receive.go, validate.go, groupid.go.
 //   - A lost majority: recover.go, descent.go, /internal/host/rescue/recover.go.
 //   - Replication, flow control: replication.go, progress.go, follower.go.
-//   - Taking snapshots: snapshot.go, /actor/internal/driver/snapshots.go,
+//   - Taking snapshots: snapshot.go, /internal/engine/driver/snapshots.go,
 //     /persist/internal/snapshot.
-//   - Pauses while a snapshot is written: /actor/internal/apply/pacer.go.
-//   - Versions: version.go, /actor/internal/driver/dispatch.go.
+//   - Pauses while a snapshot is written: /internal/engine/apply/pacer.go.
+//   - Versions: version.go, /internal/engine/driver/dispatch.go.

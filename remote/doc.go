@@ -75,8 +75,8 @@ package raftremote
 //   - Which certificate is a member's: tlsnames.go, constraints.go, internal/link/claim.go.
 //   - Requests from other processes: internal/link/caller.go, internal/link/replies.go.
 //   - Followers that do not reach each other: internal/link/connectivity.go, /node/connectivity.go.
-//   - A follower whose log is behind: /actor/internal/driver/catchup.go,
-//     /actor/internal/driver/peerlags.go.
+//   - A follower whose log is behind: /internal/engine/driver/catchup.go,
+//     /internal/engine/driver/peerlags.go.
 //   - Redialing: internal/link/dial.go.
 //   - The handshake: internal/link/handshake.go, internal/link/hello.go, internal/link/identity.go.
 //   - How groups share a connection: internal/link/flows.go, internal/link/pace.go,

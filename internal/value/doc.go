@@ -78,15 +78,15 @@
 //
 //   - The cost of a value's commands and results: cell.go, codec/decode.go.
 //   - A client's subscription: remote_subscription.go.
-//   - Subscriptions from the members' histories: history.go, /actor/internal/subscribe/results.go.
+//   - Subscriptions from the members' histories: history.go, /internal/engine/subscribe/results.go.
 //   - Subscriptions from a copy of the state: mirror.go.
 //   - The start of a subscription: starts.go, local_subscription.go,
-//     /actor/internal/driver/history.go.
-//   - The pages of a large answer: package paging, /actor/internal/driver/pages.go.
+//     /internal/engine/driver/history.go.
+//   - The pages of a large answer: package paging, /internal/engine/driver/pages.go.
 //   - A value's methods for actors: proposer.go, read.go, subscribe.go, /internal/platform/reenter.
 //   - Queries and their watchers: query.go, machine_query.go, state/watcher.go.
 //   - Clients with a lower version than their group: replica.go.
-//   - Nil results: result.go, /actor/internal/session/nildetail.go.
+//   - Nil results: result.go, /internal/engine/session/nildetail.go.
 //   - Types with their own methods: codec/own.go, codec/edit.go, codec/order.go, codec/check.go.
 //   - Shared values in snapshots: codec/shared.go.
 //   - Shared values in hashes: codec/summary.go.

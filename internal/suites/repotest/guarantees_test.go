@@ -13,7 +13,7 @@ import (
 var guarantees = map[string][]string{
 	"An acknowledged command is on the disks": {
 		"persist TestNoCrashLosesWhatWasAcknowledged",
-		"actor/internal/client TestHistoriesAreLinearizable",
+		"internal/engine/client TestHistoriesAreLinearizable",
 		"internal/suites/scenariotest TestDeploymentsLoseNothing",
 	},
 	"The commands of `Submit` and `Ask` are applied": {
@@ -25,8 +25,8 @@ var guarantees = map[string][]string{
 		"internal/suites/producttest TestLocalReadsNeedNoMajority",
 	},
 	"An error says whether": {
-		"actor/internal/client TestEveryErrorOfARequestMatchesOneOutcome",
-		"actor/internal/client TestTheOutcomeIsThatOfAllAttempts",
+		"internal/engine/client TestEveryErrorOfARequestMatchesOneOutcome",
+		"internal/engine/client TestTheOutcomeIsThatOfAllAttempts",
 	},
 	"A snapshot replaces the log only": {
 		"internal/suites/producttest TestADamagedSnapshotDoesNotReplaceTheLog",
@@ -35,7 +35,7 @@ var guarantees = map[string][]string{
 	"Members compare their results": {
 		"internal/suites/producttest TestAnOutvotedMemberServesNothing",
 		"internal/suites/producttest TestAnOutvotedMemberOnlyPassesItsLogOn",
-		"actor/internal/driver TestOtherResultsWithAnEqualStateOnlyWarn",
+		"internal/engine/driver TestOtherResultsWithAnEqualStateOnlyWarn",
 	},
 	"Damaged data is never used": {
 		"persist TestDamageIsNeverSilent",

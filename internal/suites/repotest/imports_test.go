@@ -34,41 +34,42 @@ var imports = map[string]string{
 		"protobuf hclog otel unix",
 	"timer": "",
 
-	"actor": "raftpb node mailbox timer internal/contract internal/platform " +
+	"actor": "internal/engine raftpb node mailbox timer internal/contract internal/platform " +
 		"protoactor protobuf hclog otel",
-	"actor/event": "node",
-	"actor/internal/apply": "actor/internal/logread actor/internal/process " +
-		"actor/internal/reject actor/internal/request actor/internal/session " +
-		"actor/internal/stats actor/internal/subscribe actor/machine raftpb node " +
+	"actor/event":               "node",
+	"internal/engine/actortest": "actor internal raftpb node timer",
+	"internal/engine/apply": "internal/engine/logread internal/engine/process " +
+		"internal/engine/reject internal/engine/request internal/engine/session " +
+		"internal/engine/stats internal/engine/subscribe actor/machine raftpb node " +
 		"internal/platform internal/contract protoactor",
-	"actor/internal/client": "actor/event actor/internal/process actor/internal/reject " +
-		"actor/internal/request actor/internal/session actor/internal/ticker " +
-		"actor/internal/transfer actor/machine raftpb node mailbox timer internal/contract " +
+	"internal/engine/client": "actor/event internal/engine/process internal/engine/reject " +
+		"internal/engine/request internal/engine/session internal/engine/ticker " +
+		"internal/engine/transfer actor/machine raftpb node mailbox timer internal/contract " +
 		"internal/platform protoactor protobuf hclog otel",
-	"actor/internal/config": "actor/internal/apply actor/internal/session node mailbox timer " +
+	"internal/engine/config": "internal/engine/apply internal/engine/session node mailbox timer " +
 		"hclog",
-	"actor/internal/driver": "actor/event actor/internal/apply actor/internal/config " +
-		"actor/internal/logread actor/internal/process actor/internal/reject " +
-		"actor/internal/request actor/internal/session actor/internal/stats " +
-		"actor/internal/subscribe actor/internal/ticker actor/internal/transfer actor/machine " +
+	"internal/engine/driver": "actor/event internal/engine/apply internal/engine/config " +
+		"internal/engine/logread internal/engine/process internal/engine/reject " +
+		"internal/engine/request internal/engine/session internal/engine/stats " +
+		"internal/engine/subscribe internal/engine/ticker internal/engine/transfer actor/machine " +
 		"raftpb node mailbox timer internal/contract internal/platform protoactor protobuf " +
 		"hclog otel",
-	"actor/internal/logread": "node protoactor",
-	"actor/internal/memory":  "node",
-	"actor/internal/process": "raftpb node internal/platform internal/contract protoactor",
-	"actor/internal/reject":  "raftpb protoactor protobuf",
-	"actor/internal/request": "actor/internal/process actor/internal/reject " +
-		"actor/internal/session actor/internal/stats raftpb node internal/platform " +
+	"internal/engine/logread": "node protoactor",
+	"internal/engine/memory":  "node",
+	"internal/engine/process": "raftpb node internal/platform internal/contract protoactor",
+	"internal/engine/reject":  "raftpb protoactor protobuf",
+	"internal/engine/request": "internal/engine/process internal/engine/reject " +
+		"internal/engine/session internal/engine/stats raftpb node internal/platform " +
 		"internal/contract protoactor protobuf",
-	"actor/internal/session": "node internal/contract",
-	"actor/internal/stats": "raftpb node internal/platform internal/contract protoactor " +
+	"internal/engine/session": "node internal/contract",
+	"internal/engine/stats": "raftpb node internal/platform internal/contract protoactor " +
 		"otel",
-	"actor/internal/subscribe": "actor/internal/process actor/internal/reject " +
-		"actor/internal/session actor/internal/stats actor/machine raftpb node " +
+	"internal/engine/subscribe": "internal/engine/process internal/engine/reject " +
+		"internal/engine/session internal/engine/stats actor/machine raftpb node " +
 		"internal/platform internal/contract protoactor protobuf",
-	"actor/internal/ticker":   "timer internal/platform protoactor",
-	"actor/internal/transfer": "node internal/contract internal/platform protoactor",
-	"actor/machine":           "node",
+	"internal/engine/ticker":   "timer internal/platform protoactor",
+	"internal/engine/transfer": "node internal/contract internal/platform protoactor",
+	"actor/machine":            "node",
 
 	"cluster": ". actor admin internal/contract internal/platform " +
 		"internal/value/codec grains protoactor remoting protobuf otel",
@@ -153,9 +154,9 @@ func TestImportsFollowTheTable(t *testing.T) {
 
 func TestTheTableRefusesImportsAgainstTheLayers(t *testing.T) {
 	for dir, imported := range map[string]string{
-		"actor/internal/client":   "actor/internal/driver",
-		"actor/internal/driver":   "actor",
-		"actor/internal/session":  "actor/internal/driver",
+		"internal/engine/client":  "internal/engine/driver",
+		"internal/engine/driver":  "actor",
+		"internal/engine/session": "internal/engine/driver",
 		"admin":                   "internal/value",
 		"cluster":                 "internal/member",
 		"internal/host":           "internal/member",

@@ -1,0 +1,281 @@
+package apply
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/logread"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/node"
+)
+
+// Config has what an applier needs of its member.
+type Config struct {
+	Group string
+	// NewMachine creates the machine when the applier starts.
+	NewMachine func() machine.Machine
+	Storage    node.Storage
+	System     *actor.ActorSystem
+	Member     *actor.PID // the raft actor
+	Stats      *stats.Member
+	Logger     *async.Logger
+	// RestoreIndex is the index of the newest snapshot that the machine must restore. Written by
+	// the raft actor.
+	RestoreIndex *atomic.Uint64
+	// Hub sends the applied commands to subscribers.
+	Hub *subscribe.Hub
+	// UnappliedBytesMax limits the size of the entries that wait for the machine.
+	UnappliedBytesMax int
+	// ChecksumEntries is the number of entries between two checksums of the results.
+	ChecksumEntries node.Index
+	// Skip are the indices of the commands that the machine does not get.
+	Skip []node.Index
+	// Skips has those of Skip. The applier adds the indices on trial that it skips.
+	Skips *Skips
+	// IsLeader reports whether the member leads. Written by the raft actor.
+	IsLeader *atomic.Bool
+	// IsHalted reports whether the member has failed or begun to stop. Written by the raft actor.
+	IsHalted *atomic.Bool
+	// IsOutvoted reports whether a majority has another state. Written by the raft actor.
+	IsOutvoted *atomic.Bool
+	// IsSnapshotAwaited reports whether a request waits for a snapshot. Written by the raft actor.
+	IsSnapshotAwaited *atomic.Bool
+	// FinishedCount counts the items of [Work] that the applier has done.
+	FinishedCount *atomic.Uint64
+	// LastIndex is the last index of the log at the member's start.
+	LastIndex node.Index
+	// History is for a machine that reads it.
+	History extension.History
+	// OnApplied is nil outside of a simulation, which compares the result of each command.
+	OnApplied func(c machine.Command, result []byte)
+	// ChildProps returns the props of a child whose panic is reported to owner.
+	ChildProps func(owner *actor.PID, producer actor.Producer) *actor.Props
+}
+
+// New returns an applier.
+func New(cfg Config) actor.Actor {
+	return &applier{
+		Config: cfg, results: blockChecksum{entries: cfg.ChecksumEntries},
+		sessions: &session.Table{Suppressed: session.SuppressedIndices{From: 1}},
+	}
+}
+
+// The applier owns the user's machine. It applies commands, replies to their requests, answers
+// queries, and captures snapshots, in the order of its work.
+type applier struct {
+	Config
+	machine machine.Machine
+	ctx     actor.Context
+
+	// applied is the last applied index, and term is its term.
+	applied node.Index
+	term    node.Term
+	// lastCommand is at least the index of the last command that the machine has.
+	lastCommand node.Index
+	// gap is the latest series of entries without commands at which a snapshot was taken.
+	gap subscribe.Gap
+	// storedIndex is the AppliedIndex of a durable machine at its start. Until the applier has
+	// reached it, the state of the machine is ahead.
+	storedIndex node.Index
+	// versions are those since the last restored snapshot. versionFrom is the index from which all
+	// commands have the newest one.
+	versions    subscribe.Versions
+	versionFrom node.Index
+	batch       batch
+	hashes      stateHashes
+	// trial has the indices of the commands that are skipped if the machine fails at them.
+	trial extension.OnTrial
+	// failures are those in trial.Failures.
+	failures []extension.Position
+	// skipQuestions are the indices of a Compare of SubjectSkipped that are not applied yet.
+	skipQuestions []node.Index
+	// unreportedBytes is the size of the entries since the last Progressed.
+	unreportedBytes int
+
+	sessions *session.Table
+	// results is the checksum of the current block of the log.
+	results blockChecksum
+	// awaited are the requests whose entries are not applied, in the order in which they were
+	// accepted, and queries are those for an index that is not applied.
+	awaited, queries []*request.Request
+	slow             slowQueries
+	headStart        headStart
+	// isSkipping: an older snapshot was skipped. The applier applies and answers nothing until it
+	// has restored the newest.
+	isSkipping bool
+	// isStopping ends the writing of snapshots. The snapshot writers read it.
+	isStopping atomic.Bool
+	// hasFailed: the machine's state is invalid.
+	hasFailed bool
+}
+
+// Receive handles work.
+func (a *applier) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *actor.Started:
+		a.ctx = ctx
+		a.check(a.start())
+	case *Work:
+		for _, item := range m.Items {
+			if a.hasFailed {
+				return
+			}
+			a.check(a.process(ctx, item))
+			a.FinishedCount.Add(1)
+		}
+		clear(m.Items)
+		clear(m.applyRuns)
+		m.Items, m.applyRuns, m.early = m.Items[:0], m.applyRuns[:0], 0
+		applierWorks.Put(m)
+	case applyCollected:
+		if a.batch.isScheduled = false; !a.hasFailed {
+			a.check(a.applyCollected())
+		}
+	case *actor.Terminated: // a child may have computed a hash, for which the next one has waited
+		if !a.hasFailed && !a.isStopping.Load() {
+			a.hashIfWanted()
+		}
+	case *actor.Stopping:
+		a.isStopping.Store(true)
+		a.slow.stop()
+	}
+	a.Stats.Sessions.Store(int64(a.sessions.Len()))
+}
+
+// errStopped ends a run of commands whose callers the member has rejected already.
+var errStopped = errors.New("raft: the member has stopped")
+
+// check fails the member after an error.
+func (a *applier) check(err error) {
+	if err == nil {
+		return
+	}
+	a.hasFailed = true
+	if err != errStopped {
+		process.Fail(a.ctx, a.Member, err)
+	}
+}
+
+// start creates the machine.
+func (a *applier) start() error {
+	if entries := persystem.EdgesOf(a.System).ChecksumEntries; entries != 0 {
+		a.results.entries = node.Index(entries)
+	}
+	if err := a.setMachine(a.newMachine()); err != nil {
+		return err
+	}
+	a.loadFailures()
+	if a.storedIndex > a.LastIndex {
+		return fmt.Errorf("raft: the machine's AppliedIndex is %d, but the member's log ends at "+
+			"%d: the log was emptied, restored or kept in memory, or the machine's data belongs "+
+			"to another member; start with the matching log, or delete the machine's data, which "+
+			"the member then builds again from the group", a.storedIndex, a.LastIndex)
+	}
+	return nil
+}
+
+// setMachine finds out what a new machine implements, and reports it to the member.
+func (a *applier) setMachine(m machine.Machine) error {
+	if m == nil {
+		return errNoMachine
+	}
+	a.machine = m
+	a.batch.machine, _ = m.(machine.BatchMachine)
+	encoder, isEncoder := m.(extension.Encoder)
+	hasOwnCodec := isEncoder && encoder.HasOwnCodec()
+	if !hasOwnCodec {
+		a.hashes.machine, _ = m.(machine.StateHasher)
+	}
+	durable, isDurable := m.(machine.DurableMachine)
+	if isDurable {
+		a.storedIndex = durable.AppliedIndex()
+	}
+	a.sessions.DropsData = isDurable || a.batch.machine != nil
+	if reader, ok := m.(extension.HistoryReader); ok {
+		reader.SetHistory(a.History)
+	}
+	checker, _ := m.(machine.CommandChecker)
+	yielder, _ := m.(extension.Yielder)
+	a.ctx.Send(a.Member, &Started{
+		Checker: checker, Yielder: yielder, HashesState: a.hashes.machine != nil,
+		HasOwnCodec: hasOwnCodec, IsDurable: isDurable,
+	})
+	return nil
+}
+
+// isAhead reports whether a durable machine has commands after the applied index.
+func (a *applier) isAhead() bool { return a.applied < a.storedIndex }
+
+var errNoMachine = errors.New("raft: the newMachine function returned nil")
+
+func (a *applier) process(ctx actor.Context, item any) error {
+	switch item := item.(type) {
+	case *Run:
+		if a.isSkipping {
+			return nil // the newest snapshot covers the entries
+		}
+		if a.batch.machine != nil {
+			a.collect(item.Entries)
+			return nil
+		}
+		return a.apply(item.Entries)
+	case *request.Request:
+		a.accept(item)
+	case DropAnswered:
+		a.awaited, a.queries = removeAnswered(a.awaited), removeAnswered(a.queries)
+	case AbandonQueries:
+		a.abandonQueries(item)
+	case *logread.Request:
+		logread.Read(ctx, a.Storage, a.Member, item)
+	case *TakeSnapshot:
+		if err := a.applyCollected(); err != nil {
+			return err
+		}
+		a.headStart.give()
+		return a.takeSnapshot(ctx, item)
+	case *RestoreSnapshot:
+		if err := a.applyCollected(); err != nil {
+			return err
+		}
+		return a.restore(ctx, item)
+	case *Compare:
+		a.compare(item)
+	case *subscribe.LogChunk:
+		a.publish(item)
+	default:
+		return fmt.Errorf("raft: applier: unexpected work item %T", item)
+	}
+	return nil
+}
+
+// publish sends applied entries to the subscription hub, with the indices of duplicates.
+func (a *applier) publish(m *subscribe.LogChunk) {
+	known := &a.sessions.Suppressed
+	if n := len(m.Entries); n > 0 {
+		lo, hi := m.Entries[0].Index, m.Entries[n-1].Index+1
+		if lo < known.From {
+			m.Entries, m.First = nil, known.From
+		} else {
+			m.Suppressed, m.Versions = known.Between(lo, hi), a.versions
+		}
+	}
+	m.Gap = a.gap
+	a.Hub.Post(m)
+}
+
+// setApplied records the applied index.
+func (a *applier) setApplied(index node.Index) {
+	a.applied = index
+	a.Hub.Applied.Store(uint64(index))
+}

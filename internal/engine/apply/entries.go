@@ -1,0 +1,233 @@
+package apply
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A step is the handling of one entry: prepare decides, the machine applies the command if it is to
+// get it, and finish replies.
+type step struct {
+	kind  stepKind
+	reply request.Reply
+	// command and id are those of a stepApply. id is zero without a session.
+	command machine.Command
+	id      session.CommandID
+}
+
+type stepKind uint8
+
+const (
+	stepDone       stepKind = iota // the reply is complete
+	stepApply                      // the machine gets the command
+	stepDuplicate                  // the reply is that of an earlier entry, or reports its loss
+	stepResultLost                 // other members have a result that this one lacks
+)
+
+// apply applies committed entries.
+func (a *applier) apply(entries []node.Entry) error {
+	if len(entries) > 0 && entries[0].Index != a.applied+1 {
+		return fmt.Errorf("raft: applying index %d after %d", entries[0].Index, a.applied)
+	}
+	a.headStart.give()
+	start, applyRun := time.Now(), a.applyEach
+	if a.batch.machine != nil {
+		applyRun = a.applyBatch
+	}
+	for rest := entries; len(rest) > 0; {
+		count := min(len(rest), int(a.nextStop()-a.applied))
+		var err error
+		if count = a.countBeforeTrial(rest[:count]); count == 0 {
+			count, err = 1, a.applyOnTrial(&rest[0])
+		} else {
+			err = applyRun(rest[:count])
+		}
+		if err != nil {
+			return err
+		}
+		rest = rest[count:]
+		a.hashIfDue()
+	}
+	a.headStart.recordRun(start)
+	// The raft actor reads the applied index in each tick. It needs a turn before that only to pass
+	// more entries to the machine or to subscribers.
+	a.unreportedBytes += node.EntriesBytes(entries)
+	if a.unreportedBytes > a.UnappliedBytesMax/8 || a.Hub.Awaited.Load() != 0 {
+		a.unreportedBytes = 0
+		a.ctx.Send(a.Member, Progressed{})
+	}
+	a.reportEviction()
+	a.answerSkipQuestions()
+	a.dropOutdatedFailures()
+	if !a.isAhead() {
+		a.serveQueries()
+	}
+	return nil
+}
+
+func (a *applier) applyEach(entries []node.Entry) (err error) {
+	for i := range entries {
+		if a.IsHalted.Load() {
+			return errStopped
+		}
+		var s step
+		if err = a.prepare(&entries[i], &s); err != nil {
+			return err
+		}
+		if s.kind == stepApply {
+			if s.reply.Result, err = a.applyCommand(&s.command); err != nil {
+				return err
+			}
+			a.markDetail(&s.reply)
+			a.setResult(&s.id, &s.reply)
+		}
+		a.finish(&entries[i], &s)
+	}
+	return nil
+}
+
+// applyCommand has the machine apply a command.
+func (a *applier) applyCommand(c *machine.Command) (result []byte, err error) {
+	if err := a.callApply("Apply", c, c, func() (err error) {
+		result, err = a.machine.Apply(*c)
+		return err
+	}); err != nil {
+		return nil, a.applyFailed(c, c, err)
+	}
+	return result, nil
+}
+
+// callApply is [CallMachine] for a method that applies the commands from first to last. After a
+// runtime.Goexit it cannot return, so it fails the member itself, while the index is known.
+func (a *applier) callApply(method string, first, last *machine.Command, call func() error) error {
+	hasReturned := false
+	defer func() {
+		if !hasReturned {
+			a.check(a.applyFailed(first, last, async.ErrGoexit))
+		}
+	}()
+	err := CallMachine(method, call)
+	hasReturned = true
+	return err
+}
+
+// applyFailed returns the error of a machine at one of some commands, with the way out, and the
+// stack of a panic. It records the failure of a single command.
+func (a *applier) applyFailed(first, last *machine.Command, err error) error {
+	failure := &keeper.MachineError{Kind: raftpb.Failure_COMMAND, Stack: stackOf(err)}
+	indices, index := fmt.Sprintf("one of the indices %d to %d", first.Index, last.Index), "INDEX"
+	if first == last {
+		indices, index = fmt.Sprintf("index %d", first.Index), fmt.Sprint(first.Index)
+		failure.Index = first.Index
+		a.recordFailure(extension.PositionOf(*first))
+	}
+	failure.Cause = fmt.Errorf("raft: the machine failed to apply %s: %w", indices, err)
+	failure.Advice = fmt.Sprintf("\"raftctl wal dump DIR --commands\" shows the command; remove "+
+		"the cause, or, if it fails on all members, restart all members with RAFTACTOR_SKIP=%s "+
+		"(Options.Skip), or with its index in Config.Skip", a.skipSetting(index))
+	return failure
+}
+
+// prepare updates the sessions and the version, and decides what the machine gets of an entry.
+func (a *applier) prepare(e *node.Entry, s *step) error {
+	s.reply = request.Reply{Index: e.Index, Term: e.Term}
+	if e.Kind != node.EntryCommand {
+		return a.updateVersion(e)
+	}
+	c, err := session.Decode(e.Data)
+	switch {
+	case err != nil:
+		return err
+	case c.Kind == session.KindOpenSession:
+		s.reply.Index = node.Index(a.sessions.Open(&c))
+		s.reply.SessionBytesMax = a.sessions.BytesMax()
+		return nil
+	case c.Kind == session.KindSessionCommand:
+		if verdict, known := a.sessions.Check(&c.CommandID); verdict != session.Apply {
+			a.sessions.Suppressed.Add(e.Index)
+			s.kind, s.reply = suppressedReply(c.CommandID, verdict, known)
+			return nil
+		}
+	}
+	if slices.Contains(a.Skip, e.Index) {
+		a.skip(e.Index, &c.CommandID, s)
+		return nil
+	}
+	a.lastCommand = e.Index
+	if e.Index <= a.storedIndex {
+		a.setResult(&c.CommandID, &request.Reply{Index: e.Index, Term: session.TermLost})
+		s.kind = stepResultLost
+		return nil
+	}
+	s.kind, s.id, s.command = stepApply, c.CommandID, a.commandOf(e, c.Data)
+	return nil
+}
+
+func (a *applier) commandOf(e *node.Entry, data []byte) machine.Command {
+	return machine.Command{
+		Index: e.Index, Term: e.Term, Time: time.Unix(0, e.Time).UTC(), Data: data,
+		Version: a.versions.At(e.Index),
+	}
+}
+
+// updateVersion records the version in a configuration entry.
+func (a *applier) updateVersion(e *node.Entry) error {
+	if e.Kind != node.EntryConfiguration {
+		return nil
+	}
+	c, err := node.DecodeConfiguration(e.Data)
+	if err != nil {
+		return fmt.Errorf("raft: applying index %d: %w", e.Index, err)
+	}
+	if c.Version != a.versions.At(e.Index) {
+		a.versions = append(a.versions, subscribe.Version{From: e.Index, Number: c.Version})
+		a.versionFrom = a.lastCommand + 1
+	}
+	return nil
+}
+
+// setResult stores the result of a command, if that has a session.
+func (a *applier) setResult(id *session.CommandID, r *request.Reply) {
+	if id.Sequence != 0 {
+		a.sessions.SetResult(id, session.Result{
+			Index: r.Index, Term: r.Term, Data: r.PlainResult(), Detail: r.Detail(),
+		})
+	}
+}
+
+// finish records that an entry is applied, and replies to its requests.
+func (a *applier) finish(e *node.Entry, s *step) {
+	if e.Term > a.term { // terms never decrease, so entries of earlier terms cannot follow
+		a.term = e.Term
+		superseded := reject.New(raftpb.Code_SUPERSEDED, raftpb.Outcome_NOT_APPLIED,
+			"another entry was committed in place of the command")
+		a.resolve(request.Reply{Rejected: superseded}, func(c *request.Request) bool {
+			return c.Term < e.Term
+		})
+	}
+	if s.kind != stepResultLost { // a block with a gap has no checksum
+		block := a.results.add(e.Index, s.reply.PlainResult(), s.kind == stepDuplicate)
+		if block != nil {
+			a.ctx.Send(a.Member, block)
+		}
+	}
+	if a.OnApplied != nil && s.kind == stepApply {
+		a.OnApplied(s.command, s.reply.PlainResult())
+	}
+	a.setApplied(e.Index)
+	if len(a.awaited) > 0 {
+		a.answer(e, s.reply)
+	}
+}

@@ -1,0 +1,66 @@
+package apply
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/node"
+)
+
+// takeSnapshot captures a view of the machine. A child writes it, while the applier applies further
+// entries.
+func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
+	meta := m.Meta
+	if meta.Index != a.applied {
+		return fmt.Errorf("raft: a snapshot at %d was asked for, and %d is applied", meta.Index,
+			a.applied)
+	}
+	if a.isAhead() {
+		ctx.Send(a.Member, &SnapshotDeferred{Index: meta.Index, Until: a.storedIndex})
+		return nil
+	}
+	var view machine.View
+	start := time.Now()
+	err := CallMachine("Snapshot", func() (err error) {
+		if view, err = a.machine.Snapshot(); err == nil && view == nil {
+			err = errors.New("the machine returned no snapshot")
+		}
+		return err
+	})
+	if err != nil {
+		err = fmt.Errorf("raft: taking a snapshot of the machine at %d: %w", meta.Index, err)
+		ctx.Send(a.Member, &SnapshotEnded{Meta: meta, Err: err})
+		return nil
+	}
+	a.hashes.stall = time.Since(start)
+	a.recordGap(meta.Index)
+	// A snapshot has one version, so it cannot serve subscribers with commands of an earlier one.
+	a.sessions.Suppressed.DropBefore(max(m.First, a.versionFrom))
+	header := session.EncodeHeader(a.sessions)
+	writer := &snapshotWriterActor{
+		storage: a.Storage, member: a.Member, meta: meta,
+		header: header, view: view, isStopping: &a.isStopping,
+		pacer: newPacer(&a.Hub.Applied, a.IsSnapshotAwaited),
+	}
+	ctx.Spawn(a.ChildProps(a.Member, func() actor.Actor { return writer }))
+	return nil
+}
+
+// recordGap records the last entries of a snapshot that are no commands, such as those of
+// elections. A subscriber that has the last command misses nothing with them, also after a restart.
+func (a *applier) recordGap(snapshot node.Index) {
+	gap := subscribe.Gap{Lo: a.lastCommand + 1, Hi: snapshot + 1}
+	if gap.Lo <= a.gap.Hi { // no command has followed the last gap
+		gap.Lo = a.gap.Lo
+	}
+	a.sessions.Suppressed.IdleFrom = 0
+	if gap.Lo < gap.Hi {
+		a.gap, a.sessions.Suppressed.IdleFrom = gap, gap.Lo
+	}
+}

@@ -1,0 +1,78 @@
+package apply
+
+import (
+	"sync"
+
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+)
+
+// Work is the work that one turn of the raft actor has for the applier, in order.
+type Work struct {
+	Items []any
+	// early counts the items that can wait for others.
+	early     int
+	applyRuns []Run // the ones in items; their memory is reused, too
+}
+
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
+func (*Work) IgnoreDeadLetterLogging() {}
+
+// applierWorks has finished work for reuse.
+var applierWorks = sync.Pool{New: func() any { return &Work{} }}
+
+// NewWork returns empty work. The applier reuses it when it is done.
+func NewWork() *Work { return applierWorks.Get().(*Work) }
+
+// Add adds a pointer to a request.Request, a logread.Request, a subscribe.LogChunk, a
+// [TakeSnapshot], a [RestoreSnapshot] or a [Compare], or the value [DropAnswered].
+func (w *Work) Add(item any) { w.Items = append(w.Items, item) }
+
+// AddEarly adds a command's request, which the applier needs only before the command's entry.
+func (w *Work) AddEarly(c *request.Request) {
+	w.early++
+	w.Add(c)
+}
+
+// IsDue reports whether the applier has something to do.
+func (w *Work) IsDue() bool { return len(w.Items) > w.early }
+
+// AddRun adds committed entries.
+func (w *Work) AddRun(entries []node.Entry) {
+	w.applyRuns = append(w.applyRuns, Run{entries})
+	w.Add(&w.applyRuns[len(w.applyRuns)-1])
+}
+
+// Run is a run of committed entries.
+type Run struct{ Entries []node.Entry }
+
+// RestoreSnapshot has the machine restore a snapshot.
+type RestoreSnapshot struct {
+	Meta node.SnapshotMeta
+	// First is the first index in the log. InMemory are the entries from there on, as far as the
+	// snapshot covers them and they are in memory.
+	First    node.Index
+	InMemory []node.Entry
+}
+
+// Compare requests a [Found] for an index. There is none if the value is not known.
+type Compare struct {
+	Subject node.Subject
+	Index   node.Index
+}
+
+// AbandonQueries rejects the queries that wait for an entry after Last, which will not arrive.
+type AbandonQueries struct {
+	Last   node.Index
+	Reason string
+}
+
+// TakeSnapshot requests a snapshot. First is the first index in the log.
+type TakeSnapshot struct {
+	Meta  node.SnapshotMeta
+	First node.Index
+}
+
+// DropAnswered drops the requests that have timed out, or whose clients have canceled them. Their
+// index may never be applied.
+type DropAnswered struct{}

@@ -1,0 +1,101 @@
+package client
+
+import (
+	"context"
+	"errors"
+
+	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// Membership changes name the desired configuration, and the group accepts one that was made
+// already. So they are sent again until there is an answer. If several clients change the same
+// member at the same time, a change can undo a later one: leave that to one client.
+
+// AddMember implements raft.Client.AddMember.
+func (c *Client) AddMember(ctx context.Context, id node.ID, address string) error {
+	return c.change(ctx, request.Change, &node.AddMember{ID: id, Address: address})
+}
+
+// AddIncarnation implements raft.Client.AddIncarnation.
+func (c *Client) AddIncarnation(
+	ctx context.Context, id node.ID, address string, incarnation uint64,
+) error {
+	return c.change(ctx, request.Change, &node.AddMember{
+		ID: id, Address: address, Incarnation: node.Incarnation(incarnation),
+	})
+}
+
+// ReplaceMember implements raft.Client.ReplaceMember.
+func (c *Client) ReplaceMember(
+	ctx context.Context, id node.ID, address string, incarnation uint64,
+) error {
+	return c.change(ctx, request.Change, &node.AddMember{
+		ID: id, Address: address, Incarnation: node.Incarnation(incarnation), Replace: true,
+	})
+}
+
+// Promote implements raft.Client.Promote.
+func (c *Client) Promote(ctx context.Context, id node.ID) error {
+	return c.change(ctx, request.Change, &node.Promote{ID: id})
+}
+
+// PromoteUpTo implements raft.Client.PromoteUpTo.
+func (c *Client) PromoteUpTo(ctx context.Context, id node.ID, votersMax int) error {
+	return c.change(ctx, request.Change, &node.Promote{ID: id, VotersMax: votersMax})
+}
+
+// Demote implements raft.Client.Demote.
+func (c *Client) Demote(ctx context.Context, id node.ID) error {
+	return c.change(ctx, request.Change, &node.Demote{ID: id})
+}
+
+// RemoveMember implements raft.Client.RemoveMember.
+func (c *Client) RemoveMember(ctx context.Context, id node.ID) error {
+	return c.remove(ctx, &node.RemoveMember{ID: id})
+}
+
+// RemoveIncarnation implements raft.Client.RemoveIncarnation.
+func (c *Client) RemoveIncarnation(ctx context.Context, id node.ID, incarnation uint64) error {
+	return c.remove(ctx, &node.RemoveMember{ID: id, Incarnation: node.Incarnation(incarnation)})
+}
+
+// ForceDemote implements raft.Client.ForceDemote.
+func (c *Client) ForceDemote(ctx context.Context, id node.ID) error {
+	return c.change(ctx, request.Change, &node.Demote{ID: id, Force: true})
+}
+
+// ForceRemoveMember implements raft.Client.ForceRemoveMember.
+func (c *Client) ForceRemoveMember(ctx context.Context, id node.ID) error {
+	return c.remove(ctx, &node.RemoveMember{ID: id, Force: true})
+}
+
+func (c *Client) remove(ctx context.Context, removal *node.RemoveMember) error {
+	err := c.change(ctx, request.Change, removal)
+	if errors.Is(err, raftpb.ErrUnknown) && keeper.IsNotAMember(err) {
+		// an earlier attempt has succeeded
+		return nil
+	}
+	return err
+}
+
+// TransferLeadership implements raft.Client.TransferLeadership.
+func (c *Client) TransferLeadership(ctx context.Context, target node.ID) error {
+	return c.TransferLeadershipFor(ctx, target, raftpb.TransferLeadership_PLACE)
+}
+
+// TransferLeadershipFor implements raft.Client.TransferLeadershipFor.
+func (c *Client) TransferLeadershipFor(
+	ctx context.Context, target node.ID, purpose raftpb.TransferLeadership_Purpose,
+) error {
+	return c.change(ctx, request.Transfer, request.TransferEvent(target, purpose))
+}
+
+func (c *Client) change(ctx context.Context, kind request.Kind, change node.Event) error {
+	_, err := c.run(&clientRequest{
+		first: request.Request{Kind: kind, Change: change}, inflight: &c.queries, ctx: ctx,
+	}, nil)
+	return err
+}

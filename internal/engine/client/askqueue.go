@@ -1,0 +1,105 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/raftpb"
+)
+
+// queueHolder is the name under which a client embeds its queue.
+type queueHolder = askqueue.Holder[machine.Result]
+
+func (c *Client) newQueue(cfg Config) queueHolder {
+	failures := &askqueue.Failures{Logger: c.logger, Meters: c.system.Config.MetricsProvider}
+	if len(cfg.Members) > 0 {
+		failures.Group = process.GroupOf(cfg.Members[0])
+	}
+	return askqueue.New(orderedSender{c}, askqueue.Config{
+		BytesMax: int64(c.proposals.bytesMax), FailsWithoutRoom: cfg.InFlightMax != 0,
+		ErrClosed: ErrClosed, Failures: failures, System: c.system,
+	})
+}
+
+// Shutdown implements raft.Client.Shutdown.
+func (c *Client) Shutdown(ctx context.Context) error {
+	defer c.Close()
+	if left := askqueue.Of(c).Finish(ctx, askqueue.WhileProgress); left > 0 {
+		return errors.Join(fmt.Errorf("raft: shutting the client down: %w: %d commands are "+
+			"unfinished", raftpb.ErrUnknown, left), ctx.Err())
+	}
+	return nil
+}
+
+// An orderedSender implements [askqueue.Client].
+type orderedSender struct{ client *Client }
+
+func (s orderedSender) Send(
+	command askqueue.Command[machine.Result], waited time.Duration, wait bool,
+) error {
+	c, done := s.client, command.Done
+	o := &clientRequest{
+		first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: command.Context,
+		asker: command.Asker, callback: done, isOrdered: true,
+	}
+	o.time.Store(c.worker.clock.Ticks() - int64(waited/clientTick))
+	t := c.beginTrace(o)
+	if t == nil {
+		return s.start(o, command.Data, wait)
+	}
+	if done == nil {
+		done = c.reportFailure
+	}
+	o.callback = t.endBefore(done)
+	err := s.start(o, command.Data, wait)
+	if err != nil {
+		t.end(machine.Result{}, err)
+	}
+	return err
+}
+
+func (s orderedSender) start(o *clientRequest, command []byte, wait bool) error {
+	if kit := s.client.kit; kit != nil {
+		return kit.startOrdered(o, command, wait)
+	}
+	return s.client.start(o, command, wait)
+}
+
+func (s orderedSender) HasRoom(command []byte) bool {
+	f := &s.client.proposals
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.waiting) == 0 && f.hasRoom(len(command))
+}
+
+func (s orderedSender) Progress() askqueue.Progress {
+	f := &s.client.proposals
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	p := askqueue.Progress{Applied: f.applied, Stalled: f.stalled(), IsRejected: f.obstacle != nil}
+	for o := f.oldest; o != nil; o = o.newer {
+		// Results count before the worker has handled them, because a callback may be the caller.
+		if !o.hasReply.Load() && !o.hasEnded.Load() {
+			p.Pending++
+		}
+	}
+	for _, a := range f.waiting {
+		if !a.request.isOrdered { // the queue counts the others
+			p.Pending++
+		}
+	}
+	return p
+}
+
+// reportFailure stands in for the callback of a command that has none.
+func (c *Client) reportFailure(_ machine.Result, err error) {
+	if err != nil {
+		askqueue.Of(c).Failures().Report(err)
+	}
+}

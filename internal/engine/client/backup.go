@@ -1,0 +1,138 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/contract/stream"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/transfer"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// TakeSnapshot implements raft.Client.TakeSnapshot.
+func (c *Client) TakeSnapshot(ctx context.Context, member *actor.PID) (node.Index, error) {
+	return c.askMember(ctx, member, request.Snapshot)
+}
+
+// OpenSnapshot implements raft.Client.OpenSnapshot.
+func (c *Client) OpenSnapshot(
+	ctx context.Context, member *actor.PID,
+) (meta node.SnapshotMeta, data io.Reader, err error) {
+	if _, err := c.Ready(ctx, member); err != nil {
+		return meta, nil, err
+	}
+	s := &snapshotDownload{client: c, member: member}
+	first, err := s.open(ctx)
+	if err != nil {
+		return meta, nil, err
+	}
+	configuration, err := node.DecodeConfiguration(first.Configuration)
+	if data = bytes.NewReader(first.Data); !isLastPart(first) {
+		s.index, data = first.Index, s
+		s.parts = stream.NewReader(ctx, s.streamConfig(first.Data))
+	}
+	return node.SnapshotMeta{
+		Index: node.Index(first.Index), Term: node.Term(first.Term), Time: first.TimeUnixNano,
+		Configuration: configuration, ConfigurationIndex: node.Index(first.ConfigurationIndex),
+	}, data, err
+}
+
+// backupOutageMin is the time for which a backup waits for a member that it cannot reach. Its
+// caller has written the earlier parts, so it cannot continue at another member.
+const backupOutageMin = 30 * time.Second
+
+// A snapshotDownload reads a member's snapshot.
+type snapshotDownload struct {
+	client *Client
+	member *actor.PID
+	// index is zero before the first part. streamID is zero, unless the snapshot has no file.
+	index, streamID uint64
+	parts           *stream.Reader
+}
+
+// open has the member take a snapshot, and returns the first part.
+func (s *snapshotDownload) open(ctx context.Context) (*raftpb.SnapshotPart, error) {
+	c := s.client
+	for {
+		_, err := c.TakeSnapshot(ctx, s.member)
+		if s.streamID = 0; errors.Is(err, raftpb.ErrNoSpace) {
+			s.streamID = rand.Uint64() | 1
+		} else if err != nil {
+			return nil, err
+		}
+		request := s.newRequest(stream.Request{Bytes: stream.FirstPartBytes})
+		reply, err := requestInline(ctx, c.system, s.member, request, c.closed)
+		if first, ok := reply.(*raftpb.SnapshotPart); ok && first.Offset == 0 {
+			return first, nil
+		} else if err == nil {
+			err = fmt.Errorf("unexpected reply %T", reply)
+		}
+		if s.streamID != 0 {
+			async.Post(c.system, s.member, s.newRequest(stream.Request{Offset: stream.BackupEnd}))
+		}
+		if !errors.Is(err, raftpb.ErrOverloaded) ||
+			async.Sleep(ctx, pauseTicksMax*clientTick) != nil {
+			return nil, s.failure(err)
+		}
+	}
+}
+
+func (s *snapshotDownload) newRequest(r stream.Request) proto.Message {
+	m := &raftpb.ReadSnapshot{
+		Index: s.index, Offset: r.Offset, PartBytes: r.Bytes, DoneOffset: r.Done,
+	}
+	if s.streamID != 0 {
+		m.Index, m.Tag = stream.BackupIndex, s.streamID
+	}
+	return m
+}
+
+func (s *snapshotDownload) streamConfig(first []byte) stream.Config {
+	cfg := stream.Config{
+		System: s.client.system, Member: s.member, Closed: s.client.closed,
+		First: first, IsOlder: len(first) != stream.FirstPartBytes, OutageMin: backupOutageMin,
+		Encode: s.newRequest,
+		Decode: func(reply any) (stream.Part, error) {
+			part, ok := reply.(*raftpb.SnapshotPart)
+			if !ok {
+				return stream.Part{}, fmt.Errorf("unexpected reply %T", reply)
+			}
+			return stream.Part{Data: part.Data, IsLast: isLastPart(part)}, nil
+		},
+	}
+	if s.streamID != 0 {
+		cfg.End = s.newRequest(stream.Request{Offset: stream.BackupEnd})
+	} else if async.IsLocal(cfg.System, s.member) {
+		cfg.Recycle = transfer.Recycle
+	}
+	return cfg
+}
+
+func isLastPart(p *raftpb.SnapshotPart) bool { return p.Offset+int64(len(p.Data)) >= p.Size }
+
+// Read implements [io.Reader].
+func (s *snapshotDownload) Read(p []byte) (int, error) {
+	n, err := s.parts.Read(p)
+	if err == nil || err == io.EOF {
+		return n, err
+	}
+	if errors.Is(err, stream.ErrClosed) {
+		err = ErrClosed
+	}
+	return n, s.failure(err)
+}
+
+func (s *snapshotDownload) failure(err error) error {
+	return fmt.Errorf("raft: reading a snapshot of %s: %w", s.member.Id, err)
+}

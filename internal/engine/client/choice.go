@@ -1,0 +1,102 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/node"
+)
+
+// Commands follow the leader, which is fit if any member is. Streams and reads stay with a member,
+// so the client has to check that one: if it is cut off or hangs, it is as silent as a quiet group.
+
+// memberCheckInterval is the time between two checks, and the time for each reply.
+const memberCheckInterval = time.Second
+
+// watchReads handles linearizable reads that are late at a member in another system. The client
+// asks the members for their status, and goes to a fit leader if its own member is unwell. It
+// repeats the reads that wait at a member that it has left.
+func (w *clientWorker) watchReads(now int64) {
+	c, route := w.client, w.client.route.Load()
+	if route == nil || route.isLocal {
+		return
+	}
+	isHere := false
+	for _, o := range c.queries.matching(w.isLateRead) {
+		if o.to.pid.Equal(route.pid) {
+			isHere = true
+		} else {
+			w.stopWaiting(o)
+		}
+	}
+	switch {
+	case !isHere:
+	case now >= w.checkAt:
+		w.checkAt, w.discoverAt = now+int64(memberCheckInterval/clientTick), now
+	case w.fitLeader != nil && c.table.isUnwell(route.pid) && !isSameMember(w.fitLeader, route.pid):
+		w.moveTo(w.fitLeader, c.queries.matching(isMovableRead))
+	}
+}
+
+// isMovableRead reports whether a query is in flight that any member can answer.
+func isMovableRead(o *clientRequest) bool {
+	return o.attempt.Load() != nil && !o.first.AllowStale && o.onlyMember == nil
+}
+
+func (w *clientWorker) isLateRead(o *clientRequest) bool { return isMovableRead(o) && w.isLate(o) }
+
+// A memberChoice is the member that serves a stream best, with the first index in its log.
+type memberChoice struct {
+	member     *actor.PID
+	firstIndex node.Index
+	// isEscape: the stream's present member has a lower grade.
+	isEscape bool
+}
+
+// chooseMembers sends a choice after each check at which a member is ready.
+func (c *Client) chooseMembers(
+	ctx context.Context, present *actor.PID, choices chan<- memberChoice,
+) {
+	for async.Sleep(ctx, memberCheckInterval) == nil {
+		persystem.IdleGate(c.system).Hold()
+		choice, isReady := c.chooseMember(ctx, present)
+		if !isReady {
+			c.worker.post(membersNeeded{})
+			continue
+		}
+		select {
+		case choices <- choice:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// chooseMember returns a member with the best grade. It prefers one in this actor system, and then
+// the present one.
+func (c *Client) chooseMember(ctx context.Context, present *actor.PID) (memberChoice, bool) {
+	choice, own := memberChoice{member: present}, c.table.check(ctx, present).grade
+	best := own
+	for _, m := range c.table.streamSources() {
+		isCloser := async.IsLocal(c.system, m) && !async.IsLocal(c.system, choice.member)
+		if isSameMember(m, present) || best == gradeFit && !isCloser {
+			continue
+		}
+		r := c.table.check(ctx, m)
+		if r.grade > best || r.grade == best && r.grade != gradeNotReady && isCloser {
+			choice, best = memberChoice{m, r.firstIndex, r.grade > own}, r.grade
+		}
+	}
+	return choice, best != gradeNotReady
+}
+
+// isSameMember reports whether two PIDs mean one member. The id 0 stands for any at its address.
+func isSameMember(a, b *actor.PID) bool {
+	anyMember := process.MemberName(process.GroupOf(a), 0)
+	return a.GetAddress() == b.GetAddress() &&
+		(a.GetId() == b.GetId() || a.GetId() == anyMember || b.GetId() == anyMember)
+}

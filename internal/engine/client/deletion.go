@@ -1,0 +1,108 @@
+package client
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/raftpb"
+)
+
+// A deletionInquiry finds out whether the members that a client misses were deleted, so that it
+// waits for them in vain. It is safe for concurrent use.
+type deletionInquiry struct {
+	// deleted is the id of a group whose tombstone a process has reported, or zero.
+	deleted atomic.Uint64
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// sender gets the replies about the group with the id asked, until cancel. A reply has no id.
+	asked  uint64
+	sender *actor.PID
+	cancel func()
+}
+
+// isDeleted reports whether the group with this id is known to be deleted.
+func (d *deletionInquiry) isDeleted(id uint64) bool { return id != 0 && d.deleted.Load() == id }
+
+// askForDeletion asks the processes of members whether they have deleted the group with this id.
+func (c *Client) askForDeletion(id uint64, members ...*actor.PID) {
+	d := &c.deletion
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	select {
+	case <-c.closed:
+		return
+	default:
+	}
+	if id == 0 {
+		return
+	}
+	if id != d.asked {
+		d.unregister()
+		d.asked = id
+		d.sender, d.cancel = async.Callback(func(reply any, _ *actor.PID) {
+			if m, ok := reply.(*raftpb.Deletion); ok && m.Deleted {
+				d.deleted.Store(id)
+			}
+		}).Register(c.system, "deletion")
+	}
+	for _, m := range members {
+		if !async.IsLocal(c.system, m) {
+			async.Post(c.system, actor.NewPID(m.Address, keeper.AgentName), &actor.MessageEnvelope{
+				Message: &raftpb.GetDeletion{Group: process.GroupOf(m), GroupId: id},
+				Sender:  d.sender,
+			})
+		}
+	}
+}
+
+func (d *deletionInquiry) close() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.unregister()
+}
+
+// unregister drops further replies. The caller holds mu.
+func (d *deletionInquiry) unregister() {
+	if d.cancel != nil {
+		d.cancel()
+	}
+}
+
+const (
+	// A client asks every inquiryTicks, until suspicionTicks after it has last found no member. A
+	// member stops before its tombstone is written.
+	inquiryTicks, suspicionTicks = 10, 30
+	// deletionPauses is the number of pauses in which a request can find a new group of the name.
+	deletionPauses = 5
+)
+
+// suspectDeletion has the next ticks ask for a deletion, because a process has no member.
+func (w *clientWorker) suspectDeletion() { w.inquireUntil = w.clock.Ticks() + suspicionTicks }
+
+// endIfDeleted ends the requests when they find no member because their group was deleted.
+func (w *clientWorker) endIfDeleted(now int64) {
+	c := w.client
+	id := c.groupID.Load()
+	isDeleted := c.deletion.isDeleted(id)
+	isHopeless := func(o *clientRequest) bool {
+		return o.pauses >= deletionPauses && !o.hasEnded.Load()
+	}
+	switch {
+	case isDeleted && slices.ContainsFunc(w.paused, isHopeless):
+		w.endAll(keeper.ErrDeleted)
+	case now < w.inquireAt:
+	case isDeleted:
+		w.inquireAt, w.discoverAt = now+inquiryTicks, now
+	case now < w.inquireUntil:
+		w.inquireAt = now + inquiryTicks
+		c.askForDeletion(id, c.table.members()...)
+	}
+}

@@ -1,0 +1,157 @@
+package client
+
+import (
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// Members implements raft.Client.Members.
+func (c *Client) Members() []*actor.PID { return slices.Clone(c.table.members()) }
+
+// tryNextMember selects the next member, unless another request has done so.
+func (w *clientWorker) tryNextMember(from *destination) {
+	if w.client.route.Load() != from {
+		return
+	}
+	w.discoverTerm.Store(0)
+	members := w.client.table.members()
+	w.next++
+	if members[w.next%len(members)].Equal(from.pid) {
+		w.next++
+	}
+	w.setRoute(members[w.next%len(members)])
+}
+
+// moveTo changes the client's member, and repeats the stuck requests that wait at the former one.
+func (w *clientWorker) moveTo(member *actor.PID, stuck []*clientRequest) {
+	former := w.setRoute(member)
+	for _, o := range stuck {
+		if o.to == former {
+			w.stopWaiting(o)
+		}
+	}
+}
+
+// onResult looks for the leader after the first result of a term or of a member. The way through a
+// follower is slower. It is safe for concurrent use.
+func (w *clientWorker) onResult(term node.Term) {
+	w.client.leaders.record(term, 0, false)
+	if uint64(term) >= w.discoverTerm.Load() {
+		w.discoverTerm.Store(uint64(term) + 1)
+		w.post(membersNeeded{})
+	}
+}
+
+// discover asks the known members for their status. This also connects to them before the leader
+// ends. A client that uses a local member asks only the local ones.
+func (w *clientWorker) discover(now int64) {
+	w.checkOwnMember(now)
+	if now < w.discoverAt {
+		return
+	}
+	w.discoverAt, w.fitLeader = now+discoverTicksMin, nil
+	c, route := w.client, w.client.route.Load()
+	for _, member := range c.table.members() {
+		if !route.isLocal || async.IsLocal(c.system, member) {
+			c.table.poll(member)
+		}
+	}
+}
+
+// onStatus learns the group, the leader and the voters.
+func (w *clientWorker) onStatus(s *raftpb.Status) {
+	c := w.client
+	from := memberOf(s, c.table.members())
+	if from == nil {
+		return
+	}
+	fromIsLocal := async.IsLocal(c.system, from)
+	isGiven := slices.ContainsFunc(c.members, func(m *actor.PID) bool {
+		return m.Address == from.Address
+	})
+	if (fromIsLocal || isGiven) && s.GroupId != 0 && c.groupID.Swap(s.GroupId) != s.GroupId {
+		w.term = 0
+	}
+	group := c.groupID.Load()
+	if s.Term < w.term || group != 0 && s.GroupId != 0 && group != s.GroupId {
+		return
+	}
+	w.term = s.Term
+	w.returnIfReady(from, s)
+	if s.Role == raftpb.Status_LEADER || c.route.Load().isLocal && s.Leader != 0 {
+		w.discoverAt = w.clock.Ticks() + discoverTicks
+	}
+	if s.Role == raftpb.Status_LEADER {
+		w.follow(from, gradeOf(s))
+	}
+	if s.Leader != 0 {
+		c.leaders.record(node.Term(s.Term), node.ID(s.Leader), false)
+		w.onLeaderKnown(s.Term)
+	}
+	voters := c.withVoters(s)
+	if fromIsLocal && s.Version > s.GroupVersion {
+		// Older members do not know which version a command of this program needs.
+		c.table.setSources(voters)
+		return
+	}
+	c.table.setMembers(voters)
+}
+
+// follow goes to the leader. A client stays with a given member if it only reads, and with local
+// members in any case: they forward requests to a leader elsewhere.
+func (w *clientWorker) follow(leader *actor.PID, g grade) {
+	c, route := w.client, w.client.route.Load()
+	w.fitLeader = nil
+	if g == gradeFit {
+		w.fitLeader = leader
+	}
+	isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal)
+	if isFree && !leader.Equal(route.pid) && (async.IsLocal(c.system, leader) || !route.isLocal) {
+		var stuck []*clientRequest
+		route.isDetour = true
+		if !c.table.follows(route.pid, w.term) {
+			stuck = c.proposals.matching(w.isLate)
+		}
+		w.moveTo(leader, stuck)
+	}
+}
+
+// memberOf returns the member that has sent a status, or nil.
+func memberOf(s *raftpb.Status, members []*actor.PID) (from *actor.PID) {
+	for _, member := range members {
+		switch isThere := member.Address == s.Address; member.Id {
+		case process.MemberName(s.Group, node.ID(s.Id)):
+			if from == nil || isThere { // it may have moved
+				from = member
+			}
+		case process.MemberName(s.Group, 0): // any member there
+			if isThere {
+				from = member
+			}
+		}
+	}
+	return from
+}
+
+// withVoters returns the members that the client was given, and then the other voters in a status.
+func (c *Client) withVoters(s *raftpb.Status) []*actor.PID {
+	members := slices.Clip(c.members)
+	for _, m := range s.Members {
+		member := actor.NewPID(m.Address, process.MemberName(s.Group, node.ID(m.Id)))
+		if _, exists := c.system.ProcessRegistry.GetLocal(member.Id); exists {
+			member.Address = c.system.Address()
+		} else if _, exists := c.system.ProcessRegistry.Get(member); m.Address == "" || !exists {
+			continue // this system has no connections to others
+		}
+		if m.Voter && !slices.ContainsFunc(c.members, member.Equal) {
+			members = append(members, member)
+		}
+	}
+	return members
+}

@@ -1,0 +1,39 @@
+package client
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// Ready implements raft.Client.Ready.
+func (c *Client) Ready(ctx context.Context, member *actor.PID) (node.Index, error) {
+	return c.askMember(ctx, member, request.Ready)
+}
+
+// askMember asks only that member.
+func (c *Client) askMember(
+	ctx context.Context, member *actor.PID, k request.Kind,
+) (node.Index, error) {
+	o := &clientRequest{
+		first: request.Request{Kind: k}, inflight: &c.queries, ctx: ctx, onlyMember: member,
+	}
+	if member == nil {
+		return 0,
+			fmt.Errorf("raft: %s: the member's PID is nil: %w", o.describe(), raftpb.ErrNotApplied)
+	}
+	r, err := c.run(o, nil)
+	return r.Index, err
+}
+
+// Ready implements raft.Ready.
+func Ready(ctx context.Context, system *actor.ActorSystem, member *actor.PID) (node.Index, error) {
+	c := New(system, member)
+	defer c.Close()
+	return c.Ready(ctx, member)
+}

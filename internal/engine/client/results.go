@@ -1,0 +1,48 @@
+package client
+
+import (
+	"cmp"
+
+	"example.com/raftactor/internal/engine/session"
+)
+
+// A resultWindow keeps a client's results from evicting its session. The group stores each result
+// until a later command reports that the client has it, and evicts sessions when the stored results
+// exceed Config.SessionBytesMax. So the client estimates the size of the results from the recent
+// ones, and limits the commands that it sends beyond the oldest one without a result.
+type resultWindow struct {
+	// bytesMax is the group's limit, or zero if a member of an older release has not named it.
+	bytesMax uint64
+	// meanBytes is the stored size of a recent result, or zero before the first one.
+	meanBytes uint64
+}
+
+const (
+	// sessionShare is the part of the group's limit that one client plans for. The rest is for
+	// other clients, and for results that are larger than the recent ones.
+	sessionShare = 4
+	// unknownResultBytes is the estimate before the first result.
+	unknownResultBytes = 1 << 20
+	// recentResults is the number of results over which the estimate follows a change.
+	recentResults = 64
+)
+
+// hasRoom reports whether a command may be sent that is so many sequences after the oldest one.
+func (w *resultWindow) hasRoom(distance uint64) bool {
+	budget := cmp.Or(w.bytesMax, session.BytesMaxDefault) / sessionShare
+	return distance < session.SequencesMax &&
+		distance*cmp.Or(w.meanBytes, unknownResultBytes) <= budget
+}
+
+// record records a result with so many bytes of data.
+func (w *resultWindow) record(dataBytes int) {
+	stored := uint64(dataBytes) + session.ResultBytes
+	w.meanBytes = (cmp.Or(w.meanBytes, stored)*(recentResults-1) + stored) / recentResults
+}
+
+// setSessionBytesMax records the group's limit on the results of all sessions.
+func (f *inflightRequests) setSessionBytesMax(bytesMax uint64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.queue.results.bytesMax = bytesMax
+}

@@ -1,0 +1,75 @@
+package client
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/raftpb"
+)
+
+// A destination is a member that gets requests.
+type destination struct {
+	client  *Client
+	pid     *actor.PID
+	process actor.Process // nil if there is no such actor
+	isLocal bool          // in the client's actor system
+	// isDetour: the client has left the member only for its leader. Owned by the worker.
+	isDetour bool
+}
+
+func (c *Client) resolve(member *actor.PID) *destination {
+	d := &destination{client: c, pid: member, isLocal: async.IsLocal(c.system, member)}
+	if process, exists := c.system.ProcessRegistry.Get(member); exists {
+		d.process = process
+	}
+	return d
+}
+
+// name describes the member in an error. A client that knows only an address sends to the ID 0,
+// which no member has.
+func (d *destination) name() string {
+	if d.isLocal {
+		return d.pid.Id
+	}
+	return "the member at " + d.pid.Address
+}
+
+func (d *destination) send(attempt *request.Request) {
+	switch {
+	case d.process == nil:
+		attempt.Reject(d.client.system, reject.Undelivered(d.pid, nil))
+	case d.isLocal:
+		d.process.SendUserMessage(d.pid, attempt)
+	case attempt.Batch() != nil: // the client has just left its own member
+		attempt.Reject(d.client.system, reject.Invalid("a batch cannot leave its actor system"))
+	default:
+		m, group, requests := attempt.ToMessage(), d.client.groupID.Load(), d.client.remoteRequests
+		setGroupID(m, group)
+		if p, ok := m.(*raftpb.Propose); ok && group != 0 && group == requests.writtenGroup.Load() {
+			p.Command = askqueue.Of(d.client).TrimFirstSuffix(p.Command)
+		}
+		d.process.SendUserMessage(d.pid, &actor.MessageEnvelope{
+			Message: m, Sender: requests.add(remoteRequest{attempt, d.pid, group}),
+		})
+	}
+}
+
+// setGroupID needs no reflection for the frequent requests.
+func setGroupID(message proto.Message, group uint64) {
+	switch m := message.(type) {
+	case *raftpb.Propose:
+		m.GroupId = group
+	case *raftpb.Query:
+		m.GroupId = group
+	default:
+		fields := m.ProtoReflect()
+		if field := fields.Descriptor().Fields().ByName("group_id"); group != 0 && field != nil {
+			fields.Set(field, protoreflect.ValueOfUint64(group))
+		}
+	}
+}

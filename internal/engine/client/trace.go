@@ -1,0 +1,121 @@
+package client
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/contract/tracing"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A requestTrace is a request that runs within a trace.
+type requestTrace struct {
+	// span gets the events. Unless isOwn, it is that of a larger operation, or nil.
+	span  *tracing.Request
+	isOwn bool
+	// leader is the last one that the client knew when the request began.
+	leader *knownLeader
+}
+
+// beginTrace returns nil for a request outside of a trace. It changes the request's context.
+func (c *Client) beginTrace(o *clientRequest) *requestTrace {
+	if !tracing.IsTraced(o.ctx) || len(c.members) == 0 {
+		return nil
+	}
+	t := &requestTrace{leader: c.leaders.last.Load()}
+	if operation := o.operation(); operation != "" {
+		o.ctx, t.span = tracing.Begin(o.ctx, operation, process.GroupOf(c.members[0]), "")
+	}
+	if t.isOwn = t.span != nil; !t.isOwn {
+		t.span = tracing.Of(o.ctx)
+	}
+	c.followLeaderChanges()
+	return t
+}
+
+// operation returns "" for a request that gets no span of its own.
+func (o *clientRequest) operation() tracing.Operation {
+	switch {
+	case o.first.Kind == request.Propose:
+		return tracing.Propose
+	case o.first.Kind != request.Query:
+		return ""
+	case o.first.AllowStale:
+		return tracing.QueryLocal
+	}
+	return tracing.Query
+}
+
+// end records the leaders since the start of the request, and its outcome.
+func (t *requestTrace) end(r machine.Result, err error) {
+	for l := t.leader.next.Load(); l != nil; l = l.next.Load() {
+		if l.isNew {
+			t.span.RecordLeader(l.since, l.term, l.id)
+		}
+	}
+	if t.isOwn {
+		t.span.End(r.Index, err)
+	}
+}
+
+// endBefore returns a callback that ends the trace, and then calls done.
+func (t *requestTrace) endBefore(done func(machine.Result, error)) func(machine.Result, error) {
+	return func(r machine.Result, err error) {
+		t.end(r, err)
+		done(r, err)
+	}
+}
+
+// traceRetry records a retry in the span of its request. The opening of a session has none, so its
+// retries count for the commands that wait for it.
+func (w *clientWorker) traceRetry(o *clientRequest, cause raftpb.Code) {
+	if !w.client.isTraced.Load() {
+		return
+	}
+	delayed := []*clientRequest{o}
+	if proposals := &w.client.proposals; o == w.sessionRequest {
+		delayed = proposals.matching(proposals.lacksSession)
+	}
+	for _, o := range delayed {
+		tracing.Of(o.ctx).RecordRetry(cause)
+	}
+}
+
+// A leaderHistory lists the leaders of which a client has learned. The client keeps only the last
+// one. A traced request keeps the one of its start, and thereby all later ones, so a change of the
+// leader need not visit the requests. It is safe for concurrent use.
+type leaderHistory struct {
+	mu   sync.Mutex // guards changes
+	last atomic.Pointer[knownLeader]
+}
+
+// A knownLeader is constant, except for next. id is zero if only the term is known.
+type knownLeader struct {
+	term  node.Term
+	id    node.ID
+	since time.Time
+	// isNew is false for the first leader that a client finds, which may have led for long.
+	isNew bool
+	next  atomic.Pointer[knownLeader]
+}
+
+// record records that a term has a leader. isElected reports that it has just been elected.
+func (h *leaderHistory) record(term node.Term, id node.ID, isElected bool) {
+	if term <= h.last.Load().term {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if former := h.last.Load(); term > former.term {
+		leader := &knownLeader{
+			term: term, id: id, since: time.Now(), isNew: isElected || former.term != 0,
+		}
+		former.next.Store(leader)
+		h.last.Store(leader)
+	}
+}

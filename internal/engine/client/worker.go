@@ -1,0 +1,199 @@
+package client
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/ticker"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/mailbox"
+	"example.com/raftactor/raftpb"
+)
+
+// A clientWorker is the actor of a client. It sends requests again, opens sessions, discovers
+// members, checks timeouts, and calls callbacks. Its fields belong to its mailbox's goroutine,
+// except where stated otherwise.
+type clientWorker struct {
+	client *Client
+	self   *actor.PID
+	random *rand.Rand
+
+	// clock counts ticks while a client of the actor system has requests in flight.
+	clock *ticker.Ticker
+	// ticking: the worker has an alarm, as long as requests are in flight, and for idleTicks
+	// wake-ups afterwards.
+	ticking atomic.Bool
+	alarm   *ticker.Alarm
+	// alarmAt is the time of the next wake-up. overdueAt is the time at which the first of the
+	// attempts of the last wake-up needs another check, or zero.
+	alarmAt, overdueAt int64
+	idle               int
+	// hasCallbacks: the client has had a request whose context only the worker watches.
+	hasCallbacks atomic.Bool
+	// isRealTime: no test has set the timer. Then stoppedAt is the time when the ticks last ended,
+	// or zero, and stoppedTick the clock at that time.
+	isRealTime  bool
+	stoppedAt   time.Time
+	stoppedTick int64
+
+	// paused are the requests that wait for their next attempt, in order.
+	paused []*clientRequest
+	// jitter lengthens the pauses that begin in this turn: all by the same, which keeps their
+	// order.
+	jitter float64
+	// sessionRequest is the request that opens a session, or nil.
+	sessionRequest *clientRequest
+	callbacks      callbackOrder
+	refusals       versionRefusals
+
+	// next is the index of the known member to try next. The members are asked for their status at
+	// discoverAt. term is the highest one in a status, and leaderTerm the last one with a leader.
+	next       int
+	discoverAt int64
+	term       uint64
+	leaderTerm uint64
+	// discoverTerm is the term from which on a result shows that another member may lead. Any
+	// goroutine uses it.
+	discoverTerm atomic.Uint64
+	// fitLeader is a fit leader that has answered since the members were last asked, or nil.
+	fitLeader *actor.PID
+	// checkAt is the time from which on a late read has the members asked again.
+	checkAt int64
+	// ownCheckAt is the time of the next check of the own member, while the client is away from it.
+	// mayReturn: the first of these checks has begun.
+	ownCheckAt int64
+	mayReturn  bool
+	// The worker asks for a deletion at the ticks from inquireAt to inquireUntil.
+	inquireAt, inquireUntil int64
+}
+
+// Messages to the worker.
+type (
+	// resultArrived: a request with a callback has its reply.
+	resultArrived   struct{ *clientRequest }
+	attemptRejected struct {
+		*clientRequest
+		rejectedAttempt *request.Request
+		rejected        *raftpb.Rejected
+	}
+	attemptStranded struct {
+		*clientRequest
+		strandedAttempt *request.Request
+	}
+	// requestDropped: the test kit fails a request without an attempt.
+	requestDropped struct{ *clientRequest }
+	ticksNeeded    struct{}
+	// membersNeeded: the client needs the leader, or the members that it was not given.
+	membersNeeded struct{}
+	ticked        struct{}
+	// workerStopped is posted too late to be delivered. It becomes a dead letter when Proto.Actor
+	// has finished with the worker, which is later than the message Stopped.
+	workerStopped struct{}
+)
+
+const (
+	clientTick = 10 * time.Millisecond
+	idleTicks  = 2
+	// relaxedTicks is the time between two wake-ups while a local member has all requests. That
+	// member keeps their deadlines, and no attempt is late so soon.
+	relaxedTicks = 50
+	// pauseTicksMax limits the pause before an attempt. The first one is a tick, and each further
+	// one is twice as long. A member may ask for a longer one.
+	pauseTicksMax = 10
+	// quickRetriesMax limits the retries of a request without a pause. When a leader's process
+	// ends, another member holds the request until the next leader is elected.
+	quickRetriesMax = 3
+	// The members are asked for their status every discoverTicks, or every discoverTicksMin until
+	// the leader answers and after a rejection.
+	discoverTicks, discoverTicksMin = 1000, 100
+	// lateTicks is the time without a reply after which a leader may have fallen silent. The client
+	// then begins to ask the members: they elect another one before the connection ends.
+	lateTicks = 10
+)
+
+func newClientWorker(c *Client, cfg Config) *clientWorker {
+	seed := cmp.Or(cfg.Seed, rand.Uint64())
+	w := &clientWorker{
+		client: c, random: rand.New(rand.NewPCG(seed, seed)),
+		clock: ticker.Of(c.system, cfg.Timer, clientTick), isRealTime: cfg.Timer == nil,
+		callbacks: callbackOrder{early: map[uint32]*clientRequest{}},
+	}
+	options := mailbox.Options{ // unlimited: the requests in flight bound the messages
+		Classify: func(any) (mailbox.Lane, int) { return mailbox.Control, 0 },
+		// All requests end with the worker, so its other messages are of no use to the application.
+		DeadLetter: func(_ *actor.ActorSystem, _ *actor.PID, message any) {
+			if _, isLast := message.(workerStopped); isLast {
+				persystem.EndStop(c.system)
+			}
+		},
+	}
+	newMailbox := mailbox.New
+	if cfg.Scheduler != nil {
+		newMailbox = cfg.Scheduler.New
+	}
+	producer := func() actor.Actor { return w }
+	props := actor.PropsFromProducer(producer, actor.WithMailbox(newMailbox(options)),
+		actor.WithSpawnFunc(async.Spawn))
+	w.self = c.system.Root.SpawnPrefix(props, "raft-client")
+	return w
+}
+
+// post sends the worker a message. It is safe for concurrent use.
+func (w *clientWorker) post(message any) { async.Post(w.client.system, w.self, message) }
+
+// Receive implements [actor.Actor].
+func (w *clientWorker) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *mailbox.Batch:
+		w.jitter = w.random.Float64()
+		for _, message := range m.Control {
+			w.handle(actor.UnwrapEnvelopeMessage(message))
+		}
+		w.sendDue()
+		w.setAlarm()
+	case *actor.Stopping:
+		w.post(workerStopped{})
+		w.stop()
+	}
+}
+
+func (w *clientWorker) handle(message any) {
+	switch m := message.(type) {
+	case commandsWait: // each turn ends with them
+	case resultArrived:
+		if m.hasEnded.CompareAndSwap(false, true) {
+			w.complete(m.clientRequest)
+		}
+	case attemptRejected:
+		if !m.hasEnded.Load() {
+			w.onRejected(m.clientRequest, m.rejectedAttempt, m.rejected)
+		}
+	case attemptStranded:
+		w.onStranded(m.clientRequest, m.strandedAttempt)
+	case requestDropped:
+		w.end(m.clientRequest, errOfKit)
+	case ticked:
+		w.onTick(w.clock.Ticks())
+	case membersNeeded:
+		w.discoverAt = 0
+		w.discover(w.clock.Ticks())
+	case ticksNeeded:
+		w.startTicks()
+	case *raftpb.Status:
+		w.onStatus(m)
+	}
+}
+
+// stop ends all requests. No further ones are admitted.
+func (w *clientWorker) stop() {
+	if w.ticking.Load() {
+		w.alarm.Close()
+	}
+	w.endAll(ErrClosed)
+}

@@ -1,0 +1,152 @@
+package driver
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+)
+
+// An addressBook knows where the other members can be reached.
+type addressBook struct {
+	*core
+
+	link node.Link
+	// unreachable are the members to which the transport has no connection.
+	unreachable []node.ID
+	// disconnected is node.Fitness.Disconnected. Unlike unreachable, it also follows
+	// the members from which no message comes.
+	disconnected uint64
+	// listening is the transport's report, and reportedListening the one that the node has.
+	listening, reportedListening node.PeersListening
+	// hasMoved: the configuration has another address for this member.
+	hasMoved bool
+	// moved has the new addresses of members, by their addresses in the configuration.
+	moved map[loggedAddress]string
+	// linked are the members that the transport knows. removed are earlier ones, which the leader
+	// still tells of their removal.
+	linked, removed []node.Member
+}
+
+// A loggedAddress is the address that a configuration has for a member.
+type loggedAddress struct {
+	ID      node.ID
+	Address string
+}
+
+// pidAt returns the raft actor of another member: in this actor system or, with remoting, at its
+// address. Otherwise it returns nil: without remoting, the PIDs of two actor
+// systems look the same.
+func (b *addressBook) pidAt(id node.ID, address string) *actor.PID {
+	pid := actor.NewPID(b.self.Address, process.MemberName(b.cfg.Group, id))
+	if _, here := b.system.ProcessRegistry.GetLocal(pid.Id); here {
+		return pid
+	}
+	if pid.Address = address; pid.Address == "" || b.self.Address == process.LocalAddress {
+		return nil
+	}
+	return pid
+}
+
+// reachesLeader reports whether the member knows a leader and has a connection to it.
+func (b *addressBook) reachesLeader() bool {
+	leader := b.node.Leader()
+	return leader != node.None && !slices.Contains(b.unreachable, leader)
+}
+
+// ownChange returns the request that records the address of this member if it has moved, or nil.
+func (b *addressBook) ownChange() *request.Request {
+	transport, hasAddress := b.cfg.Transport.(node.AddressedTransport)
+	if !hasAddress || !b.isIn(b.node.Configuration()) || b.node.Leader() == node.None ||
+		b.addressOf(b.cfg.ID) == transport.Address() {
+		return nil
+	}
+	return &request.Request{Kind: request.Change, Change: &node.AddMember{
+		ID: b.cfg.ID, Address: transport.Address(), Incarnation: b.node.Status().Incarnation,
+	}}
+}
+
+// configuration returns the newest configuration, with the addresses at which this member looks for
+// the others. All members may have moved since the configuration was written.
+func (b *addressBook) configuration() node.Configuration {
+	c := b.node.Configuration()
+	c.Members = slices.Clone(c.Members)
+	for i, m := range c.Members {
+		c.Members[i].Address = b.addressOf(m.ID)
+	}
+	return c
+}
+
+func (b *addressBook) addressOf(id node.ID) string {
+	m, ok := b.node.Configuration().Member(id)
+	if !ok && b.node.Role() == node.Leader {
+		m, _ = node.Configuration{Members: b.removed}.Member(id)
+	}
+	return cmp.Or(b.moved[loggedAddress{ID: id, Address: m.Address}], m.Address)
+}
+
+// setReachable records that a member was heard from.
+func (b *addressBook) setReachable(peer node.ID) {
+	b.unreachable = slices.DeleteFunc(b.unreachable, func(id node.ID) bool { return id == peer })
+}
+
+// setUnreachable records that the transport has lost the connection to a member.
+func (b *addressBook) setUnreachable(peer node.ID) {
+	_, isMember := b.node.Configuration().Member(peer)
+	if isMember && !slices.Contains(b.unreachable, peer) {
+		b.unreachable = append(b.unreachable, peer)
+	}
+}
+
+// membershipChanged drops the moves that the configuration has recorded.
+func (b *addressBook) membershipChanged() {
+	peers := b.node.Status().Peers
+	b.removed = slices.DeleteFunc(slices.Concat(b.linked, b.removed), func(m node.Member) bool {
+		return !slices.ContainsFunc(peers, func(p node.PeerStatus) bool {
+			return p.ID == m.ID && p.Removed
+		})
+	})
+	maps.DeleteFunc(b.moved, func(old loggedAddress, _ string) bool {
+		m, _ := b.node.Configuration().Member(old.ID)
+		return m.Address != old.Address
+	})
+	b.configureLink() // an older configuration may be committed now
+}
+
+// move records the new address of a member.
+func (b *addressBook) move(m node.Member, address string) {
+	b.moved[loggedAddress{ID: m.ID, Address: m.Address}] = address
+	b.configureLink()
+}
+
+// configureLink passes the members with their current addresses to the transport.
+func (b *addressBook) configureLink() {
+	c := b.configuration()
+	if !b.isIn(c) && b.node.Status().Group == 0 {
+		// A new member catches up. Its leader may have had another address or system back then.
+		c = node.Configuration{}
+	}
+	b.linked = c.Members
+	b.link.Configure(c)
+	b.updateConnectivity()
+	transport, hasAddress := b.cfg.Transport.(node.AddressedTransport)
+	own, isMember := c.Member(b.cfg.ID)
+	b.hasMoved = hasAddress && isMember && own.Address != transport.Address()
+}
+
+// A connectivityLink is a [node.Link] that knows the connections to the other members' processes.
+type connectivityLink interface {
+	Disconnected() uint64
+	Listening() uint64
+}
+
+func (b *addressBook) updateConnectivity() {
+	if link, ok := b.link.(connectivityLink); ok {
+		b.disconnected, b.listening.Members = link.Disconnected(), link.Listening()
+	}
+}

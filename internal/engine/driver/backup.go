@@ -1,0 +1,73 @@
+package driver
+
+import (
+	"cmp"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/contract/stream"
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/transfer"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// backups reads snapshots for clients.
+type backups struct {
+	*core
+	publishedStatus *publishedStatus
+	streams         *backupStreams
+
+	readers transfer.Readers
+	// reads counts the parts that are being read for clients. Any goroutine uses it.
+	reads atomic.Int64
+}
+
+// snapshotReadsMax limits the parts that are being read for clients.
+const snapshotReadsMax = 64
+
+// startSnapshotRead answers on another goroutine, because the disk may be slow. It is safe for
+// concurrent use.
+func (b *backups) startSnapshotRead(m *raftpb.ReadSnapshot, sender *actor.PID) {
+	if b.reads.Add(1) > snapshotReadsMax {
+		b.reads.Add(-1)
+		b.rejectSender(sender, reject.WithTag(reject.Overloaded("too many backups at once"), m.Tag))
+		return
+	}
+	go func(m *raftpb.ReadSnapshot) {
+		defer b.reads.Add(-1)
+		async.Send(b.system, sender, b.readSnapshot(m))
+	}(proto.CloneOf(m))
+}
+
+func (b *backups) readSnapshot(m *raftpb.ReadSnapshot) (reply any) {
+	if b.isOutvoted.Load() {
+		return reject.WithTag(reject.New(raftpb.Code_FAILED_PRECONDITION,
+			raftpb.Outcome_NOT_APPLIED,
+			"this member has another state than a majority of the voters: back up another"), m.Tag)
+	}
+	if m.Index == stream.BackupIndex {
+		return b.streams.read(m)
+	}
+	latest := b.publishedStatus.latestSnapshot()
+	index := cmp.Or(node.Index(m.Index), latest.Index)
+	storage := damageReportingStorage{b.storage, b.mailbox}
+	meta, size, data, err := b.readers.Read(storage, latest, index, m.Offset, m.PartBytes)
+	switch {
+	case err != nil && b.publishedStatus.latestSnapshot().Index != latest.Index:
+		return b.readSnapshot(m) // a newer one has just replaced it
+	case err != nil:
+		rejected := reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED, "%v",
+			err)
+		return reject.WithTag(rejected, m.Tag)
+	}
+	return &raftpb.SnapshotPart{
+		Index: uint64(meta.Index), Term: uint64(meta.Term), TimeUnixNano: meta.Time,
+		Configuration:      meta.Configuration.Encode(),
+		ConfigurationIndex: uint64(meta.ConfigurationIndex),
+		Size:               size, Offset: m.Offset, Data: data, Tag: m.Tag,
+	}
+}

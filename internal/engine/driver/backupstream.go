@@ -1,0 +1,123 @@
+package driver
+
+import (
+	"errors"
+	"sync"
+
+	"example.com/raftactor/internal/contract/stream"
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/transfer"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// backupStreams serves backups while the disk has no room for a snapshot. The machine writes its
+// next snapshot to the client instead, for one client at a time. It is safe for concurrent use.
+type backupStreams struct {
+	*core
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// latest is the newest stream, or nil. isWaiting: it waits for the machine's next snapshot.
+	latest    *transfer.Stream
+	isWaiting bool
+}
+
+var errStreamBusy = errors.New("the member is busy with another snapshot")
+
+// read returns the reply to a request for a part of a stream. It waits for the machine.
+func (b *backupStreams) read(m *raftpb.ReadSnapshot) (reply any) {
+	var meta node.SnapshotMeta
+	var part stream.Part
+	s, err := b.streamFor(m)
+	if err == nil {
+		if m.Offset == stream.BackupEnd {
+			s.Release()
+		}
+		meta, part, err = s.Read(stream.Request{
+			Offset: m.Offset, Bytes: m.PartBytes, Done: m.DoneOffset,
+		})
+	}
+	if errors.Is(err, errStreamBusy) {
+		return reject.WithTag(reject.Overloaded(err.Error()), m.Tag)
+	}
+	if err != nil {
+		rejected := reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED, "%v",
+			err)
+		return reject.WithTag(rejected, m.Tag)
+	}
+	size := m.Offset + int64(len(part.Data))
+	if !part.IsLast {
+		size++ // at least
+	}
+	return &raftpb.SnapshotPart{
+		Index: uint64(meta.Index), Term: uint64(meta.Term), TimeUnixNano: meta.Time,
+		Configuration:      meta.Configuration.Encode(),
+		ConfigurationIndex: uint64(meta.ConfigurationIndex),
+		Size:               size, Offset: m.Offset, Data: part.Data, Tag: m.Tag,
+	}
+}
+
+// streamFor returns the stream of a request. For a new one, it requests a snapshot.
+func (b *backupStreams) streamFor(m *raftpb.ReadSnapshot) (*transfer.Stream, error) {
+	b.mu.Lock()
+	stream := b.latest
+	isNew := stream == nil || stream.ID != m.Tag
+	switch {
+	case isNew && m.Offset != 0:
+		b.mu.Unlock()
+		return nil, errors.New("the snapshot is not being sent any more: start again")
+	case isNew && stream != nil && !stream.HasEnded():
+		b.mu.Unlock()
+		return nil, errStreamBusy
+	case isNew:
+		stream = transfer.NewStream(m.Tag)
+		b.latest, b.isWaiting = stream, true
+	}
+	b.mu.Unlock()
+	if isNew {
+		b.mailbox.PostUserMessage(&request.Request{
+			Kind: request.Snapshot, Timeout: request.TimeoutMax,
+			Responder: streamRequest{b, stream},
+		})
+	}
+	return stream, nil
+}
+
+// A streamRequest gets the reply to the request for a stream's snapshot.
+type streamRequest struct {
+	streams *backupStreams
+	stream  *transfer.Stream
+}
+
+// OnReply ends the stream. Either it has had its snapshot, or another snapshot has ended the
+// request, or the member stops.
+func (r streamRequest) OnReply(*request.Request, request.Reply) {
+	r.streams.mu.Lock()
+	defer r.streams.mu.Unlock()
+	if r.streams.latest == r.stream {
+		r.streams.isWaiting = false
+	}
+	r.stream.End(errStreamBusy)
+}
+
+// streamingStorage is the storage as the applier sees it.
+type streamingStorage struct {
+	node.Storage
+	streams *backupStreams
+}
+
+// CreateSnapshot returns the stream that waits for a snapshot, if there is one.
+func (s streamingStorage) CreateSnapshot(meta node.SnapshotMeta) (node.SnapshotWriter, error) {
+	b := s.streams
+	b.mu.Lock()
+	stream, isWaiting := b.latest, b.isWaiting
+	b.isWaiting = false
+	b.mu.Unlock()
+	if isWaiting {
+		return stream.Begin(meta), nil
+	}
+	return s.Storage.CreateSnapshot(meta)
+}

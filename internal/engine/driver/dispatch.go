@@ -1,0 +1,197 @@
+package driver
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A dispatcher decides where an admitted request goes.
+type dispatcher struct {
+	*core
+	validator       *validator
+	admitted        *admittedRequests
+	waiting         *waitingRequests
+	executor        *executor
+	held            *heldMessages
+	yielding        *yielding
+	rejecter        *rejecter
+	addresses       *addressBook
+	standing        *standing
+	outbox          *outbox
+	localReads      *localReads
+	pages           *pages
+	removalDetector *removalDetector
+
+	// The other fields belong to collect.go.
+
+	// leadsAlone: the member leads, and no other one writes to its store. isCollecting: the
+	// commands of this turn wait for the next batch.
+	leadsAlone, isCollecting bool
+	gatherer                 gatherer
+	// timer ends the wait of gathered commands at deadline, unless that is zero.
+	timer    *time.Timer
+	deadline time.Duration
+}
+
+// forward sends a request to the leader, or rejects it if there is none or if it must not be
+// forwarded.
+func (d *dispatcher) forward(c *request.Request) {
+	leader := d.node.Leader()
+	if c.NoForward || leader == 0 || leader == d.cfg.ID {
+		c.Reject(d.system, d.rejecter.notLeader())
+		return
+	}
+	c.Submitted, c.ForwardedTo = true, leader
+	d.admitted.accepted(c)
+	f := c.Forward(d.system, d.mailbox)
+	e := d.outbox.peerMessages.envelope(leader)
+	e.Forwards = append(e.Forwards, f)
+}
+
+// dispatch executes a request, forwards it to the leader, or holds it until that is possible.
+func (d *dispatcher) dispatch(c *request.Request) {
+	if d.standing.isSuperseded {
+		c.Reject(d.system,
+			reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, supersededDetail))
+		return
+	}
+	if p := d.standing.exclusion; p.GetKind() == raftpb.Problem_GROUP_CONFLICT &&
+		c.Class() != request.Administration {
+		c.Reject(d.system, notReadable("%s", p.Detail))
+		return
+	}
+	if !c.IsWrite() && d.isOutvoted.Load() {
+		c.Reject(d.system, reject.Outvoted(raftpb.Outcome_NOT_APPLIED))
+		return
+	}
+	// An entry of this term is applied before all entries of later leaders, or never (§3.6).
+	if c.IsFenced && (d.node.Role() != node.Leader || d.node.Term() != c.Term) {
+		c.Reject(d.system, reject.New(raftpb.Code_FENCED, raftpb.Outcome_NOT_APPLIED,
+			"member %d does not lead in term %d", d.cfg.ID, c.Term))
+		return
+	}
+	if rejected := d.validator.checkCommand(c); rejected != nil {
+		c.Reject(d.system, rejected)
+		return
+	}
+	if d.mustWait(c) {
+		d.waiting.hold(c)
+		return
+	}
+	if rejected := d.localReads.check(c); rejected != nil {
+		c.Reject(d.system, rejected)
+		return
+	}
+	d.waiting.number(c)
+	switch {
+	case c.Version > 0 && d.node.Leader() != 0 && !d.allowVersion(c.Version):
+		d.waiting.holdOrReject(c, d.versionRejection(c))
+	case c.IsForLeader() && d.node.Role() != node.Leader:
+		d.forward(c)
+	case c.Kind == request.Propose && d.isOutvoted.Load():
+		d.waiting.holdOrReject(c, outvotedLeader)
+	case d.yielding.takes(c):
+		d.yielding.hold(c)
+	case d.pages.takes(c):
+		d.pages.serve(c)
+	default:
+		d.executor.execute(c)
+	}
+}
+
+// allowVersion reports whether a command that needs a version may continue. A leader raises the
+// group's version for it, if it can.
+func (d *dispatcher) allowVersion(version uint32) bool {
+	if d.node.Role() != node.Leader {
+		return version <= d.node.ReachedVersion()
+	}
+	if version > d.node.Configuration().Version {
+		d.executor.step(&node.RequireVersion{Version: version})
+	}
+	return version <= d.node.Configuration().Version
+}
+
+// versionRejection returns the rejection of a command that allowVersion has held back.
+func (d *dispatcher) versionRejection(c *request.Request) *raftpb.Rejected {
+	if d.waiting.isVersionDue(c) {
+		return reject.ForNow(raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED,
+			"the leader cannot raise the group's version to %d during another change; try again",
+			c.Version)
+	}
+	return reject.ForNow(raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED,
+		"the command needs version %d, and the group has version %d: upgrade all members; %s",
+		c.Version, d.node.ReachedVersion(), absentMemberAdvice)
+}
+
+// mustWait reports whether a request has to wait for the machine, for a leader, for the next batch,
+// or for earlier requests.
+func (d *dispatcher) mustWait(c *request.Request) bool {
+	switch needsLeader := c.Class() != request.Administration && !c.AllowStale || c.IsForLeader(); {
+	case (c.Kind == request.Propose || c.AllowStale) && !d.validator.hasMachine,
+		c.Kind == request.Propose && d.isCollecting:
+		return true
+	case needsLeader && !d.addresses.reachesLeader():
+		return d.clock < d.waiting.until || c.IsPatient && !d.removalDetector.reported
+	default:
+		return c.IsOrdered() && len(d.waiting.returned) > 0
+	}
+}
+
+// dispatchWaiting dispatches the waiting requests again, if anything has changed.
+func (d *dispatcher) dispatchWaiting() {
+	w := d.waiting
+	if w.isEmpty() || d.isStopped() {
+		w.seen = waitState{}
+		return
+	}
+	status := d.node.Status()
+	state := waitState{
+		clock: d.clock, term: status.Term, commit: status.Commit,
+		isStarted: d.validator.hasMachine, isCollecting: d.isCollecting,
+	}
+	if d.addresses.reachesLeader() {
+		state.leader = status.Leader
+	}
+	if state == w.seen {
+		return
+	}
+	w.seen = state
+	mayReturn := func(c *request.Request) bool {
+		return c.IsOrdered() && c.ForwardedTo == state.leader && !c.Answered.Load()
+	}
+	if state.leader != node.None && (d.clock-w.returnedAt >= returnTicksMax ||
+		!slices.ContainsFunc(d.admitted.open, mayReturn)) {
+		w.requeue()
+	}
+	held := w.held
+	w.held, w.spare = w.spare, nil
+	for _, c := range held {
+		if !c.Answered.Load() {
+			d.dispatch(c)
+		}
+	}
+	clear(held)
+	w.spare = held[:0]
+}
+
+// waitCause returns the reason why requests wait.
+func (d *dispatcher) waitCause() string {
+	switch {
+	case !d.validator.hasMachine:
+		return "newMachine has not returned"
+	case d.node.Leader() == node.None:
+		return d.rejecter.notLeader().Detail
+	case d.isCollecting:
+		return "earlier commands are not committed yet"
+	case len(d.waiting.returned) > 0:
+		return d.waiting.returned[0].Rejected.Detail
+	default:
+		return fmt.Sprintf("member %d leads, and has not accepted the request", d.node.Leader())
+	}
+}

@@ -1,0 +1,188 @@
+package driver
+
+import (
+	"errors"
+
+	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// An executor runs the requests that this member handles itself.
+type executor struct {
+	*core
+	step      func(node.Event) []node.Action
+	admitted  *admittedRequests
+	waiting   *waitingRequests
+	queries   *queries
+	snapshots *ownSnapshots
+	feed      *applierFeed
+	rejecter  *rejecter
+	time      *commandTime
+	diskRoom  *diskRoom
+
+	// turnProposals are the proposals of the turn, and stepRequests are the requests for the event
+	// of the current step.
+	turnProposals, stepRequests []*request.Request
+	// transfer is the request that waits for the end of a leadership transfer.
+	transfer *request.Request
+	propose  node.Propose // reused
+
+	rollCalls rollCalls
+	streams   commandStreams
+	evictions evictions
+}
+
+// execute starts a request that this member handles itself.
+func (e *executor) execute(c *request.Request) {
+	switch c.Kind {
+	case request.Propose, request.OpenSession:
+		command := c.Payload
+		if c.Kind == request.OpenSession {
+			command = e.openingEntry(e.cfg.SessionsMax)
+		}
+		if rejected := e.diskRoom.take(command, len(e.turnProposals) == 0); rejected != nil {
+			c.Reject(e.system, rejected)
+			return
+		}
+		// This check comes last, so that all commands that fail anyway do so in one round trip.
+		if !e.streams.allows(c.Order, e.node.Term()) {
+			c.Reject(e.system, outOfOrder)
+			return
+		}
+		e.streams.add(c.Order, e.cfg.SessionsMax)
+		c.Submitted = true
+		e.turnProposals = append(e.turnProposals, c)
+		e.propose.Commands = append(e.propose.Commands, command)
+	case request.Query, request.Ready:
+		if c.AllowStale {
+			e.passToApplier(c, c.MinIndex, 0)
+		} else {
+			e.queries.pending = append(e.queries.pending, c)
+		}
+	case request.Snapshot:
+		e.snapshots.take(c)
+	default:
+		if c.Kind == request.Transfer && e.transfer == nil {
+			e.transfer = c
+		}
+		e.stepRequests, c.Submitted = []*request.Request{c}, true
+		before := e.node.Configuration()
+		e.step(e.rollCalls.eventOf(c, e.diskRoom))
+		e.stepRequests = nil
+		if c.IsOfDeletion {
+			e.reportDeletion(before)
+		}
+	}
+}
+
+// reportDeletion notifies the keeper if a step of a deletion has removed a member.
+func (e *executor) reportDeletion(before node.Configuration) {
+	now := e.node.Status()
+	event := keeper.RemovedForDeletion{
+		GroupID: keeper.PublicGroupID(now.Group), Index: uint64(now.ConfigurationIndex),
+		Remaining: len(now.Configuration.Members),
+	}
+	for _, m := range before.Members {
+		if m.Address != "" {
+			event.Addresses = append(event.Addresses, m.Address)
+		}
+	}
+	if event.Remaining < len(before.Members) {
+		e.notify(event)
+	}
+}
+
+// submitProposals passes all proposals of the turn to the node as one event.
+func (e *executor) submitProposals() {
+	e.evictIfDue()
+	if len(e.turnProposals) == 0 {
+		return
+	}
+	e.propose.Time, e.stepRequests = e.time.now(), e.turnProposals
+	e.step(&e.propose)
+	e.stepRequests = nil
+	clear(e.propose.Commands)
+	e.propose.Commands = e.propose.Commands[:0]
+	clear(e.turnProposals)
+	e.turnProposals = e.turnProposals[:0]
+}
+
+// passToApplier passes a request to the applier, which replies when it has applied index. For a
+// command, that is the index of its entry, which has the term.
+func (e *executor) passToApplier(c *request.Request, index node.Index, term node.Term) {
+	c.Index, c.Term, c.AtApplier = index, term, true
+	e.admitted.accepted(c)
+	if c.Kind == request.Propose {
+		e.feed.work.AddEarly(c)
+	} else {
+		e.feed.work.Add(c)
+	}
+}
+
+func (e *executor) onRejected(a *node.Rejected) {
+	if errors.Is(a.Err, node.ErrNothingToSnapshot) {
+		return // the requests wait for the snapshot in progress
+	}
+	if e.stepRequests == nil {
+		return // an eviction has no request
+	}
+	rejected := e.rejecter.rejection(a.Err)
+	if rejected.Code == raftpb.Code_OVERLOADED {
+		e.admitted.usage[request.Proposals].Reject(e.clock)
+	}
+	for _, c := range e.stepRequests[a.Offset:][:a.Count] {
+		if c == e.transfer {
+			e.transfer = nil
+		}
+		e.streams.takeBack(c.Order)
+		if e.rollCalls.hold(c, a.Err, e.waiting) {
+			continue
+		}
+		if lack, isResult := lackOf(a.Err); isResult && c.Kind == request.StopCheck {
+			c.Answer(e.system, request.Reply{Lack: lack})
+		} else {
+			e.waiting.holdOrReject(c, rejected)
+		}
+	}
+}
+
+func (e *executor) transferEnded(a *node.TransferEnded) {
+	c := e.transfer
+	e.transfer = nil
+	switch {
+	case c == nil: // no request waits
+	case a.Err != nil:
+		c.Reject(e.system, e.rejecter.rejection(a.Err))
+	default:
+		c.Answer(e.system, request.Reply{})
+	}
+}
+
+// onAccepted passes the requests whose entries are in the log to the applier.
+func (e *executor) onAccepted(a *node.Accepted) {
+	if e.stepRequests == nil {
+		return // an eviction has no request
+	}
+	for i, c := range e.stepRequests[a.Offset:][:a.Count] {
+		e.passToApplier(c, a.First+node.Index(i), a.Term)
+	}
+}
+
+// onReadReady passes the queries that have their read index to the applier. One that only waits
+// for the machine needs no applier if the machine is there.
+func (e *executor) onReadReady(a *node.ReadReady) {
+	applied := e.feed.machineApplied()
+	for _, c := range e.queries.takeConfirmed(a.ID) {
+		index := max(a.Index, c.MinIndex)
+		if rejected := e.diskRoom.rejectRead(c, a.Index); rejected != nil {
+			c.Reject(e.system, rejected)
+		} else if c.Kind == request.Ready && applied >= max(index, e.feed.startIndex) {
+			e.admitted.accepted(c)
+			c.Answer(e.system, request.Reply{Index: applied})
+		} else {
+			e.passToApplier(c, index, 0)
+		}
+	}
+}

@@ -1,0 +1,160 @@
+package driver
+
+import (
+	"time"
+
+	"example.com/raftactor/actor/event"
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// peerFaults reports invalid messages from peers.
+type peerFaults struct {
+	*core
+
+	// faults has the time of the last report for each fault of a peer, in ticks.
+	faults map[peerFault]int64
+	// conflicts has the last time when each peer contradicted this member's group, in ticks.
+	conflicts map[peerFault]int64
+	// isFromLeader: the message of the present step is one that only a leader sends.
+	isFromLeader bool
+}
+
+// A peerFault is a kind of fault of one peer.
+type peerFault struct {
+	peer  node.ID
+	fault node.Violation
+	// address is set for a member of another group whose messages do not reach the node.
+	address string
+	// isUndecided is set with an address while this member has no group, so that may be its own.
+	isUndecided bool
+	// isContradicted is set if the peer leads, and lacks entries that this member has committed.
+	isContradicted bool
+}
+
+// faultInterval is the time between two reports of the same fault, and the time after which a
+// problem is resolved.
+const faultInterval = time.Minute
+
+// faultsMax limits the size of peerFaults.faults: a sender can name any member.
+const faultsMax = 1024
+
+// namesakeSilence is the silence after which the conflict of a [namesakeHeard] ends. A leader
+// contacts each of its members several times in that time.
+const namesakeSilence = 3 * config.IdleHeartbeatInterval
+
+// reportFault reports an invalid message from a peer.
+func (f *peerFaults) reportFault(a *node.ProtocolViolation) {
+	key := peerFault{peer: a.Peer, fault: a.Kind}
+	key.isContradicted = a.Kind == node.ConflictingEntry && f.isContradicted()
+	f.report(key, a.Detail)
+}
+
+func (f *peerFaults) isContradicted() bool {
+	return f.node.Status().ContradictedBy != node.None
+}
+
+// reportNamesake reports a member of another group.
+func (f *peerFaults) reportNamesake(n namesakeHeard) {
+	key := namesakeFault(n.id, n.address, f.node.Status().Group == 0)
+	whose := "another group of this name"
+	if key.isUndecided {
+		whose = "a group that this member's options do not name"
+	}
+	f.report(key, "it runs at "+n.address+", in "+whose+", and this member ignores its messages")
+}
+
+func namesakeFault(peer node.ID, address string, isUndecided bool) peerFault {
+	return peerFault{peer: peer, fault: node.OtherGroup, address: address, isUndecided: isUndecided}
+}
+
+// report reports a fault. It also publishes an event if the peer belongs to another group,
+// contradicts committed entries, or leads with an old copy of its storage.
+func (f *peerFaults) report(key peerFault, detail string) {
+	isConflict := key.fault == node.OtherGroup || key.fault == node.ConflictingEntry ||
+		key.fault == node.CopiedStorage && f.isFromLeader && f.node.Leader() == node.None
+	if _, isKnown := f.conflicts[key]; isConflict && !isKnown {
+		delete(f.faults, key) // it may have been a lesser fault so far
+	}
+	if isConflict {
+		if f.conflicts == nil || len(f.conflicts) == faultsMax {
+			f.conflicts = map[peerFault]int64{}
+		}
+		f.conflicts[key] = f.clock
+	}
+	if last, ok := f.faults[key]; ok && f.clock-last < int64(f.cfg.Ticks(faultInterval)) {
+		return
+	}
+	if f.faults == nil || len(f.faults) == faultsMax {
+		f.faults = map[peerFault]int64{}
+	}
+	f.faults[key] = f.clock
+	if !isConflict {
+		f.logger.Warn("invalid message from a peer", "peer", uint64(key.peer), "fault",
+			key.fault.String(), "detail", detail)
+		return
+	}
+	f.logger.Error("a peer contradicts this member's group; this member keeps its data", "peer",
+		uint64(key.peer), "detail", detail)
+	remedy := "if the other group lists this member by mistake, remove the member there; to move " +
+		"a member to another group, start it with another, empty directory, and an address of " +
+		"that group in Join"
+	switch {
+	case key.isUndecided:
+		remedy = "if that is its group, add " + key.address + " to Join, and restart this " +
+			`member; if not, see "Two groups of one name" in docs/programming/groups.md`
+	case key.fault == node.CopiedStorage:
+		remedy = "it leads with an old copy of its directory, and may lack committed entries: " +
+			"stop this member now, and keep the directory, before it follows that leader"
+	case key.isContradicted:
+		remedy = "it leads without entries that this member has committed, so this member serves " +
+			"no requests: keep the directory, which may have the only copy of them"
+	case key.fault == node.ConflictingEntry:
+		remedy = "committed entries were lost elsewhere, by members with emptied or old " +
+			"directories: keep the directory of the member that has them"
+	}
+	f.problems.report(raftpb.Problem_GROUP_CONFLICT, uint64(key.peer),
+		"member %d contradicts this group: %s; %s", key.peer, detail, remedy)
+	f.publish(&event.GroupConflict{
+		Group: f.cfg.Group, Member: f.cfg.ID, Peer: key.peer, Detail: detail,
+	})
+}
+
+// onMessage ends the conflicts with a peer that is in this group now.
+func (f *peerFaults) onMessage(m node.Message, address string) {
+	_, isHeartbeat := m.(*node.Heartbeat)
+	_, hasEntries := m.(*node.AppendEntries)
+	f.isFromLeader = isHeartbeat || hasEntries
+	h := m.Head()
+	if len(f.conflicts) > 0 && h.Group == f.node.Status().Group {
+		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup})
+		f.endConflict(namesakeFault(h.From, address, false))
+		f.endConflict(namesakeFault(h.From, address, true))
+	}
+}
+
+// tick ends the conflicts with peers that have fallen silent. A contradiction outlasts a silence.
+func (f *peerFaults) tick() {
+	for key, last := range f.conflicts {
+		silence := faultInterval
+		if key.address != "" {
+			silence = namesakeSilence
+		}
+		isOver := f.clock-last >= int64(f.cfg.Ticks(silence))
+		if key.isContradicted {
+			isOver = !f.isContradicted()
+		}
+		if isOver {
+			f.endConflict(key)
+		}
+	}
+}
+
+func (f *peerFaults) endConflict(key peerFault) {
+	delete(f.conflicts, key)
+	delete(f.faults, key) // so that a new conflict is reported at once
+	if len(f.conflicts) == 0 {
+		f.problems.resolve(raftpb.Problem_GROUP_CONFLICT)
+	}
+}

@@ -1,0 +1,154 @@
+package driver
+
+import (
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/logread"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/node"
+)
+
+// An applierFeed supplies the applier with work.
+type applierFeed struct {
+	*core
+	streams *backupStreams
+	fail    func(error)
+	hub     *subscribe.Hub
+	history *history
+	// runner has the applier's goroutine.
+	runner *process.Dispatcher
+
+	// skips is shared with the applier.
+	skips apply.Skips
+	// work is that of the current turn.
+	work *apply.Work
+	// sentCount counts the items of earlier turns, and finishedCount those that the applier has
+	// done.
+	sentCount     uint64
+	finishedCount atomic.Uint64
+	// applier is the process, so that messages need no search in the registry.
+	applier   actor.Process
+	logReader *actor.PID
+	// restoreIndex is the index of the newest snapshot that the machine must restore. The applier
+	// reads it.
+	restoreIndex atomic.Uint64
+	// isLeader and isSnapshotAwaited are for the applier, too.
+	isLeader, isSnapshotAwaited atomic.Bool
+	// hasRestore reports that the work restores a snapshot. Such work waits for the sync heldSeq:
+	// after a crash, a durable machine must not be ahead of the log.
+	hasRestore bool
+	heldSeq    uint64
+	// startIndex is the end of the log at the start. A durable machine is not ahead of it.
+	startIndex node.Index
+}
+
+// start spawns the applier and the reader of the log.
+func (f *applierFeed) start(children *children, newMachine func() machine.Machine) {
+	lastIndex := f.storage.Log().LastIndex()
+	f.startIndex = lastIndex
+	for _, index := range f.cfg.Skip {
+		f.skips.Add(index)
+		f.work.Add(&apply.Compare{Subject: node.SubjectSkipped, Index: index})
+	}
+	applier := children.spawnChild("applier", func() actor.Actor {
+		return apply.New(apply.Config{
+			Storage:    stallReportingStorage{streamingStorage{f.storage, f.streams}, f.mailbox},
+			NewMachine: newMachine, System: f.system, Member: f.self,
+			Stats: &f.stats, Logger: f.logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
+			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.ChecksumEntries,
+			Group: f.cfg.Group, Skip: f.cfg.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
+			LastIndex: lastIndex,
+			ChildProps: func(owner *actor.PID, producer actor.Producer) *actor.Props {
+				return criticalChildProps(f.cfg, owner, producer)
+			},
+			IsSnapshotAwaited: &f.isSnapshotAwaited, FinishedCount: &f.finishedCount,
+			IsOutvoted: &f.isOutvoted, IsHalted: &f.isHalted, OnApplied: f.witness(),
+			History: machineHistory{f.history, f.hub},
+		})
+	}, actor.WithDispatcher(f.runner))
+	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)
+	f.logReader = children.spawnChild("reader", func() actor.Actor {
+		return &logread.Reader{Storage: f.storage, Member: f.self}
+	})
+}
+
+// witness returns the function that passes results to a simulation, or nil.
+func (f *applierFeed) witness() func(machine.Command, []byte) {
+	onApplied := persystem.EdgesOf(f.system).OnApplied
+	if onApplied == nil {
+		return nil
+	}
+	return func(c machine.Command, result []byte) {
+		onApplied(persystem.Applied{
+			Group: f.cfg.Group, Version: f.cfg.Version,
+			Index: uint64(c.Index), Term: uint64(c.Term), TimeUnixNano: c.Time.UnixNano(),
+			Command: c.Data, Result: result,
+		})
+	}
+}
+
+// flush sends the work to the applier.
+func (f *applierFeed) flush(syncs *heldMessages) {
+	if f.hasRestore {
+		f.hasRestore, f.heldSeq = false, syncs.requested
+	}
+	w := f.work
+	if !w.IsDue() || syncs.completed < f.heldSeq {
+		return
+	}
+	f.isLeader.Store(f.node.Role() == node.Leader)
+	f.work = apply.NewWork()
+	f.sentCount += uint64(len(w.Items))
+	f.applier.SendUserMessage(nil, w)
+}
+
+// finished returns the number of items that the applier has done. It is safe for concurrent use.
+func (f *applierFeed) finished() node.Index { return node.Index(f.finishedCount.Load()) }
+
+// due returns the number of items that the applier has got, or gets at the end of this turn.
+func (f *applierFeed) due() node.Index {
+	if f.work.IsDue() {
+		return node.Index(f.sentCount + uint64(len(f.work.Items)))
+	}
+	return node.Index(f.sentCount)
+}
+
+// readEntries reads entries that are not in memory. The applier does so for the machine, and the
+// logread.Reader for other members.
+func (f *applierFeed) readEntries(a *node.ReadEntries) {
+	read := &logread.Request{Requester: a.Requester, Lo: a.Lo, Hi: a.Hi, BytesMax: a.BytesMax}
+	if a.Requester == f.cfg.ID {
+		f.work.Add(read)
+		return
+	}
+	async.Post(f.system, f.logReader, read)
+}
+
+// machineApplied returns the index that the machine has applied, or zero before it has restored its
+// snapshot. It is safe for concurrent use.
+func (f *applierFeed) machineApplied() node.Index {
+	if f.stats.IsRestoring.Load() {
+		return 0
+	}
+	return node.Index(f.hub.Applied.Load())
+}
+
+// restore has the machine restore a snapshot, and skip older ones.
+func (f *applierFeed) restore(meta node.SnapshotMeta) {
+	f.restoreIndex.Store(uint64(meta.Index))
+	log := f.storage.Log()
+	m := &apply.RestoreSnapshot{Meta: meta, First: log.FirstIndex()}
+	if m.First <= meta.Index {
+		// after an error, the applier reads them from the disk if it needs them
+		m.InMemory, _ = log.Entries(m.First, meta.Index+1, node.Unlimited)
+	}
+	f.work.Add(m)
+	f.hasRestore = true
+}

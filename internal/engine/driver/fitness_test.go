@@ -1,0 +1,57 @@
+package driver
+
+import (
+	"testing"
+	"time"
+
+	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+func TestALeaderWhoseMachineHangsHandsOver(t *testing.T) {
+	f, leader := actortest.NewGroup(t)
+	f.Held[process.MemberName("g", leader)+"/applier"] = true
+	f.Propose(leader, "a")
+	f.Pass(int(1200 * time.Millisecond / actortest.Step))
+	if s := f.Status(leader); s.Role == raftpb.Status_LEADER ||
+		s.UnfitReason != causeMachineStalled {
+		t.Fatalf("got %v, want a follower with the cause", s)
+	}
+	f.Apply(f.Leader(), "b")
+	clear(f.Held)
+	f.Pass(5)
+	if got := f.Status(leader).UnfitReason; got != stall.cause() {
+		t.Errorf("got the cause %q, want %q", got, stall.cause())
+	}
+	f.Pass(int(5 * time.Second / actortest.Step))
+	if got := f.Status(leader).UnfitReason; got != "" {
+		t.Errorf("got the cause %q, want none", got)
+	}
+}
+
+func TestASpawnedMemberLeadsByItsPriority(t *testing.T) {
+	f := actortest.NewFixture(t, 1, 2, 3)
+	f.Configure = func(c *config.Config) { c.Priority = []int{node.NeverLeads, 7, 3}[c.ID-1] }
+	f.SpawnFounders()
+	f.Elect()
+	f.Pass(10)
+	if got := f.Leader(); got != 2 {
+		t.Errorf("got the leader %d, want 2", got)
+	}
+}
+
+// The ticks of a suspension, or of a shortage of CPU, arrive together.
+func TestLostTimeStallsNoMember(t *testing.T) {
+	f, leader := actortest.NewGroup(t)
+	f.Held[process.MemberName("g", leader)+"/applier"] = true
+	f.Propose(leader, "a")
+	f.Settle()
+	f.Clock.Advance(time.Minute)
+	f.Settle()
+	if s := f.Status(leader); s.Role != raftpb.Status_LEADER || s.UnfitReason != "" {
+		t.Errorf("got %v, want a fit leader", s)
+	}
+}

@@ -1,0 +1,49 @@
+package driver
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/raftpb"
+)
+
+// inlineRequests answers the requests that need no turn. It is safe for concurrent use.
+type inlineRequests struct {
+	*core
+	hub      *subscribe.Hub
+	backups  *backups
+	reporter *statusReporter
+}
+
+// handle handles requests that need no turn, on the sender's goroutine. Those from before the
+// start are handled in the first turn.
+func (in *inlineRequests) handle(message any, sender *actor.PID) bool {
+	if _, isOfClient := message.(*request.Request); isOfClient {
+		return false
+	}
+	if request.IsNil(message) {
+		in.rejectSender(sender, reject.Invalid("%T is nil", message))
+		return true
+	}
+	if m, ok := message.(*raftpb.ReadSnapshot); ok {
+		in.backups.startSnapshotRead(m, sender)
+		return true
+	}
+	m, ok := message.(*raftpb.GetStatus)
+	if !ok {
+		return in.hub.HandleInline(message, sender)
+	}
+	if status := in.reporter.status(); status != nil {
+		status.Tag = m.Tag
+		if m.Details {
+			in.reporter.addDetails(status)
+		}
+		async.Send(in.system, sender, status)
+	} else {
+		in.rejectSender(sender, reject.WithTag(reject.Stopped(raftpb.Outcome_NOT_APPLIED), m.Tag))
+	}
+	return true
+}

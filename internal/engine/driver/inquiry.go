@@ -1,0 +1,113 @@
+package driver
+
+import (
+	"math"
+	"time"
+
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/node"
+)
+
+// Different results prove nothing: equal sets or maps may have different bytes, and gob numbers its
+// types anew in each process. Only the states can show that a member is wrong, but members hash a
+// large state rarely, and a leader may never do so. A member that needs a comparison therefore asks
+// the leader for one. The leader names the end of its log, which no member has passed and all will
+// reach, and all members hash their states there.
+
+const (
+	// proofWait is the time for which a member asks for a comparison of states, in addition to the
+	// time that hashes are known to take.
+	proofWait = 3 * time.Second
+	// inquiryTimeDivisor limits the hashes for results that differ all the time to 1 % of the time.
+	inquiryTimeDivisor = 100
+)
+
+// An inquiry is a member's need for a comparison of states out of turn. Its times are in ticks.
+type inquiry struct {
+	// index is the lowest one at which a comparison helps, or zero if the member needs none.
+	index    node.Index
+	deadline int64
+	// askAt is the time of the next request to the leader.
+	askAt int64
+}
+
+// inquire has the members compare their states at an index or after it, unless they have done so.
+func (c *comparisons) inquire(index node.Index) {
+	if c.inquiry.index != 0 || index <= c.judgedAt {
+		return
+	}
+	askAt := max(c.clock, c.quietUntil)
+	c.inquiry = inquiry{index: index, askAt: askAt, deadline: askAt + c.proofTicks()}
+}
+
+// endInquiry also delays the next one, because results in a random order differ in each block.
+func (c *comparisons) endInquiry() {
+	if c.inquiry.index != 0 {
+		c.inquiry, c.quietUntil = inquiry{}, c.clock+c.inquiryInterval()
+	}
+}
+
+// advanceInquiry asks the leader for a comparison. After the deadline, only an outvoted member goes
+// on asking, and rarely.
+func (c *comparisons) advanceInquiry() {
+	q := &c.inquiry
+	if q.index == 0 {
+		return
+	}
+	isLate := c.clock >= q.deadline
+	if isLate && !c.isOutvoted.Load() {
+		c.endInquiry()
+		return
+	}
+	leader := c.node.Leader()
+	if !c.canHash() || leader == node.None || c.clock < q.askAt {
+		return
+	}
+	q.askAt = c.clock + c.attemptTicks()
+	if isLate {
+		q.askAt += c.inquiryInterval()
+	}
+	if leader == c.cfg.ID {
+		c.demandHashes()
+	} else {
+		c.send(leader, node.Comparison{Subject: node.SubjectHashRequest})
+	}
+}
+
+// ticksUntilInquiryIsDue keeps a member awake until the deadline of its inquiry.
+func (c *comparisons) ticksUntilInquiryIsDue() int64 {
+	if c.clock >= c.inquiry.deadline {
+		return math.MaxInt64
+	}
+	return min(c.inquiry.askAt, c.inquiry.deadline) - c.clock
+}
+
+// attemptTicks lets all members finish a hash. One that is still busy would miss the next index.
+func (c *comparisons) attemptTicks() int64 { return int64(c.cfg.Ticks(repeatInterval + c.cost)) }
+
+func (c *comparisons) proofTicks() int64 { return int64(c.cfg.Ticks(proofWait + 3*c.cost)) }
+
+func (c *comparisons) inquiryInterval() int64 {
+	return int64(c.cfg.Ticks(inquiryTimeDivisor * c.cost))
+}
+
+// demandHashes has all members hash their states at the end of the leader's log. Several members
+// notice the same difference, and one comparison serves them all.
+func (c *comparisons) demandHashes() {
+	if c.node.Role() != node.Leader || c.clock < c.demandAt {
+		return
+	}
+	c.demandAt = c.clock + c.attemptTicks()
+	index := c.node.Status().LastIndex
+	c.sendToAll(node.Comparison{Subject: node.SubjectHashRequest, Index: index})
+	c.hashOnDemand(index)
+}
+
+// hashOnDemand sends the hash at an index to all members: one that has restarted lacks it again.
+func (c *comparisons) hashOnDemand(index node.Index) {
+	if own := c.find(node.Comparison{Subject: node.SubjectState, Index: index}); own != nil {
+		c.sendToAll(own.Comparison)
+	} else {
+		c.feed.work.Add(&apply.Compare{Subject: node.SubjectHashRequest, Index: index})
+	}
+}

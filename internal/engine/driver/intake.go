@@ -1,0 +1,98 @@
+package driver
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/raftpb"
+)
+
+// The intake takes requests from the mailbox to the dispatcher.
+type intake struct {
+	*core
+	inline          *inlineRequests
+	validator       *validator
+	admitted        *admittedRequests
+	dispatcher      *dispatcher
+	publishedStatus *publishedStatus
+
+	// unprocessed are the remaining requests of the turn.
+	unprocessed []any
+}
+
+func (in *intake) handleRequests() {
+	for len(in.unprocessed) > 0 {
+		posted := in.unprocessed[0]
+		in.unprocessed = in.unprocessed[1:]
+		in.handleRequest(posted)
+	}
+}
+
+// handleRequest admits and dispatches a request, or rejects it. It may have an envelope.
+func (in *intake) handleRequest(posted any) {
+	_, message, sender := actor.UnwrapEnvelope(posted)
+	if in.inline.handle(message, sender) {
+		return // it arrived before Intercept was set
+	}
+	if _, ok := message.(*raftpb.GrantCredit); ok {
+		return // the subscription has ended
+	}
+	c := in.decodeRequest(message, sender, async.HeadersOf(posted))
+	if c == nil || c.Answered.Load() {
+		return // its client has canceled it
+	}
+	if in.isStopped() {
+		c.Reject(in.system, reject.Stopped(c.Outcome()))
+		return
+	}
+	if m, ok := message.(*raftpb.ChangeMembers); ok {
+		c.IsOfDeletion = keeper.DeletesGroup(m)
+	}
+	if m, ok := message.(interface{ GetGroupId() uint64 }); ok &&
+		m.GetGroupId() != 0 && m.GetGroupId() != in.publishedStatus.groupHash {
+		c.Reject(in.system, reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED,
+			"member %d belongs to another group of this name, or to none yet", in.cfg.ID))
+		return
+	}
+	if rejected := in.validator.validate(c); rejected != nil {
+		c.Reject(in.system, rejected)
+		return
+	}
+	if rejected := in.admitted.admit(c); rejected != nil {
+		c.Reject(in.system, rejected)
+		return
+	}
+	in.dispatcher.dispatch(c)
+}
+
+// decodeRequest decodes a request. It replies to an invalid one, and returns nil.
+func (in *intake) decodeRequest(
+	message any, sender *actor.PID, headers map[string]string,
+) *request.Request {
+	c, rejected := request.Decode(message, sender)
+	if f, ok := message.(*request.Forward); ok && rejected != nil {
+		in.stats.RecordRejected(rejected.Code)
+		f.OnReply(&request.Request{}, request.Reply{Rejected: rejected})
+		return nil
+	}
+	if rejected != nil {
+		if _, isRequest := message.(interface{ GetTimeoutMs() int64 }); isRequest && sender == nil {
+			in.sendDeadLetter(message)
+		}
+		in.stats.RecordRejected(rejected.Code)
+		async.Send(in.system, sender, async.WithHeaders(rejected, headers))
+		return nil
+	}
+	if c == nil {
+		return nil
+	}
+	c.RecordReceived(&in.stats)
+	c.EchoHeaders(in.system, headers)
+	if c.Sender == nil && c.Responder == nil {
+		c.Responder = (*nilSender)(in.core)
+	}
+	return c
+}

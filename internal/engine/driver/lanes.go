@@ -1,0 +1,59 @@
+package driver
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/logread"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/engine/transfer"
+	"example.com/raftactor/mailbox"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// classify returns the lane and the size of a message.
+func classify(message any) (lane mailbox.Lane, bytes int) {
+	switch m := message.(type) {
+	case *node.PeerEnvelope:
+		return mailbox.Peer, envelopeBytes(m)
+	case peerSilent, namesakeHeard:
+		return mailbox.Peer, envelopeBytes(&node.PeerEnvelope{})
+	case ticksPassed, compactionNeeded, peerUnreachable, *syncDone, *process.Failed,
+		*apply.Started, apply.Progressed, *apply.Restored, *apply.SnapshotEnded,
+		*apply.SnapshotDeferred, *apply.Found, *apply.TrialFailed, snapshotDamaged, snapshotStalled,
+		*logread.Result, *subscribe.LogRequest, *request.Returned, connectivityChanged,
+		*transfer.Sent, *transfer.Received, *memberStatus, *node.ResultChecksum, *apply.EvictionDue:
+		return mailbox.Control, 0
+	case *request.Request:
+		return mailbox.Request, m.Bytes()
+	case *request.Forward:
+		return mailbox.Request, m.Bytes()
+	case *raftpb.Propose:
+		return mailbox.Request, request.BytesMin + len(m.GetCommand())
+	case *raftpb.Query:
+		return mailbox.Request, request.BytesMin + len(m.GetPayload())
+	case *raftpb.GrantCredit: // it is handled inline
+		return mailbox.Request, request.BytesMin
+	case proto.Message:
+		return mailbox.Request, request.BytesMin + proto.Size(m)
+	default:
+		return mailbox.Request, request.BytesMin
+	}
+}
+
+// envelopeBytes returns the approximate size of an envelope in memory.
+func envelopeBytes(e *node.PeerEnvelope) int {
+	bytes := 128 * (1 + len(e.Messages))
+	if e.Chunk != nil {
+		bytes += len(e.Chunk.Data)
+	}
+	for _, m := range e.Messages {
+		if m, ok := m.(*node.AppendEntries); ok {
+			bytes += node.EntriesBytes(m.Entries)
+		}
+	}
+	return bytes
+}

@@ -1,0 +1,90 @@
+package driver
+
+import (
+	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// localReads decides whether a member may answer the local reads of a value. They need no leader,
+// and may be out of date. But a member begins with an empty machine, and passes through old states
+// while it applies its log, and a reader must not take these for the group's state.
+//
+// So the member rejects such reads until it has caught up with a leader once. Without a leader, it
+// is enough that the machine has all entries that the member knows to be committed. A rejection
+// names the cause, and lets a client in another process try the next member.
+type localReads struct {
+	*core
+	validator *validator
+	catchUp   *catchUp
+	feed      *applierFeed
+	standing  *standing
+
+	// hasBegun: the member has had a state to show. Its later states are newer.
+	hasBegun bool
+}
+
+// leaderWaitTimeouts is the time after its start, in election timeouts, for which a member waits
+// for a leader if its log may have more committed entries than it knows of.
+const leaderWaitTimeouts = 3
+
+// check returns the rejection of a local read that the member cannot answer now, or nil.
+func (l *localReads) check(c *request.Request) *raftpb.Rejected {
+	if !c.AllowStale {
+		return nil
+	}
+	reader, ok := l.validator.checker.(extension.LocalReader)
+	if !ok || !reader.IsLocalRead(c.Payload) {
+		return nil
+	}
+	if exclusion := l.standing.exclusion; exclusion != nil {
+		return notReadable("%s", exclusion.Detail)
+	}
+	s := l.node.Status()
+	if !l.hasBegun {
+		if rejected := l.checkStart(&s, reader); rejected != nil {
+			return rejected
+		}
+		l.hasBegun = true
+	}
+	if s.Leader == node.None && c.MinIndex > s.Commit {
+		return notReadable("this member has the log up to index %d, and no leader to get index %d "+
+			"from", s.Commit, c.MinIndex)
+	}
+	return nil
+}
+
+// checkStart returns a rejection unless the member has a state to show.
+func (l *localReads) checkStart(s *node.Status, reader extension.LocalReader) *raftpb.Rejected {
+	applied, known := l.feed.machineApplied(), max(s.Commit, l.catchUp.leaderCommit)
+	target := node.Index(l.catchUp.target.Load())
+	isEarly := l.clock < leaderWaitTimeouts*int64(l.cfg.Ticks(l.cfg.ElectionTimeout))
+	switch {
+	case l.catchUp.wasDone, target != 0 && applied >= target:
+		return nil
+	case s.Group == 0:
+		return notReadable("this member has not founded or joined its group yet")
+	case applied < s.Commit:
+		return notReadable("this member is replaying its log: %d of %d entries are applied",
+			applied, known)
+	case s.Leader != node.None:
+		return notReadable("this member is catching up with the leader: %d entries are applied",
+			applied)
+	case applied < known:
+		return notReadable("this member has lost its leader while catching up: %d of %d entries "+
+			"are applied", applied, known)
+	case reader.IsEmpty():
+		return notReadable("this member knows of no committed command, and has had no leader " +
+			"since its start to confirm that the state is empty")
+	case isEarly && s.LastIndex > s.Commit:
+		return notReadable("this member has just started, and waits for a leader to confirm the "+
+			"entries after index %d", s.Commit)
+	}
+	return nil
+}
+
+func notReadable(format string, args ...any) *raftpb.Rejected {
+	return reject.ForNow(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, format, args...)
+}

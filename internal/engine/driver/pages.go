@@ -1,0 +1,58 @@
+package driver
+
+import (
+	"sync/atomic"
+
+	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/platform/async"
+)
+
+// pages serves the further pages of a large answer. The machine has fixed that answer at its first
+// page, so they need no turn at the applier. There, each would wait for the commands before it, and
+// a read would take hundreds of times as long as a command.
+type pages struct {
+	*core
+	validator *validator
+	feed      *applierFeed
+
+	// running counts the pages that are being produced. Any goroutine uses it.
+	running atomic.Int64
+}
+
+// pagesMax limits the goroutines that wait for a codec that hangs.
+const pagesMax = 1 << 16
+
+// takes reports whether a request is one for a page.
+func (p *pages) takes(c *request.Request) bool {
+	if c.Kind != request.Query {
+		return false
+	}
+	pager, ok := p.validator.checker.(extension.Pager)
+	return ok && pager.IsPageRequest(c.Payload)
+}
+
+// serve answers on another goroutine, because the machine may have to encode the page.
+func (p *pages) serve(c *request.Request) {
+	if p.running.Add(1) > pagesMax {
+		p.running.Add(-1)
+		c.Reject(p.system, reject.Overloaded("too many pages at once"))
+		return
+	}
+	pager := p.validator.checker.(extension.Pager)
+	go func() {
+		r, err := request.Reply{Index: p.feed.machineApplied()}, async.ErrGoexit
+		defer func() {
+			if p.running.Add(-1); err != nil {
+				r.Rejected = apply.FailedQuery(p.logger, err)
+			}
+			c.Answer(p.system, r)
+		}()
+		err = apply.CallMachine("Query", func() (err error) {
+			r.Result, err = pager.Page(c.Payload)
+			return err
+		})
+	}()
+}

@@ -1,0 +1,103 @@
+package driver
+
+import (
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// step passes an event to the node and performs the actions. They are valid until the next step.
+func (r *raftActor) step(event node.Event) []node.Action {
+	if r.isStopped() {
+		return nil
+	}
+	actions, err := r.node.Step(event)
+	if err != nil {
+		r.fail(err)
+		return nil
+	}
+	r.perform(actions)
+	return actions
+}
+
+// perform performs the actions of a step in order. Messages that follow a Sync are held until it is
+// complete.
+func (r *raftActor) perform(actions []node.Action) {
+	afterSeq := uint64(0)
+	for _, a := range actions {
+		switch a := a.(type) {
+		case *node.Send:
+			m := node.Clone(a.Message)
+			r.time.stamp(m)
+			r.orderSupport.stamp(m)
+			if afterSeq > r.held.completed {
+				r.held.add(afterSeq, m)
+			} else {
+				r.outbox.peerMessages.add(m)
+			}
+		case *node.Sync:
+			afterSeq = a.Seq
+			r.held.requested = max(r.held.requested, a.Seq)
+		case *node.Apply:
+			r.feed.work.AddRun(a.Entries)
+		case *node.Accepted:
+			r.executor.onAccepted(a)
+		case *node.ReadReady:
+			r.catchUp.onReadIndex(a.Index)
+			r.executor.onReadReady(a)
+		case *node.ReadEntries:
+			r.feed.readEntries(a)
+		case *node.TakeSnapshot:
+			r.feed.work.Add(&apply.TakeSnapshot{Meta: a.Meta, First: r.storage.Log().FirstIndex()})
+		case *node.SendSnapshot:
+			r.transfers.sendSnapshot(a)
+		// onChunk handles it; otherwise the peer sends the snapshot again
+		case *node.AcceptSnapshot:
+		case *node.RestoreSnapshot:
+			r.feed.restore(a.Meta)
+		default:
+			r.publishedStatus.update()
+			r.performNotification(a)
+		}
+	}
+}
+
+// performNotification performs the actions that report something.
+func (r *raftActor) performNotification(a node.Action) {
+	switch a := a.(type) {
+	case *node.MembershipChanged:
+		r.notices.logMembers(a)
+		r.addresses.membershipChanged()
+		r.notices.publishMembers(a)
+		r.removalDetector.onMembershipChanged(a)
+	case *node.LeaderChanged:
+		if a.Leader != node.None {
+			r.problems.resolve(raftpb.Problem_TRANSPORT)
+			r.stats.Count(stats.LeaderChanges)
+			r.waiting.unsettle()
+		}
+		r.time.now() // for the status
+		r.identity.update(r.removalDetector.reported)
+		r.notices.leaderChanged(a)
+	case *node.Rejected:
+		r.executor.onRejected(a)
+	case *node.ReadFailed:
+		r.catchUp.onReadFailed()
+		r.queries.readFailed(a)
+	case *node.TransferEnded:
+		r.executor.transferEnded(a)
+		r.yielding.onTransferEnded(a)
+	case *node.ProtocolViolation:
+		r.faults.reportFault(a)
+	case *node.StorageOutdated:
+		r.catchUp.restart()
+		r.identity.storageOutdated(a)
+	case *node.DiskStalled:
+		r.notices.diskStalled(a)
+	case *node.DiskRecovered:
+		r.notices.diskRecovered(a)
+	case *node.IncarnationMismatch:
+		r.identity.incarnationMismatch(a)
+	}
+}

@@ -1,0 +1,60 @@
+package driver
+
+import (
+	"reflect"
+	"slices"
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/platform/persystem"
+)
+
+// A member runs from its start until it fails or begins to stop. So Spawn can distinguish a second
+// actor of a running member, which is a mistake, from a successor.
+
+// storages has the *core of the running member for each storageKey. It is global, because actor
+// systems may share a store.
+var storages sync.Map
+
+type storageKey struct {
+	store config.Store
+	name  string
+}
+
+// storageKeyOf reports false for a store that cannot be compared.
+func storageKeyOf(c config.Config) (storageKey, bool) {
+	key := storageKey{c.Store, process.MemberName(c.Group, c.ID)}
+	return key, reflect.ValueOf(c.Store).Comparable()
+}
+
+// beginRunning lists the member in its actor system.
+func (c *core) beginRunning() {
+	c.listed.Group, c.listed.ID = c.cfg.Group, uint64(c.cfg.ID)
+	c.listed.IsRunning.Store(true)
+	persystem.GroupsOf(c.system).Add(&c.listed)
+	if key, ok := storageKeyOf(c.cfg); ok {
+		storages.Store(key, c)
+	}
+}
+
+// endRunning lets a successor wait for the member, which stays listed until it is closed.
+func (c *core) endRunning() {
+	c.listed.IsRunning.Store(false)
+	if key, ok := storageKeyOf(c.cfg); ok {
+		storages.CompareAndDelete(key, c)
+	}
+}
+
+// isRunning reports whether a running member has the name or the storage of a new one.
+func isRunning(system *actor.ActorSystem, cfg config.Config) bool {
+	if key, ok := storageKeyOf(cfg); ok {
+		if _, isInUse := storages.Load(key); isInUse {
+			return true
+		}
+	}
+	isIt := func(m *persystem.Member) bool { return m.ID == uint64(cfg.ID) && m.IsRunning.Load() }
+	return slices.ContainsFunc(persystem.GroupsOf(system).MembersOf(cfg.Group), isIt)
+}

@@ -1,0 +1,120 @@
+package driver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/mailbox"
+	"example.com/raftactor/node"
+)
+
+// Spawn implements raft.Spawn.
+func Spawn(
+	parent actor.SpawnerContext, cfg config.Config, newMachine func() machine.Machine,
+) (pid *actor.PID, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), cfg.WithDefaults().RequestTimeout)
+	defer cancel()
+	for range async.Attempts(ctx, respawnPauseMin, respawnPauseMax) {
+		pid, err = trySpawn(parent, cfg, newMachine)
+		if !errors.Is(err, node.ErrInUse) || cfg.Scheduler != nil ||
+			isRunning(parent.ActorSystem(), cfg) {
+			break
+		}
+	}
+	return pid, err
+}
+
+// Pauses while an earlier actor of a member ends. A store does not report when it is done.
+const respawnPauseMin, respawnPauseMax = time.Millisecond, 20 * time.Millisecond
+
+func trySpawn(
+	parent actor.SpawnerContext, cfg config.Config, newMachine func() machine.Machine,
+) (*actor.PID, error) {
+	r, err := newRaftActor(cfg, newMachine)
+	if err != nil {
+		return nil, err
+	}
+	r.keeper, _ = parent.(keeper.Keeper)
+	if err := r.open(); err != nil {
+		return nil, err
+	}
+	pid, err := parent.SpawnNamed(r.props(), process.MemberName(cfg.Group, cfg.ID))
+	if err != nil {
+		r.storage.Close()
+		if errors.Is(err, actor.ErrNameExists) {
+			// the earlier actor of the member has not terminated
+			err = errors.Join(node.ErrInUse, err)
+		}
+		return nil, fmt.Errorf("raft: spawning member %d of group %q: %w", cfg.ID, cfg.Group, err)
+	}
+	if cfg.Scheduler == nil {
+		awaitClosed(r.started, r.cfg.RequestTimeout) // from then on, other systems find the member
+	}
+	return pid, nil
+}
+
+func newRaftActor(cfg config.Config, newMachine func() machine.Machine) (*raftActor, error) {
+	if err := cfg.Validate(); err != nil {
+		return nil, err
+	}
+	if newMachine == nil {
+		return nil, fmt.Errorf("raft: spawning member %d of group %q: newMachine is nil", cfg.ID,
+			cfg.Group)
+	}
+	r := &raftActor{
+		core: core{cfg: cfg.WithDefaults()}, newMachine: newMachine, started: make(chan struct{}),
+	}
+	r.wire()
+	return r, nil
+}
+
+// props returns this actor also for a restart by Proto.Actor. It has failed then, and stops.
+func (r *raftActor) props() *actor.Props {
+	return actor.PropsFromProducer(func() actor.Actor { return r },
+		actor.WithMailbox(r.mailboxProducer()), actor.WithSpawnFunc(r.spawnSelf))
+}
+
+// spawnSelf spawns a child under the same name as other members, because other systems look for it
+// there.
+func (r *raftActor) spawnSelf(
+	system *actor.ActorSystem, _ string, props *actor.Props, parent actor.SpawnerContext,
+) (*actor.PID, error) {
+	r.system, r.time.idle = system, persystem.IdleGate(system)
+	if r.cfg.Scheduler == nil {
+		async.Start(system) // the mailbox may reject requests before the first turn
+	}
+	// The application's middleware may have set another mailbox.
+	props = props.Clone(actor.WithMailbox(r.mailboxProducer()), async.WithAddress())
+	return async.Spawn(system, process.MemberName(r.cfg.Group, r.cfg.ID), props, parent)
+}
+
+func (r *raftActor) mailboxProducer() actor.MailboxProducer {
+	options := mailbox.Options{
+		Classify: classify, Copy: request.Copy,
+		Overloaded: func(m any) any { return request.RejectUnqueued(&r.stats, m) },
+		DeadLetter: func(system *actor.ActorSystem, self *actor.PID, message any) {
+			async.SendDeadLetter(system, actor.NewPID(async.Address(system), self.Id), message)
+		},
+		Reply:         async.Send,
+		EchoesHeaders: true,
+		Dropped:       func(any) { r.stats.Count(stats.PeerDropped) },
+		PeerBytesMax:  r.cfg.PeerBytesMax,
+		RequestsMax:   r.cfg.RequestsMax, RequestBytesMax: r.cfg.RequestBytesMax,
+	}
+	if r.cfg.Scheduler != nil {
+		return r.cfg.Scheduler.New(options)
+	}
+	return mailbox.New(options)
+}

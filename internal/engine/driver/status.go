@@ -1,0 +1,228 @@
+package driver
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// publishedStatus is the published status of the raft actor. It is updated before each event and
+// before the applier gets the work of a turn. So a status that follows an event or a reply is not
+// older. Together with stats.Member it answers GetStatus without a turn.
+type publishedStatus struct {
+	*core
+	addresses *addressBook
+	feed      *applierFeed
+	ticks     *tickCounter
+	history   *history
+	fitness   *fitness
+	transfers *snapshotTransfers
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// now is the node's status without Peers, which the node reuses.
+	now node.Status
+	// peers are the other members, if this member leads.
+	peers []node.PeerStatus
+	lags  peerLags
+	// unreachable are the members to which the transport has no connection.
+	unreachable []node.ID
+	// applied is the index of the machine. It has not changed since tick appliedAt, although more
+	// entries were committed. updatedAt is the current tick.
+	applied              node.Index
+	appliedAt, updatedAt int64
+	// unapplied and uncommitted time the entries that wait for the machine, and for a majority.
+	unapplied, uncommitted backlog
+	work                   workProgress
+	hasEnded               bool
+	// groupHash is a hash of the group's id. The id itself would let a stranger speak as a leader.
+	groupHash uint64
+	// snapshot is the latest one in the log.
+	snapshot node.SnapshotMeta
+	// leaderSince is the Unix time in milliseconds of the last change of leader, or zero.
+	leaderSince int64
+}
+
+func (p *publishedStatus) latestSnapshot() node.SnapshotMeta {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.snapshot
+}
+
+// groupID returns Status.GroupId. It is safe for concurrent use.
+func (p *publishedStatus) groupID() uint64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.groupHash
+}
+
+// belonging returns the member's group id, that of its newest configuration, and its last index.
+// It is safe for concurrent use.
+func (p *publishedStatus) belonging() (own, logged node.GroupID, last node.Index) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.now.Group, p.now.Configuration.Group, p.now.LastIndex
+}
+
+func (p *publishedStatus) stop() {
+	p.mu.Lock()
+	p.hasEnded = true
+	p.mu.Unlock()
+}
+
+// update publishes the status of the node.
+func (p *publishedStatus) update() {
+	now, applied := p.node.Status(), p.feed.machineApplied()
+	p.history.update()
+	if now.Role != p.now.Role { // elections that change no leader are for Debug
+		log := p.logger.Debug
+		if now.Role == node.Leader || p.now.Role == node.Leader {
+			log = p.infoUnlessAlone
+		}
+		log("role changed", "role", now.Role.String(), "term", uint64(now.Term))
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if now.Snapshot != p.now.Snapshot || p.snapshot.Index == 0 {
+		p.snapshot = p.storage.Log().Snapshot()
+	}
+	if now.Group != p.now.Group {
+		p.groupHash = keeper.PublicGroupID(now.Group)
+	}
+	if now.Leader != p.now.Leader {
+		if p.leaderSince = 0; now.Leader != node.None {
+			p.leaderSince = time.Now().UnixMilli()
+		}
+	}
+	p.peers = append(p.peers[:0], now.Peers...)
+	p.lags.update(&now, p.fitness.now)
+	now.Peers = nil
+	p.now, p.updatedAt = now, p.clock
+	p.unreachable = append(p.unreachable[:0], p.addresses.unreachable...)
+	p.work.update(p.feed.finished(), p.feed.due(), p.clock)
+	if applied != p.applied { // one item may have many entries
+		p.work.movedAt = p.clock
+	}
+	if applied != p.applied || applied >= now.Applicable {
+		p.applied, p.appliedAt = applied, p.clock
+	}
+	p.unapplied.update(applied, now.Applicable, p.clock)
+	if now.Leader != node.None {
+		p.uncommitted.update(now.Commit, now.Durable, p.clock)
+	} else {
+		p.uncommitted = backlog{}
+	}
+}
+
+// ownStatus returns the published part of the status.
+func (p *publishedStatus) ownStatus() *raftpb.Status {
+	tickMs := p.cfg.TickInterval.Milliseconds()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.hasEnded {
+		return nil
+	}
+	now, applied, ticks := &p.now, p.feed.machineApplied(), p.ticks.elapsed()
+	s := &raftpb.Status{
+		Group: p.cfg.Group, Id: uint64(p.cfg.ID), Incarnation: uint64(now.Incarnation),
+		Role: raftpb.Status_Role(now.Role), Term: uint64(now.Term), Leader: uint64(now.Leader),
+		TransferTarget: uint64(now.TransferTarget), GroupId: p.groupHash,
+		Version: p.cfg.Version, GroupVersion: now.ReachedVersion,
+		Release:         raftstatus.Release,
+		RequiredVersion: new(now.Configuration.Version),
+		FirstIndex:      uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
+		SnapshotIndex: uint64(now.Snapshot), MembersIndex: uint64(now.ConfigurationIndex),
+		CommitIndex: uint64(now.Commit), AppliedIndex: uint64(applied),
+		StalledMs: p.ticks.overdue() * tickMs,
+		Queues:    &raftpb.Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
+		Problems:  p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
+		Priority: new(int32(p.cfg.Priority)), UnfitReason: p.fitness.unfitCause(),
+		Placed: now.Placed, Transfers: p.transfers.progress(),
+	}
+	if applied < now.Applied { // the node learns of the machine's progress a tick later
+		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)
+	}
+	if applied == p.applied {
+		workStall := p.work.stall(p.feed.finished(), p.updatedAt)
+		s.MachineStalledMs = max(p.updatedAt-p.appliedAt, workStall) * tickMs
+	}
+	// the raft actor may hang, and not know of the last sync
+	if now.UnsyncedSeq > p.stats.Synced.Load() {
+		s.UnsyncedMs = (int64(now.UnsyncedTicks) + ticks) * tickMs
+	}
+	for _, m := range now.Configuration.Members {
+		s.Members = append(s.Members, p.memberInfo(m))
+	}
+	clock := p.updatedAt + ticks
+	// A machine that has not advanced since its work began has the problem MACHINE_STALLED later.
+	var delay int64
+	if applied >= now.Applicable {
+		delay = p.work.delay(p.updatedAt)
+	} else if p.unapplied.delay(p.appliedAt) > 0 {
+		delay = p.unapplied.delay(clock)
+	}
+	s.Problems = append(s.Problems, lateMachineProblems(p.cfg, s, milliseconds(delay*tickMs))...)
+	commitDelay := milliseconds(p.uncommitted.delay(clock) * tickMs)
+	leaderDelay := milliseconds(int64(now.LeaderDelayTicks) * tickMs)
+	if now.AwaitedVoter != node.None {
+		awaited := awaitedVoterProblems(p.cfg, s, now.AwaitedVoter, commitDelay)
+		s.Problems = append(s.Problems, awaited...)
+		commitDelay = 0
+	}
+	s.Problems = append(s.Problems, lateLeaderProblems(p.cfg, s, commitDelay, leaderDelay)...)
+	return s
+}
+
+// memberInfo returns the status of a member as this one knows it. A follower knows only its leader,
+// whose heartbeats it receives. The caller holds mu.
+func (p *publishedStatus) memberInfo(m node.Member) *raftpb.MemberInfo {
+	info := &raftpb.MemberInfo{
+		Id: uint64(m.ID), Voter: m.Suffrage == node.Voter, Address: stats.WireText(m.Address),
+		Incarnation: uint64(m.Incarnation),
+	}
+	if m.ID == p.cfg.ID || m.ID == p.now.Leader {
+		info.Contact = raftpb.MemberInfo_REACHABLE
+	}
+	if p.now.Role == node.Leader {
+		match := p.now.Durable
+		if m.ID == p.cfg.ID {
+			info.Priority, info.Unfit = int32(p.cfg.Priority), p.fitness.unfitCause() != ""
+			info.DiskStalled, info.MachineStalled = p.fitness.stalls()
+		}
+		isPeer := func(p node.PeerStatus) bool { return p.ID == m.ID }
+		if k := slices.IndexFunc(p.peers, isPeer); k >= 0 {
+			peer := &p.peers[k]
+			match = peer.Match
+			info.State, info.Contact = replicationStates[peer.State], raftpb.MemberInfo_REACHABLE
+			info.LastContactMs = int64(peer.TicksSinceContact) * p.cfg.TickInterval.Milliseconds()
+			info.InflightMessages, info.InflightBytes = uint64(peer.InflightMessages),
+				uint64(peer.InflightBytes)
+			info.Priority = int32(peer.Fitness.Priority)
+			info.Unfit = peer.Fitness.Condition > node.ConditionFit
+			info.DiskStalled = peer.Fitness.DiskStalled
+			info.MachineStalled = peer.Fitness.Condition == node.ConditionStalled &&
+				!info.DiskStalled
+			info.LogBehind = isTooLate(p.cfg, time.Duration(p.lags[k].ticks)*p.cfg.TickInterval)
+			info.DisconnectedVoters, info.Distant = uint32(peer.DisconnectedVoters), peer.Distant
+		}
+		info.MatchIndex, info.Lag = uint64(match),
+			uint64(p.now.LastIndex-min(p.now.LastIndex, match))
+	}
+	if slices.Contains(p.unreachable, m.ID) ||
+		info.LastContactMs >= p.cfg.ElectionTimeout.Milliseconds() {
+		info.Contact = raftpb.MemberInfo_UNREACHABLE
+	}
+	return info
+}
+
+var replicationStates = map[string]raftpb.MemberInfo_State{
+	"probe": raftpb.MemberInfo_PROBE, "replicate": raftpb.MemberInfo_REPLICATE,
+	"snapshot": raftpb.MemberInfo_SNAPSHOT,
+}

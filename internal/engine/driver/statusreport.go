@@ -1,0 +1,116 @@
+package driver
+
+import (
+	"slices"
+	"time"
+
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A statusReporter completes the published status with current measurements.
+type statusReporter struct {
+	*core
+	publishedStatus  *publishedStatus
+	admitted         *admittedRequests
+	hub              *subscribe.Hub
+	transportReports *transportReports
+	catchUp          *catchUp
+	comparisons      *comparisons
+	time             *commandTime
+	orderSupport     *orderSupport
+	skips            *apply.Skips
+
+	recorded *stats.LogRecorder
+}
+
+// status returns the status of the member, or nil if it has stopped. It is safe for concurrent use,
+// and needs no turn.
+func (r *statusReporter) status() *raftpb.Status {
+	s := r.publishedStatus.ownStatus()
+	if s == nil {
+		return nil
+	}
+	box := r.mailbox.Stats()
+	s.Sessions, s.Subscribers = uint64(r.stats.Sessions.Load()), uint64(r.hub.Count.Load())
+	s.Unordered = r.orderSupport.isMissing.Load()
+	addStorageStats(s, r.storage)
+	q := s.Queues
+	q.Requests, q.RequestBytes = uint64(box.Requests.Waiting), uint64(box.Requests.Bytes)
+	q.PeerMessages, q.PeerBytes, q.PeerDropped = uint64(box.Peer.Waiting), uint64(box.Peer.Bytes),
+		box.Peer.Rejected
+	pending, pendingBytes := r.admitted.pending()
+	q.Pending, q.PendingBytes = uint64(pending), uint64(pendingBytes)
+	q.LogRecords, q.Events = uint64(r.logger.Len()), uint64(r.events.Len())
+	q.RequestsRejected, q.NoticesDropped = r.stats.Overloaded.Load(), r.stats.NoticesDropped.Load()
+	if transport, ok := r.cfg.Transport.(node.AddressedTransport); ok {
+		s.Address = transport.Address()
+	}
+	if transport, ok := r.cfg.Transport.(hostTransport); ok {
+		s.ListenAddress, s.Notes = transport.ListenAddress(), transport.Notes()
+	}
+	if s.InMemory = isInMemory(r.storage); s.InMemory && s.Address != "" {
+		s.Notes = append(s.Notes, "this member keeps its data in memory only")
+	}
+	s.Problems = slices.Concat(s.Problems, statusProblems(r.cfg, s), configProblems(r.cfg, s),
+		skipProblems(s, r.skips.All()), r.transportReports.problems(s), r.catchUp.problemsOf(s))
+	r.time.addTo(s)
+	s.Problems = append(s.Problems, r.comparisons.reported.all()...)
+	if r.keeper != nil {
+		s.Problems = append(s.Problems, r.keeper.Problems(s)...)
+		s.Notes = append(s.Notes, r.keeper.Notes()...)
+	}
+	s.Problems = append(withCauses(s.Problems), handlerProblems(q)...)
+	return s
+}
+
+// addDetails adds what GetStatus.Details asks for.
+func (r *statusReporter) addDetails(s *raftpb.Status) {
+	s.ProposalLatency, s.SyncLatency = r.stats.Latencies()
+	s.Snapshot, s.Events = r.stats.SavedSnapshot.Load(), r.recorded.Events()
+}
+
+// A hostTransport reports on the network of its host, as that of package raftremote does.
+type hostTransport interface {
+	// ListenAddress returns the IP address and the port that are bound, or "".
+	ListenAddress() string
+	// Notes returns notes for the status, in a new slice.
+	Notes() []string
+}
+
+// isInMemory reports whether a storage is that of raft.NewMemoryStore.
+func isInMemory(storage node.Storage) bool {
+	_, ok := storage.(interface{ InMemory() })
+	return ok
+}
+
+// A sharedStorage writes together with those of other members, as that of package persist does.
+type sharedStorage interface {
+	// WriteAge returns the time for which the store has been busy with its current write, or zero.
+	WriteAge() time.Duration
+}
+
+// addStorageStats adds the sizes of the storage, and the problems of its disk.
+func addStorageStats(s *raftpb.Status, storage node.Storage) {
+	if shared, ok := storage.(sharedStorage); ok { // an idle member has no write of its own
+		s.UnsyncedMs = max(s.UnsyncedMs, shared.WriteAge().Milliseconds())
+	}
+	sizes := storage.Stats()
+	s.PinnedBytes = sizes.RetainedBytes
+	s.DiskBytes, s.DiskFreeBytes = sizes.DiskBytes, sizes.DiskFreeBytes
+	limited, ok := storage.(limitedStorage)
+	if ok && (limited.IsFull() || limited.HasOpenedFull()) {
+		s.Problems = append(s.Problems, newProblem(raftpb.Problem_DISK_FULL, 0,
+			"the disk of %d MiB is full, so the member refuses commands: %s", s.DiskBytes>>20,
+			noSpaceRemedy))
+	}
+	if sizes.DiskNearlyFull {
+		s.Problems = append(s.Problems, newProblem(raftpb.Problem_DISK_NEARLY_FULL, 0,
+			"the disk has %d of %d MiB free, and the member refuses commands when it is full: "+
+				"enlarge it, or delete files of other programs; if df shows more free space, "+
+				"check the inodes with df -i", s.DiskFreeBytes>>20, s.DiskBytes>>20))
+	}
+}

@@ -1,0 +1,260 @@
+package driver
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/engine/transfer"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// receiversMax limits the receivers of snapshots, including the stopped ones whose storage hangs.
+const receiversMax = 2
+
+// retryDelayTicksMax limits the wait before a snapshot is sent again to a member that has failed to
+// store it.
+const retryDelayTicksMax = 200
+
+// snapshotTransfers are the transfers of a member: at most one to each peer, and one from a peer.
+// Owned by the raft actor.
+type snapshotTransfers struct {
+	*core
+	step      func(node.Event) []node.Action
+	children  *children
+	addresses *addressBook
+	outbox    *outbox
+	snapshots *ownSnapshots
+	diskRoom  *diskRoom
+
+	senders map[node.ID]*transfer.Transfer
+	// receiver is the running receiver, or nil. newest is the last one that was started.
+	receiver, newest *transfer.Transfer
+	// running counts the receivers that have not stopped.
+	running atomic.Int64
+	// lastID numbers the senders. It starts at a random number, so that a peer does not confuse
+	// them with those before a restart.
+	lastID uint64
+	// retryDelays are the waits of the next senders, in ticks. They double with each failure.
+	retryDelays map[node.ID]int
+	// published has the senders and the receiver. Any goroutine reads it.
+	published atomic.Pointer[[]*transfer.Transfer]
+}
+
+// sendSnapshot starts to send a snapshot, and ends an earlier attempt. After another election of
+// this member, an attempt with the same snapshot continues instead.
+func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
+	if old := s.senders[a.To]; old != nil {
+		if old.Index == a.Message.Meta.Index && old.Bytes.Load() > 0 {
+			return
+		}
+		s.children.ctx.Stop(old.PID)
+	}
+	if s.senders == nil {
+		s.senders, s.retryDelays = map[node.ID]*transfer.Transfer{}, map[node.ID]int{}
+	}
+	s.lastID++
+	snapshot := node.Clone(a.Message).(*node.InstallSnapshot)
+	t := &transfer.Transfer{Peer: a.To, ID: s.lastID, Index: snapshot.Meta.Index}
+	t.Address.Store(new(s.addresses.addressOf(a.To)))
+	t.PID = s.children.spawnTransfer(&transfer.Sender{
+		Transfer: t, Owner: s.self, Snapshot: snapshot,
+		Storage:    damageReportingStorage{s.storage, s.mailbox},
+		Send:       func(e *node.PeerEnvelope) { s.sendChunk(t, e) },
+		Room:       func() int { return s.outbox.chunkRoom(t.Peer, *t.Address.Load()) },
+		DelayTicks: s.retryDelays[a.To], TickInterval: s.cfg.TickInterval,
+	})
+	s.senders[a.To] = t
+	s.publish()
+	s.logger.Info("sending a snapshot", "to", uint64(a.To), "index", uint64(snapshot.Meta.Index))
+}
+
+// sendChunk drops the chunks of an outvoted member, so that its transfers fail as on a broken link,
+// also those that have begun. It is safe for concurrent use.
+func (s *snapshotTransfers) sendChunk(t *transfer.Transfer, e *node.PeerEnvelope) {
+	if !s.isOutvoted.Load() {
+		s.outbox.sendTo(t.Peer, *t.Address.Load(), e)
+	}
+}
+
+// snapshotSent handles the end of a sender, unless another one has replaced it.
+func (s *snapshotTransfers) snapshotSent(m *transfer.Sent) {
+	peer := m.Transfer.Peer
+	if s.senders[peer] != m.Transfer {
+		return
+	}
+	delete(s.senders, peer)
+	s.publish()
+	if errors.Is(m.Err, transfer.ErrEnded) {
+		s.retryDelays[peer] = min(2*s.retryDelays[peer]+1, retryDelayTicksMax)
+	} else {
+		delete(s.retryDelays, peer)
+	}
+	if m.Err != nil {
+		s.logger.Warn("sending a snapshot failed", "to", uint64(peer), "error", m.Err)
+	} else {
+		s.stats.Count(stats.SnapshotsSent)
+	}
+	s.step(&node.SnapshotSent{Peer: peer, OK: m.Err == nil})
+}
+
+// onAck delivers an acknowledgement to its sender.
+func (s *snapshotTransfers) onAck(e *node.PeerEnvelope) {
+	t := s.senders[e.From]
+	if t == nil || t.ID != e.Ack.Transfer {
+		return
+	}
+	t.Deliver(s.system, e.Ack)
+	if e.Ack.Received > t.Bytes.Load() && !e.Ack.Failed {
+		t.Bytes.Store(e.Ack.Received)
+		s.step(&node.SnapshotProgressed{Peer: t.Peer})
+	}
+}
+
+// tick delivers a tick to all transfers, in a fixed order.
+func (s *snapshotTransfers) tick() {
+	if !s.isBusy() {
+		return
+	}
+	for _, id := range slices.Sorted(maps.Keys(s.senders)) {
+		if t := s.senders[id]; s.isRemoved(id) {
+			s.children.ctx.Stop(t.PID)
+			delete(s.senders, id)
+			s.publish()
+		} else {
+			t.Address.Store(new(s.addresses.addressOf(id)))
+			t.Deliver(s.system, transfer.Tick{})
+		}
+	}
+	switch t := s.receiver; {
+	case t == nil:
+	case t.Index <= s.node.Status().Commit: // another leader has sent the entries
+		s.children.ctx.Stop(t.PID)
+		t.IsDone, s.receiver = true, nil
+		s.publish()
+	default:
+		t.Deliver(s.system, transfer.Tick{})
+	}
+}
+
+// isRemoved reports whether the group has removed a member, and the node no longer sends to it.
+func (s *snapshotTransfers) isRemoved(id node.ID) bool {
+	_, isMember := s.node.Configuration().Member(id)
+	isPeer := func(p node.PeerStatus) bool { return p.ID == id }
+	return !isMember && !slices.ContainsFunc(s.node.Status().Peers, isPeer)
+}
+
+// isBusy reports whether a transfer is running.
+func (s *snapshotTransfers) isBusy() bool { return len(s.senders) > 0 || s.receiver != nil }
+
+// onChunk delivers a chunk to the receiver. With the first chunk, the node decides whether the
+// member needs the snapshot.
+func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
+	c := e.Chunk
+	if c.Snapshot == nil || c.Snapshot.From != e.From {
+		return
+	}
+	if !s.receiver.Matches(e) && c.Offset == 0 {
+		if s.running.Load() >= receiversMax || !s.diskRoom.allowsSnapshot(c) {
+			return // the storage hangs or is full; the sender repeats its offer
+		}
+		for _, a := range s.step(&node.Receive{Message: node.Clone(c.Snapshot)}) {
+			if _, ok := a.(*node.AcceptSnapshot); ok {
+				s.receiveSnapshot(e)
+			}
+		}
+	}
+	switch {
+	case s.failure != nil:
+	case s.receiver.Matches(e):
+		s.receiver.Deliver(s.system, c)
+	// the first chunk is late; the sender repeats this one
+	case c.Offset > 0 && !s.newest.Matches(e):
+	default: // the snapshot is not needed, is durable, or has failed
+		done := c.Offset == 0 || s.newest.IsDone
+		s.outbox.send(&node.PeerEnvelope{To: e.From, Ack: &node.SnapshotAck{
+			Transfer: c.Transfer, Done: done,
+			Failed: !done,
+		}})
+	}
+}
+
+// receiveSnapshot starts to receive a snapshot, and ends an earlier attempt.
+func (s *snapshotTransfers) receiveSnapshot(first *node.PeerEnvelope) {
+	if s.receiver != nil {
+		s.children.ctx.Stop(s.receiver.PID)
+	}
+	s.running.Add(1)
+	snapshot := node.Clone(first.Chunk.Snapshot).(*node.InstallSnapshot)
+	t := &transfer.Transfer{
+		Peer: first.From, ID: first.Chunk.Transfer, Index: snapshot.Meta.Index, IsIncoming: true,
+	}
+	t.Size.Store(first.Chunk.Size)
+	chunksMax := min(max(s.cfg.PeerBytesMax/2/transfer.ChunkBytes, 1), transfer.InflightMax)
+	address := s.addresses.addressOf(t.Peer)
+	t.PID = s.children.spawnTransfer(&transfer.Receiver{
+		Transfer: t, Storage: s.storage, Owner: s.self, Snapshot: snapshot,
+		Send:    func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
+		Running: &s.running, ChunksMax: uint32(chunksMax),
+	})
+	s.receiver, s.newest = t, t
+	s.publish()
+	s.logger.Info("receiving a snapshot", "from", uint64(t.Peer), "index",
+		uint64(snapshot.Meta.Index))
+}
+
+// snapshotReceived installs a snapshot, and then acknowledges all of it.
+func (s *snapshotTransfers) snapshotReceived(m *transfer.Received) {
+	t := m.Transfer
+	t.IsDone = m.Err == nil
+	if s.receiver == t {
+		s.receiver = nil
+		s.publish()
+	}
+	if m.Err != nil {
+		s.logger.Warn("receiving a snapshot failed", "from", uint64(t.Peer), "error", m.Err)
+		s.diskRoom.onSnapshotFailed(m.Snapshot, m.Err)
+	} else {
+		s.stats.Count(stats.SnapshotsInstalled)
+		s.step(&node.SnapshotReceived{Message: m.Snapshot, Handle: m.Handle})
+		s.snapshots.keepSnapshot(m.Handle)
+	}
+	if s.failure == nil {
+		s.outbox.send(&node.PeerEnvelope{To: t.Peer, Ack: &node.SnapshotAck{
+			Transfer: t.ID, Received: m.Bytes, Done: m.Err == nil, Failed: m.Err != nil,
+		}})
+	}
+}
+
+func (s *snapshotTransfers) publish() {
+	var all []*transfer.Transfer
+	for _, id := range slices.Sorted(maps.Keys(s.senders)) {
+		all = append(all, s.senders[id])
+	}
+	if s.receiver != nil {
+		all = append(all, s.receiver)
+	}
+	s.published.Store(&all)
+}
+
+// progress returns Status.Transfers. It is safe for concurrent use.
+func (s *snapshotTransfers) progress() (all []*raftpb.SnapshotTransfer) {
+	published := s.published.Load()
+	if published == nil {
+		return nil
+	}
+	for _, t := range *published {
+		from, to := s.cfg.ID, t.Peer
+		if t.IsIncoming {
+			from, to = to, from
+		}
+		all = append(all, &raftpb.SnapshotTransfer{
+			From: uint64(from), To: uint64(to), Index: uint64(t.Index),
+			ReceivedBytes: t.Bytes.Load(), TotalBytes: t.Size.Load(),
+		})
+	}
+	return all
+}

@@ -1,0 +1,228 @@
+package driver
+
+import (
+	"runtime"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/mailbox"
+	"example.com/raftactor/node"
+)
+
+// turn handles all messages that have arrived: completions, then peers, ticks and requests. The
+// results leave at its end. So a turn costs one message for each peer, one for the applier, and one
+// sync.
+func (r *raftActor) turn(b *mailbox.Batch) {
+	r.intake.unprocessed = b.Requests
+	r.stats.StartTurn()
+	r.takeQuietSync()
+	r.handleTicks(r.ticks.takeIdle())
+	for _, m := range b.Control {
+		r.handleControl(actor.UnwrapEnvelopeMessage(m))
+	}
+	for _, m := range b.Peer {
+		switch m := actor.UnwrapEnvelopeMessage(m).(type) {
+		case *node.PeerEnvelope:
+			r.handleEnvelope(m)
+		case peerSilent:
+			r.step(&node.PeerSilent{Peer: m.id, Ticks: r.cfg.Ticks(m.duration)})
+		case namesakeHeard:
+			r.faults.reportNamesake(m)
+		}
+	}
+	r.handleTicks(r.ticks.take())
+	r.dispatcher.beginTurn()
+	r.dispatcher.dispatchWaiting()
+	r.intake.handleRequests()
+	r.dispatcher.releaseCollected()
+	r.executor.submitProposals()
+	r.dispatcher.endCollecting()
+	r.yielding.update()
+	if len(r.queries.pending) > 0 || r.catchUp.needsReadIndex() {
+		r.step(&node.ReadIndex{ID: r.queries.takeBatch(r.clock)})
+	}
+	r.endTurn()
+	r.ticks.wakeAfter(r.ticksUntilDue())
+}
+
+// endTurn sends the messages of the turn, syncs, and passes entries to the applier.
+func (r *raftActor) endTurn() {
+	if b := &r.addresses; b.listening != b.reportedListening {
+		b.reportedListening = b.listening
+		r.step(&b.reportedListening)
+	}
+	if !r.sendAndSync() {
+		return
+	}
+	applied := r.feed.machineApplied()
+	r.catchUp.update(&r.publishedStatus.now, applied)
+	// A new condition may be announced, and a probe may be complete at once.
+	for r.fitness.update(&r.publishedStatus.now, applied) {
+		if !r.sendAndSync() {
+			return
+		}
+	}
+	r.diskRoom.refusal.update()
+	r.identity.update(r.removalDetector.reported)
+	r.standing.update(&r.publishedStatus.now)
+	r.feed.flush(&r.held)
+	r.leaveToRelay()
+	if pending, _ := r.admitted.pending(); pending >= busyRequests {
+		// clients with a reply can send their next request, so that the next turn has more of them
+		runtime.Gosched()
+	}
+}
+
+// sendAndSync sends the messages, starts the sync, and publishes the status. It reports whether the
+// member still runs. It sends the messages that need no sync first, so that the followers' disks
+// work at the same time (§10.2.1). A sync that completes at once leads to more messages.
+func (r *raftActor) sendAndSync() bool {
+	if !r.isStopped() {
+		r.sendMessages()
+	}
+	for !r.isStopped() && r.held.startSync(r.storage) {
+		r.completeSync(r.held.started, r.stats.SyncDone(r.held.started))
+	}
+	if r.isStopped() {
+		return false
+	}
+	r.sendMessages()
+	r.publishedStatus.update()
+	r.reportCatchUpToHub()
+	return true
+}
+
+// sendMessages passes the messages to the transport, and returns the entries that do not fit there
+// to the node.
+func (r *raftActor) sendMessages() {
+	r.outbox.flush()
+	unsent := r.transportReports.takeUnsent()
+	for i := range unsent {
+		r.step(&unsent[i])
+	}
+}
+
+// busyRequests is the number of open requests from which on a member yields after each turn.
+const busyRequests = 8
+
+func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
+	if r.isStopped() {
+		return
+	}
+	if r.logger.IsTrace() {
+		traceEnvelope(r.logger, "received", e)
+	}
+	r.addresses.setReachable(e.From)
+	r.identity.senderAddress = e.FromAddress
+	switch {
+	case e.Chunk != nil:
+		r.transfers.onChunk(e)
+	case e.Ack != nil:
+		r.transfers.onAck(e)
+	case e.Checksum != nil && e.Checksum.Comparison.Subject != 0:
+		r.comparisons.onPeer(e.From, e.Checksum)
+	case e.Checksum != nil:
+		r.results.compareResults(e.From, e.Checksum)
+	}
+	if e.Room != nil {
+		r.diskRoom.onPeer(e.From, e.Room)
+	}
+	for _, m := range e.Messages {
+		if m.Head().From != e.From {
+			continue // the transport has authenticated the envelope only
+		}
+		r.catchUp.onMessage(m)
+		if !r.diskRoom.allows(m) {
+			continue
+		}
+		r.faults.onMessage(m, e.FromAddress)
+		r.receive.Message = m
+		r.step(&r.receive)
+		r.time.onMessage(m)
+		r.orderSupport.onMessage(m)
+	}
+	if e.Stopped {
+		r.step(&node.PeerStopped{Peer: e.From})
+		r.admitted.failForwarded(e.From)
+	}
+}
+
+// ticksUntilDue returns the number of ticks after which this member has something to do, unless
+// there is a message. So an idle member is rarely woken.
+func (r *raftActor) ticksUntilDue() int64 {
+	hasLeader := r.addresses.reachesLeader()
+	isBusy := !r.waiting.isEmpty() || r.yielding.term != 0 || r.transfers.isBusy() ||
+		hasLeader && r.catchUp.needsTicks() || !hasLeader && len(r.admitted.open) > 0
+	if isBusy || r.isStopped() || r.cfg.Scheduler != nil {
+		return 1
+	}
+	sleep := config.SleepMax
+	if r.addresses.hasMoved { // it asks the leader to record that, once a second
+		sleep = time.Second
+	}
+	// For a while after the loss of a leader, the member has reports to make between its campaigns.
+	reportsEnd := r.waiting.until + int64(2*r.cfg.Ticks(r.cfg.ElectionTimeout))
+	if !hasLeader && (r.clock < reportsEnd || r.founding.isDelayed()) {
+		sleep = r.cfg.ElectionTimeout / 2
+	}
+	due := min(r.ticksUntilNodeIsDue(), int64(r.cfg.Ticks(sleep)))
+	return max(1, min(due, r.admitted.ticksUntilDue(), r.fitness.ticksUntilDue(),
+		r.diskRoom.refusal.ticksUntilDue(), r.catchUp.ticksUntilDue(),
+		r.comparisons.ticksUntilDue(r.publishedStatus.now.Applied)))
+}
+
+// ticksUntilNodeIsDue rounds the end of a leader's pause up to a tick that all groups share. Their
+// heartbeats and the replies then share frames, system calls and wake-ups of the processes.
+func (r *raftActor) ticksUntilNodeIsDue() int64 {
+	due := r.node.TicksUntilDue()
+	isInPause := r.node.Role() == node.Leader && due > r.cfg.Ticks(r.cfg.ElectionTimeout)
+	if !isInPause {
+		return int64(due)
+	}
+	return r.ticks.align(int64(due), int64(r.cfg.Ticks(config.IdleHeartbeatSlack)))
+}
+
+// handleTicks advances the clock of the node, the requests and the transfers.
+func (r *raftActor) handleTicks(elapsed, events int64) {
+	if elapsed == 0 {
+		return
+	}
+	r.clock += elapsed
+	r.fitness.now += events
+	r.time.ticks.Store(r.clock)
+	r.stepApplied()
+	r.tick = node.Tick{Elapsed: int(elapsed), Collected: int(events - 1), Time: r.time.now()}
+	if !r.founding.isDelayed() {
+		r.step(&r.tick)
+	}
+	r.waiting.tick(r.addresses.reachesLeader())
+	perSecond := int64(r.cfg.Ticks(time.Second))
+	if r.clock/perSecond != (r.clock-elapsed)/perSecond {
+		r.admitted.dropAbandoned()
+		if c := r.addresses.ownChange(); c != nil {
+			r.intake.handleRequest(c)
+		}
+	}
+	isLeaderless := !r.addresses.reachesLeader() && r.clock >= r.waiting.until
+	if isLeaderless {
+		r.catchUp.restart()
+	}
+	r.waiting.expire(r.dispatcher.waitCause)
+	r.admitted.expire(isLeaderless, r.fitness.reported.Condition == node.ConditionStalled)
+	r.queries.expire()
+	if r.admitted.takeAbandoned() {
+		r.feed.work.Add(apply.DropAnswered{})
+	}
+	r.admitted.reportOverload()
+	r.transfers.tick()
+	r.removalDetector.probeRemoval(events)
+	r.hub.Tick(r.clock, r.cfg.Ticks(subscribe.ProbeInterval))
+	r.comparisons.tick(r.catchUp.isDone)
+	r.snapshots.takeIfOwed(r.feed.machineApplied())
+	r.faults.tick()
+	r.founding.tick()
+}

@@ -1,0 +1,71 @@
+package driver
+
+import (
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A validator finds invalid requests.
+type validator struct {
+	*core
+
+	// hasMachine: newMachine has returned. checker is the machine if it checks commands, or nil.
+	hasMachine bool
+	checker    machine.CommandChecker
+}
+
+// minIndexLeadMax limits how far the minimum index of a read may be above the member's log. Such a
+// read would wait until its deadline.
+const minIndexLeadMax = 1 << 20
+
+// validate returns the rejection of an invalid request, or nil. It sets the version of a command.
+func (v *validator) validate(c *request.Request) *raftpb.Rejected {
+	if add, ok := c.Change.(*node.AddMember); ok {
+		if err := v.cfg.CheckAddress(add.Address); err != nil {
+			return reject.Invalid("adding member %d: its address: %v", add.ID, err)
+		}
+	}
+	if c.MinIndex > minIndexLeadMax && c.MinIndex-minIndexLeadMax > v.node.Status().LastIndex {
+		return reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED,
+			"min_index %d is too far above index %d, the last that this member knows: is it an "+
+				"index of this group?", c.MinIndex, v.node.Status().LastIndex)
+	}
+	if c.Kind != request.Propose {
+		return nil
+	}
+	if !c.HasVersion {
+		c.Version, c.HasVersion = v.cfg.Version, true
+	}
+	if len(c.Payload) <= v.cfg.CommandBytesMax {
+		return nil
+	}
+	command, _ := session.Decode(c.Payload)
+	if bytes := len(command.Data); bytes > v.cfg.CommandBytesMax {
+		return reject.New(raftpb.Code_TOO_LARGE, raftpb.Outcome_NOT_APPLIED,
+			"command of %d bytes exceeds the limit of %d", bytes, v.cfg.CommandBytesMax)
+	}
+	return nil
+}
+
+// checkCommand has the machine check a command once, as soon as the machine exists. It returns the
+// rejection of an invalid one, or nil.
+func (v *validator) checkCommand(c *request.Request) *raftpb.Rejected {
+	isNewer := c.Version > v.cfg.Version // dispatch rejects it
+	if v.checker == nil || c.Kind != request.Propose || c.IsChecked || isNewer {
+		return nil
+	}
+	c.IsChecked = true
+	command, _ := session.Decode(c.Payload)
+	if err := apply.CallMachine("CheckCommand", func() (err error) {
+		c.Version, err = v.checker.CheckCommand(command.Data, c.Version)
+		return err
+	}); err != nil {
+		return reject.Invalid("proposing: %v", err)
+	}
+	return nil
+}

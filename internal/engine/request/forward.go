@@ -1,0 +1,189 @@
+package request
+
+import (
+	"fmt"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A Forward is a request that a follower has received and its leader executes. In the leader's
+// system, it is the request that the transport delivers.
+type Forward struct {
+	// A Forward that a follower has made has the follower's request.
+	followerRequest *Request
+	system          *actor.ActorSystem
+	follower        actor.Mailbox
+	// A Forward from another process has its message, and the function that sends the reply.
+	message proto.Message
+	reply   func(encoded []byte)
+
+	bytes int
+	// claimed: the request was executed or rejected. The transport may deliver it twice.
+	claimed atomic.Bool
+	// hasReply: the follower has received a reply, and ignores further ones.
+	hasReply atomic.Bool
+}
+
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
+func (*Forward) IgnoreDeadLetterLogging() {}
+
+var (
+	_ Responder             = (*Forward)(nil)
+	_ node.ForwardedRequest = (*Forward)(nil)
+)
+
+// Returned is a request with the reason why a leader could not execute it.
+type Returned struct {
+	Request  *Request
+	Rejected *raftpb.Rejected
+}
+
+// IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.
+func (*Returned) IgnoreDeadLetterLogging() {}
+
+// Forward returns the request for the leader, whose reply answers it. If the request is patient and
+// its rejection is transient, the follower's mailbox gets a [Returned] instead.
+func (c *Request) Forward(system *actor.ActorSystem, follower actor.Mailbox) *Forward {
+	f := &Forward{followerRequest: c, system: system, follower: follower, bytes: c.Bytes()}
+	if c.Kind != Propose {
+		f.bytes += proto.Size(c.ToMessage())
+	}
+	return f
+}
+
+// DecodeForward returns a request from a follower in another process.
+func DecodeForward(encoded []byte, reply func([]byte)) (node.ForwardedRequest, error) {
+	request, err := DecodeForwarded(encoded)
+	if err != nil {
+		return nil, fmt.Errorf("raft: decoding a forwarded request: %w", err)
+	}
+	return &Forward{message: request, reply: reply, bytes: BytesMin + len(encoded)}, nil
+}
+
+// AppendRequest implements [node.ForwardedRequest].
+func (f *Forward) AppendRequest(b []byte) ([]byte, error) {
+	if f.isOwnCommand() {
+		return appendForwardedCommand(b, f.followerRequest), nil
+	}
+	return EncodeForwarded(b, f.Request())
+}
+
+// isOwnCommand reports whether the request is a command of a follower in this process.
+func (f *Forward) isOwnCommand() bool {
+	return f.followerRequest != nil && f.followerRequest.Kind == Propose
+}
+
+// Answer implements [node.ForwardedRequest].
+func (f *Forward) Answer(encoded []byte) error {
+	if result, ok := readForwardedResult(encoded); ok && f.isOwnCommand() {
+		f.deliver(result)
+		return nil
+	}
+	m, err := DecodeForwarded(encoded)
+	if err != nil {
+		return fmt.Errorf("raft: decoding the reply to a forwarded request: %w", err)
+	}
+	return f.Reply(m)
+}
+
+// Reply passes the leader's reply on to the follower. Any goroutine may call it, and it does not
+// block. It returns an error if the message is no reply to the request.
+func (f *Forward) Reply(m proto.Message) error {
+	if f.followerRequest == nil {
+		encoded, err := EncodeForwarded(nil, m)
+		if err == nil {
+			f.reply(encoded)
+		}
+		return err
+	}
+	reply, err := DecodeReply(f.followerRequest.Kind, m)
+	if err == nil {
+		f.deliver(reply)
+	}
+	return err
+}
+
+// deliver answers the follower's request, or returns it to the follower.
+func (f *Forward) deliver(reply Reply) {
+	switch c := f.followerRequest; {
+	case f.hasReply.Swap(true):
+	case c.IsPatient && reject.IsTransient(reply.Rejected):
+		f.follower.PostUserMessage(&Returned{c, reply.Rejected})
+	case c.Answered.CompareAndSwap(false, true):
+		c.releaseAndDeliver(f.system, reply) // the leader has counted it in its metrics
+	}
+}
+
+// Drop implements [node.ForwardedRequest].
+func (f *Forward) Drop() {
+	f.reject(reject.ForNow(raftpb.Code_UNREACHABLE, raftpb.Outcome_NOT_APPLIED,
+		"this member cannot reach the leader; try again, or ask another member"))
+}
+
+// Request returns the request, so that the transport can authorize it.
+func (f *Forward) Request() proto.Message {
+	if f.followerRequest != nil {
+		return f.followerRequest.ToMessage()
+	}
+	return f.message
+}
+
+// Deny rejects a request that the transport has not authorized.
+func (f *Forward) Deny(reason error) {
+	f.reject(reject.New(raftpb.Code_DENIED, raftpb.Outcome_NOT_APPLIED, "%v", reason))
+}
+
+// TooLarge implements [node.ForwardedRequest].
+func (f *Forward) TooLarge() {
+	f.reject(reject.New(raftpb.Code_TOO_LARGE, raftpb.Outcome_NOT_APPLIED,
+		"the command is larger than the leader's transport accepts: "+
+			"split it, or raise the limit there"))
+}
+
+// reject rejects the request, unless it was claimed before. It reports whether it has done so.
+func (f *Forward) reject(rejected *raftpb.Rejected) bool {
+	if !f.claimed.CompareAndSwap(false, true) {
+		return false
+	}
+	f.OnReply(&Request{}, Reply{Rejected: rejected})
+	return true
+}
+
+// claim returns the leader's request, or nil if the request was claimed before, or is answered
+// already.
+func (f *Forward) claim() (*Request, *raftpb.Rejected) {
+	if !f.claimed.CompareAndSwap(false, true) ||
+		f.followerRequest != nil && f.followerRequest.Answered.Load() {
+		return nil, nil
+	}
+	c, rejected := Decode(f.Request(), nil)
+	if rejected != nil {
+		return nil, rejected
+	}
+	c.Responder, c.NoForward, c.IsPatient = f, true, false
+	return c, nil
+}
+
+// OnReply implements [Responder].
+func (f *Forward) OnReply(c *Request, r Reply) {
+	if f.reply != nil && c.Kind == Propose && r.Rejected == nil {
+		f.reply(encodeForwardedResult(c, &r))
+		return
+	}
+	// A PID without an address has no meaning in another system.
+	if r.Rejected.GetLeaderPid().GetAddress() == process.LocalAddress {
+		r.Rejected = proto.Clone(r.Rejected).(*raftpb.Rejected)
+		r.Rejected.LeaderPid = nil
+	}
+	_ = f.Reply(c.replyMessage(r).(proto.Message)) // it always is a reply to this request
+}
+
+// Bytes implements [node.ForwardedRequest].
+func (f *Forward) Bytes() int { return f.bytes }

@@ -1,0 +1,33 @@
+package request
+
+import (
+	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/raftpb"
+)
+
+// RecordReceived records that a member has received the request.
+func (c *Request) RecordReceived(member *stats.Member) {
+	if c.member = member; member.Sample() {
+		c.Admitted = stats.Now()
+	}
+}
+
+// RecordAnswered records the reply at the member that has received the request.
+func (c *Request) RecordAnswered(r Reply) {
+	switch b := c.Batch(); {
+	case b != nil && r.Rejected != nil && r.Rejected.Code != raftpb.Code_DEADLINE:
+		// Each query comes again, and counts then.
+	case b != nil && r.Rejected == nil:
+		for _, each := range b.Replies {
+			if each.Rejected != nil {
+				c.member.RecordRejected(each.Rejected.Code)
+			}
+		}
+	case r.Rejected != nil:
+		for range c.calls() {
+			c.member.RecordRejected(r.Rejected.Code)
+		}
+	case c.Kind == Propose && c.Admitted != 0:
+		c.member.RecordProposal(c.Admitted)
+	}
+}

@@ -1,0 +1,258 @@
+package request
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A Kind is the kind of a request.
+type Kind uint8
+
+// The kinds of requests.
+const (
+	Propose     Kind = iota
+	OpenSession      // a session
+	Query
+	Ready // an empty query, answered when the machine has applied all committed entries
+	Change
+	Transfer
+	Snapshot
+	StopCheck // a dry run of a roll call, which no client sends and no member forwards
+)
+
+// A Request is a request to a member. It gets one reply. The raft actor, which checks its deadline,
+// and the applier, which has its result, may both reply; the first one wins.
+type Request struct {
+	// Payload is the encoded command, or the query. It does not change.
+	Payload []byte
+	// Change is the event for a membership change, its dry run, or a leadership transfer.
+	Change   node.Event
+	MinIndex node.Index // the index that must be applied before a query
+	Order    Order      // zero unless the request is an ordered command
+
+	// Timeout is the sender's timeout, or zero for the default. Deadline is the end of it, by the
+	// raft actor's clock.
+	Timeout  time.Duration
+	Deadline int64
+
+	// Sender gets the reply as a message with the tag, or Responder gets it directly. Without
+	// either, the member sets a Responder of its own.
+	Sender    *actor.PID
+	tag       uint64
+	Responder Responder
+
+	// ForwardedTo is the leader to which this member has forwarded the request, or zero.
+	ForwardedTo node.ID
+	// usage counts the request, until it is released.
+	usage atomic.Pointer[Usage]
+	// member is the one that has admitted the request, or nil. Admitted is the time of that, if
+	// there are metrics, or if it is the first request of its turn.
+	member   *stats.Member
+	Admitted time.Duration
+
+	// Small fields stand together, because there is a request for each command in flight.
+
+	Answered atomic.Bool
+	// Ticket numbers an actor's command among those that the member has sent to a leader.
+	Ticket uint32
+	// Version is the one that the command needs, if HasVersion. At first, it is the sender's own.
+	Version    uint32
+	HasVersion bool
+	Kind       Kind
+	// NoForward: the sender forbids forwarding, or a follower has forwarded the request already.
+	NoForward bool
+	// IsPatient: the sender does not try another member, so the request waits for a leader.
+	IsPatient  bool
+	IsChecked  bool // by the machine's CheckCommand
+	AllowStale bool // the query need not be linearizable
+	// IsOfDeletion: the change is a step in the deletion of the group.
+	IsOfDeletion bool
+	// IsFenced: only the leader of Term may append the command, and no member forwards it.
+	IsFenced bool
+	// Submitted: the node, or the leader, has received the command. Unless the node rejects it, it
+	// may be in the log, and may still be applied. Owned by the raft actor.
+	Submitted bool
+	// AtApplier: the applier has the request, and releases it. Set by the raft actor.
+	AtApplier bool
+	// IsStranded: the member has appended the command, and has then stalled and been replaced as
+	// the leader. Owned by the raft actor.
+	IsStranded bool
+
+	// Index must be applied before the applier replies. For a command, it is the index of its
+	// entry, and Term is the entry's term. Set by the raft actor, and with IsFenced by the sender.
+	Index node.Index
+	Term  node.Term
+}
+
+// An Order is the position of a command among those of its sender. [raftpb.Propose] describes the
+// fields.
+type Order struct{ Stream, Number, After uint64 }
+
+// IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.
+func (*Request) IgnoreDeadLetterLogging() {}
+
+// A Responder gets the reply to a request directly.
+type Responder interface {
+	// OnReply is called once, on the replying goroutine. It must not block.
+	OnReply(c *Request, r Reply)
+}
+
+// A Repeater is a [Responder] that can send its command again: a client in this actor system.
+type Repeater interface {
+	// OnStranded is called at most once, by the raft actor. It must not block.
+	OnStranded(c *Request)
+}
+
+// ReportStranded reports to a [Repeater], once, that its command is stranded. The raft actor calls
+// it. A rejection would discard the result that the member may still deliver.
+func (c *Request) ReportStranded() {
+	if repeater, ok := c.Responder.(Repeater); ok && !c.IsStranded {
+		c.IsStranded = true
+		repeater.OnStranded(c)
+	}
+}
+
+// EchoHeaders has the reply to the sender carry headers, which the request keeps. Few requests have
+// any, so they take no field.
+func (c *Request) EchoHeaders(system *actor.ActorSystem, headers map[string]string) {
+	if len(headers) > 0 && c.Sender != nil && async.HeadersFit(headers) {
+		c.Responder = &headerEcho{system, headers}
+	}
+}
+
+type headerEcho struct {
+	system  *actor.ActorSystem
+	headers map[string]string
+}
+
+func (e *headerEcho) OnReply(c *Request, r Reply) {
+	async.Send(e.system, c.Sender, async.WithHeaders(c.replyMessage(r), e.headers))
+}
+
+// A Reply is a result or a rejection. For an opened session, Index is its id.
+type Reply struct {
+	Index    node.Index
+	Term     node.Term
+	Result   []byte
+	Rejected *raftpb.Rejected
+	// SessionBytesMax is the group's limit on stored results, for an opened session.
+	SessionBytesMax uint64
+	// DetailBytes is the length of the detail at the end of a command's result.
+	DetailBytes uint8
+	// Lack is the result of a StopCheck.
+	Lack raftpb.StopChecked_Lack
+}
+
+// PlainResult returns the result without its detail.
+func (r *Reply) PlainResult() []byte {
+	if r.DetailBytes == 0 {
+		return r.Result
+	}
+	end := len(r.Result) - int(r.DetailBytes)
+	return r.Result[:end:end]
+}
+
+// Detail returns the detail of the result, or nil.
+func (r *Reply) Detail() []byte {
+	if r.DetailBytes == 0 {
+		return nil
+	}
+	return r.Result[len(r.Result)-int(r.DetailBytes):]
+}
+
+// Answer replies to the request, unless it has a reply.
+func (c *Request) Answer(system *actor.ActorSystem, r Reply) {
+	if !c.Answered.CompareAndSwap(false, true) {
+		return
+	}
+	if c.member != nil {
+		c.RecordAnswered(r)
+	}
+	c.releaseAndDeliver(system, r)
+}
+
+func (c *Request) releaseAndDeliver(system *actor.ActorSystem, r Reply) {
+	if !c.AtApplier {
+		c.Release()
+	}
+	switch {
+	case c.Responder != nil:
+		c.Responder.OnReply(c, r)
+	case c.Sender != nil:
+		c.sendReply(system, c.replyMessage(r))
+	}
+}
+
+// sendReply needs no goroutine for a client on a connection, whose queue never blocks,
+// unless the reply has to pass the application's middleware.
+func (c *Request) sendReply(system *actor.ActorSystem, reply any) {
+	if isClient(c.Sender) && !async.HasSenderMiddleware(system.Root) {
+		process, _ := async.Find(system, c.Sender)
+		if connection, ok := process.(async.BoundedProcess); ok {
+			connection.SendUserMessage(c.Sender, reply)
+			return
+		}
+	}
+	async.Send(system, c.Sender, reply)
+}
+
+// Reject rejects the request, unless it has a reply.
+func (c *Request) Reject(system *actor.ActorSystem, rejected *raftpb.Rejected) {
+	c.Answer(system, Reply{Rejected: rejected})
+}
+
+// IsIdempotent reports whether it is safe to send the request again when its outcome is unknown. A
+// command of a session is applied once, and an unused session is evicted.
+func (c *Request) IsIdempotent() bool {
+	return c.Kind == OpenSession || c.Kind == Change ||
+		c.Kind == Propose && len(c.Payload) > 0 && c.Payload[0] == session.KindSessionCommand
+}
+
+// IsOrdered reports whether the request is an actor's command, which no later one may overtake.
+func (c *Request) IsOrdered() bool { return c.IsPatient && c.Kind == Propose }
+
+// Bytes returns the size of the request in memory.
+func (c *Request) Bytes() int {
+	if b := c.Batch(); b != nil {
+		return len(b.Payloads)*BytesMin + b.PayloadBytes
+	}
+	return BytesMin + len(c.Payload)
+}
+
+// IsWrite reports whether the request is more than a query.
+func (c *Request) IsWrite() bool { return c.Kind != Query && c.Kind != Ready }
+
+// Outcome returns the outcome of the request if it ends now without a result.
+func (c *Request) Outcome() raftpb.Outcome {
+	if c.IsWrite() && c.Submitted {
+		return raftpb.Outcome_UNKNOWN
+	}
+	return raftpb.Outcome_NOT_APPLIED
+}
+
+// IsForLeader reports whether only the leader can execute the request.
+func (c *Request) IsForLeader() bool {
+	return c.Class() == Proposals || c.Kind == Change || c.Kind == Transfer || c.Kind == StopCheck
+}
+
+// TimeoutMax limits the timeout of a request.
+const TimeoutMax = 24 * time.Hour
+
+// LostOutcome is the outcome of a request without a reply.
+func (c *Request) LostOutcome() raftpb.Outcome {
+	if c.IsWrite() {
+		return raftpb.Outcome_UNKNOWN
+	}
+	return raftpb.Outcome_NOT_APPLIED
+}
+
+// BytesMin is the size of a request in addition to its payload.
+const BytesMin = 64
