@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/member"

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/host"
 )
 
@@ -53,13 +53,13 @@ func parseSkip(list, group string) (s skips, err error) {
 // which group they mean: a process may open others later, or elsewhere. Only the command itself
 // does, by failing, and it does so on all members alike.
 func (s skips) onTrial(
-	newMachine func() raft.Machine, failures extension.FailureNotes,
+	newMachine func() raft.Machine, failures hooks.FailureNotes,
 ) func() raft.Machine {
 	return func() raft.Machine {
-		m := extension.OnTrial{Machine: newMachine(), Indices: s.bare, Setting: s.setting}
+		m := hooks.OnTrial{Machine: newMachine(), Indices: s.bare, Setting: s.setting}
 		// A value can undo every trial. So its members decide alike, also if only some of them
 		// have reached the command before.
-		if _, isValue := m.Machine.(extension.HistoryReader); !isValue {
+		if _, isValue := m.Machine.(hooks.HistoryReader); !isValue {
 			m.Failures = failures
 		}
 		return m
@@ -67,9 +67,9 @@ func (s skips) onTrial(
 }
 
 // failureNotes returns those of a program's own machine, or nil without a directory.
-func failureNotes(dir, group string) extension.FailureNotes {
+func failureNotes(dir, group string) hooks.FailureNotes {
 	if dir == "" {
 		return nil
 	}
-	return extension.FailureFile(host.FailureFile(dir, group))
+	return host.FailureFileOf(dir, group)
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // Errors that an [*UnhealthyError] matches.

@@ -192,10 +192,10 @@ func TestCloseEndsConcurrentQueriesThatHang(t *testing.T) {
 	})
 }
 
-// IsSlow implements extension.SlowQuerier.
+// IsSlow implements hooks.SlowQuerier.
 func (*echoingCounter) IsSlow(payload []byte) bool { return string(payload) == "slow" }
 
-// StartQuery implements extension.SlowQuerier.
+// StartQuery implements hooks.SlowQuerier.
 func (*echoingCounter) StartQuery([]byte, node.Index) func(context.Context) ([]byte, error) {
 	return func(context.Context) ([]byte, error) { return []byte("late"), nil }
 }

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // A cursor is the number of samples and records that a page has.
@@ -40,7 +40,7 @@ func (w *watcher) addRecords(m *member, events []*raft.Event) {
 // those of the time in which no page was open. The caller holds mu.
 func (w *watcher) addLeaders(events []*raft.Event) {
 	for _, e := range events {
-		change := keeper.LeaderChangeOf(e)
+		change := raftstatus.LeaderChangeOf(e)
 		if change == nil {
 			continue
 		}

@@ -13,13 +13,13 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/group"
 	local "example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/parallel"
 	"example.com/raftactor/internal/platform/printable"
+	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 const (
@@ -134,7 +134,7 @@ func (p *probe) failsProcess(ctx context.Context, g Group, hasPeers bool) bool {
 		return true
 	}
 	return surveyFrom(ctx, g, own, &p.silent).
-		FailsLiveness(keeper.FailureOf(failed), failed.IsDurable, len(p.passed) > 0)
+		FailsLiveness(rafterr.FailureOf(failed), failed.IsDurable, len(p.passed) > 0)
 }
 
 // staysUnready reports whether a member is unready until ctx is done. Of equally slow members, one

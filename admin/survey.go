@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 const (

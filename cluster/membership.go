@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/contract/grainadmin"
+	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/platform/persystem"
 )
 

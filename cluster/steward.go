@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // leasesUntilForgotten is the time from the end of a lease to the end of the membership, in leases.

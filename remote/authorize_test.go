@@ -9,8 +9,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	groups "example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/raftpb"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/proxytest"
@@ -87,7 +87,7 @@ func TestADenialOfTheStatusCoversTheFoundersAndAFailure(t *testing.T) {
 	check(t, err)
 	connectSum(t, other, r.Address(), raftactor.Options{Insecure: true})
 	for name, want := range map[string]bool{"g": false, "secret": true} {
-		reply, err := other.Root.RequestFuture(actor.NewPID(r.Address(), keeper.AgentName),
+		reply, err := other.Root.RequestFuture(actor.NewPID(r.Address(), registry.AgentName),
 			&raftpb.GetFounders{Group: name}, patience).Result()
 		if _, isDenied := reply.(*raftpb.Rejected); err != nil || isDenied != want {
 			t.Errorf("the founders of %s: got %v, %v, want a denial: %t", name, reply, err, want)
@@ -100,7 +100,7 @@ func TestADenialOfTheStatusCoversTheFoundersAndAFailure(t *testing.T) {
 	if list, err := groups.ListAt(patient(t), other, r.Address()); !errors.Is(err, raft.ErrDenied) {
 		t.Errorf("got %v, %v, want ErrDenied", list, err)
 	}
-	reply, err := other.Root.RequestFuture(actor.NewPID(r.Address(), keeper.AgentName),
+	reply, err := other.Root.RequestFuture(actor.NewPID(r.Address(), registry.AgentName),
 		&raftpb.GetFailedMembers{Group: "secret"}, patience).Result()
 	if _, isDenied := reply.(*raftpb.Rejected); !isDenied {
 		t.Errorf("the failed members: got %v, %v, want a denial", reply, err)

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/raftpb"
 )
 
@@ -95,7 +95,7 @@ var errNoAgent = errors.New("the process has opened no group, or its release of 
 func ask[Reply proto.Message](
 	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
 ) (Reply, error) {
-	agent := actor.NewPID(cmp.Or(address, system.Address()), keeper.AgentName)
+	agent := actor.NewPID(cmp.Or(address, system.Address()), registry.AgentName)
 	return askActor[Reply](ctx, system, agent, errNoAgent, request)
 }
 

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/askqueue"
-	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // fencedClients are the open clients of leaderships.

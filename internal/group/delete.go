@@ -9,11 +9,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/raftstatus"
-
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 
@@ -54,7 +53,7 @@ type Deletion struct {
 }
 
 // ErrDeleted is the reason why a member of a deleted group has ended.
-var ErrDeleted = keeper.ErrDeleted
+var ErrDeleted = rafterr.ErrDeleted
 
 // DeletionError adds the operation to an error that is not nil.
 func (g *Group) DeletionError(err error) error {
@@ -240,7 +239,7 @@ func (d *Deletion) remove(ctx context.Context, leader *actor.PID, id uint64) err
 			Change: raftpb.ChangeMembers_REMOVE, Id: id, Direct: true, GroupId: d.groupID,
 			DeletesGroup: true,
 		})
-	if keeper.IsNotAMember(err) {
+	if rafterr.IsNotAMember(err) {
 		return nil
 	}
 	return err

@@ -7,22 +7,22 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/raftpb"
 )
 
 // A Failure is what remains of a failed member in this process. The error of [Group.Status] wraps
 // it.
 type Failure struct {
-	keeper.FailedError
+	rafterr.FailedError
 	// Last is the member's last status. It names no leader, and its only problem is STOPPED, with
-	// the [keeper.Text] of the failure. Do not change it.
+	// the [rafterr.Text] of the failure. Do not change it.
 	Last *raft.Status
 	// IsDurable reports whether the member's log outlives the process.
 	IsDurable bool
 }
 
-// Unwrap returns the error that [keeper.FailureOf] looks for.
+// Unwrap returns the error that [rafterr.FailureOf] looks for.
 func (f *Failure) Unwrap() error { return &f.FailedError }
 
 // SetFailure records the failure of the member in this process, before its End.

@@ -11,9 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/raftpb"
 )
@@ -32,7 +31,7 @@ type Trace struct {
 func TraceOf(own persist.MemberInfo, contacts ...string) Trace {
 	t, c := Trace{Name: own.Group, Addresses: slices.Clone(contacts)}, own.Configuration
 	if c.Group != 0 {
-		t.ID = keeper.PublicGroupID(c.Group)
+		t.ID = raftstatus.PublicGroupID(c.Group)
 	}
 	for _, m := range c.Members {
 		if m.ID != own.ID && m.Address != "" && !slices.Contains(t.Addresses, m.Address) {

@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/platform/logging"
+	"example.com/raftactor/internal/rafterr"
 )
 
 // Config says how a process reaches a group.
@@ -169,5 +169,5 @@ func (g *Group) Explain(err error) error {
 	if errors.Is(err, raft.ErrNotApplied) {
 		outcome = raft.ErrNotApplied
 	}
-	return fmt.Errorf("%w: %w", outcome, &keeper.FailedError{Cause: failure})
+	return fmt.Errorf("%w: %w", outcome, &rafterr.FailedError{Cause: failure})
 }

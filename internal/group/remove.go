@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // RemoveAt removes the member at an address, and reports whether the group had one. It fails
@@ -51,7 +51,7 @@ func (g *Group) RemoveBy(ctx context.Context, leader *raft.Status, id uint64) er
 	client := g.NewClient(g.Peer(leader, leader.Id))
 	defer client.Close()
 	incarnation := raftstatus.Member(leader, id).GetIncarnation()
-	if err := client.RemoveIncarnation(ctx, raft.ID(id), incarnation); !keeper.IsNotAMember(err) {
+	if err := client.RemoveIncarnation(ctx, raft.ID(id), incarnation); !rafterr.IsNotAMember(err) {
 		return err
 	}
 	return nil

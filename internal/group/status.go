@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/rafterr"
 )
 
 // Status returns the group's status as a member that gets the requests sees it. It prefers one that
@@ -22,7 +22,7 @@ func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
 	case g.Err() == ErrDeleted:
 		err = fmt.Errorf("%w: %w", raft.ErrStopped, ErrDeleted)
 	case g.Err() != nil:
-		err = fmt.Errorf("%w: %w", raft.ErrStopped, &keeper.FailedError{Cause: g.Err()})
+		err = fmt.Errorf("%w: %w", raft.ErrStopped, &rafterr.FailedError{Cause: g.Err()})
 	}
 	return status, err
 }

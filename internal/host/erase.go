@@ -35,12 +35,6 @@ const lastWritesTimeout = time.Minute
 // IDFile returns the file in which a member that has joined keeps its ID.
 func IDFile(dir, group string) string { return groupfile.ID(dir, group) }
 
-// FailureFile returns the file that notes the commands at which a member has failed. Its name has a
-// hash, because a file system may ignore the case of the group's name.
-func FailureFile(dir, group string) string {
-	return filepath.Join(dir, fmt.Sprintf("failed-%.8x.json", sha256.Sum256([]byte(group))))
-}
-
 // DeletionFile returns the file that notes an unfinished deletion of a group, or "" without a
 // directory.
 func (h *Host) DeletionFile(group string) string {
@@ -160,7 +154,7 @@ func (h *Host) Erase(group string, id node.ID) error {
 		if err := groupfile.RemoveID(dir, group); err != nil {
 			return err
 		}
-		_ = os.Remove(FailureFile(dir, group)) // it is rarely there, and fits no later command
+		_ = FailureFileOf(dir, group).Save(nil) // it is rarely there, and fits no later command
 		_ = os.Remove(h.DeletionFile(group))
 	}
 	h.Repair.Resolve(group)

@@ -7,10 +7,13 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/node"
 )
+
+// emptySessions is the header of a snapshot whose group has never had a session.
+var emptySessions = session.EncodeHeader(new(session.Table))
 
 // A FirstState is the state with which an imported group begins.
 type FirstState struct {
@@ -82,7 +85,7 @@ func (f FirstState) write(storage node.Storage, meta node.SnapshotMeta) (handle 
 		return nil, err
 	}
 	defer w.Abort()
-	if _, err := io.WriteString(w, keeper.EmptySessions); err != nil {
+	if _, err := w.Write(emptySessions); err != nil {
 		return nil, err
 	}
 	if _, err := f.Data.WriteTo(w); err != nil {
@@ -101,6 +104,6 @@ func (f FirstState) check(storage node.Storage, meta node.SnapshotMeta) error {
 		return err
 	}
 	defer r.Close()
-	start := int64(len(keeper.EmptySessions))
+	start := int64(len(emptySessions))
 	return f.Check(io.NewSectionReader(r, start, r.Size()-start))
 }

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // errJoining ends an attempt that is worth repeating.

@@ -10,7 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/contract/grainadmin"
+	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/rafterr"
 )
 
 const (
@@ -202,7 +202,7 @@ func (m *Member) askForLeadership() bool {
 	defer cancel()
 	term := m.placement.Load().term
 	err := m.Client().TransferLeadershipFor(ctx, m.id, raft.TransferLeadership_BALANCE)
-	if keeper.IsPlaced(err) || keeper.IsOutranked(err) {
+	if rafterr.IsPlaced(err) || rafterr.IsOutranked(err) {
 		m.refusedTerm.Store(term)
 		return true
 	}

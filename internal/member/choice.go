@@ -9,9 +9,10 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -84,11 +85,11 @@ func (c *choice) screen(a keeper.Arrival) keeper.Admission {
 	}
 	group := a.Message.Head().Group
 	if c.chosen == 0 && isContact {
-		c.chosen, c.hasAnswered = keeper.PublicGroupID(group), true
+		c.chosen, c.hasAnswered = raftstatus.PublicGroupID(group), true
 	}
 	// The logs of two groups must never mix, so entries win over the options.
 	source := cmp.Or(c.source, a.LogGroup)
-	isChosen := keeper.PublicGroupID(group) == c.chosen
+	isChosen := raftstatus.PublicGroupID(group) == c.chosen
 	fitsLog := a.IsEmpty || source == 0 || group == source.Successor(uint32(group>>32))
 	switch {
 	case isChosen && fitsLog, !a.IsEmpty && group == source:
@@ -101,7 +102,7 @@ func (c *choice) screen(a keeper.Arrival) keeper.Admission {
 	case !fitsLog:
 		return keeper.Reject
 	}
-	return c.recordStranger(a.From, keeper.PublicGroupID(group))
+	return c.recordStranger(a.From, raftstatus.PublicGroupID(group))
 }
 
 func admitIf(isAdmitted bool) keeper.Admission {
@@ -140,7 +141,7 @@ func (c *choice) sourceID() uint64 {
 	if c.source == 0 {
 		return 0
 	}
-	return keeper.PublicGroupID(c.source)
+	return raftstatus.PublicGroupID(c.source)
 }
 
 // delaysFounding reports whether the member may belong to the group of a stranger.

@@ -7,9 +7,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/persist"
 )
 

@@ -7,9 +7,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // probePauseMin and probePauseMax are the pauses of a [deletionProbe].
@@ -115,7 +114,7 @@ func (m *Member) findsTombstone(ctx context.Context, own *raft.Status) bool {
 		return m.findsFormerTombstone(ctx, former)
 	}
 	if left, ok := m.tombstones.Left(); ok && own.LastIndex == 0 {
-		groupID = keeper.PublicGroupID(left.Group)
+		groupID = raftstatus.PublicGroupID(left.Group)
 	}
 	return m.FindsTombstone(ctx, groupID, own.Members)
 }

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/host/tombstone"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -189,7 +189,7 @@ func (m *Member) hasLeftBefore() bool {
 
 // isDeleted is [tombstone.List.IsDeleted] for the id of a group as a status has it.
 func isDeleted(list tombstone.List, groupID, incarnation uint64) bool {
-	hasID := func(t tombstone.Tombstone) bool { return keeper.PublicGroupID(t.Group) == groupID }
+	hasID := func(t tombstone.Tombstone) bool { return raftstatus.PublicGroupID(t.Group) == groupID }
 	if k := slices.IndexFunc(list, hasID); k >= 0 {
 		return list.IsDeleted(list[k].Group, 0)
 	}

@@ -6,9 +6,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -25,7 +27,7 @@ func (m *Member) onHalted(e keeper.Halted) {
 func (m *Member) listFailure(cause error) {
 	_, isInMemory := m.host.Store.(*raft.MemoryStore)
 	m.SetFailure(&group.Failure{
-		FailedError: keeper.FailedError{Cause: cause}, Last: m.failedStatus(cause),
+		FailedError: rafterr.FailedError{Cause: cause}, Last: m.failedStatus(cause),
 		IsDurable: !isInMemory,
 	})
 	m.listing = &persystem.Failure{Group: m.Name(), Member: uint64(m.id)}
@@ -38,11 +40,11 @@ func (m *Member) listFailure(cause error) {
 // failedStatus returns [group.Failure].Last.
 func (m *Member) failedStatus(cause error) *raft.Status {
 	s := proto.CloneOf(m.last.Status)
-	reason := keeper.Text(keeper.Describe(cause))
+	reason := rafterr.Text(rafterr.Describe(cause))
 	s.Role, s.Leader = raft.Status_FOLLOWER, 0
 	s.Problems = []*raft.Problem{{Kind: raft.Problem_STOPPED, Detail: reason}}
 	if id := m.last.Group; id != 0 {
-		s.GroupId = cmp.Or(s.GroupId, keeper.PublicGroupID(id))
+		s.GroupId = cmp.Or(s.GroupId, raftstatus.PublicGroupID(id))
 	}
 	if transport, ok := m.host.Transport.(node.AddressedTransport); ok {
 		s.Address = transport.Address()

@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/askqueue"
 )
 
 // A Fence proposes commands during one leadership. It is safe for concurrent use.

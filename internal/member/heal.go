@@ -9,12 +9,12 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/persist"
 )
 

@@ -16,10 +16,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/raftpb"
@@ -120,7 +120,7 @@ func (m *Member) awaitConsent(cfg Config) (voters []node.Member, err error) {
 		missing = nil
 		voters = []node.Member{{ID: m.id, Suffrage: node.Voter, Address: cfg.Address}}
 		for k, status := range statuses {
-			if !keeper.ConsentsToImport(status) {
+			if !raftstatus.ConsentsToImport(status) {
 				missing = append(missing, describeDissent(others[k], status))
 			}
 			voters = append(voters, node.Member{
@@ -264,7 +264,7 @@ func (a *awaitedImport) consent() *raft.Problem {
 	if awaited.Running {
 		progress = "is importing the data: do not stop it"
 	}
-	detail := fmt.Sprintf("%s: founder %d (%s) %s", keeper.ImportConsentText, a.importer.ID,
+	detail := fmt.Sprintf("%s: founder %d (%s) %s", raftstatus.ImportConsentText, a.importer.ID,
 		a.importer.Address, progress)
 	return &raft.Problem{Kind: raft.Problem_FOUNDING, Detail: detail, AwaitedImport: awaited}
 }

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/descriptors"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 const (

@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // Remove removes a member from the group, which may be this one.
@@ -52,7 +52,7 @@ func (m *Member) removeSelf(ctx context.Context) error {
 	case s.isEmpty() && own.Leader == 0 && !m.admission.isOver.Load():
 		return errJoining // a request would wait for the join, and hold it up
 	}
-	if err := m.Client().RemoveIncarnation(ctx, m.id, incarnation); !keeper.IsNotAMember(err) {
+	if err := m.Client().RemoveIncarnation(ctx, m.id, incarnation); !rafterr.IsNotAMember(err) {
 		return err
 	}
 	return nil

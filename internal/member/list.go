@@ -8,14 +8,14 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/grainadmin"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/host/tombstone"
 	"example.com/raftactor/internal/platform/parallel"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 
@@ -72,8 +72,8 @@ func (a *agent) describe(ctx context.Context, name string) *raftpb.ListedGroup {
 		}
 		listed.GroupId = cmp.Or(listed.GroupId, own.GetGroupId())
 		if f := m.Failure(); f != nil {
-			listed.FailureDetails = keeper.Describe(f.Cause)
-			listed.Failure = keeper.Text(listed.FailureDetails)
+			listed.FailureDetails = rafterr.Describe(f.Cause)
+			listed.Failure = rafterr.Text(listed.FailureDetails)
 		}
 	}
 	isGone := len(a.process.groups.MembersOf(name)) == 0 && listed.Failure == ""

@@ -8,9 +8,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/locks"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // peers knows what holds for the whole process of another member: whether it runs, its release, and

@@ -8,9 +8,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/registry"
 )
 
 // A process has what the members of one actor system share.
@@ -43,7 +43,7 @@ func newProcess(system *actor.ActorSystem) *process {
 	p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
 	p.memory.process = p
 	a := &agent{system: system, process: p}
-	system.ProcessRegistry.Add(async.Callback(a.receive), keeper.AgentName)
+	system.ProcessRegistry.Add(async.Callback(a.receive), registry.AgentName)
 	return p
 }
 

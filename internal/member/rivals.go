@@ -7,10 +7,9 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -34,7 +33,7 @@ func (m *Member) checkRivals(cfg Config, stored host.Stored) error {
 		return nil
 	}
 	for _, other := range m.groupsAtContacts() {
-		hasItsID := func(g node.GroupID) bool { return keeper.PublicGroupID(g) == other.GroupId }
+		hasItsID := func(g node.GroupID) bool { return raftstatus.PublicGroupID(g) == other.GroupId }
 		isSame := slices.ContainsFunc(stored.Groups, hasItsID) ||
 			raftstatus.Member(other, uint64(m.id)).GetIncarnation() == uint64(stored.Incarnation)
 		if !isSame && !raftstatus.Has(other, raft.Problem_SUPERSEDED) {

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/platform/descriptors"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // An unfinishedDeletion remembers that this member, as the leader, has removed others in order to

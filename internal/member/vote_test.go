@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 func TestAMemberVotesBesideALostVoterOnlyUnderAnOlderLeader(t *testing.T) {

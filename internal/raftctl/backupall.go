@@ -17,9 +17,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/rafterr"
 )
 
 // incompleteInfix and a number follow the name of a directory until it has all backups.
@@ -209,8 +209,8 @@ func (g surveyed) backupSources() (sources []group.BackupSource, err error) {
 		return sources, nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(g.Errors)) { // a better cause than "no leader"
-		if f := keeper.FailureOf(g.Errors[id]); f != nil {
-			return nil, fmt.Errorf("no leader, and member %d has failed: %s", id, keeper.Text(f))
+		if f := rafterr.FailureOf(g.Errors[id]); f != nil {
+			return nil, fmt.Errorf("no leader, and member %d has failed: %s", id, rafterr.Text(f))
 		}
 	}
 	return nil, err

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"example.com/raftactor/internal/contract/grainadmin"
+	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/parallel"
 )

@@ -13,10 +13,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/rafterr"
 	raftremote "example.com/raftactor/remote"
 )
 
@@ -163,7 +163,7 @@ func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
 	if err == nil {
 		return c.withMoved(ctx, g), nil
 	}
-	if keeper.FailureOf(err) == nil {
+	if rafterr.FailureOf(err) == nil {
 		return nil, err
 	}
 	// The group may work without the failed members. Their last status names the others.

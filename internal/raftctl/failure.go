@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/rafterr"
 )
 
 // adviseSkip names the setting that skips the command at which a group has failed. The member's
@@ -23,7 +23,7 @@ func adviseSkip(out *printer, group string, v verdict.Verdict) {
 // withoutRepetitions returns the errors of all addresses, except for the failure that the verdict
 // has shown.
 func withoutRepetitions(group string, err error) error {
-	shown := keeper.Text(keeper.FailureOf(err))
+	shown := rafterr.Text(rafterr.FailureOf(err))
 	rest := []error{fmt.Errorf("the group %q has failed", group)}
 	for line := range strings.SplitSeq(err.Error(), "\n") {
 		if !strings.Contains(line, shown) {

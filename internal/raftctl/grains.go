@@ -5,7 +5,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"example.com/raftactor/internal/contract/grainadmin"
+	"example.com/raftactor/internal/grainadmin"
 )
 
 // grainsFlags are those of all commands for durable grains.

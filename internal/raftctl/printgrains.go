@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"example.com/raftactor/internal/contract/grainadmin"
+	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/platform/printable"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )

@@ -14,10 +14,10 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 type statusCommand struct {
@@ -107,7 +107,7 @@ func (c *statusCommand) await(
 
 // reportFailure returns the report if no member has answered. It has a verdict if one has failed.
 func (c *statusCommand) reportFailure(out *printer, err error) statusReport {
-	if keeper.FailureOf(err) == nil {
+	if rafterr.FailureOf(err) == nil {
 		return statusReport{unready: err, describe: func() error { return err }}
 	}
 	v, rest := verdict.Disconnected(false, err), withoutRepetitions(c.Group, err)

@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 
@@ -96,7 +95,7 @@ func (w *stopWarnings) addNextStart(address string, members []*raftpb.Status) {
 	warn(raftpb.Problem_TRANSPORT, "unusable certificate files")
 	for _, s := range members {
 		for _, p := range s.GetProblems() {
-			if keeper.PreventsStart(p, !raftstatus.IsBefore06(s)) {
+			if raftstatus.PreventsStart(p, !raftstatus.IsBefore06(s)) {
 				w.addStartObstacle(address, fmt.Sprintf("group %q: %s", s.Group, p.Detail))
 				return
 			}

@@ -13,10 +13,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/rafterr"
 )
 
 // statusesAtOnce is above groupsAtOnce: a status is cheap, and a busy process is slow to reply.
@@ -93,7 +93,7 @@ func (p *processes) failureOf(name string, at []string) error {
 	for _, address := range at {
 		list, _ := p.list(address)
 		if k, ok := slices.BinarySearch(list.GetNames(), name); ok && list.Groups[k].Failure != "" {
-			return fmt.Errorf("at %s, %w", address, keeper.ListedFailure(list.Groups[k]))
+			return fmt.Errorf("at %s, %w", address, rafterr.ListedFailure(list.Groups[k]))
 		}
 	}
 	return nil

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/value/codec"
 	"example.com/raftactor/internal/value/paging"
 )
@@ -51,7 +51,7 @@ func (r *reader) followHistory(
 	ctx context.Context, to *subscriber, after raft.Index, o codec.Origin,
 ) error {
 	var result []byte
-	stream := extension.WithGroup(extension.WithResult(ctx, &result), to.groupID)
+	stream := hooks.WithGroup(hooks.WithResult(ctx, &result), to.groupID)
 	for c, err := range r.group.Client().Applied(stream, after+1) {
 		if compacted, ok := errors.AsType[*raft.CompactedError](err); ok {
 			return &missedError{"no available member has kept the next command", compacted}
@@ -59,7 +59,7 @@ func (r *reader) followHistory(
 			return err
 		}
 		o = o.After(c.Data)
-		if err := to.send(&extension.Applied{Command: c, Result: result}, o); err != nil {
+		if err := to.send(&hooks.Applied{Command: c, Result: result}, o); err != nil {
 			return err
 		}
 	}

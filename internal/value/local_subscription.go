@@ -6,7 +6,7 @@ import (
 	"math"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/value/feed"
 )
 
@@ -21,7 +21,7 @@ type localSubscription struct {
 	// The other fields are zero if the start was known at once.
 
 	// call is the moment of Subscribe. It is nil if the member had not started its applier.
-	call extension.Moment
+	call hooks.Moment
 	// own are the value's commands since then.
 	own *ownCommands
 	// caughtUp is the index at which the member had all acknowledged commands.
@@ -127,7 +127,7 @@ func (s *localSubscription) passNext(ctx context.Context) error {
 		return s.passGap(ctx, gap)
 	}
 	for k := range next {
-		isOld, err := s.skipIfOld(ctx, extension.PositionOf(next[k].Command))
+		isOld, err := s.skipIfOld(ctx, hooks.PositionOf(next[k].Command))
 		if err == nil && !isOld {
 			err = s.to.send(&next[k], s.source.machine.loadOrigin())
 		}
@@ -155,7 +155,7 @@ func (s *localSubscription) passGap(ctx context.Context, gap *feed.Gap) error {
 
 // skipIfOld skips the entries up to a position if they precede the subscription. The start was
 // found some time after the call of Subscribe, so the last commands before it may be new ones.
-func (s *localSubscription) skipIfOld(ctx context.Context, p extension.Position) (bool, error) {
+func (s *localSubscription) skipIfOld(ctx context.Context, p hooks.Position) (bool, error) {
 	if p.Index > s.caughtUp {
 		return false, nil
 	}

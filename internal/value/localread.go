@@ -11,8 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/tracing"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/internal/value/paging"
 )
 

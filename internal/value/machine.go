@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/value/codec"
 	"example.com/raftactor/internal/value/feed"
 	"example.com/raftactor/internal/value/paging"
@@ -22,11 +22,11 @@ type Machine struct {
 	origin atomic.Uint32
 	ring   *feed.Ring // for subscribers
 	// restoring is the last entry of the latest snapshot to restore. Owned by the applier.
-	restoring extension.Position
+	restoring hooks.Position
 	// isHalfRestored: Restore has given up the old state, and then failed. Owned by the applier.
 	isHalfRestored bool
 	// history is nil until the member has started its applier.
-	history atomic.Pointer[extension.History]
+	history atomic.Pointer[hooks.History]
 	// lastCommand is the index of the last command that was applied since the start or a restore.
 	// Owned by the applier.
 	lastCommand raft.Index
@@ -42,14 +42,14 @@ type Machine struct {
 }
 
 var (
-	_ raft.CommandChecker      = (*Machine)(nil)
-	_ raft.StateHasher         = (*Machine)(nil)
-	_ extension.Encoder        = (*Machine)(nil)
-	_ extension.HistoryReader  = (*Machine)(nil)
-	_ extension.LocalReader    = (*Machine)(nil)
-	_ extension.Pager          = (*Machine)(nil)
-	_ extension.SlowQuerier    = (*Machine)(nil)
-	_ extension.ResultSplitter = (*Machine)(nil)
+	_ raft.CommandChecker  = (*Machine)(nil)
+	_ raft.StateHasher     = (*Machine)(nil)
+	_ hooks.Encoder        = (*Machine)(nil)
+	_ hooks.HistoryReader  = (*Machine)(nil)
+	_ hooks.LocalReader    = (*Machine)(nil)
+	_ hooks.Pager          = (*Machine)(nil)
+	_ hooks.SlowQuerier    = (*Machine)(nil)
+	_ hooks.ResultSplitter = (*Machine)(nil)
 )
 
 // NewMachine returns a machine with the zero state.
@@ -69,7 +69,7 @@ func (m *Machine) loadOrigin() codec.Origin { return codec.Origin(m.origin.Load(
 func (m *Machine) NewMachine() raft.Machine {
 	if m.isHalfRestored {
 		m.isHalfRestored = false
-		m.replace(m.cfg.Program.NewState(), codec.OriginUnknown, extension.Position{})
+		m.replace(m.cfg.Program.NewState(), codec.OriginUnknown, hooks.Position{})
 	}
 	return &struct{ *Machine }{m}
 }
@@ -84,7 +84,7 @@ func (m *Machine) close() {
 // Apply implements [raft.Machine].
 func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
 	if c.Index <= m.lastCommand {
-		m.replace(m.cfg.Program.NewState(), codec.OriginUnknown, extension.Position{})
+		m.replace(m.cfg.Program.NewState(), codec.OriginUnknown, hooks.Position{})
 	}
 	origin := m.loadOrigin()
 	if origin == codec.OriginUnknown {
@@ -107,7 +107,7 @@ func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
 		if m.localIndex.Load() != 0 {
 			m.localIndex.Store(uint64(c.Index))
 		}
-		shouldYield = m.ring.Append(extension.Applied{Command: c, Result: whole})
+		shouldYield = m.ring.Append(hooks.Applied{Command: c, Result: whole})
 		return nil
 	})
 	if shouldYield {
@@ -117,7 +117,7 @@ func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
 }
 
 // replace replaces the state by the one at a position.
-func (m *Machine) replace(s any, o codec.Origin, at extension.Position) {
+func (m *Machine) replace(s any, o codec.Origin, at hooks.Position) {
 	m.origin.Store(uint32(o))
 	m.shared.drop()
 	m.lastCommand = 0
@@ -128,16 +128,16 @@ func (m *Machine) replace(s any, o codec.Origin, at extension.Position) {
 	})
 }
 
-// SetHistory implements [extension.HistoryReader].
-func (m *Machine) SetHistory(h extension.History) {
+// SetHistory implements [hooks.HistoryReader].
+func (m *Machine) SetHistory(h hooks.History) {
 	m.history.Store(&h)
 	if m.cfg.HistoryBytes > 0 {
 		h.ShareResults(m.ring)
 	}
 }
 
-// BeforeRestore implements [extension.HistoryReader].
-func (m *Machine) BeforeRestore(last extension.Position) { m.restoring = last }
+// BeforeRestore implements [hooks.HistoryReader].
+func (m *Machine) BeforeRestore(last hooks.Position) { m.restoring = last }
 
-// SplitResult implements [extension.ResultSplitter].
+// SplitResult implements [hooks.ResultSplitter].
 func (m *Machine) SplitResult(whole []byte) (_, detail []byte) { return m.encoding.split(whole) }

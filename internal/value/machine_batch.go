@@ -3,7 +3,7 @@ package value
 import (
 	"time"
 
-	"example.com/raftactor/internal/contract/querybatch"
+	"example.com/raftactor/internal/querybatch"
 )
 
 const (

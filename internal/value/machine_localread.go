@@ -7,10 +7,10 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// IsLocalRead implements [extension.LocalReader].
+// IsLocalRead implements [hooks.LocalReader].
 func (*Machine) IsLocalRead(payload []byte) bool { return hasPrefix(payload, requestLocal) }
 
-// IsEmpty implements [extension.LocalReader].
+// IsEmpty implements [hooks.LocalReader].
 func (m *Machine) IsEmpty() bool { return !m.isFilled.Load() }
 
 // isLocalAnswer reports whether a request is a requestAnswer within a requestLocal.

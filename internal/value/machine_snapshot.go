@@ -7,7 +7,7 @@ import (
 	"io"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/value/codec"
 	"example.com/raftactor/internal/value/state"
 )
@@ -59,7 +59,7 @@ func (v verifiedView) WriteTo(w io.Writer) (int64, error) {
 func (m *Machine) decodeSnapshot(r io.Reader, into any) (codec.Origin, error) {
 	origin, err := m.encoding.decodeState(r, into, stored)
 	if errors.Is(err, codec.ErrUnknownField) {
-		err = fmt.Errorf("%w: %w", extension.ErrOtherProgram, err)
+		err = fmt.Errorf("%w: %w", hooks.ErrOtherProgram, err)
 	}
 	return origin, err
 }
@@ -90,7 +90,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	})
 }
 
-// HasOwnCodec implements [extension.Encoder].
+// HasOwnCodec implements [hooks.Encoder].
 func (m *Machine) HasOwnCodec() bool { return m.encoding.own != nil }
 
 // HashState implements [raft.StateHasher]. A state with its own Codec may have parts that differ

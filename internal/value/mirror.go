@@ -10,7 +10,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/value/feed"
 )
 
@@ -51,7 +51,7 @@ func (all *mirrors) add(r *reader, start stateCopy, after raft.Index, owner *sub
 		all: all, ring: feed.New(0), owner: owner, lock: make(chan struct{}, 1),
 		groupID: owner.groupID, replica: replica{stateCopy: start, reader: r},
 	}
-	m.ring.Skip(extension.Position{Index: after})
+	m.ring.Skip(hooks.Position{Index: after})
 	defer all.budget.Update(all)
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -198,12 +198,12 @@ func (m *mirror) follow(ctx context.Context, to *subscriber, after raft.Index) (
 		return err
 	}
 	var failure error
-	ctx = extension.WithGroup(ctx, m.groupID)
+	ctx = hooks.WithGroup(ctx, m.groupID)
 	own := &m.replica
 	err = own.follow(ctx, m.commands(ctx, after), func(c raft.Command, change Change) bool {
 		own.Index = c.Index
 		result := to.encoding.encodeResult(change.Result, change.Err)
-		a := extension.Applied{Command: c, Result: result}
+		a := hooks.Applied{Command: c, Result: result}
 		cursor.Release(to.handled())
 		m.ring.Append(a)
 		failure = to.send(&a, own.origin)

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/askqueue"
 )
 
 // A Proposal is a raftactor.Proposal without its type. Its methods are safe for concurrent use.

@@ -7,12 +7,12 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/askqueue"
-	"example.com/raftactor/internal/contract/tracing"
+	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/reenter"
+	"example.com/raftactor/internal/tracing"
 )
 
 // A Proposer sends encoded commands, for goroutines and for actors. It is safe for concurrent use.

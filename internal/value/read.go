@@ -9,10 +9,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/tracing"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/platform/reenter"
+	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/internal/value/state"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/querybatch"
-	"example.com/raftactor/internal/contract/share"
+	"example.com/raftactor/internal/engine/share"
+	"example.com/raftactor/internal/querybatch"
 )
 
 // batchPause is the time without batches after one has failed.

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
-	"example.com/raftactor/internal/contract/share"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/share"
 	"example.com/raftactor/internal/value/paging"
 )
 
@@ -26,7 +26,7 @@ type fetches struct {
 type encodedState struct {
 	header stateHeader
 	data   []byte
-	from   extension.Origin
+	from   hooks.Origin
 }
 
 func newFetches(r *reader) *fetches {

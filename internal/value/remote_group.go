@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"example.com/raftactor/internal/contract/extension"
-	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // A client outlives its group: after a deletion or a recovery, its calls go to the new group of the
@@ -19,7 +19,7 @@ const identifyAttempts = 3
 // identify makes a request, and returns the id of the group that has answered it. The id is zero if
 // the members do not name it.
 func (r *remote) identify(
-	ctx context.Context, request func() (extension.Origin, error),
+	ctx context.Context, request func() (hooks.Origin, error),
 ) (group uint64, _ error) {
 	for range identifyAttempts {
 		start := time.Now()
@@ -38,7 +38,7 @@ func (r *remote) identify(
 }
 
 func (r *remote) withGroup(ctx context.Context, get func() (view, error)) (v view, err error) {
-	group, err := r.identify(ctx, func() (_ extension.Origin, err error) {
+	group, err := r.identify(ctx, func() (_ hooks.Origin, err error) {
 		v, err = get()
 		return v.from, err
 	})

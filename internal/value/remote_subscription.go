@@ -5,7 +5,7 @@ import (
 	"context"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/value/paging"
 )
 
@@ -182,9 +182,9 @@ func (r *remote) followCopy(
 func (r *remote) askForHistory(
 	ctx context.Context, to *subscriber, query func(context.Context, []byte) (raft.Result, error),
 ) (status historyStatus, err error) {
-	to.groupID, err = r.identify(ctx, func() (origin extension.Origin, err error) {
+	to.groupID, err = r.identify(ctx, func() (origin hooks.Origin, err error) {
 		status, err = decodeHistoryStatus(
-			query(extension.WithOrigin(ctx, &origin), []byte(requestHistory)))
+			query(hooks.WithOrigin(ctx, &origin), []byte(requestHistory)))
 		return origin, err
 	})
 	if err == nil {

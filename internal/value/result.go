@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/value/codec"
 	"example.com/raftactor/internal/value/result"
 )
@@ -56,7 +56,7 @@ func (e *Encoding) marshalResult(v any) ([]byte, error) {
 // Protobuf has no bytes for a nil message, and none for an empty one. Members of all releases must
 // have the same bytes for a result, so the difference is in the detail. nilResult is the whole
 // result for nil in the default encoding. It is shared, and never changed.
-var nilResult = slices.Clip(append([]byte{result.KindValue}, extension.NilDetail...))
+var nilResult = slices.Clip(append([]byte{result.KindValue}, hooks.NilDetail...))
 
 // split returns a result without its detail, and the detail.
 func (e *Encoding) split(whole []byte) (plain, detail []byte) {
@@ -69,7 +69,7 @@ func (e *Encoding) split(whole []byte) (plain, detail []byte) {
 // isNil reports whether a reply is [nilResult]. That of [replyOf] has all of it in Data.
 func (e *Encoding) isNil(reply raft.Result) bool {
 	return e.own == nil &&
-		(string(reply.Detail) == extension.NilDetail || bytes.Equal(reply.Data, nilResult))
+		(string(reply.Detail) == hooks.NilDetail || bytes.Equal(reply.Data, nilResult))
 }
 
 // replyOf returns an encoded result in the form of a member's reply.

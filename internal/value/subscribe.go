@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/platform/reenter"
@@ -136,7 +136,7 @@ func (v *Value) run(life context.Context, s subscription) (err error) {
 }
 
 // send passes a command on, and waits while the actor has enough of them.
-func (s *subscriber) send(a *extension.Applied, o codec.Origin) error {
+func (s *subscriber) send(a *hooks.Applied, o codec.Origin) error {
 	command, err := s.decodeCommand(a.Command, o)
 	if err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/internal/contract/grainadmin"
+	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 )
 
 // A turn that is running when its host ends runs again in the next host, and repeats its calls to
@@ -50,22 +50,22 @@ func (y *yielding) allows(c *call) bool {
 		y.quietSince.IsZero() && (c.isReleased || c.Origin == wire.Call_TURN)
 }
 
-// A machine is the table of a partition, and an [extension.Yielder] for its host.
+// A machine is the table of a partition, and an [hooks.Yielder] for its host.
 type machine struct {
 	*table
 	slot *slot
 }
 
-var _ extension.Yielder = machine{}
+var _ hooks.Yielder = machine{}
 
-// PrepareToYield implements [extension.Yielder].
+// PrepareToYield implements [hooks.Yielder].
 func (m machine) PrepareToYield() (isReady bool) {
 	m.slot.isYielding.Store(true)
 	h := m.slot.host.Load()
 	return h == nil || h.prepareToYield()
 }
 
-// Resume implements [extension.Yielder].
+// Resume implements [hooks.Yielder].
 func (m machine) Resume() {
 	m.slot.isYielding.Store(false)
 	h := m.slot.host.Load()

@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/logread"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
@@ -56,7 +56,7 @@ type Config struct {
 	// LastIndex is the last index of the log at the member's start.
 	LastIndex node.Index
 	// History is for a machine that reads it.
-	History extension.History
+	History hooks.History
 	// OnApplied is nil outside of a simulation, which compares the result of each command.
 	OnApplied func(c machine.Command, result []byte)
 	// ChildProps returns the props of a child whose panic is reported to owner.
@@ -95,9 +95,9 @@ type applier struct {
 	batch       batch
 	hashes      stateHashes
 	// trial has the indices of the commands that are skipped if the machine fails at them.
-	trial extension.OnTrial
+	trial hooks.OnTrial
 	// failures are those in trial.Failures.
-	failures []extension.Position
+	failures []hooks.Position
 	// skipQuestions are the indices of a Compare of SubjectSkipped that are not applied yet.
 	skipQuestions []node.Index
 	// unreportedBytes is the size of the entries since the last Progressed.
@@ -192,7 +192,7 @@ func (a *applier) setMachine(m machine.Machine) error {
 	}
 	a.machine = m
 	a.batch.machine, _ = m.(machine.BatchMachine)
-	encoder, isEncoder := m.(extension.Encoder)
+	encoder, isEncoder := m.(hooks.Encoder)
 	hasOwnCodec := isEncoder && encoder.HasOwnCodec()
 	if !hasOwnCodec {
 		a.hashes.machine, _ = m.(machine.StateHasher)
@@ -202,11 +202,11 @@ func (a *applier) setMachine(m machine.Machine) error {
 		a.storedIndex = durable.AppliedIndex()
 	}
 	a.sessions.DropsData = isDurable || a.batch.machine != nil
-	if reader, ok := m.(extension.HistoryReader); ok {
+	if reader, ok := m.(hooks.HistoryReader); ok {
 		reader.SetHistory(a.History)
 	}
 	checker, _ := m.(machine.CommandChecker)
-	yielder, _ := m.(extension.Yielder)
+	yielder, _ := m.(hooks.Yielder)
 	a.ctx.Send(a.Member, &Started{
 		Checker: checker, Yielder: yielder, HashesState: a.hashes.machine != nil,
 		HasOwnCodec: hasOwnCodec, IsDurable: isDurable,

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -126,12 +126,12 @@ func (a *applier) callApply(method string, first, last *machine.Command, call fu
 // applyFailed returns the error of a machine at one of some commands, with the way out, and the
 // stack of a panic. It records the failure of a single command.
 func (a *applier) applyFailed(first, last *machine.Command, err error) error {
-	failure := &keeper.MachineError{Kind: raftpb.Failure_COMMAND, Stack: stackOf(err)}
+	failure := &rafterr.MachineError{Kind: raftpb.Failure_COMMAND, Stack: stackOf(err)}
 	indices, index := fmt.Sprintf("one of the indices %d to %d", first.Index, last.Index), "INDEX"
 	if first == last {
 		indices, index = fmt.Sprintf("index %d", first.Index), fmt.Sprint(first.Index)
 		failure.Index = first.Index
-		a.recordFailure(extension.PositionOf(*first))
+		a.recordFailure(hooks.PositionOf(*first))
 	}
 	failure.Cause = fmt.Errorf("raft: the machine failed to apply %s: %w", indices, err)
 	failure.Advice = fmt.Sprintf("\"raftctl wal dump DIR --commands\" shows the command; remove "+

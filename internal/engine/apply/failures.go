@@ -3,7 +3,7 @@ package apply
 import (
 	"slices"
 
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
@@ -28,10 +28,10 @@ func (a *applier) loadFailures() {
 // hasFailedAt reports whether the machine has failed at this entry, and not only at its index.
 func (a *applier) hasFailedAt(e *node.Entry) bool {
 	return slices.Contains(a.failures,
-		extension.Position{Index: e.Index, Term: e.Term, Time: e.Time})
+		hooks.Position{Index: e.Index, Term: e.Term, Time: e.Time})
 }
 
-func (a *applier) recordFailure(p extension.Position) {
+func (a *applier) recordFailure(p hooks.Position) {
 	if a.trial.Failures != nil && !slices.Contains(a.failures, p) {
 		a.failures = append(a.failures, p)
 		a.saveFailures()
@@ -41,7 +41,7 @@ func (a *applier) recordFailure(p extension.Position) {
 // dropOutdatedFailures drops the commands that the member has passed, and does not skip.
 func (a *applier) dropOutdatedFailures() {
 	count := len(a.failures)
-	a.failures = slices.DeleteFunc(a.failures, func(p extension.Position) bool {
+	a.failures = slices.DeleteFunc(a.failures, func(p hooks.Position) bool {
 		return p.Index <= a.applied && !slices.Contains(a.Skips.All(), p.Index)
 	})
 	if len(a.failures) < count {

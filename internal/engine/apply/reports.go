@@ -4,14 +4,14 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
 // Started: the machine exists. Checker is the machine if it checks commands, or nil.
 type Started struct {
 	Checker     machine.CommandChecker
-	Yielder     extension.Yielder // or nil
+	Yielder     hooks.Yielder // or nil
 	HashesState bool
 	HasOwnCodec bool
 	IsDurable   bool

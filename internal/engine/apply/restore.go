@@ -8,12 +8,12 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -38,17 +38,17 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 	}
 	a.sessions, sessions.DropsData = sessions, a.sessions.DropsData
 	restored := &Restored{Index: meta.Index, Bytes: state.Size(), IsKept: a.hasStateOf(m)}
-	last := extension.Position{Index: meta.Index, Term: meta.Term, Time: meta.Time}
+	last := hooks.Position{Index: meta.Index, Term: meta.Term, Time: meta.Time}
 	if from := sessions.Suppressed.IdleFrom; from != 0 && from <= meta.Index {
 		a.gap, last.Index = subscribe.Gap{Lo: from, Hi: meta.Index + 1}, from-1
 	}
-	if reader, ok := a.machine.(extension.HistoryReader); ok {
+	if reader, ok := a.machine.(hooks.HistoryReader); ok {
 		reader.BeforeRestore(last)
 	}
 	if !restored.IsKept {
 		restored.Err = CallMachine("Restore", func() error { return a.machine.Restore(own) })
 	}
-	if errors.Is(restored.Err, extension.ErrOtherProgram) {
+	if errors.Is(restored.Err, hooks.ErrOtherProgram) {
 		return restoreFailed(meta.Index, restored.Err, "")
 	}
 	if restored.Err != nil {
@@ -168,5 +168,5 @@ func (a *applier) readCovered(m *RestoreSnapshot, from node.Index) ([]node.Entry
 // restoreFailed returns the error of a machine that cannot use the snapshot at an index.
 func restoreFailed(index node.Index, err error, stack string) error {
 	cause := fmt.Errorf("raft: the machine failed to restore the snapshot at %d: %w", index, err)
-	return &keeper.MachineError{Kind: raftpb.Failure_MACHINE, Cause: cause, Stack: stack}
+	return &rafterr.MachineError{Kind: raftpb.Failure_MACHINE, Cause: cause, Stack: stack}
 }

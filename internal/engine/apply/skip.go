@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/node"
@@ -40,7 +40,7 @@ func (s *Skips) All() []node.Index {
 // newMachine returns a machine in its initial state, and records the indices on trial.
 func (a *applier) newMachine() machine.Machine {
 	m := a.NewMachine()
-	if tried, ok := m.(extension.OnTrial); ok {
+	if tried, ok := m.(hooks.OnTrial); ok {
 		a.trial = tried
 		return tried.Machine
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -74,7 +74,7 @@ func (c *Client) ForceRemoveMember(ctx context.Context, id node.ID) error {
 
 func (c *Client) remove(ctx context.Context, removal *node.RemoveMember) error {
 	err := c.change(ctx, request.Change, removal)
-	if errors.Is(err, raftpb.ErrUnknown) && keeper.IsNotAMember(err) {
+	if errors.Is(err, raftpb.ErrUnknown) && rafterr.IsNotAMember(err) {
 		// an earlier attempt has succeeded
 		return nil
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -44,7 +44,7 @@ const (
 
 // Applied implements raft.Client.Applied.
 func (c *Client) Applied(ctx context.Context, from node.Index) iter.Seq2[machine.Command, error] {
-	group := extension.GroupOf(ctx)
+	group := hooks.GroupOf(ctx)
 	if group == 0 && from > 1 {
 		group = c.groupID.Load()
 	}
@@ -53,7 +53,7 @@ func (c *Client) Applied(ctx context.Context, from node.Index) iter.Seq2[machine
 		if c.unusable != nil || async.IsLocal(c.system, c.members[0]) {
 			follow = c.followAlone
 		}
-		start := position{group, from, extension.ResultOf(ctx) != nil}
+		start := position{group, from, hooks.ResultOf(ctx) != nil}
 		if next, err := follow(ctx, start, yield); err != nil {
 			err = fmt.Errorf("raft: receiving applied commands from index %d: %w", next, err)
 			if c.kit != nil {
@@ -71,7 +71,7 @@ func (c *Client) followAlone(
 ) (next node.Index, err error) {
 	s := appliedStream{
 		client: c, next: from.next, group: from.group, yield: yield, timeout: appliedTimeout,
-		result: extension.ResultOf(ctx),
+		result: hooks.ResultOf(ctx),
 	}
 	err = s.run(ctx)
 	return s.next, err
@@ -171,7 +171,7 @@ func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume
 	s.messages, s.choices = nil, nil
 	_, _, err := s.receive(ctx, pause)
 	if err == nil && s.client.deletion.isDeleted(s.group) {
-		return keeper.ErrDeleted
+		return rafterr.ErrDeleted
 	}
 	return err
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/askqueue"
-	"example.com/raftactor/internal/contract/tracing"
+	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/platform/reenter"
+	"example.com/raftactor/internal/tracing"
 )
 
 // askTimeout limits the time of [Client.Ask].

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/raftpb"

@@ -13,11 +13,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -90,7 +90,7 @@ func TestAllRequestsFromAnotherSystem(t *testing.T) {
 		"add": func() error { return c.AddMember(ctx, 4, actortest.HostOf(4)) },
 		"remove": func() error {
 			if err := c.RemoveMember(ctx, 9); !errors.Is(err, raftpb.ErrFailedPrecondition) ||
-				!keeper.IsNotAMember(err) {
+				!rafterr.IsNotAMember(err) {
 				return fmt.Errorf("removing a member that is none: got %v, want ErrFailedPrecondition", err)
 			}
 			return nil

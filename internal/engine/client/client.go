@@ -13,7 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/logging"
 	"example.com/raftactor/internal/platform/persystem"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/raftpb"
 )
 

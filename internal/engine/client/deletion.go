@@ -7,9 +7,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/raftpb"
 )
 
@@ -55,7 +56,7 @@ func (c *Client) askForDeletion(id uint64, members ...*actor.PID) {
 	}
 	for _, m := range members {
 		if !async.IsLocal(c.system, m) {
-			async.Post(c.system, actor.NewPID(m.Address, keeper.AgentName), &actor.MessageEnvelope{
+			async.Post(c.system, actor.NewPID(m.Address, registry.AgentName), &actor.MessageEnvelope{
 				Message: &raftpb.GetDeletion{Group: process.GroupOf(m), GroupId: id},
 				Sender:  d.sender,
 			})
@@ -97,7 +98,7 @@ func (w *clientWorker) endIfDeleted(now int64) {
 	}
 	switch {
 	case isDeleted && slices.ContainsFunc(w.paused, isHopeless):
-		w.endAll(keeper.ErrDeleted)
+		w.endAll(rafterr.ErrDeleted)
 	case now < w.inquireAt:
 	case isDeleted:
 		w.inquireAt, w.discoverAt = now+inquiryTicks, now

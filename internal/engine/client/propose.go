@@ -6,7 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
 )

@@ -5,9 +5,9 @@ import (
 	"context"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
-	"example.com/raftactor/internal/contract/querybatch"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/querybatch"
 	"example.com/raftactor/node"
 )
 
@@ -29,7 +29,7 @@ func (c *Client) newQuery(ctx context.Context, payload []byte) *clientRequest {
 		first: request.Request{Kind: request.Query}, inflight: &c.queries, ctx: ctx,
 		payload: payload,
 	}
-	if shared := extension.SharedRequestOf(ctx); shared != nil {
+	if shared := hooks.SharedRequestOf(ctx); shared != nil {
 		shared.Explain.Store(new(o.failure))
 	}
 	c.expectOrigin(ctx)
@@ -49,14 +49,14 @@ func (c *Client) QueryLocal(
 
 // expectOrigin records the group that a query is going to name, if its caller wants to know.
 func (c *Client) expectOrigin(ctx context.Context) {
-	if origin := extension.OriginOf(ctx); origin != nil {
+	if origin := hooks.OriginOf(ctx); origin != nil {
 		origin.Group = c.groupID.Load()
 	}
 }
 
 // recordOrigin records the member that has answered a query, if its caller wants to know.
 func (o *clientRequest) recordOrigin(attempt *request.Request, late *lateAttempt) {
-	origin := extension.OriginOf(o.ctx)
+	origin := hooks.OriginOf(o.ctx)
 	if origin == nil {
 		return
 	}

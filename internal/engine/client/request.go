@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/node"

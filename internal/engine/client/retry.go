@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/raftpb"
 )
 
@@ -130,7 +130,7 @@ func (o *clientRequest) noteRejection(r *raftpb.Rejected) {
 	}
 	isMissing := r.Code == raftpb.Code_UNREACHABLE || r.Code == raftpb.Code_STOPPED
 	if r.Code == raftpb.Code_OUT_OF_ORDER || // the cause is that of an earlier command
-		isMissing && o.isRetryable(r.Code) && keeper.IsNotFounded(o.lastRejection.Load()) {
+		isMissing && o.isRetryable(r.Code) && rafterr.IsNotFounded(o.lastRejection.Load()) {
 		return
 	}
 	o.lastRejection.Store(r)

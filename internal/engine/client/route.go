@@ -5,7 +5,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
-	"example.com/raftactor/internal/contract/querybatch"
-	"example.com/raftactor/internal/contract/share"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/share"
+	"example.com/raftactor/internal/querybatch"
 )
 
 // A request costs the client and the raft actor more than most queries cost the state machine. So
@@ -29,7 +29,7 @@ func (c *Client) mayShare(ctx context.Context, payload []byte) bool {
 	fits := len(payload) <= sharedBytesMax && callers <= c.queries.countMax &&
 		callers*sharedBytesMax <= c.queries.bytesMax
 	return fits && route != nil && route.isLocal && c.kit == nil && c.worker.isRealTime &&
-		extension.SharedRequestOf(ctx) == nil && extension.OriginOf(ctx) == nil &&
+		hooks.SharedRequestOf(ctx) == nil && hooks.OriginOf(ctx) == nil &&
 		querybatch.Len(payload) == 0
 }
 

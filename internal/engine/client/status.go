@@ -7,9 +7,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 

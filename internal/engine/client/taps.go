@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
@@ -27,7 +27,7 @@ type taps struct {
 type position struct {
 	group uint64
 	next  node.Index
-	// withResults distinguishes the streams of [extension.WithResult].
+	// withResults distinguishes the streams of [hooks.WithResult].
 	withResults bool
 }
 
@@ -46,7 +46,7 @@ type appliedLoop struct {
 	// tap is nil while the loop has none. position then follows the last command in the queue.
 	tap      *tap
 	position position
-	queue    []extension.Applied
+	queue    []hooks.Applied
 	bytes    int
 	// err follows the queue.
 	err error
@@ -61,7 +61,7 @@ func (c *Client) followShared(
 ) (next node.Index, err error) {
 	l := &appliedLoop{position: from, changed: make(chan struct{}, 1)}
 	defer c.taps.leave(l)
-	result := extension.ResultOf(ctx)
+	result := hooks.ResultOf(ctx)
 	for next = from.next; ; {
 		if err := c.endOfLoop(ctx); err != nil {
 			return next, err
@@ -99,11 +99,11 @@ func (c *Client) endOfLoop(ctx context.Context) error {
 }
 
 // take returns the next command of a loop, or its end. A loop without both gets a tap.
-func (ts *taps) take(c *Client, l *appliedLoop) (a extension.Applied, ok bool, err error) {
+func (ts *taps) take(c *Client, l *appliedLoop) (a hooks.Applied, ok bool, err error) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if len(l.queue) > 0 {
-		a, l.queue[0], l.queue = l.queue[0], extension.Applied{}, l.queue[1:]
+		a, l.queue[0], l.queue = l.queue[0], hooks.Applied{}, l.queue[1:]
 		l.bytes -= len(a.Command.Data) + len(a.Result)
 		if l.tap != nil {
 			signal(l.tap.room)
@@ -149,7 +149,7 @@ func (ts *taps) start(c *Client, from position) *tap {
 		s.result = &result
 	}
 	s.yield = func(command machine.Command, _ error) bool {
-		return ts.deliver(ctx, t, extension.Applied{Command: command, Result: result}, s.position())
+		return ts.deliver(ctx, t, hooks.Applied{Command: command, Result: result}, s.position())
 	}
 	s.started = func() bool {
 		ts.mu.Lock()
@@ -165,7 +165,7 @@ func (ts *taps) start(c *Client, from position) *tap {
 }
 
 // deliver queues a command, as soon as a loop has room. It reports whether the tap goes on.
-func (ts *taps) deliver(ctx context.Context, t *tap, a extension.Applied, reached position) bool {
+func (ts *taps) deliver(ctx context.Context, t *tap, a hooks.Applied, reached position) bool {
 	ts.mu.Lock()
 	for !slices.ContainsFunc(t.loops, (*appliedLoop).hasRoom) {
 		ts.mu.Unlock()

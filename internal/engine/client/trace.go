@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/tracing"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

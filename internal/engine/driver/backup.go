@@ -7,10 +7,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/contract/stream"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

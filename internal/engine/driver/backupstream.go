@@ -4,10 +4,10 @@ import (
 	"errors"
 	"sync"
 
-	"example.com/raftactor/internal/contract/stream"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/transfer"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

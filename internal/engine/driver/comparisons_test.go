@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/harness/bubbletest"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -3,8 +3,9 @@ package driver
 import (
 	"errors"
 
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -81,7 +82,7 @@ func (e *executor) execute(c *request.Request) {
 func (e *executor) reportDeletion(before node.Configuration) {
 	now := e.node.Status()
 	event := keeper.RemovedForDeletion{
-		GroupID: keeper.PublicGroupID(now.Group), Index: uint64(now.ConfigurationIndex),
+		GroupID: raftstatus.PublicGroupID(now.Group), Index: uint64(now.ConfigurationIndex),
 		Remaining: len(now.Configuration.Members),
 	}
 	for _, m := range before.Members {

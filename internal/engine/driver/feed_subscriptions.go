@@ -1,7 +1,7 @@
 package driver
 
 import (
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/logread"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/async"
@@ -47,7 +47,7 @@ func (r *raftActor) catchUpOfHub() subscribe.CatchUp {
 	isFounding := r.history.atStart.Index == 1
 	c := subscribe.CatchUp{
 		Commit:   r.publishedStatus.now.Commit,
-		Snapshot: extension.Position{Index: last.Index, Term: last.Term, Time: last.Time},
+		Snapshot: hooks.Position{Index: last.Index, Term: last.Term, Time: last.Time},
 		IsLate:   r.clock >= leaderWaitTimeouts*int64(r.cfg.Ticks(r.cfg.ElectionTimeout)),
 		IsDone:   r.catchUp.wasDone || isFounding,
 	}

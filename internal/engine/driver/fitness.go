@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/node"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -71,7 +71,7 @@ func (f *founding) waitReason() string {
 	}
 	return fmt.Sprintf("%s: waiting for the founders %s: start them, and open the group there; if "+
 		"one is gone for good, see the problem FOUNDING in the status",
-		keeper.NotFoundedText, memberNames(f.cfg, missing))
+		rafterr.NotFoundedText, memberNames(f.cfg, missing))
 }
 
 // memberNames lists founders with their addresses.

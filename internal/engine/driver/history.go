@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/subscribe"
 )
 
@@ -20,23 +20,23 @@ type history struct {
 	timed                chan struct{}
 	timedAt, firstOffset int64
 	// atStart is the end of the log at the member's start.
-	atStart extension.Position
+	atStart hooks.Position
 	// isHubCurrent: the hub needs no further report of the catch-up.
 	isHubCurrent bool
 
 	mu sync.Mutex
 	// Guarded by mu. Only the raft actor writes them.
 
-	end     extension.Position
+	end     hooks.Position
 	isTimed bool
 }
 
 func (h *history) start() { h.atStart = h.logEnd() }
 
-func (h *history) logEnd() extension.Position {
+func (h *history) logEnd() hooks.Position {
 	log := h.storage.Log()
 	term, _ := log.Term(log.LastIndex()) // zero for an empty log
-	return extension.Position{Index: log.LastIndex(), Term: term, Time: log.Time()}
+	return hooks.Position{Index: log.LastIndex(), Term: term, Time: log.Time()}
 }
 
 // update publishes the end of the log, and the first time of a leader. That waits for a read index,
@@ -53,23 +53,23 @@ func (h *history) update() {
 	}
 }
 
-// A machineHistory is the [extension.History] of a machine.
+// A machineHistory is the [hooks.History] of a machine.
 type machineHistory struct {
 	*history
 	hub *subscribe.Hub
 }
 
-// ShareResults implements [extension.History].
-func (h machineHistory) ShareResults(results extension.Results) { h.hub.SetResults(results) }
+// ShareResults implements [hooks.History].
+func (h machineHistory) ShareResults(results hooks.Results) { h.hub.SetResults(results) }
 
-// GroupID implements [extension.History].
+// GroupID implements [hooks.History].
 func (h machineHistory) GroupID() uint64 { return h.hub.GroupID() }
 
-// Start implements [extension.History].
-func (h *history) Start() extension.Moment { return &moment{history: h, end: h.atStart} }
+// Start implements [hooks.History].
+func (h *history) Start() hooks.Moment { return &moment{history: h, end: h.atStart} }
 
-// Now implements [extension.History].
-func (h *history) Now() extension.Moment {
+// Now implements [hooks.History].
+func (h *history) Now() hooks.Moment {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	m := &moment{history: h, end: h.end, hasOffset: h.isTimed, offset: h.time.offset.Load()}
@@ -77,17 +77,17 @@ func (h *history) Now() extension.Moment {
 	return m
 }
 
-// A moment implements [extension.Moment].
+// A moment implements [hooks.Moment].
 type moment struct {
 	history           *history
-	end               extension.Position
+	end               hooks.Position
 	monotonic, offset int64
 	// hasOffset is false before the first contact with a leader.
 	hasOffset bool
 }
 
-// IsAfter implements [extension.Moment].
-func (m *moment) IsAfter(ctx context.Context, p extension.Position) (bool, error) {
+// IsAfter implements [hooks.Moment].
+func (m *moment) IsAfter(ctx context.Context, p hooks.Position) (bool, error) {
 	// A leader may have replaced the end of the log. Then its entries have a later term or time.
 	if p.Index <= m.end.Index && p.Term <= m.end.Term && p.Time <= m.end.Time {
 		return true, nil

@@ -3,8 +3,8 @@ package driver
 import (
 	"testing"
 
-	"example.com/raftactor/internal/contract/extension"
 	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/memory"
 )
 
@@ -13,7 +13,7 @@ func TestAMomentIsAfterItsLogAndAfterEarlierTimes(t *testing.T) {
 	// the first contact, the drift makes that 1090.
 	h := &history{timed: make(chan struct{}), timedAt: 100 + 10*slewDivisor, firstOffset: 1000}
 	close(h.timed)
-	type entry = extension.Position
+	type entry = hooks.Position
 	end := entry{Index: 10, Term: 2, Time: 2000}
 	for name, c := range map[string]struct {
 		entry           entry

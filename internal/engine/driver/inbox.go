@@ -3,7 +3,7 @@ package driver
 import (
 	"time"
 
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"

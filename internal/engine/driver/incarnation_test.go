@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

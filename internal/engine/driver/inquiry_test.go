@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -3,7 +3,6 @@ package driver
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
@@ -49,7 +48,7 @@ func (in *intake) handleRequest(posted any) {
 		return
 	}
 	if m, ok := message.(*raftpb.ChangeMembers); ok {
-		c.IsOfDeletion = keeper.DeletesGroup(m)
+		c.IsOfDeletion = deletesGroup(m)
 	}
 	if m, ok := message.(interface{ GetGroupId() uint64 }); ok &&
 		m.GetGroupId() != 0 && m.GetGroupId() != in.publishedStatus.groupHash {

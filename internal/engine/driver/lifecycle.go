@@ -10,7 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/event"
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/engine/ticker"

@@ -1,7 +1,7 @@
 package driver
 
 import (
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/node"
@@ -35,7 +35,7 @@ func (l *localReads) check(c *request.Request) *raftpb.Rejected {
 	if !c.AllowStale {
 		return nil
 	}
-	reader, ok := l.validator.checker.(extension.LocalReader)
+	reader, ok := l.validator.checker.(hooks.LocalReader)
 	if !ok || !reader.IsLocalRead(c.Payload) {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (l *localReads) check(c *request.Request) *raftpb.Rejected {
 }
 
 // checkStart returns a rejection unless the member has a state to show.
-func (l *localReads) checkStart(s *node.Status, reader extension.LocalReader) *raftpb.Rejected {
+func (l *localReads) checkStart(s *node.Status, reader hooks.LocalReader) *raftpb.Rejected {
 	applied, known := l.feed.machineApplied(), max(s.Commit, l.catchUp.leaderCommit)
 	target := node.Index(l.catchUp.target.Load())
 	isEarly := l.clock < leaderWaitTimeouts*int64(l.cfg.Ticks(l.cfg.ElectionTimeout))

@@ -1,7 +1,7 @@
 package driver
 
 import (
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/node"
 )
 

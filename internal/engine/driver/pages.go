@@ -3,8 +3,8 @@ package driver
 import (
 	"sync/atomic"
 
-	"example.com/raftactor/internal/contract/extension"
 	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
@@ -30,7 +30,7 @@ func (p *pages) takes(c *request.Request) bool {
 	if c.Kind != request.Query {
 		return false
 	}
-	pager, ok := p.validator.checker.(extension.Pager)
+	pager, ok := p.validator.checker.(hooks.Pager)
 	return ok && pager.IsPageRequest(c.Payload)
 }
 
@@ -41,7 +41,7 @@ func (p *pages) serve(c *request.Request) {
 		c.Reject(p.system, reject.Overloaded("too many pages at once"))
 		return
 	}
-	pager := p.validator.checker.(extension.Pager)
+	pager := p.validator.checker.(hooks.Pager)
 	go func() {
 		r, err := request.Reply{Index: p.feed.machineApplied()}, async.ErrGoexit
 		defer func() {

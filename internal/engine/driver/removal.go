@@ -6,11 +6,11 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/event"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

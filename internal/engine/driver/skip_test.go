@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -120,7 +120,7 @@ func TestACommandOnTrialIsSkippedOnlyIfItFails(t *testing.T) {
 			for id := node.ID(1); id <= 3; id++ {
 				spawnWith(f, id, func() machine.Machine {
 					f.Machines[id] = poisonedJournal()
-					return extension.OnTrial{
+					return hooks.OnTrial{
 						Machine: wrap(f.Machines[id]),
 						Indices: []node.Index{1, 3, 4, 5, 6, 7, 8, 9, 99},
 					}
@@ -156,7 +156,7 @@ func TestATrialThatCannotBeUndoneFailsWithTheSetting(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := actortest.NewFixture(t, 1)
 			spawnWith(f, 1, func() machine.Machine {
-				return extension.OnTrial{Machine: m, Indices: []node.Index{3, 4, 5, 6, 7, 8}}
+				return hooks.OnTrial{Machine: m, Indices: []node.Index{3, 4, 5, 6, 7, 8}}
 			})
 			index := f.Apply(f.Elect(), "before").Index + 1
 			f.Ask(1, &raftpb.Propose{Command: []byte("poison")})

@@ -9,8 +9,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/stats"

@@ -1,8 +1,8 @@
 package driver
 
 import (
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"

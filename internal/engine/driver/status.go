@@ -5,9 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -94,7 +93,7 @@ func (p *publishedStatus) update() {
 		p.snapshot = p.storage.Log().Snapshot()
 	}
 	if now.Group != p.now.Group {
-		p.groupHash = keeper.PublicGroupID(now.Group)
+		p.groupHash = raftstatus.PublicGroupID(now.Group)
 	}
 	if now.Leader != p.now.Leader {
 		if p.leaderSince = 0; now.Leader != node.None {

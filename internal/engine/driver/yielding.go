@@ -3,7 +3,7 @@ package driver
 import (
 	"errors"
 
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/node"
 )
@@ -20,7 +20,7 @@ type yielding struct {
 	rejecter *rejecter
 
 	// machine is nil unless the machine has such work.
-	machine extension.Yielder
+	machine hooks.Yielder
 	// held is the request that waits for the machine, or nil.
 	held *request.Request
 	// term is the leadership for whose end the machine prepares, or zero.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/raftpb"
 )
 
@@ -32,7 +32,7 @@ func (g *Guard) Receive(ctx actor.Context) {
 			return
 		}
 		cause := fmt.Errorf("raft: the machine failed to return: %w", async.ErrGoexit)
-		Fail(ctx, g.Member, &keeper.MachineError{Kind: raftpb.Failure_MACHINE, Cause: cause})
+		Fail(ctx, g.Member, &rafterr.MachineError{Kind: raftpb.Failure_MACHINE, Cause: cause})
 	}()
 	if _, stopping := ctx.Message().(*actor.Stopping); stopping || !g.hasFailed {
 		g.Actor.Receive(ctx)

@@ -3,7 +3,7 @@ package session
 import (
 	"encoding/binary"
 
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 )
 
 // A retry that is answered from a restored snapshot must still get nil, and not an empty message.
@@ -13,7 +13,7 @@ import (
 // appendLength appends the length of a result's Data, with the mark of a nil message.
 func appendLength(b []byte, r *Result) []byte {
 	b = binary.AppendUvarint(b, uint64(len(r.Data)))
-	if string(r.Detail) == extension.NilDetail {
+	if string(r.Detail) == hooks.NilDetail {
 		b[len(b)-1] |= 0x80
 		b = append(b, 0)
 	}
@@ -23,7 +23,7 @@ func appendLength(b []byte, r *Result) []byte {
 // peekDetail returns the detail that the next number, a length, stands for. It reads nothing.
 func (r *uvarintReader) peekDetail() []byte {
 	if _, n := binary.Uvarint(r.data); n > 1 && r.data[n-1] == 0 {
-		return []byte(extension.NilDetail)
+		return []byte(hooks.NilDetail)
 	}
 	return nil
 }

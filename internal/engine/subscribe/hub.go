@@ -12,7 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
@@ -28,7 +28,7 @@ import (
 // and each subscriber has what its credit allows.
 type Hub struct {
 	groupID        func() uint64
-	now            func() extension.Moment
+	now            func() hooks.Moment
 	system         *actor.ActorSystem
 	stats          *stats.Member
 	member, self   *actor.PID // the raft actor and this one
@@ -60,7 +60,7 @@ type Hub struct {
 	// exclusion is the reason why the member gets no more commands, or "".
 	exclusion string
 	// results is nil unless the machine keeps them.
-	results extension.Results
+	results hooks.Results
 	// catchUp is that of the last SetCatchUp, and seeking are the subscriptions that depend on it.
 	catchUp CatchUp
 	seeking []*subscription
@@ -106,7 +106,7 @@ type Config struct {
 	// GroupID returns Status.GroupId. It is safe for concurrent use.
 	GroupID func() uint64
 	// Now returns the present moment. It is safe for concurrent use.
-	Now func() extension.Moment
+	Now func() hooks.Moment
 	// CatchUp holds until the first SetCatchUp.
 	CatchUp CatchUp
 

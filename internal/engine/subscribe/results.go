@@ -5,13 +5,13 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
 // SetResults gives the hub the results of its machine. It precedes the first chunk.
-func (h *Hub) SetResults(results extension.Results) {
+func (h *Hub) SetResults(results hooks.Results) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.results = results
@@ -61,7 +61,7 @@ func (h *Hub) publishResults(
 	}
 }
 
-func (s *subscription) sendResult(process actor.Process, a *extension.Applied, group uint64) {
+func (s *subscription) sendResult(process actor.Process, a *hooks.Applied, group uint64) {
 	c := &a.Command
 	m := &raftpb.Applied{
 		Index: uint64(c.Index), Term: uint64(c.Term), TimeUnixNano: c.Time.UnixNano(),

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
@@ -18,7 +18,7 @@ import (
 type CatchUp struct {
 	// Commit is the member's commit index, and Snapshot the last entry of its snapshot.
 	Commit   node.Index
-	Snapshot extension.Position
+	Snapshot hooks.Position
 	// Target is a commit index of the leader. It is zero until the member knows one, and the
 	// leader's time.
 	Target node.Index
@@ -83,7 +83,7 @@ func (h *Hub) seek(s *subscription) {
 // seekInChunk passes the old commands of the chunk, which contains the subscription's next index.
 func (h *Hub) seekInChunk(s *subscription) {
 	for _, c := range h.chunk.commands[h.chunk.search(s.next):] {
-		if c.Index > h.catchUp.Target || !s.isOld(extension.PositionOf(c)) {
+		if c.Index > h.catchUp.Target || !s.isOld(hooks.PositionOf(c)) {
 			s.next = c.Index
 			h.endSeeking(s)
 			return
@@ -105,7 +105,7 @@ func (s *subscription) isSeeking() bool { return s.call != nil }
 
 // isOld reports whether an entry was proposed before the Subscribe. It does not wait, because the
 // member knows the leader's time.
-func (s *subscription) isOld(entry extension.Position) bool {
+func (s *subscription) isOld(entry hooks.Position) bool {
 	isOld, _ := s.call.IsAfter(context.Background(), entry)
 	return isOld
 }

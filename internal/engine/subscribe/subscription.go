@@ -8,7 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -52,7 +52,7 @@ type subscription struct {
 	group          uint64     // the id at that time
 	// call is the moment of the Subscribe while the subscription seeks its start, and otherwise
 	// nil.
-	call extension.Moment
+	call hooks.Moment
 	// requester is the sender of the Subscribe until it has a reply, if it is another actor.
 	requester *actor.PID
 }

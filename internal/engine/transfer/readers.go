@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/raftactor/internal/contract/stream"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/stream"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 

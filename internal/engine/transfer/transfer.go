@@ -7,8 +7,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/stream"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 
@@ -22,7 +22,7 @@ type failure struct {
 func (g *Group) failures() (all []failure) {
 	for _, id := range slices.Sorted(maps.Keys(g.Errors)) {
 		isOfGroup := id == g.asked || raftstatus.Member(g.Best, id) != nil
-		if f := keeper.FailureOf(g.Errors[id]); f != nil && isOfGroup {
+		if f := rafterr.FailureOf(g.Errors[id]); f != nil && isOfGroup {
 			all = append(all, failure{id, f})
 		}
 	}
@@ -30,7 +30,7 @@ func (g *Group) failures() (all []failure) {
 }
 
 // HasFailed reports whether the process of a member has reported its failure.
-func (g *Group) HasFailed(id uint64) bool { return keeper.FailureOf(g.Errors[id]) != nil }
+func (g *Group) HasFailed(id uint64) bool { return rafterr.FailureOf(g.Errors[id]) != nil }
 
 func isOfMachine(f *raftpb.Failure) bool {
 	return f.Kind == raftpb.Failure_COMMAND || f.Kind == raftpb.Failure_MACHINE
@@ -78,7 +78,7 @@ func (v Verdict) IndexToSkip() string {
 func withAdvice(f *raftpb.Failure) string {
 	switch f.Kind {
 	case raftpb.Failure_COMMAND: // a member that does not answer may have applied it
-		return keeper.Text(f) + ". A restart applies this command again: correct the program, " +
+		return rafterr.Text(f) + ". A restart applies this command again: correct the program, " +
 			"or skip the command if no member has applied it."
 	case raftpb.Failure_DIVERGED:
 		return f.Cause + ". Correct the program, and see DIVERGED in " +

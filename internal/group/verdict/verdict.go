@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/raftstatus"
+	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 
@@ -141,7 +141,7 @@ func Disconnected(isClosed bool, cause error) Verdict {
 	v.Title, v.Reason = "No member answers this process.", "Start one, or repair the network."
 	const elsewhere = " The pages of other members still show the group."
 	const stopped = "The member in this process has stopped."
-	v.skippable = keeper.FailureOf(cause)
+	v.skippable = rafterr.FailureOf(cause)
 	switch failure := v.skippable; {
 	case isClosed && failure != nil:
 		v.Title, v.Reason = stopped, "It has failed: "+withAdvice(failure)+elsewhere

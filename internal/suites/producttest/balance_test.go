@@ -13,8 +13,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/rafterr"
 )
 
 // shards are groups that each have a member in each of three processes.
@@ -112,7 +112,7 @@ func TestAPlacedLeaderStays(t *testing.T) {
 		client := raft.NewClient(s.systems[1], s.members[1][0].PID())
 		defer client.Close()
 		err := client.TransferLeadershipFor(t.Context(), 2, raft.TransferLeadership_BALANCE)
-		if !keeper.IsPlaced(err) {
+		if !rafterr.IsPlaced(err) {
 			t.Errorf("got %v, want the rejection of a placed leader", err)
 		}
 		s.awaitLeaders(8, 2, 2)

@@ -10,8 +10,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/raftpb"
 )
 
@@ -78,7 +78,7 @@ func TestTheLastMemberIsOnlyDeletedWhileItIsAlone(t *testing.T) {
 		propose(t, all[0], 1)
 		status, err := all[0].Status(t.Context())
 		must(t, err)
-		agent := system.NewLocalPID(keeper.AgentName)
+		agent := system.NewLocalPID(registry.AgentName)
 		reply, err := system.Root.RequestFuture(agent, &raftpb.DeleteMember{
 			Group: "sum", Incarnation: status.Incarnation, OnlyIfAlone: true,
 		}, time.Minute).

@@ -16,8 +16,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/persist"
 )
 
@@ -327,7 +327,7 @@ func TestStoredGroupsNeedsOneDurableStore(t *testing.T) {
 func TestAProcessWithoutAnAgentIsNamedAsSuch(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newSites(t, 1, "a")[0]
-		s.system.ProcessRegistry.Remove(&actor.PID{Id: keeper.AgentName})
+		s.system.ProcessRegistry.Remove(&actor.PID{Id: registry.AgentName})
 		_, err := raftactor.GroupsAt(patient(t), newSystem(t), s.options.Address,
 			raftactor.Options{Insecure: true})
 		if !strings.Contains(fmt.Sprint(err), "too old for this request") {
@@ -340,7 +340,7 @@ func TestALeaderWithoutAnAgentLeavesTheDeletionToAnotherVoter(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		sites := newSites(t, 3, "a")
 		for _, s := range sites[:2] {
-			s.system.ProcessRegistry.Remove(&actor.PID{Id: keeper.AgentName})
+			s.system.ProcessRegistry.Remove(&actor.PID{Id: registry.AgentName})
 		}
 		eventually(t, "member 1 leads", func() bool {
 			return sites[0].values["a"].TransferLeadership(patient(t), 1) == nil

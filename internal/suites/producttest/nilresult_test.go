@@ -11,7 +11,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -116,7 +116,7 @@ func TestARetryGetsItsNilResultAfterARestore(t *testing.T) {
 // A client of an earlier release decodes all bytes of an answer, and skips unknown fields.
 func TestAnEarlierClientReadsANilAnswerAsAnEmptyMessage(t *testing.T) {
 	got := new(jobMessage)
-	err := proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal([]byte(extension.NilDetail), got)
+	err := proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal([]byte(hooks.NilDetail), got)
 	if err != nil || !proto.Equal(got, new(jobMessage)) {
 		t.Errorf("got %v, %v, want an empty message", got, err)
 	}

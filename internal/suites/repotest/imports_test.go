@@ -163,7 +163,7 @@ func TestTheTableRefusesImportsAgainstTheLayers(t *testing.T) {
 		"internal/member":         "internal/value",
 		"internal/platform/async": "node",
 		"internal/raftctl":        "internal/harness/simtest",
-		"persist":                 "internal/contract/keeper",
+		"persist":                 "internal/engine/keeper",
 	} {
 		if mayImport(dir, module+"/"+imported) {
 			t.Errorf("%s may import %s", dir, imported)

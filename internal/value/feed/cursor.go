@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
@@ -55,7 +55,7 @@ func (r *Ring) open(index node.Index) *Cursor {
 
 // Next passes at least one command, and returns them. The caller must not change them. An error is
 // a [*Gap], or that of ctx if Next would have to wait.
-func (c *Cursor) Next(ctx context.Context) ([]extension.Applied, error) {
+func (c *Cursor) Next(ctx context.Context) ([]hooks.Applied, error) {
 	for {
 		next, changed, err := c.poll()
 		if changed == nil {
@@ -72,7 +72,7 @@ func (c *Cursor) Next(ctx context.Context) ([]extension.Applied, error) {
 }
 
 // poll returns commands, a channel to wait for, or an error.
-func (c *Cursor) poll() (next []extension.Applied, changed <-chan struct{}, err error) {
+func (c *Cursor) poll() (next []hooks.Applied, changed <-chan struct{}, err error) {
 	r := c.ring
 	r.mu.Lock()
 	defer r.mu.Unlock()

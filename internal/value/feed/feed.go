@@ -19,7 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
@@ -41,17 +41,17 @@ const (
 )
 
 // Size returns the bytes that a command counts in all limits.
-func Size(a *extension.Applied) int { return overheadBytes + len(a.Command.Data) + len(a.Result) }
+func Size(a *hooks.Applied) int { return overheadBytes + len(a.Command.Data) + len(a.Result) }
 
 // A block is the unit of eviction. Its commands never change, so cursors read them without a lock.
 type block struct {
-	commands []extension.Applied // at least one
+	commands []hooks.Applied // at least one
 	// offset is the size of all earlier commands.
 	offset int64
 }
 
-func (b *block) last() extension.Position {
-	return extension.PositionOf(b.commands[len(b.commands)-1].Command)
+func (b *block) last() hooks.Position {
+	return hooks.PositionOf(b.commands[len(b.commands)-1].Command)
 }
 
 // A Ring has all commands after its floor. It is safe for concurrent use.
@@ -84,7 +84,7 @@ type Ring struct {
 
 // A Gap is the error of a cursor that may have missed commands, up to a position.
 type Gap struct {
-	extension.Position
+	hooks.Position
 	// IsSnapshot reports that the machine has never had these commands.
 	IsSnapshot bool
 }
@@ -113,7 +113,7 @@ func (r *Ring) Join(b *Budget) { r.budget.Store(b) }
 // Go's scheduler can leave a subscriber in its global queue, behind thousands of writers, while a
 // few other writers and the machine wake each other for a second. shouldYield asks the machine to
 // go to the end of that queue, too. BenchmarkSubscriberBesideWriters shows the effect.
-func (r *Ring) Append(a extension.Applied) (shouldYield bool) {
+func (r *Ring) Append(a hooks.Applied) (shouldYield bool) {
 	shouldYield, hasGrown := r.add(a)
 	if hasGrown {
 		r.updateBudget()
@@ -122,7 +122,7 @@ func (r *Ring) Append(a extension.Applied) (shouldYield bool) {
 }
 
 // add is Append without the budget, which has to know if hasGrown.
-func (r *Ring) add(a extension.Applied) (shouldYield, hasGrown bool) {
+func (r *Ring) add(a hooks.Applied) (shouldYield, hasGrown bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if a.Command.Index <= r.end {
@@ -130,7 +130,7 @@ func (r *Ring) add(a extension.Applied) (shouldYield, hasGrown bool) {
 	}
 	r.end = a.Command.Index
 	if r.isUnused() {
-		r.floor = Gap{Position: extension.PositionOf(a.Command)}
+		r.floor = Gap{Position: hooks.PositionOf(a.Command)}
 		return false, false
 	}
 	a.Command.Data = r.copyOf(a.Command.Data)
@@ -147,7 +147,7 @@ func (r *Ring) add(a extension.Applied) (shouldYield, hasGrown bool) {
 }
 
 // Skip records that the machine has restored a snapshot, whose last command has this index at most.
-func (r *Ring) Skip(snapshot extension.Position) {
+func (r *Ring) Skip(snapshot hooks.Position) {
 	defer r.updateBudget()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -164,8 +164,8 @@ func (r *Ring) Bounds() (floor, end node.Index) {
 	return r.floor.Index, r.end
 }
 
-// After implements [extension.Results].
-func (r *Ring) After(index node.Index) (next []extension.Applied, floor node.Index) {
+// After implements [hooks.Results].
+func (r *Ring) After(index node.Index) (next []hooks.Applied, floor node.Index) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.after(index), r.floor.Index
@@ -237,14 +237,14 @@ func (r *Ring) copyOf(data []byte) []byte {
 func (r *Ring) addBlock() {
 	b := block{offset: r.offset}
 	if n := len(r.blocks); n > 0 {
-		b.commands = make([]extension.Applied, 0, len(r.blocks[n-1].commands))
+		b.commands = make([]hooks.Applied, 0, len(r.blocks[n-1].commands))
 	}
 	r.evict()
 	r.blocks = append(r.blocks, b)
 }
 
 // after returns the commands that follow an index, up to the end of their block.
-func (r *Ring) after(index node.Index) []extension.Applied {
+func (r *Ring) after(index node.Index) []hooks.Applied {
 	if index < r.floor.Index || index >= r.end {
 		return nil
 	}

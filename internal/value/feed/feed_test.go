@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/node"
 )
@@ -18,7 +18,7 @@ var largeResult = make([]byte, mebibyte-overheadBytes)
 // fill appends the commands from first to last, of 1 MiB each.
 func fill(r *Ring, first, last node.Index) {
 	for index := first; index <= last; index++ {
-		r.Append(extension.Applied{Command: machine.Command{Index: index}, Result: largeResult})
+		r.Append(hooks.Applied{Command: machine.Command{Index: index}, Result: largeResult})
 	}
 }
 
@@ -95,7 +95,7 @@ func TestASnapshotIsAGapOnlyForEarlierCursors(t *testing.T) {
 	r := New(0)
 	early, late := r.Open(), r.OpenAfter(8)
 	fill(r, 1, 1)
-	r.Skip(extension.Position{Index: 8})
+	r.Skip(hooks.Position{Index: 8})
 	fill(r, 11, 11)
 	expectGap(t, early, 8, true)
 	expectNext(t, late, 11)
@@ -105,7 +105,7 @@ func TestAMachineThatRebuildsItsStateRepeatsNoCommand(t *testing.T) {
 	r := New(0)
 	c := r.Open()
 	fill(r, 1, 2)
-	r.Skip(extension.Position{})
+	r.Skip(hooks.Position{})
 	fill(r, 1, 3)
 	for index := range node.Index(3) {
 		expectNext(t, c, index+1)
@@ -116,7 +116,7 @@ func TestTheMachineYieldsOnlyToACursorThatCanCatchUp(t *testing.T) {
 	r := New(0)
 	r.Open()
 	for index := node.Index(1); index <= 70; index++ {
-		got := r.Append(extension.Applied{Command: machine.Command{Index: index}, Result: largeResult})
+		got := r.Append(hooks.Applied{Command: machine.Command{Index: index}, Result: largeResult})
 		if want := 2 < index && index <= 65; got != want {
 			t.Errorf("%d MiB behind: got %v, want %v", index, got, want)
 		}

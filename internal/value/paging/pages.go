@@ -6,7 +6,7 @@ import (
 	"io"
 	"iter"
 
-	"example.com/raftactor/internal/contract/stream"
+	"example.com/raftactor/internal/stream"
 )
 
 // Tag begins all requests and pages.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/raftactor/internal/contract/stream"
+	"example.com/raftactor/internal/stream"
 )
 
 const (

@@ -10,10 +10,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/keeper"
-	"example.com/raftactor/internal/contract/stream"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/locks"
+	"example.com/raftactor/internal/registry"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/raftpb"
 )
 
@@ -85,7 +85,7 @@ func (r *caller) receiveRequest(m *actorMessage) {
 	}
 	process, exists := t.cfg.Actors.ProcessRegistry.GetLocal(name)
 	switch {
-	case m.kind == userMessage && m.to == keeper.AgentName && exists:
+	case m.kind == userMessage && m.to == registry.AgentName && exists:
 		r.request(MemberName{}, name, process, m)
 	case m.kind == terminatedMessage:
 		if r.forgetWatcher(watch{m.to, m.from}) {

@@ -3,7 +3,7 @@ package link
 import (
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -20,7 +20,7 @@ const failuresMax = 1 << 14
 // RecordFailure keeps the reason of the member's end for clients, until its group has a member here
 // again. The raft actor calls it before Leave.
 func (m *member) RecordFailure(reason error) {
-	described := keeper.Describe(reason)
+	described := rafterr.Describe(reason)
 	m.t.mu.Lock()
 	defer m.t.mu.Unlock()
 	if len(m.t.failures) < failuresMax {
@@ -57,7 +57,7 @@ func (r *caller) replyMissing(request *actorMessage) {
 	}
 	if f := r.failureOf(request.to); f != nil {
 		fields, _ := proto.Marshal(f) // its texts are valid, and shorter than nameBytesMax
-		reply.name, reply.data = string(fields), []byte(keeper.FailedText+keeper.Text(f))
+		reply.name, reply.data = string(fields), []byte(rafterr.FailedText+rafterr.Text(f))
 	} else {
 		reply.data = r.describeMissing(request.to)
 	}

@@ -4,7 +4,6 @@ package keeper
 
 import (
 	"context"
-	"errors"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -94,11 +93,3 @@ type Excluded struct{ Problem *raftpb.Problem }
 
 // Stopped is the last event. Watchers get Self in Terminated, and the keeper may change its address.
 type Stopped struct{ Self *actor.PID }
-
-// AgentName is the name of the process that answers the requests to a whole actor system. It has
-// the form of a raft actor's child, so that it has the same route. No group's name begins with a
-// dot.
-const AgentName = "raft/.system/1/agent"
-
-// ErrDeleted is the reason why a member of a deleted group, or a client's request to it, has ended.
-var ErrDeleted = errors.New("raftactor: the group was deleted")

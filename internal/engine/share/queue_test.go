@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/contract/share"
+	"example.com/raftactor/internal/engine/share"
 	"example.com/raftactor/internal/harness/bubbletest"
 )
 

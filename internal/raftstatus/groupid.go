@@ -1,4 +1,4 @@
-package keeper
+package raftstatus
 
 import (
 	"crypto/sha256"

@@ -20,9 +20,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/raftactor/internal/contract/extension"
-	"example.com/raftactor/internal/contract/tracing"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/raftpb"
 )
 
@@ -57,7 +57,7 @@ type request[Call, Reply any] struct {
 
 	// waiting counts the callers. left is closed after the last one.
 	waiting          atomic.Int64
-	shared           extension.SharedRequest
+	shared           hooks.SharedRequest
 	cancel           context.CancelFunc
 	full, done, left chan struct{}
 	// reply is set before done is closed.
@@ -176,6 +176,6 @@ func (q *Queue[Call, Reply]) send(
 	q.mu.Lock()
 	q.seal(r)
 	q.mu.Unlock()
-	ctx = extension.WithSharedRequest(requestContext{ctx, r.deadline}, &r.shared)
+	ctx = hooks.WithSharedRequest(requestContext{ctx, r.deadline}, &r.shared)
 	r.reply = q.Send(ctx, r.calls)
 }

@@ -1,4 +1,4 @@
-package keeper
+package rafterr
 
 import (
 	"errors"
@@ -32,3 +32,6 @@ func reasonOf(err error) raftpb.Rejected_Reason {
 	}
 	return rejected.Reason
 }
+
+// ErrDeleted is the reason why a member of a deleted group, or a client's request to it, has ended.
+var ErrDeleted = errors.New("raftactor: the group was deleted")

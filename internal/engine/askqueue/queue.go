@@ -11,7 +11,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/contract/tracing"
+	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/raftpb"
 )
 

@@ -1,9 +1,7 @@
-package keeper
+package rafterr
 
 import (
-	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -12,7 +10,7 @@ import (
 
 // Releases 0.2 to 0.4 report some facts only within texts for people, and search for the same texts
 // in our messages. So members still send these texts beside the fields. This file derives the facts
-// from a message without the fields. No other code may look for a fact in a text.
+// from a message without the fields. Only the files named older.go look for facts in texts.
 
 // The beginnings of texts that older releases compare.
 const (
@@ -20,8 +18,6 @@ const (
 	FailedText = "the member has failed: "
 	// NotFoundedText begins the rejection that names missing founders (0.3 and 0.4).
 	NotFoundedText = "the group is not founded yet"
-	// ImportConsentText begins the problem by which a founder consents to an import (0.4).
-	ImportConsentText = "this founder has no data, and is ready for the import"
 )
 
 // parseReason returns the reason of a rejection by release 0.2 to 0.4.
@@ -86,45 +82,3 @@ type listedError struct {
 }
 
 func (e *listedError) Error() string { return FailedText + e.text }
-
-// ConsentsToImport reports whether a founder, whose status may be nil, waits for the import of its
-// group. Release 0.4 has only the text.
-func ConsentsToImport(s *raftpb.Status) bool {
-	return slices.ContainsFunc(s.GetProblems(), func(p *raftpb.Problem) bool {
-		return p.AwaitedImport != nil ||
-			p.Kind == raftpb.Problem_FOUNDING && strings.HasPrefix(p.Detail, ImportConsentText)
-	})
-}
-
-// LeaderChangeOf returns the change of the leader that an event reports, or nil. Releases 0.2 to
-// 0.4 have only the text.
-func LeaderChangeOf(e *raftpb.Event) *raftpb.Event_LeaderChange {
-	if e.LeaderChange != nil {
-		return e.LeaderChange
-	}
-	change := &raftpb.Event_LeaderChange{}
-	_, err := fmt.Sscanf(e.Text, "leader changed leader=%d term=%d", &change.Leader, &change.Term)
-	if err != nil {
-		return nil
-	}
-	return change
-}
-
-// DeletesGroup reports whether a change is a step in the deletion of its group. Release 0.4 marks
-// it by two fields that no other client sets together.
-func DeletesGroup(m *raftpb.ChangeMembers) bool {
-	return m.DeletesGroup || m.Direct && m.GroupId != 0
-}
-
-var (
-	damagedSnapshot = regexp.MustCompile(`^the snapshot at \d+ is damaged`)
-	unusableTLS     = regexp.MustCompile(`^cannot reload the TLS|^the TLS cert.* has expired`)
-)
-
-// PreventsStart reports whether a member would not start again with a problem. Up to release 0.5
-// there is only the text, and a drained process does not check its TLS files.
-func PreventsStart(p *raftpb.Problem, checksTLS bool) bool {
-	isRenamed := strings.Contains(p.Detail, "but the certificate is for system")
-	return p.PreventsStart || damagedSnapshot.MatchString(p.Detail) ||
-		!checksTLS && !isRenamed && unusableTLS.MatchString(p.Detail)
-}

@@ -14,9 +14,9 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/querybatch"
 	"example.com/raftactor/internal/harness/simtest"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/querybatch"
 	raftremote "example.com/raftactor/remote"
 )
 

@@ -1,6 +1,6 @@
 // Package extension declares optional methods of the library's own machines: that of a value, and
 // that of a partition of durable grains. They are no public API.
-package extension
+package hooks
 
 import (
 	"context"

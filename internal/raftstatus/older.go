@@ -1,0 +1,53 @@
+package raftstatus
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.com/raftactor/raftpb"
+)
+
+// Older releases report some facts of a status only within texts for people. This file derives
+// these facts from a status without the fields, as package rafterr does for errors.
+
+// ImportConsentText begins the problem by which a founder consents to an import. Release 0.4
+// compares it.
+const ImportConsentText = "this founder has no data, and is ready for the import"
+
+// ConsentsToImport reports whether a founder, whose status may be nil, waits for the import of its
+// group. Release 0.4 has only the text.
+func ConsentsToImport(s *raftpb.Status) bool {
+	return slices.ContainsFunc(s.GetProblems(), func(p *raftpb.Problem) bool {
+		return p.AwaitedImport != nil ||
+			p.Kind == raftpb.Problem_FOUNDING && strings.HasPrefix(p.Detail, ImportConsentText)
+	})
+}
+
+// LeaderChangeOf returns the change of the leader that an event reports, or nil. Releases 0.2 to
+// 0.4 have only the text.
+func LeaderChangeOf(e *raftpb.Event) *raftpb.Event_LeaderChange {
+	if e.LeaderChange != nil {
+		return e.LeaderChange
+	}
+	change := &raftpb.Event_LeaderChange{}
+	_, err := fmt.Sscanf(e.Text, "leader changed leader=%d term=%d", &change.Leader, &change.Term)
+	if err != nil {
+		return nil
+	}
+	return change
+}
+
+var (
+	damagedSnapshot = regexp.MustCompile(`^the snapshot at \d+ is damaged`)
+	unusableTLS     = regexp.MustCompile(`^cannot reload the TLS|^the TLS cert.* has expired`)
+)
+
+// PreventsStart reports whether a member would not start again with a problem. Up to release 0.5
+// there is only the text, and a drained process does not check its TLS files.
+func PreventsStart(p *raftpb.Problem, checksTLS bool) bool {
+	isRenamed := strings.Contains(p.Detail, "but the certificate is for system")
+	return p.PreventsStart || damagedSnapshot.MatchString(p.Detail) ||
+		!checksTLS && !isRenamed && unusableTLS.MatchString(p.Detail)
+}
