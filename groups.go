@@ -8,13 +8,12 @@ import (
 	"os"
 	"slices"
 
-	"example.com/raftactor/internal/member"
-
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/member"
+	"example.com/raftactor/internal/registry"
 )
 
 // ErrDeleted is the Err of a member whose group was deleted. It is no failure of the process.
@@ -22,7 +21,7 @@ var ErrDeleted = group.ErrDeleted
 
 // Groups returns the names of the groups that have a member in an actor system, in order. A member
 // that has failed counts until it is closed or deleted.
-func Groups(system *actor.ActorSystem) []string { return persystem.Names(system) }
+func Groups(system *actor.ActorSystem) []string { return registry.Of(system).Names() }
 
 // GroupsAt returns the [Groups] of the process at an address. It uses the options for connections,
 // as [Connect] does. The other process may have missed a deletion, so GroupsAt omits the groups
@@ -76,7 +75,7 @@ func StoredGroups(system *actor.ActorSystem, o Options) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: listing the stored groups: %w", err)
 	}
-	return slices.DeleteFunc(names, persystem.GroupsOf(system).IsErasing), nil
+	return slices.DeleteFunc(names, registry.Of(system).IsErasing), nil
 }
 
 // Delete deletes the group with its data, in all processes, and closes this value. The group needs

@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/value"
 	"example.com/raftactor/persist"
 )
@@ -49,7 +50,7 @@ func (i *Import) checkTarget(into any) error {
 }
 
 func (o Options) checkImport() error {
-	_, isPersist := o.Store.(*persist.Store)
+	_, isPersist := hooks.As[*persist.Store](o.Store)
 	switch {
 	case o.Import == nil:
 		return nil

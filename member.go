@@ -37,4 +37,4 @@ func OpenMachine(
 
 // Client returns the client for commands, queries and subscriptions. It ends with the member, so do
 // not close it.
-func (m *Member) Client() *raft.Client { return m.group.Client() }
+func (m *Member) Client() *raft.Client { return (*raft.Client)(m.group.Client()) }

@@ -15,7 +15,7 @@ import (
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/platform/logging"
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/internal/value"
 )
 
@@ -65,7 +65,7 @@ func (o Options) open(
 }
 
 func checkName(system *actor.ActorSystem, name string) error {
-	if persystem.GroupsOf(system).Has(name) {
+	if registry.Of(system).IsInUse(name) {
 		return errors.New("this actor system has a group of this name already: close it, or " +
 			"choose another name")
 	}

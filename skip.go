@@ -56,11 +56,12 @@ func (s skips) onTrial(
 	newMachine func() raft.Machine, failures hooks.FailureNotes,
 ) func() raft.Machine {
 	return func() raft.Machine {
-		m := hooks.OnTrial{Machine: newMachine(), Indices: s.bare, Setting: s.setting}
+		m := hooks.MachineOf(newMachine())
+		m.Trial = hooks.Trial{Indices: s.bare, Setting: s.setting}
 		// A value can undo every trial. So its members decide alike, also if only some of them
 		// have reached the command before.
-		if _, isValue := m.Machine.(hooks.HistoryReader); !isValue {
-			m.Failures = failures
+		if isValue := m.History != nil; !isValue {
+			m.Trial.Failures = failures
 		}
 		return m
 	}

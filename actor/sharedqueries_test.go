@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/node"
 )
@@ -191,6 +192,8 @@ func TestCloseEndsConcurrentQueriesThatHang(t *testing.T) {
 		})
 	})
 }
+
+func (c *echoingCounter) SetHooks(h *hooks.Machine) { h.SlowQuerier = c }
 
 // IsSlow implements hooks.SlowQuerier.
 func (*echoingCounter) IsSlow(payload []byte) bool { return string(payload) == "slow" }

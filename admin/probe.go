@@ -53,7 +53,7 @@ type trouble struct {
 // whole process, package verdict decides which troubles count.
 func (h *handler) probe(problem error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(raftstatus.Brief(r.Context()), probeTimeout)
+		ctx, cancel := context.WithTimeout(r.Context(), probeTimeout)
 		defer cancel()
 		p := &probe{problem: problem, system: h.groups.system}
 		if r.FormValue("group") == "" {
@@ -110,7 +110,7 @@ func (p *probe) excuse(ctx context.Context) {
 			return
 		}
 		t := &p.troubles[k]
-		t.isExcused = !p.failsProcess(ctx, t.group, hasPeers)
+		t.isExcused = !p.failsProcess(ctx, briefly(t.group), hasPeers)
 		if !t.isExcused {
 			isDecided.Store(true)
 		}
@@ -151,7 +151,7 @@ func staysUnready(ctx context.Context, g Group) bool {
 // hasPeers reports whether one of the groups that have passed needs another process.
 func (p *probe) hasPeers(ctx context.Context) bool {
 	return slices.ContainsFunc(p.passed, func(g Group) bool {
-		s, _ := g.Status(ctx)
+		s, _ := briefly(g).Status(ctx)
 		return slices.ContainsFunc(raftstatus.Voters(s), func(m *raft.MemberInfo) bool {
 			return m.Address != "" && m.Address != s.Address
 		})

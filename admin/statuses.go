@@ -10,6 +10,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
+	local "example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/raftstatus"
 )
 
@@ -23,6 +24,28 @@ type statuses struct {
 	// failed, and otherwise 0.
 	ownErr   error
 	failedID uint64
+}
+
+// briefly returns a group whose statuses lack their details, if it is a member that the handler has
+// found in its actor system. A process may have thousands of these.
+func briefly(g Group) Group {
+	if m, ok := g.(*local.Member); ok {
+		return briefGroup{g, m.Brief()}
+	}
+	return g
+}
+
+type briefGroup struct {
+	Group
+	statuses group.Statuses
+}
+
+func (g briefGroup) Status(ctx context.Context) (*raft.Status, error) {
+	return g.statuses.Status(ctx)
+}
+
+func (g briefGroup) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
+	return g.statuses.MemberStatus(ctx, id)
 }
 
 // requestStatuses asks the members of a group, except those at silent addresses.

@@ -7,7 +7,6 @@ import (
 
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/parallel"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 const (
@@ -59,10 +58,10 @@ func (r *surveyRound) run(groups []*watcher) {
 	summaries := make([]summary, len(groups))
 	var silent group.Silence
 	parallel.Each(len(groups), surveyorsMax, func(i int) {
-		ctx, cancel := context.WithTimeout(raftstatus.Brief(context.Background()), surveyTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), surveyTimeout)
 		defer cancel()
 		g := groups[i].group
-		summaries[i] = summarize(g, requestStatuses(ctx, g, &silent))
+		summaries[i] = summarize(g, requestStatuses(ctx, briefly(g), &silent))
 	})
 	open := summaries[:0]
 	for i, s := range summaries {

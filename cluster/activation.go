@@ -14,7 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/engine/hooks"
 )
 
 // An activation is one copy of a grain. All methods are safe for concurrent use.
@@ -77,7 +77,7 @@ func newActivation(
 // start spawns the grain. The program's producer may take any time.
 func (a *activation) start() {
 	defer close(a.spawned)
-	if kit := persystem.InterceptorOf(a.cluster.ActorSystem); kit != nil {
+	if kit := hooks.KitOf(a.cluster.ActorSystem); kit != nil {
 		kit.OnActivation(a.grain.Kind, a.grain.Identity)
 	}
 	if err := a.spawn(); err != nil {

@@ -80,4 +80,4 @@ package raftcluster
 //   - What "raftctl grains" changes: internal/durable/mend.go.
 //   - The turns of durable grains before a handover: internal/durable/yield.go,
 //     /internal/engine/driver/yielding.go.
-//   - Calls and turns that the test kit fails: kit_requests.go, internal/durable/kit.go.
+//   - Calls and turns that the test kit fails: kit.go, internal/durable/kit.go.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"time"
+
+	"example.com/raftactor/internal/platform/async"
 )
 
 const (
@@ -27,7 +29,8 @@ type grainID struct{ kind, identity string }
 
 type failure struct {
 	cause string
-	pause time.Duration
+	// count is the number of failures in a row.
+	count int
 	until instant
 }
 
@@ -74,8 +77,9 @@ func (f *failures) record(a *activation, why purpose) {
 	if f.byGrain == nil {
 		f.byGrain = map[grainID]failure{}
 	}
-	pause := min(max(2*f.byGrain[id].pause, startPauseMin), startPauseMax)
-	f.byGrain[id] = failure{cause: cause, pause: pause, until: now() + pause}
+	earlier := f.byGrain[id].count
+	pause := async.Backoff(startPauseMin, startPauseMax, earlier)
+	f.byGrain[id] = failure{cause: cause, count: earlier + 1, until: now() + pause}
 }
 
 // prune forgets old failures, once in a second.
@@ -89,4 +93,4 @@ func (f *failures) prune() {
 }
 
 // isProblem is false for a single stop, which another actor may have asked for.
-func (f failure) isProblem() bool { return f.cause != stoppedInStart || f.pause > startPauseMin }
+func (f failure) isProblem() bool { return f.cause != stoppedInStart || f.count > 1 }

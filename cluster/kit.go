@@ -1,9 +1,16 @@
 package raftcluster
 
 import (
+	"errors"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
 	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
 )
@@ -14,7 +21,7 @@ func (p *Provider) adaptToKit() {
 	if gate == nil {
 		return
 	}
-	p.kit = persystem.InterceptorOf(p.cluster.ActorSystem)
+	p.kit = hooks.KitOf(p.cluster.ActorSystem)
 	// The kit leaves the library's own requests alone, also those of a client.
 	persystem.SetManaged(p.cluster.ActorSystem, p.cluster.Config.Name)
 	p.running = idle.NewContext(p.running, gate)
@@ -29,3 +36,41 @@ func (p *Provider) adaptToKit() {
 // Unwrap is for package raftclustertest, which finds it in the cluster's configuration. abort ends
 // the provider's work at once, as the death of its process would.
 func (p clusterProvider) Unwrap() (_ *Provider, abort func()) { return p.Provider, p.stop }
+
+// intercept returns the call that the test kit makes in place of a request, or else the request.
+func (r *request) intercept() hooks.Call {
+	kit := r.provider.kit
+	if kit == nil || r.kind == cluster.TopicActorKind {
+		return grainCall{r}
+	}
+	message, _ := r.message.(proto.Message)
+	return kit.OnGrainCall(hooks.GrainCall{
+		Call: grainCall{r}, Kind: r.kind, Identity: r.identity, Message: message,
+		Timeout: r.deadline - now(), Copy: r.copyWithin,
+		IsUnknown: func(err error) bool { return errors.Is(err, ErrUnknown) },
+		Fail: func(isUnknown bool, cause error) error {
+			if isUnknown {
+				return r.fail(ErrUnknown, cause)
+			}
+			return r.fail(ErrNotDelivered, cause)
+		},
+	})
+}
+
+// copyWithin returns nil for the request of an actor, whose context belongs to its turn.
+func (r *request) copyWithin(timeout time.Duration) hooks.Call {
+	message, isProto := r.message.(proto.Message)
+	if _, isRoot := r.from.(*actor.RootContext); !isRoot || !isProto {
+		return nil
+	}
+	late := *r
+	late.message, late.deadline = proto.Clone(message), now()+timeout
+	return grainCall{&late}
+}
+
+// A grainCall is a request as a [hooks.Call].
+type grainCall struct{ *request }
+
+func (c grainCall) Send() error { return c.send() }
+
+func (c grainCall) Await() (any, error) { return c.await() }

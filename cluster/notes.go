@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/descriptors"
 )
 
@@ -35,7 +36,7 @@ const (
 
 func (p *Provider) notes() notes {
 	dir := p.options.Raft.Dir
-	if store, ok := p.options.Raft.Store.(interface{ Dir() string }); ok {
+	if store, ok := hooks.As[interface{ Dir() string }](p.options.Raft.Store); ok {
 		dir = store.Dir()
 	}
 	if dir == "" {

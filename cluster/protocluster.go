@@ -66,10 +66,10 @@ func (c clusterContext[F]) Request(
 	r := c.newRequest(kind, identity, message, c.config(options))
 	defer c.protoMeter.onRequest(r)
 	call := r.intercept()
-	if err := call.send(); err != nil {
+	if err := call.Send(); err != nil {
 		return nil, err
 	}
-	return call.await()
+	return call.Await()
 }
 
 func (c clusterContext[F]) RequestFuture(
@@ -77,7 +77,7 @@ func (c clusterContext[F]) RequestFuture(
 ) (result F, err error) {
 	r, system := c.newRequest(kind, identity, message, c.config(options)), c.cluster.ActorSystem
 	call := r.intercept()
-	if err := call.send(); err != nil {
+	if err := call.Send(); err != nil {
 		c.protoMeter.onRequest(r)
 		return result, err
 	}
@@ -87,7 +87,7 @@ func (c clusterContext[F]) RequestFuture(
 	result = c.newFuture(system, max(r.deadline-now(), 0))
 	go func() {
 		defer c.protoMeter.onRequest(r)
-		switch reply, err := call.await(); {
+		switch reply, err := call.Await(); {
 		case err == nil:
 			system.Root.Send(result.PID(), reply)
 		case !errors.Is(err, actor.ErrTimeout): // a future has no other errors than these two

@@ -18,7 +18,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/copies"
 	"example.com/raftactor/cluster/internal/durable"
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/engine/hooks"
 )
 
 // openWait is the time for which StartMember waits for an error of the options.
@@ -69,7 +69,7 @@ type Provider struct {
 	closeFailure error
 
 	// kit is nil outside of the test kit. It is constant after Configure.
-	kit persystem.Interceptor
+	kit hooks.Kit
 }
 
 // New returns a provider, or all errors of the options. It starts with its cluster.

@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/internal/platform/async"
 )
 
 // Each error of a request matches ErrNotDelivered or ErrUnknown, or for a durable grain ErrDiscarded.
@@ -54,7 +55,8 @@ type request struct {
 	message         any
 	from            actor.SenderContext
 	began, deadline instant
-	backoff         time.Duration
+	// pauses counts those after rejections.
+	pauses int
 	// parent is the context of [WithTrace], or nil.
 	parent context.Context
 	// timeout is nil until send knows that the grain is not durable: such a call has its own timer.
@@ -83,7 +85,7 @@ func (p *Provider) newRequest(
 	return &request{
 		provider: p, router: p.router, kind: kind, identity: identity, message: message,
 		from: from, parent: parent, began: began, deadline: began + min(config.Timeout, forever),
-		backoff: backoffMin, cause: errRejected,
+		cause: errRejected,
 	}
 }
 
@@ -169,10 +171,11 @@ func (r *request) await() (any, error) {
 			return nil, r.fail(ErrNotDelivered, errUnaddressed)
 		}
 		r.onRejection(header)
-		if err := r.pause(time.After(r.backoff), r.cause); err != nil {
+		backoff := async.Backoff(backoffMin, backoffMax, r.pauses)
+		if err := r.pause(time.After(backoff), r.cause); err != nil {
 			return nil, err
 		}
-		r.backoff = min(2*r.backoff, backoffMax)
+		r.pauses++
 		if err := r.send(); err != nil {
 			return nil, err
 		}

@@ -5,11 +5,14 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/vfs"
 )
+
+var _ hooks.SharedStorage = (*member)(nil)
 
 // A member is the [node.Storage] of one member. One caller at a time has it open.
 //

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/harness/fatetest"
 )
 
 const (
@@ -18,28 +18,28 @@ const (
 	retriesMax = 10
 )
 
-var writeFates = []persystem.Fate{
-	persystem.ReplyLost, persystem.RequestLost, persystem.Delayed, persystem.Rejected,
+var writeFates = []fatetest.Fate{
+	fatetest.ReplyLost, fatetest.RequestLost, fatetest.Delayed, fatetest.Rejected,
 }
 
 // possibleFates has what the API allows for each class. A letter is never rejected, because it
 // would lose its place in the order, which does not happen to a grain without failures of its own.
-var possibleFates = map[persystem.Class][]persystem.Fate{
-	persystem.Command:       writeFates,
-	persystem.FencedCommand: writeFates,
-	persystem.GrainCall:     writeFates,
-	persystem.Alarm:         {persystem.Delayed}, // the leader proposes it again meanwhile
-	persystem.Read:          {persystem.Rejected},
-	persystem.CallTurn:      {persystem.Repeated, persystem.Rejected},
-	persystem.LetterTurn:    {persystem.Repeated},
+var possibleFates = map[fatetest.Class][]fatetest.Fate{
+	fatetest.Command:       writeFates,
+	fatetest.FencedCommand: writeFates,
+	fatetest.GrainCall:     writeFates,
+	fatetest.Alarm:         {fatetest.Delayed}, // the leader proposes it again meanwhile
+	fatetest.Read:          {fatetest.Rejected},
+	fatetest.CallTurn:      {fatetest.Repeated, fatetest.Rejected},
+	fatetest.LetterTurn:    {fatetest.Repeated},
 }
 
 // rareFates has the fates that a seed uses only once, by the seed's remainder. A check allows for
 // each unknown outcome, so lost requests hide doubled effects, and lost replies hide lost effects.
-var rareFates = [][]persystem.Fate{
+var rareFates = [][]fatetest.Fate{
 	{},
-	{persystem.RequestLost},
-	{persystem.ReplyLost, persystem.Delayed},
+	{fatetest.RequestLost},
+	{fatetest.ReplyLost, fatetest.Delayed},
 }
 
 // A fateChooser decides which requests and turns fail. It first tries each possible fate on each
@@ -53,9 +53,9 @@ type fateChooser struct {
 
 	// random is nil while no request is to fail.
 	random *rand.Rand
-	rare   []persystem.Fate
+	rare   []fatetest.Fate
 	// owed has the fates that a target has not met yet.
-	owed    map[target][]persystem.Fate
+	owed    map[target][]fatetest.Fate
 	retries int
 	// failures counts the random ones in the Unix time second.
 	second   int64
@@ -64,17 +64,17 @@ type fateChooser struct {
 
 // A target is a class of requests to one group, or to one kind of grains.
 type target struct {
-	class       persystem.Class
+	class       fatetest.Class
 	group, kind string
 }
 
-func targetOf(r persystem.Request) target { return target{r.Class, r.Group, r.Kind} }
+func targetOf(r fatetest.Request) target { return target{r.Class, r.Group, r.Kind} }
 
 func (c *fateChooser) begin(seed uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.random, c.rare = rand.New(rand.NewPCG(0, seed)), rareFates[seed%uint64(len(rareFates))]
-	c.owed = map[target][]persystem.Fate{}
+	c.owed = map[target][]fatetest.Fate{}
 }
 
 func (c *fateChooser) end() {
@@ -83,17 +83,17 @@ func (c *fateChooser) end() {
 	c.random = nil
 }
 
-func (c *fateChooser) choose(t target) persystem.Fate {
+func (c *fateChooser) choose(t target) fatetest.Fate {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.random == nil {
-		return persystem.Untouched
+		return fatetest.Untouched
 	}
 	possible := possibleFates[t.class]
 	owed, isKnown := c.owed[t]
 	if !isKnown {
 		for _, fate := range possible { // the retry after each of them succeeds
-			owed = append(owed, fate, persystem.Untouched)
+			owed = append(owed, fate, fatetest.Untouched)
 		}
 	}
 	if len(owed) > 0 {
@@ -104,7 +104,7 @@ func (c *fateChooser) choose(t target) persystem.Fate {
 		c.second, c.failures = second, 0
 	}
 	if c.failures == failuresPerSecondMax || c.random.IntN(failureOdds) > 0 {
-		return persystem.Untouched
+		return fatetest.Untouched
 	}
 	c.failures++
 	fate := possible[c.random.IntN(len(possible))]
@@ -115,11 +115,11 @@ func (c *fateChooser) choose(t target) persystem.Fate {
 }
 
 // retry has a rare fate tried again, after another fault has kept it from taking place.
-func (c *fateChooser) retry(t target, fate persystem.Fate) {
+func (c *fateChooser) retry(t target, fate fatetest.Fate) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.random != nil && slices.Contains(c.rare, fate) && c.retries < retriesMax {
 		c.retries++
-		c.owed[t] = append(c.owed[t], fate, persystem.Untouched)
+		c.owed[t] = append(c.owed[t], fate, fatetest.Untouched)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/fatetest"
 	"example.com/raftactor/internal/platform/persystem"
 )
 
@@ -19,7 +20,8 @@ import (
 // longer has chosen to outlast the faults.
 const failingTimeoutMax = time.Minute
 
-// An interceptor implements [persystem.Interceptor] for one instance of a process.
+// An interceptor implements [fatetest.Chooser] and [fatetest.Observer] for one instance of a
+// process.
 type interceptor struct {
 	*raftActors
 	crashPoint
@@ -38,28 +40,28 @@ type interceptor struct {
 }
 
 // fateTexts complete the description of a request.
-var fateTexts = map[persystem.Fate]string{
-	persystem.Rejected:    "fails, and has no effect",
-	persystem.RequestLost: "gets ErrUnknown, and has no effect",
-	persystem.ReplyLost:   "gets ErrUnknown after its effect",
-	persystem.Delayed:     "gets ErrUnknown before its effect",
-	persystem.Repeated:    "loses its effects, and runs again",
+var fateTexts = map[fatetest.Fate]string{
+	fatetest.Rejected:    "fails, and has no effect",
+	fatetest.RequestLost: "gets ErrUnknown, and has no effect",
+	fatetest.ReplyLost:   "gets ErrUnknown after its effect",
+	fatetest.Delayed:     "gets ErrUnknown before its effect",
+	fatetest.Repeated:    "loses its effects, and runs again",
 }
 
 func (i *interceptor) OnRequest(
-	ctx context.Context, r persystem.Request,
-) (persystem.Fate, func(persystem.Outcome)) {
+	ctx context.Context, r fatetest.Request,
+) (fatetest.Fate, func(fatetest.Outcome)) {
 	caller := persystem.CallerOf(ctx)
 	// The library makes reads, too, which only their contexts distinguish from the program's.
 	if !i.isServing() || persystem.IsManaged(i.system, r.Group) ||
-		r.Class == persystem.Read && caller == persystem.OtherCaller {
-		return persystem.Untouched, nil
+		r.Class == fatetest.Read && caller == persystem.OtherCaller {
+		return fatetest.Untouched, nil
 	}
-	isWrite := r.Class != persystem.Read && r.Class != persystem.Alarm
+	isWrite := r.Class != fatetest.Read && r.Class != fatetest.Alarm
 	fate, to, text := i.fateOf(ctx, r), targetOf(r), describe(r)
-	if r.Class == persystem.Alarm {
-		return fate, func(outcome persystem.Outcome) {
-			if fate == persystem.Delayed && outcome == persystem.Succeeded {
+	if r.Class == fatetest.Alarm {
+		return fate, func(outcome fatetest.Outcome) {
+			if fate == fatetest.Delayed && outcome == fatetest.Succeeded {
 				i.tally.repeatedAlarms.Add(1)
 				i.journal.addRepetition("%s: %s is proposed twice", i.process, text)
 			}
@@ -75,21 +77,21 @@ func (i *interceptor) OnRequest(
 	if doubted := i.doubted.Load(); doubted != nil && *doubted == text {
 		i.journal.addRepetition("%s: %s is sent again after ErrUnknown", i.process, text)
 	}
-	if fate == persystem.ReplyLost || fate == persystem.Delayed {
+	if fate == fatetest.ReplyLost || fate == fatetest.Delayed {
 		i.doubted.Store(&text)
 	}
-	if fate == persystem.Delayed { // the program gets its error before the outcome is known
+	if fate == fatetest.Delayed { // the program gets its error before the outcome is known
 		i.journal.addRequest("%s: %s %s", i.process, text, fateTexts[fate])
 	}
-	return fate, func(outcome persystem.Outcome) {
+	return fate, func(outcome fatetest.Outcome) {
 		if !i.isServing() || i.record(text, fate, outcome) != fate {
 			i.fates.retry(to, fate)
 		}
-		if isWrite && outcome == persystem.Succeeded {
+		if isWrite && outcome == fatetest.Succeeded {
 			i.reach(afterWrite, text)
 		}
-		if r.Class == persystem.Command && caller == persystem.Workload &&
-			outcome == persystem.Succeeded {
+		if r.Class == fatetest.Command && caller == persystem.Workload &&
+			outcome == fatetest.Succeeded {
 			if delay := i.fates.late.delay(ctx); delay > 0 {
 				i.journal.addRequest("%s: %s gets its reply %v late", i.process, text, delay)
 				awaitClosed(ctx.Done(), delay)
@@ -98,15 +100,15 @@ func (i *interceptor) OnRequest(
 	}
 }
 
-func (i *interceptor) fateOf(ctx context.Context, r persystem.Request) persystem.Fate {
-	if r.Class != persystem.Alarm && r.Class != persystem.Read && i.losesReply.Swap(false) {
-		return persystem.ReplyLost
+func (i *interceptor) fateOf(ctx context.Context, r fatetest.Request) fatetest.Fate {
+	if r.Class != fatetest.Alarm && r.Class != fatetest.Read && i.losesReply.Swap(false) {
+		return fatetest.ReplyLost
 	}
 	deadline, hasDeadline := ctx.Deadline()
 	canFail := hasDeadline && time.Until(deadline) <= failingTimeoutMax ||
-		!hasDeadline && (r.Class == persystem.FencedCommand || r.Class == persystem.Alarm)
+		!hasDeadline && (r.Class == fatetest.FencedCommand || r.Class == fatetest.Alarm)
 	if !canFail || ctx.Err() != nil {
-		return persystem.Untouched
+		return fatetest.Untouched
 	}
 	return i.fates.choose(targetOf(r))
 }
@@ -114,47 +116,47 @@ func (i *interceptor) fateOf(ctx context.Context, r persystem.Request) persystem
 // record counts and notes the end of a request. It returns the fate that has taken place, which
 // another fault may have changed.
 func (i *interceptor) record(
-	text string, chosen persystem.Fate, outcome persystem.Outcome,
-) (actual persystem.Fate) {
+	text string, chosen fatetest.Fate, outcome fatetest.Outcome,
+) (actual fatetest.Fate) {
 	switch {
-	case outcome == persystem.Succeeded && chosen == persystem.Untouched:
+	case outcome == fatetest.Succeeded && chosen == fatetest.Untouched:
 		return chosen
-	case outcome == persystem.Succeeded:
+	case outcome == fatetest.Succeeded:
 		actual = chosen
 		i.tally.unknownWithEffect.Add(1)
-	case outcome == persystem.Unknown && chosen == persystem.RequestLost,
-		outcome == persystem.NotApplied && chosen == persystem.Delayed:
-		actual = persystem.RequestLost
+	case outcome == fatetest.Unknown && chosen == fatetest.RequestLost,
+		outcome == fatetest.NotApplied && chosen == fatetest.Delayed:
+		actual = fatetest.RequestLost
 		i.tally.unknownWithoutEffect.Add(1)
-	case outcome == persystem.NotApplied:
-		actual = persystem.Rejected
+	case outcome == fatetest.NotApplied:
+		actual = fatetest.Rejected
 		i.tally.notApplied.Add(1)
 	default:
 		i.tally.unknownUndetermined.Add(1)
 		i.journal.addRequest("%s: %s gets ErrUnknown, and may have an effect", i.process, text)
-		return persystem.Untouched
+		return fatetest.Untouched
 	}
-	if actual != persystem.Delayed {
+	if actual != fatetest.Delayed {
 		i.journal.addRequest("%s: %s %s", i.process, text, fateTexts[actual])
 	}
 	return actual
 }
 
-func (i *interceptor) OnTurn(r persystem.Request, hasFailed bool) persystem.Fate {
+func (i *interceptor) OnTurn(r fatetest.Request, hasFailed bool) fatetest.Fate {
 	if !i.isServing() {
-		return persystem.Untouched
+		return fatetest.Untouched
 	}
 	if hasFailed {
 		i.tally.discardedTurns.Add(1)
 		i.journal.addRequest("%s: %s fails by itself", i.process, describe(r))
-		return persystem.Untouched
+		return fatetest.Untouched
 	}
 	fate := i.fates.choose(targetOf(r))
 	switch fate {
-	case persystem.Rejected:
+	case fatetest.Rejected:
 		i.tally.discardedTurns.Add(1)
 		i.journal.addRequest("%s: %s is discarded", i.process, describe(r))
-	case persystem.Repeated:
+	case fatetest.Repeated:
 		i.tally.repeatedMessages.Add(1)
 		i.journal.addRepetition("%s: %s %s", i.process, describe(r), fateTexts[fate])
 	}
@@ -194,15 +196,15 @@ func (i *interceptor) onEvent(event any) {
 }
 
 // describe names a request in the report of a failure.
-func describe(r persystem.Request) string {
+func describe(r fatetest.Request) string {
 	switch r.Class {
-	case persystem.Read:
+	case fatetest.Read:
 		return fmt.Sprintf("a read of %q", r.Group)
-	case persystem.Alarm:
+	case fatetest.Alarm:
 		return fmt.Sprintf("the alarm %s of %q", quoteCommand(r.Command), r.Group)
-	case persystem.GrainCall:
+	case fatetest.GrainCall:
 		return fmt.Sprintf("the call %s to %s %q", quoteMessage(r.Message), r.Kind, r.Identity)
-	case persystem.CallTurn, persystem.LetterTurn:
+	case fatetest.CallTurn, fatetest.LetterTurn:
 		return fmt.Sprintf("the turn of %s %q for %s", r.Kind, r.Identity, quoteMessage(r.Message))
 	}
 	return fmt.Sprintf("the command %s to %q", quoteCommand(r.Command), r.Group)

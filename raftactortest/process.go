@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/harness/fatetest"
 	"example.com/raftactor/internal/harness/simtest"
 	"example.com/raftactor/internal/platform/persystem"
 )
@@ -176,9 +178,8 @@ func (p *Process[A]) observe(in *instance[A]) {
 	}
 	in.system.EventStream.Subscribe(in.interceptor.onEvent)
 	f.witness.watch(in.system, name)
-	edges := persystem.EdgesOf(in.system)
-	edges.Interceptor = in.interceptor
-	edges.OnApplied = func(a persystem.Applied) {
+	hooks.SetKit(in.system, fatetest.Kit{Observer: in.interceptor, Chooser: in.interceptor})
+	persystem.EdgesOf(in.system).OnApplied = func(a persystem.Applied) {
 		in.interceptor.advance(a.Group, a.Index)
 		f.witness.onApplied(name, a)
 	}

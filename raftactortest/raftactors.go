@@ -11,7 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/registry"
 )
 
 // raftActors has the latest member of each group in one instance of a process, whether the program
@@ -24,7 +25,7 @@ type raftActors struct {
 }
 
 type raftActor struct {
-	persystem.RaftActor
+	hooks.RaftActor
 	leads bool
 	// firstIndex is the lowest one that the state machine has applied or restored, or zero.
 	firstIndex uint64
@@ -35,7 +36,7 @@ func newRaftActors(system *actor.ActorSystem) *raftActors {
 	return &raftActors{system: system, byGroup: map[string]*raftActor{}}
 }
 
-func (r *raftActors) OnRaftActor(a persystem.RaftActor) {
+func (r *raftActors) OnRaftActor(a hooks.RaftActor) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.byGroup[a.Group] = &raftActor{RaftActor: a}
@@ -81,8 +82,7 @@ func (r *raftActors) all() (all []raftActor) {
 }
 
 func (r *raftActors) isRunning(group string) bool {
-	isRunning := func(m *persystem.Member) bool { return m.IsRunning.Load() }
-	return slices.ContainsFunc(persystem.GroupsOf(r.system).MembersOf(group), isRunning)
+	return len(registry.Of(r.system).InGroup(group, registry.Running)) > 0
 }
 
 func (r *raftActors) running() []raftActor {

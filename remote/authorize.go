@@ -7,7 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/raftpb"
 	"example.com/raftactor/remote/internal/link"
 )
@@ -36,9 +36,10 @@ func AuthorizeByRole(from Identity, r Request) error {
 func withoutStamps(
 	system *actor.ActorSystem, authorize func(Identity, Request) error,
 ) func(Identity, Request) error {
+	members := registry.Of(system)
 	return func(from Identity, r Request) error {
 		if p, ok := r.Message.(*raftpb.Propose); ok {
-			stamp := persystem.StampOf(system, r.Group)
+			stamp := members.StampOf(r.Group)
 			if plain := bytes.TrimSuffix(p.Command, []byte(stamp)); len(plain) < len(p.Command) {
 				p = proto.CloneOf(p)
 				p.Command, r.Message = plain, p

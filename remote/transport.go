@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
@@ -18,6 +19,8 @@ var (
 	_ node.AuthenticatedTransport = transport{}
 	_ node.CommandLimiter         = transport{}
 	_ node.ProblemReporter        = transport{}
+	_ hooks.Network               = transport{}
+	_ hooks.Sharer[Config]        = transport{}
 )
 
 // Address implements [node.AddressedTransport].

@@ -77,7 +77,7 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 func (g *Group) watchDisk(
 	ctx context.Context, member *actor.PID, patience time.Duration, onStall func(),
 ) (end func()) {
-	ctx, cancel := context.WithCancel(raftstatus.Brief(ctx))
+	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
 	watch.Go(func() {
 		for async.Sleep(ctx, backupPatience/3) == nil {

@@ -11,48 +11,48 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/askqueue"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // fencedClients are the open clients of leaderships.
 type fencedClients struct {
 	mu   sync.Mutex
-	open []*raft.Client // guarded by mu
+	open []*client.Client // guarded by mu
 }
 
 // NewFencedClient returns a client whose commands are only accepted in the term of a leadership.
-func (g *Group) NewFencedClient(leading context.Context, term raft.Term) *raft.Client {
-	client, _ := raft.NewClientWithConfig(g.system, raft.ClientConfig{ // the configuration is valid
+func (g *Group) NewFencedClient(leading context.Context, term raft.Term) *client.Client {
+	c, _ := client.NewWithConfig(g.system, client.Config{ // the configuration is valid
 		Members: g.entries, Term: term, Version: &g.cfg.Version, Logger: g.cfg.Logger,
 		InFlightMax: g.cfg.InFlight.CountMax, InFlightBytesMax: g.cfg.InFlight.BytesMax,
 	})
-	g.setOrder(leading, client)
+	g.setOrder(leading, c)
 	g.fenced.mu.Lock()
 	defer g.fenced.mu.Unlock()
-	g.fenced.open = append(g.fenced.open, client)
-	return client
+	g.fenced.open = append(g.fenced.open, c)
+	return c
 }
 
 // CloseFencedClient closes a client of NewFencedClient. It may be called again.
-func (g *Group) CloseFencedClient(client *raft.Client) {
-	client.Close()
+func (g *Group) CloseFencedClient(c *client.Client) {
+	c.Close()
 	g.fenced.mu.Lock()
 	defer g.fenced.mu.Unlock()
-	g.fenced.open = slices.DeleteFunc(g.fenced.open, func(c *raft.Client) bool {
-		return c == client
+	g.fenced.open = slices.DeleteFunc(g.fenced.open, func(other *client.Client) bool {
+		return other == c
 	})
 }
 
 // setOrder applies Config.MinVersion to a new client of the program's commands.
-func (g *Group) setOrder(running context.Context, client *raft.Client) {
+func (g *Group) setOrder(running context.Context, c *client.Client) {
 	if g.cfg.MinVersion == nil {
 		return
 	}
-	askqueue.Of(client).OrderPerSender(askqueue.Versions{
+	c.Queue().OrderPerSender(askqueue.Versions{
 		Own: g.cfg.Version, Needed: g.cfg.MinVersion, Running: running,
 		Status: func(ctx context.Context) (*raft.Status, error) {
-			ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), 2*StatusTimeout)
+			ctx, cancel := context.WithTimeout(ctx, 2*StatusTimeout)
 			defer cancel()
 			return g.firstStatus(ctx, g.client.Members(), g.ask)
 		},
@@ -68,9 +68,9 @@ const connectTimeout = 250 * time.Millisecond
 func (g *Group) RequestBytesMax() int {
 	limit := g.connectionLimit()
 	if limit == 0 && !g.lacksLimit.Load() {
-		ctx, cancel := context.WithTimeout(raftstatus.Brief(g.running), connectTimeout)
+		ctx, cancel := context.WithTimeout(g.running, connectTimeout)
 		defer cancel()
-		_, _ = g.Status(ctx) // it connects
+		_, _ = g.Brief().Status(ctx) // it connects
 		limit = g.connectionLimit()
 	}
 	g.lacksLimit.Store(limit == 0)
@@ -95,31 +95,29 @@ func (g *Group) Accepting() context.Context { return g.accepting }
 // number of commands that it has given up.
 func (g *Group) FinishCommands(ctx context.Context, patience askqueue.Patience) (left int) {
 	g.endAccepting()
-	return g.awaitQueues(ctx, patience, (*queue).Finish)
+	return g.awaitQueues(ctx, patience, (*askqueue.Queue).Finish)
 }
 
 // AwaitCommands is FinishCommands before a step that may fail. New commands are still accepted.
 func (g *Group) AwaitCommands(ctx context.Context, patience askqueue.Patience) {
-	g.awaitQueues(ctx, patience, (*queue).Await)
+	g.awaitQueues(ctx, patience, (*askqueue.Queue).Await)
 }
-
-type queue = askqueue.Queue[raft.Result]
 
 // awaitQueues calls await for all clients of the program's commands at once.
 func (g *Group) awaitQueues(
 	ctx context.Context, patience askqueue.Patience,
-	await func(*queue, context.Context, askqueue.Patience) (left int),
+	await func(*askqueue.Queue, context.Context, askqueue.Patience) (left int),
 ) (left int) {
 	ctx, cancel := withHalfTheTime(ctx)
 	defer cancel()
 	var waiting sync.WaitGroup
 	var fencedLeft atomic.Int64
 	g.fenced.mu.Lock()
-	for _, client := range g.fenced.open {
-		waiting.Go(func() { fencedLeft.Add(int64(await(askqueue.Of(client), ctx, patience))) })
+	for _, c := range g.fenced.open {
+		waiting.Go(func() { fencedLeft.Add(int64(await(c.Queue(), ctx, patience))) })
 	}
 	g.fenced.mu.Unlock()
-	left = await(askqueue.Of(g.client), ctx, patience)
+	left = await(g.client.Queue(), ctx, patience)
 	waiting.Wait()
 	return left + int(fencedLeft.Load())
 }

@@ -66,7 +66,6 @@ func (t Trace) Ask(ctx context.Context, system *actor.ActorSystem) Fate {
 	}
 	others := Connect(system, Config{Name: t.Name, Contacts: t.Addresses})
 	defer others.Disconnect()
-	ctx = raftstatus.Brief(ctx)
 	leader, err := t.confirmedLeader(ctx, others)
 	switch {
 	case err == nil:

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/platform/logging"
 	"example.com/raftactor/internal/rafterr"
 )
@@ -31,7 +32,7 @@ type Config struct {
 	Logger hclog.Logger
 }
 
-// InFlight has valid limits for [raft.ClientConfig].
+// InFlight has valid limits for [client.Config].
 type InFlight struct{ CountMax, BytesMax int }
 
 // A Group is the way to the members of a group. It has what an [Outsider] and a member in this
@@ -43,7 +44,7 @@ type Group struct {
 	contacts []*actor.PID
 	// entries are the members that get the requests of client.
 	entries []*actor.PID
-	client  *raft.Client
+	client  *client.Client
 	// routes is nil in a process with a member, which has to reach the advertised addresses.
 	routes *Routes
 	// lastHeard has the addresses of members that were not known at the start, or is nil.
@@ -93,25 +94,25 @@ func MembersAt(group string, addresses ...string) (members []*actor.PID) {
 func (g *Group) Name() string { return g.cfg.Name }
 
 // Client returns the client whose requests end with g.
-func (g *Group) Client() *raft.Client { return g.client }
+func (g *Group) Client() *client.Client { return g.client }
 
 // NewClient returns a client of at least one member, whose commands have this program's version.
-func (g *Group) NewClient(members ...*actor.PID) *raft.Client {
-	cfg := raft.ClientConfig{
+func (g *Group) NewClient(members ...*actor.PID) *client.Client {
+	cfg := client.Config{
 		Members: members, Version: &g.cfg.Version, Logger: g.cfg.Logger,
 		InFlightMax: g.cfg.InFlight.CountMax, InFlightBytesMax: g.cfg.InFlight.BytesMax,
 	}
-	client, _ := raft.NewClientWithConfig(g.system, cfg) // the configuration is valid
-	return client
+	c, _ := client.NewWithConfig(g.system, cfg) // the configuration is valid
+	return c
 }
 
 // NewPollingClient returns a client of the contacts for many requests that wait, so that they take
 // no room from others. It ends with g.
-func (g *Group) NewPollingClient() *raft.Client {
-	cfg := raft.ClientConfig{Members: g.contacts, InFlightMax: math.MaxUint16}
-	client, _ := raft.NewClientWithConfig(g.system, cfg) // the configuration is valid
-	context.AfterFunc(g.running, client.Close)
-	return client
+func (g *Group) NewPollingClient() *client.Client {
+	cfg := client.Config{Members: g.contacts, InFlightMax: math.MaxUint16}
+	c, _ := client.NewWithConfig(g.system, cfg) // the configuration is valid
+	context.AfterFunc(g.running, c.Close)
+	return c
 }
 
 // NewLogger returns a logger for the group that never blocks.

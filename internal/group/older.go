@@ -23,7 +23,7 @@ const lossTimeout = 2 * time.Second
 func (g *Group) PrepareRemoval(ctx context.Context, id uint64) (incarnation uint64) {
 	limited, cancel := context.WithTimeout(ctx, patienceWithin(ctx))
 	defer cancel()
-	leader, err := g.LeaderStatus(raftstatus.Brief(limited))
+	leader, err := g.Brief().LeaderStatus(limited)
 	if err != nil {
 		return 0
 	}
@@ -39,7 +39,7 @@ func (g *Group) awaitLosses(ctx context.Context, leader *raft.Status, id uint64)
 	if !raftstatus.Member(leader, id).GetVoter() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), patienceWithin(ctx))
+	ctx, cancel := context.WithTimeout(ctx, patienceWithin(ctx))
 	defer cancel()
 	remaining := slices.DeleteFunc(raftstatus.Voters(leader), func(m *raft.MemberInfo) bool {
 		return m.Id == id

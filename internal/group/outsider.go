@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // An Outsider is a [Group] in a process without a member. It adds the methods that a client and a
@@ -33,7 +32,6 @@ func (o Outsider) Logger() hclog.Logger { return o.NewLogger() }
 // Health returns the health of the leader. Without one, the error matches [raft.ErrNotReady]. Other
 // members may be down: the requests find their way around them.
 func (o Outsider) Health(ctx context.Context) error {
-	ctx = raftstatus.Brief(ctx)
 	leader, err := o.firstStatus(ctx, o.client.Members(), o.ask)
 	if err == nil {
 		leader, err = o.FindLeader(ctx, leader)

@@ -21,7 +21,7 @@ func (g *Group) checkAddress(ctx context.Context, leader *raft.Status, m *raft.M
 		return nil
 	}
 	timeout := min(StatusTimeout, patienceWithin(ctx))
-	ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), timeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	r := newRound(ctx, Ask(g.ask).InGroupOf(leader))
 	defer r.stop()
@@ -60,7 +60,7 @@ func (g *Group) checkAddress(ctx context.Context, leader *raft.Status, m *raft.M
 // that the configuration does not have yet.
 func (g *Group) checkArrival(ctx context.Context, leader *raft.Status, address string) error {
 	timeout := min(StatusTimeout, patienceWithin(ctx))
-	ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), timeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	s, _ := g.ask(ctx, MembersAt(g.cfg.Name, address)[0])
 	known := raftstatus.Member(leader, s.GetId())

@@ -8,13 +8,41 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/rafterr"
 )
 
+// Statuses requests the statuses of a group's members, with or without their details.
+type Statuses struct {
+	g       *Group
+	request func(*client.Client, context.Context, *actor.PID) (*raft.Status, error)
+}
+
+// Brief returns the requests that leave out the details, as [client.Client.BriefStatus] does.
+func (g *Group) Brief() Statuses { return Statuses{g, (*client.Client).BriefStatus} }
+
+func (g *Group) detailed() Statuses { return Statuses{g, (*client.Client).Status} }
+
+// Status is [Statuses.Status] with details.
+func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
+	return g.detailed().Status(ctx)
+}
+
+// LeaderStatus is [Statuses.LeaderStatus] with details.
+func (g *Group) LeaderStatus(ctx context.Context) (*raft.Status, error) {
+	return g.detailed().LeaderStatus(ctx)
+}
+
+// MemberStatus is [Statuses.MemberStatus] with details.
+func (g *Group) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
+	return g.detailed().MemberStatus(ctx, id)
+}
+
 // Status returns the group's status as a member that gets the requests sees it. It prefers one that
 // knows a leader.
-func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
-	status, err := g.firstStatus(ctx, g.entries, g.ask)
+func (s Statuses) Status(ctx context.Context) (*raft.Status, error) {
+	g := s.g
+	status, err := g.firstStatus(ctx, g.entries, s.ask)
 	switch {
 	case err == nil:
 	case g.Failure() != nil:
@@ -27,25 +55,60 @@ func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
 	return status, err
 }
 
-// StatusOf returns the status of another member of the same group.
+// LeaderStatus returns the group's status as the leader sees it.
+func (s Statuses) LeaderStatus(ctx context.Context) (*raft.Status, error) {
+	own, err := s.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.findLeader(ctx, own)
+}
+
+// MemberStatus returns the group's status as another member sees it, also if this one has failed.
+func (s Statuses) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
+	g := s.g
+	if f := g.Failure(); f != nil && f.Last.Id != id {
+		peer := g.Peer(f.Last, id)
+		c := g.NewClient(peer) // that of g has ended
+		defer c.Close()
+		ask := func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+			return s.request(c, ctx, member)
+		}
+		return Ask(ask).InGroupOf(f.Last)(ctx, peer)
+	}
+	status, err := s.Status(ctx)
+	if err != nil || status.Id == id {
+		return status, err
+	}
+	return Ask(s.ask).InGroupOf(status)(ctx, g.Peer(status, id))
+}
+
+func (s Statuses) findLeader(ctx context.Context, first *raft.Status) (*raft.Status, error) {
+	return s.g.survey(Ask(s.ask).within(leaderTimeout)).Leader(ctx, first, s.g.candidates())
+}
+
+func (s Statuses) ask(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+	g := s.g
+	member = g.reachable(member)
+	status, err := s.request(g.client, ctx, member)
+	if err == nil {
+		g.routes.Record(member.Address, status)
+	} else if ctx.Err() == nil {
+		g.routes.forget(member.Address)
+	}
+	return status, err
+}
+
+// StatusOf returns the brief status of another member of the same group.
 func (g *Group) StatusOf(
 	ctx context.Context, own *raft.Status, member *actor.PID,
 ) (*raft.Status, error) {
 	return Ask(g.ask).InGroupOf(own)(ctx, member)
 }
 
-// LeaderStatus returns the group's status as the leader sees it.
-func (g *Group) LeaderStatus(ctx context.Context) (*raft.Status, error) {
-	own, err := g.Status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return g.FindLeader(ctx, own)
-}
-
-// FindLeader returns the leader's status. It begins with the status of one member.
+// FindLeader returns the leader's brief status. It begins with the status of one member.
 func (g *Group) FindLeader(ctx context.Context, first *raft.Status) (*raft.Status, error) {
-	return g.survey(Ask(g.ask).within(leaderTimeout)).Leader(ctx, first, g.candidates())
+	return g.Brief().findLeader(ctx, first)
 }
 
 // SetLastHeard records addresses of members that run, at which FindLeader also looks.
@@ -59,21 +122,6 @@ func (g *Group) candidates() []*actor.PID {
 	return g.contacts
 }
 
-// MemberStatus returns the group's status as another member sees it, also if this one has failed.
-func (g *Group) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
-	if f := g.Failure(); f != nil && f.Last.Id != id {
-		peer := g.Peer(f.Last, id)
-		client := g.NewClient(peer) // that of g has ended
-		defer client.Close()
-		return Ask(client.Status).InGroupOf(f.Last)(ctx, peer)
-	}
-	status, err := g.Status(ctx)
-	if err != nil || status.Id == id {
-		return status, err
-	}
-	return g.StatusOf(ctx, status, g.Peer(status, id))
-}
-
 // Peer returns a member in a status.
 func (g *Group) Peer(status *raft.Status, id uint64) *actor.PID {
 	return g.reachable(memberOf(g.cfg.Name, status, id))
@@ -85,15 +133,9 @@ func (g *Group) reachable(member *actor.PID) *actor.PID {
 	return actor.NewPID(cmp.Or(g.routes.To(member.Address), g.entries[0].Address), member.Id)
 }
 
+// ask is an [Ask] for brief statuses.
 func (g *Group) ask(ctx context.Context, member *actor.PID) (*raft.Status, error) {
-	member = g.reachable(member)
-	s, err := g.client.Status(ctx, member)
-	if err == nil {
-		g.routes.Record(member.Address, s)
-	} else if ctx.Err() == nil {
-		g.routes.forget(member.Address)
-	}
-	return s, err
+	return g.Brief().ask(ctx, member)
 }
 
 func (g *Group) survey(ask Ask) Survey {

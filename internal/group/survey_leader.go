@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/platform/async"
 )
 
 var errNoLeader = errors.New("raftactor: the group has no leader")
@@ -34,7 +35,7 @@ func (s Survey) Leader(
 	if first.Leader != 0 {
 		r.askAhead(memberOf(s.Group, first, first.Leader), s.HeadStart)
 	}
-	for pause := s.HeadStart; ; {
+	for pause, repeats := s.HeadStart, 0; ; {
 		leader, follower, term := r.latestLeader()
 		if leader != nil && leader.Term == term {
 			return leader, nil
@@ -44,7 +45,8 @@ func (s Survey) Leader(
 		case named.isOpen:
 			if ended := r.next(pause); ended == nil || ended == named && ended.Err != nil {
 				r.repeat()
-				pause = min(2*pause, PauseMax)
+				repeats++
+				pause = async.Backoff(s.HeadStart, PauseMax, repeats)
 			}
 		case r.next(s.Patience) != nil:
 		case leader != nil:

@@ -14,6 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/host/groupfile"
 	"example.com/raftactor/internal/host/tombstone"
 	"example.com/raftactor/internal/platform/descriptors"
@@ -21,7 +22,6 @@ import (
 	"example.com/raftactor/internal/platform/logging"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
-	"example.com/raftactor/persist"
 )
 
 // A deleter is a store that can delete a member.
@@ -49,15 +49,15 @@ func (h *Host) IsDurable() bool { return h.dir() != "" }
 
 // dir returns the directory of the store, or "".
 func (h *Host) dir() string {
-	if store, ok := h.Store.(*persist.Store); ok {
-		return store.Dir()
+	if h.disk != nil {
+		return h.disk.Dir()
 	}
 	return ""
 }
 
 // CheckErase returns an error if the store cannot delete members.
 func (h *Host) CheckErase() error {
-	if _, ok := h.Store.(deleter); !ok {
+	if _, ok := hooks.As[deleter](h.Store); !ok {
 		return fmt.Errorf("the store, a %T, has no method Delete(group string, id raft.ID) error",
 			h.Store)
 	}
@@ -84,7 +84,7 @@ func (h *Host) TryBury(group string) error {
 func (h *Host) withRoom(write func() error) error {
 	err := descriptors.Retry(write)
 	isFull := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
-	if isFull && h.Store.(*persist.Store).MakeRoom() {
+	if isFull && h.disk.MakeRoom() {
 		return descriptors.Retry(write)
 	}
 	return err
@@ -103,7 +103,7 @@ func (h *Host) Bury(group string, t tombstone.Tombstone) error {
 // tombstones of the name.
 func (h *Host) FinishErasing(group string) (tombstone.List, error) {
 	list, err := h.Tombstones(group)
-	store, isDurable := h.Store.(*persist.Store)
+	store, isDurable := h.disk, h.disk != nil
 	if len(list) == 0 || !isDurable {
 		return list, err
 	}
@@ -132,7 +132,7 @@ func (h *Host) finishDeletions(system *actor.ActorSystem, logger hclog.Logger) {
 	cleaned := sharedCleanedDirs.Of(system)
 	cleaned.mu.Lock()
 	defer cleaned.mu.Unlock()
-	store, isOurs := h.Store.(*persist.Store)
+	store, isOurs := h.disk, h.disk != nil
 	if !isOurs || slices.Contains(cleaned.dirs, h.dir()) {
 		return
 	}
@@ -158,14 +158,14 @@ func (h *Host) Erase(group string, id node.ID) error {
 		_ = os.Remove(h.DeletionFile(group))
 	}
 	h.Repair.Resolve(group)
-	store := h.Store.(deleter)
+	store, _ := hooks.As[deleter](h.Store)
 	return whileInUse(lastWritesTimeout, func() error { return store.Delete(group, id) })
 }
 
 // Groups returns the names of the groups in a durable store, in order. They include those that a
 // repair has emptied.
 func (h *Host) Groups() (names []string, err error) {
-	store, isDurable := h.Store.(*persist.Store)
+	store, isDurable := h.disk, h.disk != nil
 	if !isDurable {
 		return nil, fmt.Errorf("a %T cannot list its groups: want a *persist.Store", h.Store)
 	}

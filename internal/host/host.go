@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/internal/platform/locks"
@@ -49,11 +50,15 @@ type Config struct {
 type Host struct {
 	Store     raft.Store
 	Transport raft.Transport
+	// Abilities are those of Transport.
+	Abilities hooks.Transport
 	// LacksDir: Store is in memory, because the configuration has neither Dir nor Store.
 	LacksDir bool
 	// Repair is never nil.
 	Repair *Repair
 	own    *persist.Store // that of Config.Dir, or nil
+	// disk is Store, or the store that it wraps, if that is on disk. Otherwise it is nil.
+	disk *persist.Store
 	// kept is nil unless own heals itself.
 	kept *keptFiles
 
@@ -68,12 +73,6 @@ type Host struct {
 	closing locks.Mutex
 	// releases are in the order of their calls. After Open, closing guards them.
 	releases []func(context.Context) error
-}
-
-// A sharer is the transport of a Remote. The method is no part of the API of package raftremote,
-// which documents it.
-type sharer interface {
-	Share(*actor.ActorSystem, raftremote.Config) (raft.Transport, func(context.Context), error)
 }
 
 // Open opens the connections and the store. After an error, nothing is left open.
@@ -98,7 +97,7 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		h.Store, h.own, h.Repair = store.store, store.store, store.repair.Load()
 		h.kept = store.kept
 		h.onClose(func(context.Context) error { return store.release() })
-		if t, ok := h.Transport.(interface{ Cluster() string }); ok && t.Cluster() != "" {
+		if t := h.Abilities.Network; t != nil && t.Cluster() != "" {
 			if err := h.own.BindCluster(t.Cluster()); err != nil {
 				return nil, errors.Join(err, h.Close(context.Background()))
 			}
@@ -107,6 +106,7 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 	if h.Store == nil {
 		h.Store, h.LacksDir = raft.NewMemoryStore(), true
 	}
+	h.disk, _ = hooks.As[*persist.Store](h.Store)
 	if h.IsDurable() {
 		if err := rescue.CheckFinished(h.dir()); err != nil {
 			return nil, errors.Join(err, h.Close(context.Background()))
@@ -117,6 +117,21 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		h.finishDeletions(system, cfg.Logger)
 	}
 	return h, nil
+}
+
+// IsInMemory reports whether the store is the library's own in memory.
+func (h *Host) IsInMemory() bool {
+	_, ok := hooks.As[*raft.MemoryStore](h.Store)
+	return ok
+}
+
+// Losses returns what the wrappers of the store hide.
+func (h *Host) Losses() []hooks.Loss {
+	if !hooks.Hides[*persist.Store](h.Store) && !hooks.Hides[deleter](h.Store) {
+		return nil
+	}
+	return []hooks.Loss{hooks.NewLoss(h.Store, "the deletion of groups with their tombstones, "+
+		"and the checks of stored data at the start", "add the method Unwrap() raft.Store")}
 }
 
 // FounderStore returns the store for one of several founders.
@@ -142,7 +157,8 @@ func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
 	if unreadable != nil && !cfg.IsClient {
 		return unreadable
 	}
-	transport, release, err := cfg.Remote.Transport().(sharer).Share(system, raftremote.Config{
+	sharer := cfg.Remote.Transport().(hooks.Sharer[raftremote.Config])
+	transport, release, err := sharer.Share(system, raftremote.Config{
 		Listen: cfg.Listen, Advertise: cfg.Address, TLS: certificates,
 		Insecure:        cfg.Insecure && unreadable == nil,
 		CommandBytesMax: cfg.CommandBytesMax, Logger: cfg.Logger,
@@ -156,7 +172,7 @@ func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
 		defer logger.Flush()
 		logger.Warn("options are ignored: the connections keep their settings", "error", unreadable)
 	}
-	h.Transport = transport
+	h.Transport, h.Abilities = transport, hooks.TransportOf(transport)
 	h.onClose(func(ctx context.Context) error {
 		release(ctx)
 		return nil

@@ -95,11 +95,12 @@ func resumeRepair(
 	}
 	r.ask(ctx, h, peers)
 	go func() {
-		pause := inquiryPauseMin
-		for len(r.members()) > 0 && async.Sleep(ctx, pause) == nil {
+		for n := 0; len(r.members()) > 0; n++ {
+			if async.Sleep(ctx, async.Backoff(inquiryPauseMin, inquiryPauseMax, n)) != nil {
+				return
+			}
 			gate.Hold()
 			r.ask(ctx, h, peers)
-			pause = min(2*pause, inquiryPauseMax)
 		}
 	}()
 	return r

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"example.com/raftactor/node"
-	"example.com/raftactor/persist"
 )
 
 // Stored is what a store has of a member before it starts.
@@ -46,7 +45,7 @@ func (s Stored) Group() node.GroupID {
 // which its start then reports, and for a store that cannot list its members: to open one would
 // create it.
 func (h *Host) Stored(group string, id node.ID) Stored {
-	store, isDurable := h.Store.(*persist.Store)
+	store, isDurable := h.disk, h.disk != nil
 	if !isDurable || !slices.Contains(store.MembersOf(group), id) {
 		return Stored{}
 	}

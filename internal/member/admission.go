@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/raftstatus"
 )
 
@@ -42,7 +43,7 @@ func (a *admission) inTurn(ctx context.Context, attempt func() error) error {
 }
 
 // request asks a leader to add the member with the status own.
-func (a *admission) request(ctx context.Context, c *raft.Client, own, leader *raft.Status) error {
+func (a *admission) request(ctx context.Context, c *client.Client, own, leader *raft.Status) error {
 	return a.inTurn(ctx, func() error {
 		if a.isOver.Load() {
 			return nil

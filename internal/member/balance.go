@@ -132,8 +132,8 @@ func (m *Member) mayReplace(p *placement) bool {
 	return p != nil && p.leader != "" && p.mayLead && m.refusedTerm.Load() != p.term
 }
 
-// A share compares this process with another, in the groups in which both vote.
-type share struct {
+// A comparison counts the leaders of this process and another, in the groups in which both vote.
+type comparison struct {
 	// ours and theirs count the leaderships.
 	ours, theirs int
 	// movable are the members here whose leader is theirs, and may give way.
@@ -143,10 +143,10 @@ type share struct {
 // wantedLeaderships returns the members that should ask for the leadership now. They come from the
 // process that is furthest ahead, and pass mayLead.
 func wantedLeaderships(members []*Member, mayLead func(*Member) bool) []*Member {
-	shares := map[string]*share{}
-	with := func(address string) *share {
+	shares := map[string]*comparison{}
+	with := func(address string) *comparison {
 		if shares[address] == nil {
-			shares[address] = &share{}
+			shares[address] = &comparison{}
 		}
 		return shares[address]
 	}
@@ -176,7 +176,7 @@ func wantedLeaderships(members []*Member, mayLead func(*Member) bool) []*Member 
 }
 
 // batch returns the members that pass mayLead, as many as the deficit at most.
-func (s *share) batch(mayLead func(*Member) bool) (batch []*Member) {
+func (s *comparison) batch(mayLead func(*Member) bool) (batch []*Member) {
 	for _, m := range s.movable {
 		if len(batch) < s.deficit() && mayLead(m) {
 			batch = append(batch, m)
@@ -187,7 +187,7 @@ func (s *share) batch(mayLead func(*Member) bool) (batch []*Member) {
 
 // deficit returns the number of leaderships to ask for in one batch. It is a part of the
 // difference, because other processes may ask at the same time.
-func (s *share) deficit() int {
+func (s *comparison) deficit() int {
 	difference := s.theirs - s.ours
 	if difference <= max(1, (s.theirs+s.ours)/50) {
 		return 0

@@ -17,7 +17,6 @@ func (m *Member) onStopped() {
 	if m.Running().Err() == nil && !m.IsGone() {
 		m.End(errors.Join(errActorStopped, m.host.Close(context.Background())))
 	}
-	m.removeStamp()
 	close(m.stopped)
 }
 

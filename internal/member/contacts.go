@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/raftstatus"
@@ -58,11 +59,11 @@ func (m *Member) statusesAt(addresses []string) []*raft.Status {
 
 // statusesOf is statusesAt for PIDs.
 func (m *Member) statusesOf(members []*actor.PID) (found []*raft.Status) {
-	ctx, cancel := context.WithTimeout(raftstatus.Brief(m.Running()), group.StatusTimeout)
+	ctx, cancel := context.WithTimeout(m.Running(), group.StatusTimeout)
 	defer cancel()
-	client := raft.NewClient(m.system)
-	defer client.Close()
-	survey := group.Survey{Ask: client.Status}
+	c := client.New(m.system)
+	defer c.Close()
+	survey := group.Survey{Ask: c.BriefStatus}
 	for _, reply := range survey.Each(ctx, members) {
 		found = append(found, reply.Status)
 	}

@@ -10,7 +10,6 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/host/tombstone"
-	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
@@ -57,13 +56,7 @@ func (m *Member) erase(cause erasureCause) *erasure {
 		return e
 	}
 	m.advance(erasureBegun, nil)
-	nameFreed := make(chan struct{})
-	listed := &persystem.Member{Group: m.Name(), ID: uint64(m.id), Erased: nameFreed}
-	m.shared.groups.Add(listed) // Open waits meanwhile
-	go m.runErasure(e, release, func() {
-		m.shared.groups.Remove(listed)
-		close(nameFreed)
-	})
+	go m.runErasure(e, release, m.shared.registry.BeginErasure(&m.entry)) // Open waits meanwhile
 	return e
 }
 
@@ -111,7 +104,7 @@ const inquiryTime = 250 * time.Millisecond
 
 // awaitInquiries delays the end of the last member of a process, because the port closes with it.
 func (m *Member) awaitInquiries(e *erasure) {
-	_, hasPort := m.host.Transport.(node.AddressedTransport)
+	hasPort := m.host.Abilities.Addressed != nil
 	if e.cause == groupDeleted && hasPort && len(m.shared.running()) == 0 {
 		time.Sleep(inquiryTime)
 	}
@@ -120,7 +113,7 @@ func (m *Member) awaitInquiries(e *erasure) {
 // endErasure ends the member. After an error, it is a failed one, whose deletion can be repeated.
 func (m *Member) endErasure(e *erasure, err error) {
 	if err == nil && e.cause == groupDeleted {
-		if t, ok := m.host.Transport.(interface{ ForgetFailure(group string) }); ok {
+		if t := m.host.Abilities.Network; t != nil {
 			t.ForgetFailure(m.Name())
 		}
 		m.Logger().Warn("the group was deleted: this member has stopped, and deletes its data")
@@ -189,7 +182,9 @@ func (m *Member) hasLeftBefore() bool {
 
 // isDeleted is [tombstone.List.IsDeleted] for the id of a group as a status has it.
 func isDeleted(list tombstone.List, groupID, incarnation uint64) bool {
-	hasID := func(t tombstone.Tombstone) bool { return raftstatus.PublicGroupID(t.Group) == groupID }
+	hasID := func(t tombstone.Tombstone) bool {
+		return raftstatus.PublicGroupID(t.Group) == groupID
+	}
 	if k := slices.IndexFunc(list, hasID); k >= 0 {
 		return list.IsDeleted(list[k].Group, 0)
 	}

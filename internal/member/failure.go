@@ -8,10 +8,8 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/internal/raftstatus"
-	"example.com/raftactor/node"
 )
 
 // onHalted runs in the raft actor, so a failure is listed before any other report of it.
@@ -23,15 +21,13 @@ func (m *Member) onHalted(e keeper.Halted) {
 	m.advance(halted, e.Failure)
 }
 
-// listFailure lists a halted member as failed. Only [Member.advance] calls it.
-func (m *Member) listFailure(cause error) {
-	_, isInMemory := m.host.Store.(*raft.MemoryStore)
+// recordFailure marks a halted member as failed. Only [Member.advance] calls it.
+func (m *Member) recordFailure(cause error) {
 	m.SetFailure(&group.Failure{
 		FailedError: rafterr.FailedError{Cause: cause}, Last: m.failedStatus(cause),
-		IsDurable: !isInMemory,
+		IsDurable: !m.host.IsInMemory(),
 	})
-	m.listing = &persystem.Failure{Group: m.Name(), Member: uint64(m.id)}
-	m.shared.failures.Add(m.listing)
+	m.isFailed = true
 	if m.last.Failure == nil { // the actor has stopped normally, and its metrics have ended
 		m.last.MeterFailure()
 	}
@@ -46,7 +42,7 @@ func (m *Member) failedStatus(cause error) *raft.Status {
 	if id := m.last.Group; id != 0 {
 		s.GroupId = cmp.Or(s.GroupId, raftstatus.PublicGroupID(id))
 	}
-	if transport, ok := m.host.Transport.(node.AddressedTransport); ok {
+	if transport := m.host.Abilities.Addressed; transport != nil {
 		s.Address = transport.Address()
 	}
 	return s

@@ -10,6 +10,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/askqueue"
+	"example.com/raftactor/internal/engine/client"
 )
 
 // A Fence proposes commands during one leadership. It is safe for concurrent use.
@@ -17,7 +18,7 @@ type Fence struct {
 	member  *Member
 	leading context.Context
 	term    raft.Term
-	client  *raft.Client
+	client  *client.Client
 	// users counts the leadership and the commands in flight. The last one closes the client, so
 	// each command gets its outcome. A wait for a lock would stop the time of testing/synctest.
 	users atomic.Int64
@@ -36,7 +37,7 @@ func (f *Fence) Context() context.Context { return f.leading }
 // Term returns the term of the leadership.
 func (f *Fence) Term() raft.Term { return f.term }
 
-// Propose is [raft.Client.Propose] within the leadership.
+// Propose is [client.Client.Propose] within the leadership.
 func (f *Fence) Propose(ctx context.Context, command []byte) (raft.Result, error) {
 	if !f.enter() {
 		return raft.Result{}, f.ended()
@@ -46,7 +47,7 @@ func (f *Fence) Propose(ctx context.Context, command []byte) (raft.Result, error
 }
 
 // Ask is [askqueue.Queue.Ask] within the leadership.
-func (f *Fence) Ask(sender *actor.PID, c askqueue.Command[raft.Result]) {
+func (f *Fence) Ask(sender *actor.PID, c askqueue.Command) {
 	done := c.Done
 	if done == nil {
 		done = f.reportFailure
@@ -56,12 +57,12 @@ func (f *Fence) Ask(sender *actor.PID, c askqueue.Command[raft.Result]) {
 		return
 	}
 	c.Done = func(result raft.Result, err error) { done(result, f.leave(err)) }
-	askqueue.Of(f.client).Ask(sender, c)
+	f.client.Queue().Ask(sender, c)
 }
 
 func (f *Fence) reportFailure(_ raft.Result, err error) {
 	if err != nil {
-		askqueue.Of(f.member.Client()).Failures().Report(err)
+		f.member.Client().Queue().Failures().Report(err)
 	}
 }
 

@@ -96,13 +96,13 @@ func (m *Member) mayStayLeader(ctx context.Context) bool {
 
 // mayHaveMajority reports whether most voters run. If ctx ends before they reply, they may.
 func (m *Member) mayHaveMajority(ctx context.Context, voters []*raft.MemberInfo) bool {
-	limited, cancel := context.WithTimeout(raftstatus.Brief(ctx), voterPatience)
+	limited, cancel := context.WithTimeout(ctx, voterPatience)
 	defer cancel()
 	var missing atomic.Int64
 	parallel.Each(len(voters), len(voters), func(k int) {
 		if v := voters[k]; raft.ID(v.Id) != m.id && v.Address != "" {
 			pid := actor.NewPID(v.Address, raft.Name(m.Name(), raft.ID(v.Id)))
-			if _, err := m.Client().Status(limited, pid); err != nil && ctx.Err() == nil {
+			if _, err := m.Client().BriefStatus(limited, pid); err != nil && ctx.Err() == nil {
 				missing.Add(1)
 			}
 		}

@@ -14,7 +14,6 @@ import (
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/parallel"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/persist"
 )
 
@@ -155,11 +154,11 @@ func (p Peers) Hidden(ctx context.Context, known []string) (hidden []rescue.Surv
 
 // isListedBy reports whether the member at an address knows of one in this process.
 func (p Peers) isListedBy(ctx context.Context, name, address string) bool {
-	ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), group.StepTimeout)
+	ctx, cancel := context.WithTimeout(ctx, group.StepTimeout)
 	defer cancel()
 	other := group.Connect(p.System, group.Config{Name: name, Contacts: []string{address}})
 	defer other.Disconnect()
-	s, _ := other.Status(ctx)
+	s, _ := other.Brief().Status(ctx)
 	return s.GetGroupId() != 0 && hasMemberAt(s, p.Config.Address)
 }
 

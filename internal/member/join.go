@@ -10,6 +10,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/descriptors"
@@ -103,7 +104,7 @@ func (m *Member) findGroup(ctx context.Context, cfg Config) (*raft.Status, error
 
 // addSelf returns the ID of this member in a group, and adds the member if necessary.
 func addSelf(
-	ctx context.Context, client *raft.Client, found *raft.Status, cfg Config, hasData bool,
+	ctx context.Context, c *client.Client, found *raft.Status, cfg Config, hasData bool,
 ) (raft.ID, error) {
 	required := found.GroupVersion // of an older release
 	if found.RequiredVersion != nil {
@@ -126,10 +127,10 @@ func addSelf(
 		newest = max(newest, raft.ID(peer.Id))
 	}
 	if cfg.ID != 0 {
-		return raft.ID(cfg.ID), client.AddMember(ctx, raft.ID(cfg.ID), address)
+		return raft.ID(cfg.ID), c.AddMember(ctx, raft.ID(cfg.ID), address)
 	}
 	for id := newest + 1; ; id++ { // other new members may just have taken IDs
-		err := client.AddMember(ctx, id, address)
+		err := c.AddMember(ctx, id, address)
 		if !errors.Is(err, raft.ErrFailedPrecondition) || id == newest+joinersMax {
 			return id, err
 		}

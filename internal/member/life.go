@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
@@ -16,15 +15,15 @@ import (
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/host/tombstone"
+	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
 
-// A life takes the steps of a member from its start to its end. It is the parent for raft.Spawn, so
+// A life takes the steps of a member from its start to its end. It is the raft actor's keeper, so
 // the member's events wake it. It has no goroutine while there is nothing to do.
 type life struct {
-	actor.SpawnerContext
 	member   *Member
 	cfg      Config
 	probe    deletionProbe
@@ -58,7 +57,7 @@ var _ keeper.Keeper = (*life)(nil)
 
 func newLife(m *Member, cfg Config) *life {
 	l := &life{
-		SpawnerContext: m.system.Root, member: m, cfg: cfg,
+		member: m, cfg: cfg,
 		woken: make(chan struct{}, 1), probe: deletionProbe{member: m},
 	}
 	m.choice.onAccepted = func(address string) { l.OnEvent(keeper.LeaderFound{Address: address}) }
@@ -280,7 +279,7 @@ func (l *life) start(ctx context.Context) {
 
 // run takes steps until the member rests.
 func (l *life) run(ctx context.Context) {
-	for pause := group.PauseMin; ctx.Err() == nil; pause = min(2*pause, group.PauseMax) {
+	for attempts := 0; ctx.Err() == nil; {
 		select {
 		case <-l.woken:
 		default:
@@ -296,9 +295,11 @@ func (l *life) run(ctx context.Context) {
 			if len(l.woken) == 0 || !l.isRunning.CompareAndSwap(false, true) {
 				return
 			}
-			pause = group.PauseMin / 2
+			attempts = 0
 			continue
 		}
+		pause := async.Backoff(group.PauseMin, group.PauseMax, attempts)
+		attempts++
 		select {
 		case <-l.woken:
 		case <-time.After(pause):

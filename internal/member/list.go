@@ -13,9 +13,8 @@ import (
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/host/tombstone"
 	"example.com/raftactor/internal/platform/parallel"
-	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/rafterr"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/raftpb"
 )
 
@@ -31,7 +30,7 @@ const (
 // list returns a part of the groups. Programs open the listed groups, and would found a deleted one
 // again. So a member without a leader looks for a tombstone now, and not only at its next probe.
 func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
-	names := persystem.Names(a.system)
+	names := a.process.registry.Names()
 	start, isListed := slices.BinarySearch(names, r.After)
 	if isListed {
 		start++
@@ -76,8 +75,9 @@ func (a *agent) describe(ctx context.Context, name string) *raftpb.ListedGroup {
 			listed.Failure = rafterr.Text(listed.FailureDetails)
 		}
 	}
-	isGone := len(a.process.groups.MembersOf(name)) == 0 && listed.Failure == ""
-	if isGone || a.process.groups.IsErasing(name) { // since the start of the request
+	all := a.process.registry
+	isGone := len(all.InGroup(name, registry.Spawned)) == 0 && listed.Failure == ""
+	if isGone || all.IsErasing(name) { // since the start of the request
 		return nil
 	}
 	return listed
@@ -96,7 +96,7 @@ func WithoutDeleted(
 		}
 		if id == 0 && len(tombstones) > 0 { // the other system may be older
 			g := group.Connect(system, group.Config{Name: name, Contacts: []string{address}})
-			status, _ := g.Status(raftstatus.Brief(ctx))
+			status, _ := g.Brief().Status(ctx)
 			g.Disconnect()
 			id = status.GetGroupId()
 		}

@@ -15,6 +15,7 @@ import (
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/node"
 )
 
@@ -35,7 +36,8 @@ type Member struct {
 	status atomic.Pointer[func() *raft.Status]
 	wake   atomic.Pointer[func()]
 	lifecycle
-	removeStamp func()
+	// entry lists the member in its actor system.
+	entry registry.Member
 	// doubtsDeletion: the member has seen a tombstone that may be one of too few.
 	doubtsDeletion atomic.Bool
 	hasLeft        atomic.Bool

@@ -10,7 +10,6 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/locks"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // peers knows what holds for the whole process of another member: whether it runs, its release, and
@@ -21,9 +20,10 @@ type peers struct{ answers sync.Map } // a func() (*raft.Status, error) for each
 // status returns the status of any member in the process of a peer of m.
 func (p *peers) status(ctx context.Context, m *Member, peer raft.Member) (*raft.Status, error) {
 	ask := locks.OnceValues(func() (*raft.Status, error) {
-		ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), group.StatusTimeout)
+		ctx, cancel := context.WithTimeout(ctx, group.StatusTimeout)
 		defer cancel()
-		return m.Client().Status(ctx, actor.NewPID(peer.Address, raft.Name(m.Name(), peer.ID)))
+		pid := actor.NewPID(peer.Address, raft.Name(m.Name(), peer.ID))
+		return m.Client().BriefStatus(ctx, pid)
 	})
 	shared, _ := p.answers.LoadOrStore(peer.Address, ask)
 	status, err := shared.(func() (*raft.Status, error))()

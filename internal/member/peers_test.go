@@ -15,6 +15,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/registry"
 )
 
 // An upgrade is a process with the members 1 of groups in the processes "1", "2" and "3". All
@@ -60,6 +61,7 @@ func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
 	for k := range 12 {
 		m := newMember(u.system, nil, Config{Name: fmt.Sprint("shard", k)})
 		m.id, m.pid = 1, actor.NewPID("1", raft.Name(m.Name(), 1))
+		m.entry = registry.Member{Group: m.Name(), ID: m.id, Owner: m}
 		m.Enter(m.pid)
 		m.placement.Store(placementOf(situation{own: u.answer("1", nil).(*raft.Status)}))
 		m.status.Store(new(func() *raft.Status { return u.answer("1", nil).(*raft.Status) }))

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/internal/engine/keeper"
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/registry"
 )
 
 // A phase is the part of its existence that a member is in. The raft actor, the program, other
@@ -79,8 +79,8 @@ type lifecycle struct {
 
 	// Guarded by the mutex of the process.
 
-	// listing is nil unless the actor system lists the member as failed.
-	listing *persystem.Failure
+	// isFailed reports whether the registry lists the member as failed.
+	isFailed bool
 	// erasure is the latest one, or nil.
 	erasure *erasure
 }
@@ -100,24 +100,23 @@ func (m *Member) report(c change, failure error) {
 	m.advance(c, failure)
 }
 
-// advance changes the phase, and makes the lists of the process and the contexts of the group agree
+// advance changes the phase, and makes the registry and the contexts of the group agree
 // with it. failure is the error with which the member has halted or its erasure has failed, or nil.
 // The caller holds the mutex of the process.
 func (m *Member) advance(c change, failure error) {
 	p, next := m.shared, m.phase().after(c, m.hasHalted())
 	m.current.Store(int32(next))
 
-	// The lists come first: a program that sees the end of a context may look at them at once.
-	switch {
-	case next == phaseGone && m.listing != nil:
-		p.failures.Remove(m.listing)
-		m.listing = nil
-	case next != phaseGone && m.listing == nil && failure != nil:
-		m.listFailure(failure)
+	// The registry comes first: a program that sees the end of a context may look at it at once.
+	if next == phaseGone {
+		m.isFailed = false
+	} else if !m.isFailed && failure != nil {
+		m.recordFailure(failure)
 	}
+	p.registry.Set(&m.entry, registry.Failed, m.isFailed)
 	hasErasureEnded := c == erased || c == erasureFailed
 	isAtErasure := m.erasure != nil && !hasErasureEnded && !isClosed(m.erasure.ended)
-	p.setListed(m, next == phaseRunning || m.listing != nil || isAtErasure)
+	p.setListed(m, next == phaseRunning || m.isFailed || isAtErasure)
 
 	if next == phaseGone {
 		m.EndPresence()

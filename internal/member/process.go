@@ -20,17 +20,15 @@ type process struct {
 	memory    memoryWatch
 	// probeTurn has a token while it is the turn of a [deletionProbe].
 	probeTurn chan struct{}
-	groups    *persystem.Groups
-	failures  *persystem.Failures
+	// registry lists the members that run, have failed or are being erased as [registry.Owned].
+	registry *registry.Registry
 	// imports has the founder that is importing the data of a group, by the group's name.
 	imports sync.Map
 
 	// mu puts the changes of the members' phases, and the starts of observers, in one order.
-	mu        sync.Mutex
-	observers map[*observer]struct{} // guarded by mu
-	// members has those that run, are listed as failed, or are being erased, by the names of their
-	// groups. Guarded by mu.
-	members map[string][]*Member
+	mu          sync.Mutex
+	observers   map[*observer]struct{} // guarded by mu
+	listedCount int                    // guarded by mu
 }
 
 type observer struct{ onOpen func(*Member) }
@@ -38,8 +36,7 @@ type observer struct{ onOpen func(*Member) }
 var processes = persystem.NewSlot(newProcess)
 
 func newProcess(system *actor.ActorSystem) *process {
-	p := &process{observers: map[*observer]struct{}{}, members: map[string][]*Member{}}
-	p.groups, p.failures = persystem.GroupsOf(system), persystem.FailuresOf(system)
+	p := &process{observers: map[*observer]struct{}{}, registry: registry.Of(system)}
 	p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
 	p.memory.process = p
 	a := &agent{system: system, process: p}
@@ -53,8 +50,8 @@ func newProcess(system *actor.ActorSystem) *process {
 func (p *process) open(m *Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, old := range slices.Clone(p.members[m.Name()]) {
-		hasFailed := old != m && old.listing != nil
+	for _, old := range p.membersOf(m.Name()) {
+		hasFailed := old != m && old.isFailed
 		if hasFailed && (old.id >= m.id || len(m.choice.options.contacts) > 0) {
 			old.advance(dropped, nil)
 		}
@@ -65,38 +62,35 @@ func (p *process) open(m *Member) {
 	}
 }
 
-// setListed adds a member to members, or removes it. Only [Member.advance] calls it.
+// setListed lists a member, or ends that. Only [Member.advance] calls it.
 func (p *process) setListed(m *Member, isListed bool) {
-	listed := slices.DeleteFunc(p.members[m.Name()], func(other *Member) bool { return other == m })
-	if isListed {
-		listed = append(listed, m)
+	switch hasChanged := p.registry.Set(&m.entry, registry.Owned, isListed); {
+	case hasChanged && isListed:
+		p.listedCount++
+	case hasChanged:
+		p.listedCount--
 	}
-	p.members[m.Name()] = listed
-	if len(listed) == 0 {
-		delete(p.members, m.Name())
-	}
-	p.memory.setRunning(len(p.members) > 0 && m.IdleGate() == nil) // a simulation shares its heap
+	p.memory.setRunning(p.listedCount > 0 && m.IdleGate() == nil) // a simulation shares its heap
 }
 
 // membersOf returns the listed members of one group, in any phase.
 func (p *process) membersOf(name string) []*Member {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Clone(p.members[name])
+	return ownersOf(p.registry.InGroup(name, registry.Owned))
 }
 
 // inPhase returns the listed members of all groups that are in a phase, in any order.
-func (p *process) inPhase(wanted phase) (found []*Member) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, members := range p.members {
-		for _, m := range members {
-			if m.phase() == wanted {
-				found = append(found, m)
-			}
-		}
+func (p *process) inPhase(wanted phase) []*Member {
+	return slices.DeleteFunc(ownersOf(p.registry.All(registry.Owned)), func(m *Member) bool {
+		return m.phase() != wanted
+	})
+}
+
+func ownersOf(entries []*registry.Member) []*Member {
+	members := make([]*Member, len(entries))
+	for k, entry := range entries {
+		members[k] = entry.Owner.(*Member)
 	}
-	return found
+	return members
 }
 
 // running returns the running members, in any order.
@@ -118,11 +112,11 @@ func Observe(system *actor.ActorSystem, onOpen func(*Member)) (stop func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.observers[o] = struct{}{}
-	for _, members := range p.members {
-		for _, m := range slices.SortedFunc(slices.Values(members), byNameAndID) {
-			if m.phase() != phaseStarting && m.phase() != phaseGone {
-				onOpen(m)
-			}
+	members := ownersOf(p.registry.All(registry.Owned))
+	slices.SortFunc(members, byNameAndID)
+	for _, m := range members {
+		if m.phase() != phaseStarting && m.phase() != phaseGone {
+			onOpen(m)
 		}
 	}
 	return func() {

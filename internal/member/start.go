@@ -9,9 +9,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/driver"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/registry"
+	"example.com/raftactor/node"
 )
 
 // Config has the settings of a member, as in raftactor.Options. They are valid.
@@ -47,20 +51,20 @@ func Start(
 	m := newMember(system, h, cfg)
 	if err := m.spawn(cfg, newMachine); err != nil {
 		m.End(nil)
-		m.removeStamp()
 		return nil, errors.Join(err, h.Close(context.Background()))
 	}
 	return m, nil
 }
 
 func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
-	return &Member{
+	m := &Member{
 		Group: group.New(system, cfg.group()), system: system, host: h,
-		shared:      processes.Of(system),
-		lifecycle:   lifecycle{halted: make(chan struct{}), stopped: make(chan struct{})},
-		removeStamp: persystem.SetStamp(system, cfg.Name, cfg.Stamp),
-		admission:   admission{turn: make(chan struct{}, 1)},
+		shared:    processes.Of(system),
+		lifecycle: lifecycle{halted: make(chan struct{}), stopped: make(chan struct{})},
+		admission: admission{turn: make(chan struct{}, 1)},
 	}
+	m.reads.Send, m.reads.AloneMax = m.sendReady, 1
+	return m
 }
 
 func (cfg Config) group() group.Config {
@@ -101,16 +105,12 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		stored = m.host.Stored(m.Name(), m.id)
 	}
 	m.storedFounders = stored.Founders
-	life, store := newLife(m, cfg), m.host.Store
-	if len(founders) > 1 {
-		store = m.host.FounderStore()
+	m.entry = registry.Member{Group: m.Name(), ID: m.id, Stamp: cfg.Stamp, Owner: m}
+	if losses := m.host.Losses(); losses != nil {
+		hooks.Warn(m.Logger().Warn, losses)
 	}
-	m.pid, err = raft.Spawn(life, raft.Config{
-		Group: m.Name(), ID: m.id, Members: founders, Contacts: cfg.contacts(),
-		Store: store, Transport: m.host.Transport, Priority: cfg.Priority,
-		Version: cfg.Version, Skip: cfg.Skip, Limits: cfg.Limits, Logger: cfg.Logger,
-		OnFailure: m.End, OnStopped: m.onStopped,
-	}, newMachine)
+	life := newLife(m, cfg)
+	m.pid, err = driver.Spawn(m.system.Root, m.actorConfig(cfg, founders, life), newMachine)
 	if err != nil {
 		return err
 	}
@@ -130,4 +130,21 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		go life.watchRivals(m.Running())
 	}
 	return nil
+}
+
+// actorConfig returns the configuration of the raft actor.
+func (m *Member) actorConfig(cfg Config, founders []raft.Member, l *life) config.Config {
+	c := config.Config{
+		Group: m.Name(), ID: m.id, Contacts: cfg.contacts(),
+		Store: m.host.Store, Transport: m.host.Transport, Priority: cfg.Priority,
+		Version: cfg.Version, Skip: cfg.Skip, Limits: config.Limits(cfg.Limits), Logger: cfg.Logger,
+		OnFailure: m.End, OnStopped: m.onStopped, Keeper: l, Entry: &m.entry,
+	}
+	for _, f := range founders {
+		c.Members = append(c.Members, node.Member{ID: f.ID, Address: f.Address})
+	}
+	if len(founders) > 1 {
+		c.Store = m.host.FounderStore()
+	}
+	return c
 }

@@ -48,13 +48,13 @@ func (m *Member) WhileLeading(props func(*Fence) *actor.Props) (stop func()) {
 // keepAlive spawns the actor, and again after each of its ends, until the leadership ends.
 func (m *Member) keepAlive(f *Fence, props func(*Fence) *actor.Props) {
 	logger := m.Logger()
-	for pause := group.PauseMin; f.leading.Err() == nil; pause = min(2*pause, group.PauseMax) {
+	for ends := 0; f.leading.Err() == nil; ends++ {
 		p, start := &parent{fence: f, props: props, logger: logger}, time.Now()
 		p.run(m.system)
 		if time.Since(start) > group.PauseMax {
-			pause = group.PauseMin
+			ends = 0
 		}
-		_ = async.Sleep(f.leading, pause)
+		_ = async.Sleep(f.leading, async.Backoff(group.PauseMin, group.PauseMax, ends))
 	}
 }
 

@@ -134,16 +134,8 @@ func (c *recoverCommand) recoverInPlace(
 	if c.Yes && plan.hasMajority() && !c.Force {
 		return errors.New("a majority survived: use --force to found a new group all the same")
 	}
-	if err := c.checkSpace(out); err != nil {
-		return err
-	}
-	if !c.Yes {
-		out.line("\nNothing has been changed. If the other members are lost for good, repeat the " +
-			"command with --yes.")
-		return nil
-	}
-	deleted, err := c.execute(out, []recoveryPlan{plan}, unlock)
-	if err != nil {
+	deleted, err := c.executeIfConfirmed(out, []recoveryPlan{plan}, unlock)
+	if err != nil || !c.Yes {
 		return err
 	}
 	for _, other := range deleted {

@@ -43,17 +43,11 @@ func (c *recoverCommand) recoverAll(
 		out.line("Nothing has been changed.")
 		return checkFailures(failures)
 	}
-	switch err := c.checkSpace(out); {
-	case err != nil:
+	deleted, err := c.executeIfConfirmed(out, plans, unlock)
+	if err != nil {
 		return err
-	case !c.Yes:
-		out.line("Nothing has been changed. If the other members are lost for good, repeat the " +
-			"command with --yes.")
-	default:
-		deleted, err := c.execute(out, plans, unlock)
-		if err != nil {
-			return err
-		}
+	}
+	if c.Yes {
 		c.describeRecovered(out, len(plans), len(deleted))
 	}
 	return checkFailures(failures)

@@ -42,6 +42,24 @@ func (p recoveryPlan) newest() rescue.Survivor { return p.survivors[0] }
 
 func (p recoveryPlan) hasMajority() bool { return p.surviving > p.voters/2 }
 
+// executeIfConfirmed is execute after a check of the space. Without --yes, it changes nothing.
+func (c *recoverCommand) executeIfConfirmed(
+	out *printer, plans []recoveryPlan, unlock func() error,
+) (deleted []rescue.Survivor, err error) {
+	if err := c.checkSpace(out); err != nil {
+		return nil, err
+	}
+	if c.Yes {
+		return c.execute(out, plans, unlock)
+	}
+	if !c.All {
+		out.line("")
+	}
+	out.line("Nothing has been changed. If the other members are lost for good, repeat the " +
+		"command with --yes.")
+	return nil, nil
+}
+
 // execute carries out plans in the locked stores, and returns the deleted members. It founds all
 // new groups before it deletes a member, so that a failure loses no log.
 func (c *recoverCommand) execute(

@@ -34,7 +34,7 @@ func (p *processes) checkStop(name, address string, distant []uint64) stopCheck 
 	g, err := p.statuses(name, []string{address})
 	ctx, cancel := context.WithTimeout(context.Background(), p.patience())
 	defer cancel()
-	for pause := group.PauseMin; err == nil; pause *= 2 {
+	for n := 0; err == nil; n++ {
 		for _, m := range g.Best.Members {
 			m.Distant = m.Distant || slices.Contains(distant, m.Id)
 		}
@@ -48,7 +48,7 @@ func (p *processes) checkStop(name, address string, distant []uint64) stopCheck 
 			return check
 		}
 		// If the time is up, the last statuses may show the fault at which the roll call hangs.
-		_ = async.Sleep(ctx, pause)
+		_ = async.Sleep(ctx, async.Backoff(group.PauseMin, p.patience(), n))
 		g, err = p.statuses(name, []string{address})
 	}
 	return stopCheck{isUnknown: true}

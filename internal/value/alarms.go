@@ -53,9 +53,9 @@ type alarms struct {
 	// status is the member's status at checked, or nil.
 	status  *raft.Status
 	checked time.Time
-	// last is the alarm that was last proposed, and pause the time before it is repeated.
-	last  alarm
-	pause time.Duration
+	// last is the alarm that was last proposed, and repeats counts its proposals so far.
+	last    alarm
+	repeats int
 	// failure is the text of the last error that was logged.
 	failure string
 }
@@ -115,19 +115,23 @@ func (a *alarms) step(ctx context.Context) {
 		return
 	}
 	if !next.equals(a.last) {
-		a.last, a.pause, a.failure = next, 0, ""
+		a.last, a.repeats, a.failure = next, 0, ""
 	}
 	_, err = a.group.Client().Propose(ctx, next.encoded)
-	if err == nil && a.pause == repeatPauseMax {
+	var pause time.Duration
+	if a.repeats > 0 {
+		pause = async.Backoff(repeatPauseMin, repeatPauseMax, a.repeats-1)
+	}
+	if err == nil && pause == repeatPauseMax {
 		err = fmt.Errorf("the command for %v has not ended its alarm", next.at)
 	}
 	if ctx.Err() == nil {
 		a.report(err)
 	}
-	if a.pause > 0 {
-		_ = async.Sleep(ctx, a.pause)
+	if pause > 0 {
+		_ = async.Sleep(ctx, pause)
 	}
-	a.pause = min(max(2*a.pause, repeatPauseMin), repeatPauseMax)
+	a.repeats++
 }
 
 func (a *alarms) next() (next alarm, err error) {

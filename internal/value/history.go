@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/value/codec"
 	"example.com/raftactor/internal/value/paging"
 )
@@ -50,16 +49,14 @@ func decodeHistoryStatus(reply raft.Result, err error) (s historyStatus, _ error
 func (r *reader) followHistory(
 	ctx context.Context, to *subscriber, after raft.Index, o codec.Origin,
 ) error {
-	var result []byte
-	stream := hooks.WithGroup(hooks.WithResult(ctx, &result), to.groupID)
-	for c, err := range r.group.Client().Applied(stream, after+1) {
+	for a, err := range r.group.Client().Results(ctx, to.groupID, after+1) {
 		if compacted, ok := errors.AsType[*raft.CompactedError](err); ok {
 			return &missedError{"no available member has kept the next command", compacted}
 		} else if err != nil {
 			return err
 		}
-		o = o.After(c.Data)
-		if err := to.send(&hooks.Applied{Command: c, Result: result}, o); err != nil {
+		o = o.After(a.Command.Data)
+		if err := to.send(&a, o); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/internal/value/paging"
@@ -179,11 +180,13 @@ func (r *remote) askLocally(
 	ctx context.Context, request []byte, minIndex raft.Index,
 	read func(*paging.Reader), readOld func(raft.Result),
 ) (index raft.Index, err error) {
-	client := r.group.Client()
-	begin := func(ctx context.Context) (raft.Result, error) {
-		first, err := client.QueryLocal(ctx, append([]byte(requestLocal), request...), minIndex)
-		if isUnknownRequest(first, err) {
-			first, err = client.Query(ctx, request)
+	local := client.Query{
+		Payload: append([]byte(requestLocal), request...), IsLocal: true, MinIndex: minIndex,
+	}
+	begin := func(ctx context.Context) (client.Answer, error) {
+		first, err := r.group.Client().Send(ctx, local)
+		if isUnknownRequest(first.Result, err) {
+			first, err = r.group.Client().Send(ctx, client.Query{Payload: request})
 		}
 		if index = first.Index; err == nil && index < minIndex {
 			err = fmt.Errorf("%w: the group has only reached index %d", raft.ErrNotApplied, index)

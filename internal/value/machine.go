@@ -42,14 +42,9 @@ type Machine struct {
 }
 
 var (
-	_ raft.CommandChecker  = (*Machine)(nil)
-	_ raft.StateHasher     = (*Machine)(nil)
-	_ hooks.Encoder        = (*Machine)(nil)
-	_ hooks.HistoryReader  = (*Machine)(nil)
-	_ hooks.LocalReader    = (*Machine)(nil)
-	_ hooks.Pager          = (*Machine)(nil)
-	_ hooks.SlowQuerier    = (*Machine)(nil)
-	_ hooks.ResultSplitter = (*Machine)(nil)
+	_ raft.CommandChecker = (*Machine)(nil)
+	_ raft.StateHasher    = (*Machine)(nil)
+	_ hooks.Provider      = (*Machine)(nil)
 )
 
 // NewMachine returns a machine with the zero state.
@@ -128,6 +123,15 @@ func (m *Machine) replace(s any, o codec.Origin, at hooks.Position) {
 	})
 }
 
+// SetHooks implements [hooks.Provider].
+func (m *Machine) SetHooks(h *hooks.Machine) {
+	h.SlowQuerier, h.Pager, h.LocalReader, h.History = m, m, m, m
+	h.SplitResult = m.encoding.split
+	if m.encoding.own != nil { // equal states may have different bytes
+		h.HasOwnCodec, h.Hasher = true, nil
+	}
+}
+
 // SetHistory implements [hooks.HistoryReader].
 func (m *Machine) SetHistory(h hooks.History) {
 	m.history.Store(&h)
@@ -138,6 +142,3 @@ func (m *Machine) SetHistory(h hooks.History) {
 
 // BeforeRestore implements [hooks.HistoryReader].
 func (m *Machine) BeforeRestore(last hooks.Position) { m.restoring = last }
-
-// SplitResult implements [hooks.ResultSplitter].
-func (m *Machine) SplitResult(whole []byte) (_, detail []byte) { return m.encoding.split(whole) }

@@ -90,9 +90,6 @@ func (m *Machine) Restore(r io.Reader) error {
 	})
 }
 
-// HasOwnCodec implements [hooks.Encoder].
-func (m *Machine) HasOwnCodec() bool { return m.encoding.own != nil }
-
 // HashState implements [raft.StateHasher]. A state with its own Codec may have parts that differ
 // between members for good reasons, and its encoding need not be canonical.
 func (m *Machine) HashState() (sum func() (uint64, error)) {

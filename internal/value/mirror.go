@@ -20,8 +20,6 @@ import (
 type mirror struct {
 	all  *mirrors
 	ring *feed.Ring
-	// groupID is that of the state.
-	groupID uint64
 	// owner is the latest subscriber. Guarded by the mu of all.
 	owner *subscriber
 	// lingeringBytes is the size of the state after the owner has ended, or zero. Guarded likewise.
@@ -49,14 +47,14 @@ type mirrors struct {
 func (all *mirrors) add(r *reader, start stateCopy, after raft.Index, owner *subscriber) *mirror {
 	m := &mirror{
 		all: all, ring: feed.New(0), owner: owner, lock: make(chan struct{}, 1),
-		groupID: owner.groupID, replica: replica{stateCopy: start, reader: r},
+		replica: replica{stateCopy: start, reader: r, groupID: owner.groupID},
 	}
 	m.ring.Skip(hooks.Position{Index: after})
 	defer all.budget.Update(all)
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for k := len(all.list) - 1; k >= 0; k-- {
-		if all.list[k].groupID != m.groupID {
+		if all.list[k].replica.groupID != m.replica.groupID {
 			all.remove(k)
 		}
 	}
@@ -77,7 +75,8 @@ func (all *mirrors) take(after cursor, owner *subscriber) (found *mirror) {
 	var foundEnd raft.Index
 	for _, m := range all.list {
 		floor, end := m.ring.Bounds()
-		fits := m.isUnused() && after.isOf(m.groupID) && floor <= after.index && after.index <= end
+		fits := m.isUnused() && after.isOf(m.replica.groupID) &&
+			floor <= after.index && after.index <= end
 		if fits && m.owner.actor == owner.actor {
 			found = m
 			break
@@ -198,7 +197,6 @@ func (m *mirror) follow(ctx context.Context, to *subscriber, after raft.Index) (
 		return err
 	}
 	var failure error
-	ctx = hooks.WithGroup(ctx, m.groupID)
 	own := &m.replica
 	err = own.follow(ctx, m.commands(ctx, after), func(c raft.Command, change Change) bool {
 		own.Index = c.Index
@@ -232,7 +230,7 @@ func (m *mirror) sendKept(to *subscriber, after raft.Index) (raft.Index, error) 
 // by entries that are no commands.
 func (m *mirror) commands(ctx context.Context, after raft.Index) iter.Seq2[raft.Command, error] {
 	return func(yield func(raft.Command, error) bool) {
-		for c, err := range m.replica.reader.group.Client().Applied(ctx, after+1) {
+		for c, err := range m.replica.commandsAfter(ctx, after) {
 			if err == nil && c.Index <= m.replica.Index {
 				err = missed("the state has the next command already", after, m.replica.Index)
 			}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/askqueue"
 )
 
 // A Proposal is a raftactor.Proposal without its type. Its methods are safe for concurrent use.
@@ -27,7 +26,7 @@ func (v *Value) Submit(ctx context.Context, p *Proposal, command []byte, failure
 	}
 	v.proposer.starts.wait(ctx)
 	finish := v.proposer.tracked(p.finish)
-	if err := askqueue.Of(v.group.Client()).Submit(ctx, command, finish); err != nil {
+	if err := v.group.Client().Queue().Submit(ctx, command, finish); err != nil {
 		finish(raft.Result{}, err)
 	}
 }

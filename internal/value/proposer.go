@@ -29,7 +29,7 @@ type Proposer struct {
 type route interface {
 	Propose(ctx context.Context, command []byte) (raft.Result, error)
 	// Ask is [askqueue.Queue.Ask].
-	Ask(sender *actor.PID, c askqueue.Command[raft.Result])
+	Ask(sender *actor.PID, c askqueue.Command)
 }
 
 // NewProposer returns a proposer whose commands go to any leader of a group.
@@ -37,7 +37,7 @@ func NewProposer(g *group.Group, askTimeout time.Duration) *Proposer {
 	return &Proposer{
 		groupName: g.Name(), route: groupRoute{g}, starts: new(starts),
 		askTimeout: async.NewSharedTimeout(askTimeout),
-		asks:       reenter.Order{OnUnhandled: askqueue.Of(g.Client()).Failures().Report},
+		asks:       reenter.Order{OnUnhandled: g.Client().Queue().Failures().Report},
 	}
 }
 
@@ -76,7 +76,7 @@ func (p *Proposer) Ask(
 	timeout := tracing.WithMessage(p.askTimeout.Context(), ctx)
 	switch {
 	case failure == nil:
-		p.route.Ask(ctx.Self(), askqueue.Command[raft.Result]{
+		p.route.Ask(ctx.Self(), askqueue.Command{
 			Context: timeout, Data: command, Done: p.tracked(finish), After: p.starts.opened(),
 			Asker: askqueue.AskerOf(caller),
 		})
@@ -112,11 +112,11 @@ func (r groupRoute) Propose(ctx context.Context, command []byte) (raft.Result, e
 	return reply, r.explain(err)
 }
 
-func (r groupRoute) Ask(sender *actor.PID, c askqueue.Command[raft.Result]) {
+func (r groupRoute) Ask(sender *actor.PID, c askqueue.Command) {
 	if done := c.Done; done != nil { // without one, a result needs no turn of the client's worker
 		c.Done = func(reply raft.Result, err error) { done(reply, r.explain(err)) }
 	}
-	askqueue.Of(r.group.Client()).Ask(sender, c)
+	r.group.Client().Queue().Ask(sender, c)
 }
 
 func (r groupRoute) explain(err error) error {

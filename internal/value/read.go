@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/platform/reenter"
@@ -57,7 +58,7 @@ func (v *Value) Read(ctx context.Context, see func(state any)) (err error) {
 // askContext returns the context for a read of an actor. It is in the trace of the actor's message.
 func askContext(ctx actor.Context, deadline time.Time) (context.Context, context.CancelFunc) {
 	traced := tracing.WithMessage(reenter.Of(ctx).Life(), ctx)
-	if persystem.InterceptorOf(ctx.ActorSystem()) != nil {
+	if hooks.KitOf(ctx.ActorSystem()) != nil {
 		traced = persystem.WithCaller(traced, persystem.ReadingActor)
 	}
 	return context.WithDeadline(traced, deadline)

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/engine/share"
 	"example.com/raftactor/internal/querybatch"
 )
@@ -16,12 +16,12 @@ const batchPause = time.Minute
 // batches lets the concurrent queries of a client share requests. It is safe for concurrent use.
 type batches struct {
 	share.Queue[*call, [][]byte]
-	client   func() *raft.Client
+	client   func() *client.Client
 	isPaused atomic.Bool
 }
 
-func newBatches(client func() *raft.Client) *batches {
-	b := &batches{client: client}
+func newBatches(via func() *client.Client) *batches {
+	b := &batches{client: via}
 	b.Send, b.CallsMax = b.send, querybatch.PartsMax
 	return b
 }
@@ -41,12 +41,12 @@ func (b *batches) answer(ctx context.Context, c *call) ([]byte, error) {
 
 // send returns nil if the batch fails. A member before 0.6 does not know the request, and Authorize
 // may deny it. Further batches would then only cost each query a round trip.
-func (b *batches) send(ctx context.Context, calls []*call) (answers [][]byte) {
+func (b *batches) send(ctx context.Context, calls []*call, e *share.Explainer) (answers [][]byte) {
 	batch := querybatch.New(len(calls) * (len(requestAnswer) + len(calls[0].encoded) + 2))
 	for _, c := range calls {
 		batch = querybatch.Append(batch, requestAnswer, c.encoded)
 	}
-	if reply, err := b.client().Query(ctx, batch); err == nil {
+	if reply, err := b.client().Send(ctx, client.Query{Payload: batch, Shared: e}); err == nil {
 		answers = querybatch.Split(reply.Data)
 	}
 	if answers == nil && ctx.Err() == nil && !b.isPaused.Swap(true) {

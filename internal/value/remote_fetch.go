@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/engine/share"
 	"example.com/raftactor/internal/value/paging"
 )
@@ -26,7 +26,7 @@ type fetches struct {
 type encodedState struct {
 	header stateHeader
 	data   []byte
-	from   hooks.Origin
+	from   client.Origin
 }
 
 func newFetches(r *reader) *fetches {
@@ -49,13 +49,13 @@ func (f *fetches) fetch(ctx context.Context) (stateCopy, error) {
 		}
 	}
 	return f.reader.fetchWith(func(read func(*paging.Reader), readOld func(raft.Result)) error {
-		return f.ask(ctx, read, readOld)
+		return f.ask(ctx, nil, read, readOld)
 	})
 }
 
 // send returns nil if the request fails, or the state is no single page.
-func (f *fetches) send(ctx context.Context, _ []struct{}) (s *encodedState) {
-	_ = f.ask(ctx, func(pages *paging.Reader) {
+func (f *fetches) send(ctx context.Context, _ []struct{}, e *share.Explainer) (s *encodedState) {
+	_ = f.ask(ctx, e, func(pages *paging.Reader) {
 		var header stateHeader
 		data, _ := pages.Single()
 		if n, err := binary.Decode(data, binary.BigEndian, &header); err == nil {
@@ -69,10 +69,10 @@ func (f *fetches) send(ctx context.Context, _ []struct{}) (s *encodedState) {
 
 // ask is [reader.ask] for the state, and records whether it is small.
 func (f *fetches) ask(
-	ctx context.Context, read func(*paging.Reader), readOld func(raft.Result),
+	ctx context.Context, e *share.Explainer, read func(*paging.Reader), readOld func(raft.Result),
 ) error {
-	client := f.reader.group.Client()
-	return f.reader.ask(ctx, client, []byte(requestState), func(pages *paging.Reader) {
+	q := client.Query{Payload: []byte(requestState), Shared: e}
+	return f.reader.ask(ctx, f.reader.group.Client(), q, func(pages *paging.Reader) {
 		if _, isSingle := pages.Single(); pages.Err() == nil {
 			f.isSmall.Store(isSingle)
 		}

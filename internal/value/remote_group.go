@@ -4,8 +4,7 @@ import (
 	"context"
 	"time"
 
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/client"
 )
 
 // A client outlives its group: after a deletion or a recovery, its calls go to the new group of the
@@ -19,7 +18,7 @@ const identifyAttempts = 3
 // identify makes a request, and returns the id of the group that has answered it. The id is zero if
 // the members do not name it.
 func (r *remote) identify(
-	ctx context.Context, request func() (hooks.Origin, error),
+	ctx context.Context, request func() (client.Origin, error),
 ) (group uint64, _ error) {
 	for range identifyAttempts {
 		start := time.Now()
@@ -28,7 +27,7 @@ func (r *remote) identify(
 			return origin.Group, err
 		}
 		timeout, cancel := context.WithTimeout(ctx, max(pageTimeoutMin, 2*time.Since(start)))
-		status, err := r.group.Client().Status(raftstatus.Brief(timeout), origin.Member)
+		status, err := r.group.Client().BriefStatus(timeout, origin.Member)
 		cancel()
 		if err == nil {
 			return status.GroupId, nil
@@ -38,7 +37,7 @@ func (r *remote) identify(
 }
 
 func (r *remote) withGroup(ctx context.Context, get func() (view, error)) (v view, err error) {
-	group, err := r.identify(ctx, func() (_ hooks.Origin, err error) {
+	group, err := r.identify(ctx, func() (_ client.Origin, err error) {
 		v, err = get()
 		return v.from, err
 	})

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/value/paging"
 )
 
@@ -22,7 +22,7 @@ func (r *remote) subscribe(to *subscriber, seen *view, starts *starts) subscript
 	return func(ctx context.Context) error {
 		defer own.stop()
 		defer release() // the codec may panic
-		status, err := r.askForHistory(ctx, to, r.group.Client().Query)
+		status, err := r.askForHistory(ctx, to, client.Query{})
 		if err != nil {
 			return err
 		}
@@ -57,7 +57,8 @@ func (r *remote) holdForCopy(starts *starts) (isHeld bool, release func()) {
 // fetchFixed returns the present state, and calls onFixed before each attempt to transfer one.
 func (r *remote) fetchFixed(ctx context.Context, onFixed func()) (stateCopy, error) {
 	return r.fetchWith(func(read func(*paging.Reader), readOld func(raft.Result)) error {
-		return r.ask(ctx, r.group.Client(), []byte(requestState), func(pages *paging.Reader) {
+		q := client.Query{Payload: []byte(requestState)}
+		return r.ask(ctx, r.group.Client(), q, func(pages *paging.Reader) {
 			if pages.Err() == nil { // the member had room for the transfer
 				onFixed()
 			}
@@ -101,7 +102,7 @@ func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscriptio
 	}
 	return func(ctx context.Context) error {
 		// The read may have been a local one, in a group without a leader.
-		status, err := r.askForHistory(ctx, to, r.queryLocally)
+		status, err := r.askForHistory(ctx, to, client.Query{IsLocal: true})
 		if err == nil {
 			err = after.checkGroup(to.groupID)
 		}
@@ -128,11 +129,11 @@ func (r *remote) subscribeAfter(to *subscriber, after cursor, starts *starts) su
 		if m != nil {
 			// The mirror may have outlived its group. It needs no leader, so neither does this
 			// check.
-			if _, err := r.askForHistory(ctx, to, r.queryLocally); err != nil {
+			if _, err := r.askForHistory(ctx, to, client.Query{IsLocal: true}); err != nil {
 				r.mirrors.linger(to)
 				return err
 			}
-			if m.groupID == to.groupID {
+			if m.replica.groupID == to.groupID {
 				release()
 				return m.follow(ctx, to, after.index)
 			}
@@ -145,7 +146,7 @@ func (r *remote) subscribeAfter(to *subscriber, after cursor, starts *starts) su
 // resume continues after a cursor for which this process has no mirror. Without a history, the
 // present state serves if no command has followed the cursor.
 func (r *remote) resume(ctx context.Context, to *subscriber, after cursor, release func()) error {
-	status, err := r.askForHistory(ctx, to, r.group.Client().Query)
+	status, err := r.askForHistory(ctx, to, client.Query{})
 	if err == nil {
 		err = after.checkGroup(to.groupID)
 	}
@@ -179,20 +180,18 @@ func (r *remote) followCopy(
 }
 
 // askForHistory returns the status of a member, and sets the subscriber's group to that member's.
+// It sends q with the payload for that.
 func (r *remote) askForHistory(
-	ctx context.Context, to *subscriber, query func(context.Context, []byte) (raft.Result, error),
+	ctx context.Context, to *subscriber, q client.Query,
 ) (status historyStatus, err error) {
-	to.groupID, err = r.identify(ctx, func() (origin hooks.Origin, err error) {
-		status, err = decodeHistoryStatus(
-			query(hooks.WithOrigin(ctx, &origin), []byte(requestHistory)))
-		return origin, err
+	to.groupID, err = r.identify(ctx, func() (client.Origin, error) {
+		q.Payload = []byte(requestHistory)
+		answer, err := r.group.Client().Send(ctx, q)
+		status, err = decodeHistoryStatus(answer.Result, err)
+		return answer.Origin, err
 	})
 	if err == nil {
 		r.hasHistory.Store(status.IsKept)
 	}
 	return status, err
-}
-
-func (r *remote) queryLocally(ctx context.Context, request []byte) (raft.Result, error) {
-	return r.group.Client().QueryLocal(ctx, request, 0)
 }

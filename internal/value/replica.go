@@ -14,6 +14,8 @@ import (
 type replica struct {
 	stateCopy
 	reader *reader
+	// groupID is that of the state. With zero, the client chooses the group of the commands.
+	groupID uint64
 	// confirmed is the index up to which commands of a newer version lead to the group's state.
 	confirmed raft.Index
 	// isOutdated: this program has had another effect before. It then confirms single commands
@@ -29,7 +31,13 @@ const shortPause = 100 * time.Millisecond
 
 // commands returns the group's commands after the state with which the replica has begun.
 func (r *replica) commands(ctx context.Context) iter.Seq2[raft.Command, error] {
-	return r.reader.group.Client().Applied(ctx, r.Index+1)
+	return r.commandsAfter(ctx, r.Index)
+}
+
+func (r *replica) commandsAfter(
+	ctx context.Context, index raft.Index,
+) iter.Seq2[raft.Command, error] {
+	return r.reader.group.Client().Commands(ctx, r.groupID, index+1)
 }
 
 // follow applies the commands, and yields each with its change. It returns nil when yield has
@@ -124,7 +132,7 @@ func (r *replica) tryThrough(
 	defer cancel()
 	silence := time.AfterFunc(pause, cancel)
 	defer silence.Stop()
-	for c, err := range r.reader.group.Client().Applied(flowing, trial.Index+1) {
+	for c, err := range r.commandsAfter(flowing, trial.Index) {
 		switch {
 		case flowing.Err() != nil:
 			return ctx.Err()

@@ -5,7 +5,7 @@ import (
 	"io"
 	"reflect"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/value/codec"
 )
 
@@ -15,7 +15,7 @@ type stateCopy struct {
 	state  any
 	origin codec.Origin
 	// from is the member that has sent the state. It is zero for the release 0.2.
-	from hooks.Origin
+	from client.Origin
 	// isPartial: the group's state has fields that this program does not know.
 	isPartial bool
 }

@@ -117,7 +117,7 @@ func (v *Value) subscribe(
 		if v.group.Running().Err() != nil {
 			err = errors.Join(raft.ErrClosed, v.group.Err())
 		}
-		if kit := persystem.InterceptorOf(system); kit != nil {
+		if kit := hooks.KitOf(system); kit != nil {
 			kit.OnStreamEnd(v.group.Name(), err)
 		}
 		// An actor that subscribes again after each end must not spin.

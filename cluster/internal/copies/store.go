@@ -5,13 +5,14 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/persist"
 )
 
 // listsGroups reports whether the store can list its groups. One in memory cannot.
 func (p *Process) listsGroups() bool {
-	_, isOnDisk := p.Options.Store.(*persist.Store)
+	_, isOnDisk := hooks.As[*persist.Store](p.Options.Store)
 	return isOnDisk || p.Options.Store == nil
 }
 

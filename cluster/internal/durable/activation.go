@@ -12,6 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 	"github.com/asynkron/protoactor-go/ctxext"
+
+	"example.com/raftactor/internal/engine/hooks"
 )
 
 // An activation is the actor of a grain, from its start to its first discarded turn. It stands
@@ -269,7 +271,7 @@ func (a *activation) endTurn(err error) bool {
 		h.commitTurn(t)
 		h.endSpanAtCommit(t)
 		a.hasStarted, a.isIdle = true, false
-	case err == errRepeatedByKit:
+	case err == hooks.ErrTurnRepeated:
 		t.putBack()
 		a.grain.activation = nil
 	case a.hasWorked:
@@ -286,7 +288,7 @@ func (a *activation) endTurn(err error) bool {
 	if err != nil || !isRunning {
 		t.endDiscardedSpan(isRunning)
 	}
-	if err != nil && isRunning && !errors.Is(err, errOfKit) {
+	if err != nil && isRunning && !errors.Is(err, hooks.ErrTurnDiscarded) {
 		a.logFailure("a turn of a durable grain is discarded", err)
 	}
 	// After Delete, the next message is to find what a start makes of a new grain.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/platform/async"
 )
 
 // A stack overflow or a lack of memory ends the process, so no failure is recorded, and the next
@@ -25,7 +26,7 @@ const (
 	// watchTime limits the second step, in which a grain handles one letter in each commit.
 	watchTime = 10 * time.Second
 	// Each further attempt may cost a process, so the pause is long, and doubles a few times.
-	crashPauseMin, crashPauseDoublings = time.Minute, 4
+	crashPauseMin, crashPauseMax = time.Minute, 16 * time.Minute
 
 	crashCause = "its process has ended several times during its turn: look for a stack " +
 		"overflow, a lack of memory or an exit in the logs"
@@ -82,7 +83,7 @@ func (h *host) reviewMark(key, mark string) {
 	letter.LostTurns++
 	pause := crashPauseMin
 	if isBlamed(letter) {
-		pause <<= min(letter.Failure.Count, crashPauseDoublings)
+		pause = async.Backoff(crashPauseMin, crashPauseMax, int(letter.Failure.Count))
 	} else if !hasRunAlone(mark) {
 		h.putLetter(key, letter)
 		return

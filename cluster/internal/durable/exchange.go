@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/platform/async"
 )
 
 // ErrInDoubt matches the error of a request that may have an effect, and ErrDiscarded that of one
@@ -106,9 +107,17 @@ func (e *exchange) send() {
 	})
 }
 
+// refusalPause returns the pause after a refusal. The first one has none.
+func refusalPause(earlier int) time.Duration {
+	if earlier == 0 {
+		return 0
+	}
+	return async.Backoff(refusalPauseMin, refusalPauseMax, earlier-1)
+}
+
 // await follows send. It returns an outcome without a failure.
 func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
-	resendPause, refusalPause := resendPauseMin, time.Duration(0)
+	resendPause, resends, refusals := resendPauseMin, 0, 0
 	resend := time.NewTimer(e.limit(resendPause))
 	defer resend.Stop()
 	for {
@@ -122,8 +131,8 @@ func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 				return outcome, err
 			}
 			if reply.Attempt == e.attempt { // it was refused
-				resend.Reset(e.limit(refusalPause))
-				refusalPause = min(max(2*refusalPause, refusalPauseMin), refusalPauseMax)
+				resend.Reset(e.limit(refusalPause(refusals)))
+				refusals++
 			}
 		case <-e.routes.replaced:
 			if e.findRoute() {
@@ -135,7 +144,8 @@ func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 				return nil, e.giveUp(actor.ErrTimeout)
 			}
 			if len(e.doubts) > 0 {
-				resendPause = min(2*resendPause, resendPauseMax)
+				resends++
+				resendPause = async.Backoff(resendPauseMin, resendPauseMax, resends)
 			} else if c, isCall := e.subject.(*Call); isCall && e.service.IsOrdinary(c.to.kind) {
 				return nil, ErrOrdinary
 			}

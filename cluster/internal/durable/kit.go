@@ -1,16 +1,9 @@
 package durable
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 
-	"example.com/raftactor/internal/platform/persystem"
-)
-
-var (
-	errOfKit         = errors.New("raftactortest discards the turn")
-	errRepeatedByKit = fmt.Errorf("%w, and repeats its message", errOfKit)
+	"example.com/raftactor/internal/engine/hooks"
 )
 
 // intercept returns the error of a turn whose code has run, or one that the test kit has chosen.
@@ -19,20 +12,10 @@ func (a *activation) intercept(err error) error {
 	if kit == nil || t.letter == nil {
 		return err
 	}
-	r := persystem.Request{
-		Class: persystem.LetterTurn, Kind: a.grain.kind, Identity: a.grain.identity,
-		Message: messageIn(t.letter),
-	}
-	if t.call != nil {
-		r.Class = persystem.CallTurn
-	}
-	switch kit.OnTurn(r, err != nil) {
-	case persystem.Rejected:
-		return errOfKit
-	case persystem.Repeated:
-		return errRepeatedByKit
-	}
-	return err
+	return kit.OnTurn(hooks.Turn{
+		Kind: a.grain.kind, Identity: a.grain.identity, Message: messageIn(t.letter),
+		IsCall: t.call != nil, Err: err,
+	})
 }
 
 // putBack leaves the message of a turn to the next activation, as a crash does: it keeps its place,

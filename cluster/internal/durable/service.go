@@ -16,6 +16,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
@@ -67,7 +68,7 @@ type Service struct {
 	// idle is nil outside of a simulation.
 	idle *idle.Gate
 	// kit is nil outside of the test kit.
-	kit persystem.Interceptor
+	kit hooks.Kit
 }
 
 // A kind is what a process knows of one of its durable kinds.
@@ -127,7 +128,7 @@ func NewService(c *cluster.Cluster, config Config) *Service {
 		Config: config, cluster: c, system: c.ActorSystem, idle: persystem.IdleGate(c.ActorSystem),
 		root:  actor.NewRootContext(c.ActorSystem, nil),
 		slots: make([]slot, config.Partitions), kinds: map[string]*kind{},
-		kit: persystem.InterceptorOf(c.ActorSystem),
+		kit: hooks.KitOf(c.ActorSystem),
 	}
 	s.isolation.admitted = map[*host]int{}
 	for _, name := range config.Kinds {

@@ -50,13 +50,16 @@ func (y *yielding) allows(c *call) bool {
 		y.quietSince.IsZero() && (c.isReleased || c.Origin == wire.Call_TURN)
 }
 
-// A machine is the table of a partition, and an [hooks.Yielder] for its host.
+// A machine is the table of a partition, and a [hooks.Yielder] for its host.
 type machine struct {
 	*table
 	slot *slot
 }
 
-var _ hooks.Yielder = machine{}
+var _ hooks.Provider = machine{}
+
+// SetHooks implements [hooks.Provider].
+func (m machine) SetHooks(h *hooks.Machine) { h.Yielder = m }
 
 // PrepareToYield implements [hooks.Yielder].
 func (m machine) PrepareToYield() (isReady bool) {

@@ -66,8 +66,12 @@ func (l *testLink) Send(to node.ID, _ string, e *node.PeerEnvelope) {
 	l.network.queue = append(l.network.queue, e)
 }
 
-// ChunkRoom makes the link look like that of package remote, for which a member relays its replies.
+// These methods implement [hooks.Link], for which a member relays its replies.
+
 func (*testLink) ChunkRoom(node.ID, string) int { return math.MaxInt }
+func (*testLink) Disconnected() uint64          { return 0 }
+func (*testLink) Listening() uint64             { return 0 }
+func (*testLink) RecordFailure(error)           {}
 
 // Leave lets the others know by an envelope that is lost, late and cut off like any other.
 func (l *testLink) Leave() {

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"math"
 	"sync"
 	"testing"
+	"time"
 
 	"example.com/raftactor/internal/engine/memory"
 	"example.com/raftactor/node"
@@ -293,8 +295,14 @@ func (l *BrokenLog) Compact(meta node.SnapshotMeta, through node.Index) error {
 	return l.Err
 }
 
-// WritesAlone implements batchingStorage.
-func (*testStorage) WritesAlone() bool { return true }
+// These methods implement [hooks.SharedStorage], on a disk that is never full.
+
+func (*testStorage) WritesAlone() bool            { return true }
+func (*testStorage) Room() (_, _ int64)           { return math.MaxInt64, math.MaxInt64 }
+func (*testStorage) NeedRoom(int64) (isFull bool) { return false }
+func (*testStorage) IsFull() bool                 { return false }
+func (*testStorage) HasOpenedFull() bool          { return false }
+func (*testStorage) WriteAge() time.Duration      { return 0 }
 
 // Stored makes a snapshot durable behind the member's back, and returns its handle.
 func (s *Store) Stored(tb testing.TB) any {

@@ -75,7 +75,7 @@ func New(cfg Config) actor.Actor {
 // queries, and captures snapshots, in the order of its work.
 type applier struct {
 	Config
-	machine machine.Machine
+	machine *hooks.Machine
 	ctx     actor.Context
 
 	// applied is the last applied index, and term is its term.
@@ -94,9 +94,7 @@ type applier struct {
 	versionFrom node.Index
 	batch       batch
 	hashes      stateHashes
-	// trial has the indices of the commands that are skipped if the machine fails at them.
-	trial hooks.OnTrial
-	// failures are those in trial.Failures.
+	// failures are those in machine.Trial.Failures.
 	failures []hooks.Position
 	// skipQuestions are the indices of a Compare of SubjectSkipped that are not applied yet.
 	skipQuestions []node.Index
@@ -175,6 +173,7 @@ func (a *applier) start() error {
 	if err := a.setMachine(a.newMachine()); err != nil {
 		return err
 	}
+	hooks.Warn(a.Logger.Warn, a.machine.Losses())
 	a.loadFailures()
 	if a.storedIndex > a.LastIndex {
 		return fmt.Errorf("raft: the machine's AppliedIndex is %d, but the member's log ends at "+
@@ -185,32 +184,20 @@ func (a *applier) start() error {
 	return nil
 }
 
-// setMachine finds out what a new machine implements, and reports it to the member.
-func (a *applier) setMachine(m machine.Machine) error {
-	if m == nil {
+// setMachine takes a new machine, and reports it to the member.
+func (a *applier) setMachine(m *hooks.Machine) error {
+	if m.Machine == nil {
 		return errNoMachine
 	}
-	a.machine = m
-	a.batch.machine, _ = m.(machine.BatchMachine)
-	encoder, isEncoder := m.(hooks.Encoder)
-	hasOwnCodec := isEncoder && encoder.HasOwnCodec()
-	if !hasOwnCodec {
-		a.hashes.machine, _ = m.(machine.StateHasher)
+	a.machine, a.batch.machine, a.hashes.machine = m, m.Batch, m.Hasher
+	if m.Durable != nil {
+		a.storedIndex = m.Durable.AppliedIndex()
 	}
-	durable, isDurable := m.(machine.DurableMachine)
-	if isDurable {
-		a.storedIndex = durable.AppliedIndex()
+	a.sessions.DropsData = m.Durable != nil || m.Batch != nil
+	if m.History != nil {
+		m.History.SetHistory(a.History)
 	}
-	a.sessions.DropsData = isDurable || a.batch.machine != nil
-	if reader, ok := m.(hooks.HistoryReader); ok {
-		reader.SetHistory(a.History)
-	}
-	checker, _ := m.(machine.CommandChecker)
-	yielder, _ := m.(hooks.Yielder)
-	a.ctx.Send(a.Member, &Started{
-		Checker: checker, Yielder: yielder, HashesState: a.hashes.machine != nil,
-		HasOwnCodec: hasOwnCodec, IsDurable: isDurable,
-	})
+	a.ctx.Send(a.Member, &Started{m})
 	return nil
 }
 

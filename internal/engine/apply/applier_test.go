@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/engine/subscribe"
@@ -32,7 +33,7 @@ func newApplier() *applier {
 		ChecksumEntries: 4096, IsOutvoted: new(atomic.Bool), IsLeader: new(atomic.Bool),
 		IsHalted: new(atomic.Bool),
 	}).(*applier)
-	a.machine = acceptingMachine{}
+	a.machine = hooks.MachineOf(acceptingMachine{})
 	return a
 }
 

@@ -97,8 +97,8 @@ func (a *applier) applyCommands(commands []machine.Command) (results [][]byte, e
 	if err == nil {
 		return results, nil
 	}
-	durable, isDurable := a.machine.(machine.DurableMachine)
-	if first == last || !isDurable || durable.AppliedIndex() >= first.Index {
+	durable := a.machine.Durable
+	if first == last || durable == nil || durable.AppliedIndex() >= first.Index {
 		return nil, a.applyFailed(first, last, err)
 	}
 	a.Logger.Warn("batch failed; applying its commands one by one",

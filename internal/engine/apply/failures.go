@@ -10,16 +10,16 @@ import (
 // loadFailures reads the notes of earlier starts. Without them, a command is tried again, so an
 // error fails no member.
 func (a *applier) loadFailures() {
-	if a.trial.Failures == nil {
+	if a.machine.Trial.Failures == nil {
 		return
 	}
 	var err error
-	if a.failures, err = a.trial.Failures.Load(); err != nil {
+	if a.failures, err = a.machine.Trial.Failures.Load(); err != nil {
 		a.Logger.Warn("reading the note of failed commands", "error", err)
 	}
 	// A machine that can be replaced gets every trial, so that members with and without a note
 	// decide alike. It has no state yet.
-	if len(a.failures) > 0 && len(a.trial.Indices) > 0 && a.replaceMachine() == nil {
+	if len(a.failures) > 0 && len(a.machine.Trial.Indices) > 0 && a.replaceMachine() == nil {
 		a.failures = nil
 		a.saveFailures()
 	}
@@ -32,7 +32,7 @@ func (a *applier) hasFailedAt(e *node.Entry) bool {
 }
 
 func (a *applier) recordFailure(p hooks.Position) {
-	if a.trial.Failures != nil && !slices.Contains(a.failures, p) {
+	if a.machine.Trial.Failures != nil && !slices.Contains(a.failures, p) {
 		a.failures = append(a.failures, p)
 		a.saveFailures()
 	}
@@ -50,7 +50,7 @@ func (a *applier) dropOutdatedFailures() {
 }
 
 func (a *applier) saveFailures() {
-	if err := a.trial.Failures.Save(a.failures); err != nil {
+	if err := a.machine.Trial.Failures.Save(a.failures); err != nil {
 		a.Logger.Warn("writing the note of failed commands", "error", err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/stats"
@@ -57,8 +56,7 @@ const batchWorkMax = 10 * time.Millisecond
 
 // serveBatch answers the queries of a batch, up to one that needs more than a call of the machine.
 func (a *applier) serveBatch(b *request.Batch) {
-	querier, _ := a.machine.(hooks.SlowQuerier)
-	pager, _ := a.machine.(hooks.Pager)
+	querier, pager := a.machine.SlowQuerier, a.machine.Pager
 	b.Replies = make([]request.Reply, 0, len(b.Payloads))
 	start := stats.Now()
 	for _, payload := range b.Payloads {

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/engine/subscribe"
@@ -78,7 +79,7 @@ func TestTheApplierAnswersEachRequestOnce(t *testing.T) {
 				UnappliedBytesMax: 1 << 30, IsOutvoted: new(atomic.Bool), IsHalted: new(atomic.Bool),
 				IsLeader: new(atomic.Bool),
 			},
-			results: blockChecksum{entries: 1 << 20},
+			results: blockChecksum{entries: 1 << 20}, machine: new(hooks.Machine),
 		}
 		var accepted []acceptance
 		accept := func(first node.Index, term node.Term) {

@@ -3,19 +3,13 @@ package apply
 import (
 	"time"
 
-	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
-// Started: the machine exists. Checker is the machine if it checks commands, or nil.
-type Started struct {
-	Checker     machine.CommandChecker
-	Yielder     hooks.Yielder // or nil
-	HashesState bool
-	HasOwnCodec bool
-	IsDurable   bool
-}
+// Started reports that the machine exists. The member calls only those of its hooks that are safe
+// for concurrent use.
+type Started struct{ Machine *hooks.Machine }
 
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
 func (*Started) IgnoreDeadLetterLogging() {}

@@ -42,7 +42,7 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 	if from := sessions.Suppressed.IdleFrom; from != 0 && from <= meta.Index {
 		a.gap, last.Index = subscribe.Gap{Lo: from, Hi: meta.Index + 1}, from-1
 	}
-	if reader, ok := a.machine.(hooks.HistoryReader); ok {
+	if reader := a.machine.History; reader != nil {
 		reader.BeforeRestore(last)
 	}
 	if !restored.IsKept {
@@ -107,16 +107,13 @@ func (a *applier) replaceMachine() error {
 		return errDurable
 	}
 	fresh := a.newMachine()
-	if reflect.ValueOf(fresh).Comparable() && fresh == a.machine {
+	if reflect.ValueOf(fresh.Machine).Comparable() && fresh.Machine == a.machine.Machine {
 		return errors.New("newMachine has returned the same machine again")
 	}
 	return a.setMachine(fresh)
 }
 
-func (a *applier) isDurable() bool {
-	_, isDurable := a.machine.(machine.DurableMachine)
-	return isDurable
-}
+func (a *applier) isDurable() bool { return a.machine.Durable != nil }
 
 // replay visits the commands in the log from an index up to a snapshot, without those that the
 // snapshot lists as suppressed.

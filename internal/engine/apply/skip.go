@@ -37,15 +37,8 @@ func (s *Skips) All() []node.Index {
 	return s.indices
 }
 
-// newMachine returns a machine in its initial state, and records the indices on trial.
-func (a *applier) newMachine() machine.Machine {
-	m := a.NewMachine()
-	if tried, ok := m.(hooks.OnTrial); ok {
-		a.trial = tried
-		return tried.Machine
-	}
-	return m
-}
+// newMachine returns a machine in its initial state.
+func (a *applier) newMachine() *hooks.Machine { return hooks.MachineOf(a.NewMachine()) }
 
 // skip keeps a command from subscribers, and rejects its requests.
 func (a *applier) skip(index node.Index, id *session.CommandID, s *step) {
@@ -57,7 +50,7 @@ func (a *applier) skip(index node.Index, id *session.CommandID, s *step) {
 
 // skipSetting returns the value of Options.Skip that skips a further index.
 func (a *applier) skipSetting(index string) string {
-	elements := slices.Clone(a.trial.Setting)
+	elements := slices.Clone(a.machine.Trial.Setting)
 	if elements == nil { // the member has only a Config
 		for _, skipped := range a.Skip {
 			elements = append(elements, fmt.Sprintf("%s:%d", a.Group, skipped))
@@ -69,7 +62,7 @@ func (a *applier) skipSetting(index string) string {
 // countBeforeTrial returns the number of entries before the first one that is on trial.
 func (a *applier) countBeforeTrial(entries []node.Entry) int {
 	count := len(entries)
-	for _, index := range a.trial.Indices {
+	for _, index := range a.machine.Trial.Indices {
 		if index >= entries[0].Index {
 			count = int(min(node.Index(count), index-entries[0].Index))
 		}
@@ -186,7 +179,7 @@ func (a *applier) copyState(to *bytes.Buffer) error {
 
 // recallTrials finds the indices on trial that a restored snapshot has skipped, or may have.
 func (a *applier) recallTrials(snapshot node.Index) {
-	for _, index := range a.trial.Indices {
+	for _, index := range a.machine.Trial.Indices {
 		known := &a.sessions.Suppressed
 		if index <= snapshot && (index < known.From || known.Contains(index)) {
 			a.Skips.Add(index)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"time"
 
-	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
@@ -41,8 +40,8 @@ func (s *slowQueries) stop() {
 
 // startSlowQuery reports whether the query is a slow one, which then gets its reply later.
 func (a *applier) startSlowQuery(c *request.Request) bool {
-	querier, ok := a.machine.(hooks.SlowQuerier)
-	if !ok || !querier.IsSlow(c.Payload) {
+	querier := a.machine.SlowQuerier
+	if querier == nil || !querier.IsSlow(c.Payload) {
 		return false
 	}
 	s, r := &a.slow, request.Reply{Index: a.applied}

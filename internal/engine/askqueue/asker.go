@@ -29,7 +29,7 @@ func (a Asker) isGone() bool {
 }
 
 // Limit returns the context that ends a command: its own, or one that is never done.
-func (q *Queue[R]) Limit(own context.Context, a Asker) context.Context {
+func (q *Queue) Limit(own context.Context, a Asker) context.Context {
 	if q.patient.Load() > 0 && a.isGone() {
 		return context.Background()
 	}

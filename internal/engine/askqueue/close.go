@@ -33,10 +33,10 @@ const (
 type Closing struct{ Began, Deadline time.Time }
 
 // Closing returns nil unless Finish has begun with a deadline.
-func (q *Queue[R]) Closing() *Closing { return q.closing.Load() }
+func (q *Queue) Closing() *Closing { return q.closing.Load() }
 
 // Err returns the error of a new command once Finish has begun, and nil before.
-func (q *Queue[R]) Err() error {
+func (q *Queue) Err() error {
 	if q.isClosed.Load() {
 		return notApplied(q.cfg.ErrClosed)
 	}
@@ -44,7 +44,7 @@ func (q *Queue[R]) Err() error {
 }
 
 // Finish rejects all further commands, calls Await, and logs the number of commands that are left.
-func (q *Queue[R]) Finish(ctx context.Context, patience Patience) (left int) {
+func (q *Queue) Finish(ctx context.Context, patience Patience) (left int) {
 	q.isClosed.Store(true)
 	if deadline, ok := ctx.Deadline(); ok {
 		q.closing.Store(&Closing{time.Now(), deadline})
@@ -56,7 +56,7 @@ func (q *Queue[R]) Finish(ctx context.Context, patience Patience) (left int) {
 
 // Await waits for the outcomes of the commands that are accepted so far. It gives up when ctx is
 // done or the commands make no progress, and returns how many have no outcome.
-func (q *Queue[R]) Await(ctx context.Context, patience Patience) (left int) {
+func (q *Queue) Await(ctx context.Context, patience Patience) (left int) {
 	p, shared := q.progress(), allowances.Of(q.cfg.System)
 	goal, progressAt, isPatient := p.Applied+uint64(p.Pending), time.Now(), false
 	defer func() {
@@ -95,7 +95,7 @@ func (q *Queue[R]) Await(ctx context.Context, patience Patience) (left int) {
 }
 
 // progress is that of the client, with the commands that wait here.
-func (q *Queue[R]) progress() Progress {
+func (q *Queue) progress() Progress {
 	waiting := int(q.count.Load()) // first, because commands move from here to the client
 	p := q.client.Progress()
 	p.Pending += waiting

@@ -7,8 +7,8 @@ import (
 )
 
 // A batch is a part of the line. A long line grows and shrinks by batches, and is never copied.
-type batch[R any] struct {
-	commands []Command[R]
+type batch struct {
+	commands []Command
 	begun    time.Time
 	// sent, unless it is nil, is closed when the commands are in flight. No more join the batch.
 	sent chan struct{}
@@ -17,7 +17,7 @@ type batch[R any] struct {
 const batchCommandsMax = 256
 
 // push puts a reserved command at the end of the line.
-func (q *Queue[R]) push(c Command[R]) {
+func (q *Queue) push(c Command) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	last := q.openBatch()
@@ -25,7 +25,7 @@ func (q *Queue[R]) push(c Command[R]) {
 }
 
 // awaitLine waits until the commands that are in line have left it, or ctx is done.
-func (q *Queue[R]) awaitLine(ctx context.Context) {
+func (q *Queue) awaitLine(ctx context.Context) {
 	select {
 	case <-q.markLine():
 	case <-ctx.Done():
@@ -33,7 +33,7 @@ func (q *Queue[R]) awaitLine(ctx context.Context) {
 }
 
 // markLine returns a channel that is closed when the commands that are in line have left it.
-func (q *Queue[R]) markLine() <-chan struct{} {
+func (q *Queue) markLine() <-chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	last := q.openBatch()
@@ -42,7 +42,7 @@ func (q *Queue[R]) markLine() <-chan struct{} {
 }
 
 // openBatch returns a batch with room at the end of the line. The caller holds mu.
-func (q *Queue[R]) openBatch() *batch[R] {
+func (q *Queue) openBatch() *batch {
 	if n := len(q.line); n > 0 {
 		if last := q.line[n-1]; last.sent == nil && len(last.commands) < batchCommandsMax {
 			return last
@@ -51,12 +51,12 @@ func (q *Queue[R]) openBatch() *batch[R] {
 	if !q.isBusy.Swap(true) {
 		go q.run()
 	}
-	q.line = append(q.line, &batch[R]{begun: time.Now()})
+	q.line = append(q.line, &batch{begun: time.Now()})
 	return q.line[len(q.line)-1]
 }
 
 // nextBatch takes the first batch, or returns nil when run is to end.
-func (q *Queue[R]) nextBatch() (first *batch[R]) {
+func (q *Queue) nextBatch() (first *batch) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.line) == 0 {
@@ -69,12 +69,12 @@ func (q *Queue[R]) nextBatch() (first *batch[R]) {
 }
 
 // run sends the commands in line, and waits for room as any goroutine does.
-func (q *Queue[R]) run() {
+func (q *Queue) run() {
 	for b := q.nextBatch(); b != nil; {
 		for i := range b.commands {
 			c := &b.commands[i]
 			q.release(c, q.sendInTurn(c, b.begun))
-			*c = Command[R]{}
+			*c = Command{}
 		}
 		sent := b.sent
 		if b = q.nextBatch(); sent != nil { // in this order, so that its caller finds no line
@@ -84,7 +84,7 @@ func (q *Queue[R]) run() {
 }
 
 // sendInTurn sends the first command in line, which has waited since about some time.
-func (q *Queue[R]) sendInTurn(c *Command[R], since time.Time) error {
+func (q *Queue) sendInTurn(c *Command, since time.Time) error {
 	if c.After != nil {
 		select {
 		case <-c.After:

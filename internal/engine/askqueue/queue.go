@@ -11,28 +11,29 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/raftpb"
 )
 
-// A Client sends the commands of a queue, which have results of type R.
-type Client[R any] interface {
+// A Client sends the commands of a queue.
+type Client interface {
 	// Send puts a command in flight, unless it returns an error. If there is no room, it waits for
 	// some, or without wait returns [raftpb.ErrOverloaded]. It reports failures if Done is nil.
 	// waited is the command's time in the queue.
-	Send(c Command[R], waited time.Duration, wait bool) error
+	Send(c Command, waited time.Duration, wait bool) error
 	// HasRoom reports whether Send would find room for a command.
 	HasRoom(command []byte) bool
 	Progress() Progress
 }
 
 // A Command is an encoded command on its way to the client.
-type Command[R any] struct {
+type Command struct {
 	// Context has the deadline and the trace.
 	Context context.Context
 	Data    []byte
 	// Done gets the outcome exactly once, on any goroutine, and must not block. It may be nil.
-	Done func(R, error)
+	Done func(machine.Result, error)
 	// After, unless it is nil, is closed when the command may be sent.
 	After <-chan struct{}
 	// Asker is zero unless an actor sends the command.
@@ -44,7 +45,7 @@ type Command[R any] struct {
 // About so much memory belongs to a waiting command besides its data, and to its callback.
 const commandBytes, callbackBytes = 64, 256
 
-func (c *Command[R]) size() int64 {
+func (c *Command) size() int64 {
 	if c.Done == nil {
 		return int64(len(c.Data)) + commandBytes
 	}
@@ -64,11 +65,11 @@ type Config struct {
 }
 
 // A Queue has the waiting commands of one client. It is safe for concurrent use.
-type Queue[R any] struct {
+type Queue struct {
 	cfg    Config
-	client Client[R]
+	client Client
 	// upgrade is nil unless each sender has its own order.
-	upgrade  *upgrade[R]
+	upgrade  *upgrade
 	isClosed atomic.Bool
 	// firstSuffix is set before the first command.
 	firstSuffix []byte
@@ -82,43 +83,32 @@ type Queue[R any] struct {
 	isBusy atomic.Bool
 
 	mu   sync.Mutex
-	line []*batch[R] // guarded by mu
+	line []*batch // guarded by mu
 }
 
-// A Holder is embedded in the client, under an unexported name. It gives this module access to the
-// queue through [Of], and adds nothing to the client's API.
-type Holder[R any] struct{ queue *Queue[R] }
-
-func (h Holder[R]) held() *Queue[R] { return h.queue }
-
-// Of returns the queue of a client.
-func Of[R any](client interface{ held() *Queue[R] }) *Queue[R] { return client.held() }
-
-// New returns an empty queue in its holder. It has goroutines only while commands wait.
-func New[R any](client Client[R], cfg Config) Holder[R] {
-	return Holder[R]{&Queue[R]{cfg: cfg, client: client}}
-}
+// New returns an empty queue. It has goroutines only while commands wait.
+func New(client Client, cfg Config) *Queue { return &Queue{cfg: cfg, client: client} }
 
 // Failures returns the place for failures that reach no callback.
-func (q *Queue[R]) Failures() *Failures { return q.cfg.Failures }
+func (q *Queue) Failures() *Failures { return q.cfg.Failures }
 
 // SetFirstSuffix names an end of commands that only the first command of a group needs. Call it
 // before the first command.
-func (q *Queue[R]) SetFirstSuffix(suffix string) { q.firstSuffix = []byte(suffix) }
+func (q *Queue) SetFirstSuffix(suffix string) { q.firstSuffix = []byte(suffix) }
 
 // TrimFirstSuffix returns a command for a group that has applied one.
-func (q *Queue[R]) TrimFirstSuffix(command []byte) []byte {
+func (q *Queue) TrimFirstSuffix(command []byte) []byte {
 	return bytes.TrimSuffix(command, q.firstSuffix)
 }
 
 // Ask sends a command of an actor, now or later. It does not wait, and copies the command's data.
-func (q *Queue[R]) Ask(sender *actor.PID, c Command[R]) {
+func (q *Queue) Ask(sender *actor.PID, c Command) {
 	if err := q.ask(sender, c); err != nil {
 		q.fail(&c, err)
 	}
 }
 
-func (q *Queue[R]) ask(sender *actor.PID, c Command[R]) error {
+func (q *Queue) ask(sender *actor.PID, c Command) error {
 	if err := q.Err(); err != nil {
 		return err
 	}
@@ -142,9 +132,11 @@ func (q *Queue[R]) ask(sender *actor.PID, c Command[R]) error {
 }
 
 // Submit is Send for the one sender that all goroutines are together.
-func (q *Queue[R]) Submit(ctx context.Context, command []byte, done func(R, error)) error {
+func (q *Queue) Submit(
+	ctx context.Context, command []byte, done func(machine.Result, error),
+) error {
 	for q.Err() == nil && ctx.Err() == nil {
-		isHeld, err := q.upgrade.hold(nil, Command[R]{Context: ctx, Data: command, Done: done})
+		isHeld, err := q.upgrade.hold(nil, Command{Context: ctx, Data: command, Done: done})
 		if isHeld {
 			return nil
 		}
@@ -157,8 +149,8 @@ func (q *Queue[R]) Submit(ctx context.Context, command []byte, done func(R, erro
 }
 
 // Send is [Client.Send] after the commands that wait in line.
-func (q *Queue[R]) Send(
-	ctx context.Context, command []byte, done func(R, error), wait bool,
+func (q *Queue) Send(
+	ctx context.Context, command []byte, done func(machine.Result, error), wait bool,
 ) error {
 	if err := q.Err(); err != nil {
 		return err
@@ -175,11 +167,11 @@ func (q *Queue[R]) Send(
 	default:
 		return overloaded("earlier commands of actors wait for room")
 	}
-	return q.client.Send(Command[R]{Context: ctx, Data: command, Done: done}, waited, wait)
+	return q.client.Send(Command{Context: ctx, Data: command, Done: done}, waited, wait)
 }
 
 // reserve counts a command that is going to wait, and copies its data.
-func (q *Queue[R]) reserve(c *Command[R]) error {
+func (q *Queue) reserve(c *Command) error {
 	if total := q.bytes.Add(c.size()); total > q.cfg.BytesMax && total > c.size() {
 		q.bytes.Add(-c.size())
 		return errFull
@@ -190,7 +182,7 @@ func (q *Queue[R]) reserve(c *Command[R]) error {
 }
 
 // release undoes reserve for a command that is in flight, or fails with err.
-func (q *Queue[R]) release(c *Command[R], err error) {
+func (q *Queue) release(c *Command, err error) {
 	if err != nil {
 		q.fail(c, err)
 	}
@@ -198,12 +190,12 @@ func (q *Queue[R]) release(c *Command[R], err error) {
 	q.count.Add(-1)
 }
 
-func (q *Queue[R]) fail(c *Command[R], err error) {
+func (q *Queue) fail(c *Command, err error) {
 	if c.Done == nil {
 		q.cfg.Failures.Report(err)
 		return
 	}
-	c.Done(*new(R), err)
+	c.Done(machine.Result{}, err)
 }
 
 var errFull = overloaded("the waiting commands have reached InFlightBytesMax")

@@ -8,7 +8,7 @@ import (
 // A roomyClient passes each command on at once.
 type roomyClient chan string
 
-func (c roomyClient) Send(command Command[int], _ time.Duration, _ bool) error {
+func (c roomyClient) Send(command Command, _ time.Duration, _ bool) error {
 	c <- string(command.Data)
 	return nil
 }
@@ -18,9 +18,9 @@ func (roomyClient) Progress() Progress  { return Progress{} }
 
 func TestACommandWithRoomDoesNotOvertakeTheLine(t *testing.T) {
 	sent, opened := make(roomyClient, 2), make(chan struct{})
-	q := Of(New(sent, Config{BytesMax: 1 << 10}))
-	q.Ask(nil, Command[int]{Context: t.Context(), Data: []byte("a"), After: opened})
-	q.Ask(nil, Command[int]{Context: t.Context(), Data: []byte("b")})
+	q := New(sent, Config{BytesMax: 1 << 10})
+	q.Ask(nil, Command{Context: t.Context(), Data: []byte("a"), After: opened})
+	q.Ask(nil, Command{Context: t.Context(), Data: []byte("b")})
 	close(opened)
 	if got := <-sent + <-sent; got != "ab" {
 		t.Errorf("got the order %q, want ab", got)

@@ -34,9 +34,9 @@ const checkPause, statusPause = 10 * time.Millisecond, 100 * time.Millisecond
 
 // An upgrade holds the commands that need a newer version than the group has, and the later
 // commands of their senders.
-type upgrade[R any] struct {
+type upgrade struct {
 	Versions
-	queue *Queue[R]
+	queue *Queue
 	// allowed is the highest version of a command that has passed. The group requires that version
 	// from then on, whereas a version that it has only reached may be rolled back.
 	allowed atomic.Uint32
@@ -44,24 +44,24 @@ type upgrade[R any] struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
-	held    []heldCommand[R]
+	held    []heldCommand
 	senders map[*actor.PID]bool // of held
 }
 
-type heldCommand[R any] struct {
-	Command[R]
+type heldCommand struct {
+	Command
 	sender  *actor.PID
 	version uint32
 }
 
 // OrderPerSender lets a command that needs a newer version hold up only its own sender. Call it
 // before the first command.
-func (q *Queue[R]) OrderPerSender(v Versions) {
-	q.upgrade = &upgrade[R]{Versions: v, queue: q, senders: map[*actor.PID]bool{}}
+func (q *Queue) OrderPerSender(v Versions) {
+	q.upgrade = &upgrade{Versions: v, queue: q, senders: map[*actor.PID]bool{}}
 }
 
 // hold takes a command that has to wait, or returns an error if the queue is full. u may be nil.
-func (u *upgrade[R]) hold(sender *actor.PID, c Command[R]) (isHeld bool, err error) {
+func (u *upgrade) hold(sender *actor.PID, c Command) (isHeld bool, err error) {
 	if u == nil || u.allowed.Load() == u.Own {
 		return false, nil
 	}
@@ -78,7 +78,7 @@ func (u *upgrade[R]) hold(sender *actor.PID, c Command[R]) (isHeld bool, err err
 	if len(u.held) == 0 {
 		go u.run()
 	}
-	u.held, u.senders[sender] = append(u.held, heldCommand[R]{c, sender, version}), true
+	u.held, u.senders[sender] = append(u.held, heldCommand{c, sender, version}), true
 	return true, nil
 }
 
@@ -91,7 +91,7 @@ type report struct {
 var errNoLeader = errors.New("no leader has reported the group's version")
 
 // run ends when no command is held.
-func (u *upgrade[R]) run() {
+func (u *upgrade) run() {
 	ctx, cancel := context.WithCancel(u.Running)
 	defer cancel()
 	reports, last := make(chan report), report{err: errNoLeader}
@@ -103,7 +103,7 @@ func (u *upgrade[R]) run() {
 		case <-ctx.Done():
 			last = report{version: u.Own} // the client rejects the commands
 		}
-		var expired []heldCommand[R]
+		var expired []heldCommand
 		expired, hasMore = u.advance(last.version)
 		for i := range expired {
 			u.queue.release(&expired[i].Command, last.explain(expired[i].Context.Err()))
@@ -111,7 +111,7 @@ func (u *upgrade[R]) run() {
 	}
 }
 
-func (u *upgrade[R]) poll(ctx context.Context, reports chan<- report) {
+func (u *upgrade) poll(ctx context.Context, reports chan<- report) {
 	for ctx.Err() == nil {
 		status, err := u.Status(ctx)
 		r := report{version: status.GetGroupVersion()}
@@ -129,12 +129,12 @@ func (u *upgrade[R]) poll(ctx context.Context, reports chan<- report) {
 }
 
 // advance passes the commands that a version allows to the line, and removes the expired ones.
-func (u *upgrade[R]) advance(reached uint32) (expired []heldCommand[R], hasMore bool) {
+func (u *upgrade) advance(reached uint32) (expired []heldCommand, hasMore bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	allowed := u.allowed.Load()
 	clear(u.senders)
-	u.held = slices.DeleteFunc(u.held, func(c heldCommand[R]) bool {
+	u.held = slices.DeleteFunc(u.held, func(c heldCommand) bool {
 		switch {
 		case c.Context.Err() != nil:
 			expired = append(expired, c)

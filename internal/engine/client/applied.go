@@ -12,6 +12,7 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/rafterr"
@@ -44,22 +45,42 @@ const (
 
 // Applied implements raft.Client.Applied.
 func (c *Client) Applied(ctx context.Context, from node.Index) iter.Seq2[machine.Command, error] {
-	group := hooks.GroupOf(ctx)
-	if group == 0 && from > 1 {
-		group = c.groupID.Load()
-	}
+	return c.Commands(ctx, 0, from)
+}
+
+// Commands is Applied in the group with an id. With zero, the client chooses the group.
+func (c *Client) Commands(
+	ctx context.Context, group uint64, from node.Index,
+) iter.Seq2[machine.Command, error] {
+	applied := c.follow(ctx, position{group: group, next: from})
 	return func(yield func(machine.Command, error) bool) {
+		applied(func(a hooks.Applied, err error) bool { return yield(a.Command, err) })
+	}
+}
+
+// Results is Commands with their results, which come from the [hooks.Results] of the members.
+func (c *Client) Results(
+	ctx context.Context, group uint64, from node.Index,
+) iter.Seq2[hooks.Applied, error] {
+	return c.follow(ctx, position{group: group, next: from, withResults: true})
+}
+
+func (c *Client) follow(ctx context.Context, from position) iter.Seq2[hooks.Applied, error] {
+	if from.group == 0 && from.next > 1 {
+		from.group = c.groupID.Load()
+	}
+	return func(yield func(hooks.Applied, error) bool) {
 		follow := c.followShared
 		if c.unusable != nil || async.IsLocal(c.system, c.members[0]) {
 			follow = c.followAlone
 		}
-		start := position{group, from, hooks.ResultOf(ctx) != nil}
-		if next, err := follow(ctx, start, yield); err != nil {
+		next, err := follow(ctx, from, func(a hooks.Applied) bool { return yield(a, nil) })
+		if err != nil {
 			err = fmt.Errorf("raft: receiving applied commands from index %d: %w", next, err)
 			if c.kit != nil {
-				c.kit.interceptor.OnStreamEnd(c.kit.group, err)
+				hooks.KitOf(c.system).OnStreamEnd(process.GroupOf(c.members[0]), err)
 			}
-			yield(machine.Command{}, err)
+			yield(hooks.Applied{}, err)
 		}
 	}
 }
@@ -67,24 +88,28 @@ func (c *Client) Applied(ctx context.Context, from node.Index) iter.Seq2[machine
 // followAlone is [Client.followShared] with a subscription of its own, which needs no further
 // goroutine. For a member in this process, sharing would save nothing.
 func (c *Client) followAlone(
-	ctx context.Context, from position, yield func(machine.Command, error) bool,
+	ctx context.Context, from position, yield func(hooks.Applied) bool,
 ) (next node.Index, err error) {
-	s := appliedStream{
-		client: c, next: from.next, group: from.group, yield: yield, timeout: appliedTimeout,
-		result: hooks.ResultOf(ctx),
-	}
+	s := c.newStream(from)
+	s.yield = yield
 	err = s.run(ctx)
 	return s.next, err
 }
 
+func (c *Client) newStream(from position) *appliedStream {
+	return &appliedStream{
+		client: c, next: from.next, group: from.group, withResults: from.withResults,
+		timeout: appliedTimeout,
+	}
+}
+
 // appliedStream receives applied commands for a loop or a tap. Its fields belong to one goroutine.
 type appliedStream struct {
-	client  *Client
-	yield   func(machine.Command, error) bool
-	timeout time.Duration
-	isEnded bool // the loop was left
-	// result gets that of each command before yield does. If it is nil, the stream has no results.
-	result *[]byte
+	client      *Client
+	yield       func(hooks.Applied) bool
+	timeout     time.Duration
+	isEnded     bool // the loop was left
+	withResults bool
 	// started reports whether the stream goes on after a subscription has started. It may be nil.
 	started func() bool
 
@@ -129,7 +154,7 @@ type appliedSubscription struct {
 	granted, grantedBytes uint64
 }
 
-func (s *appliedStream) position() position { return position{s.group, s.next, s.result != nil} }
+func (s *appliedStream) position() position { return position{s.group, s.next, s.withResults} }
 
 // run subscribes at one member after the other.
 func (s *appliedStream) run(ctx context.Context) error {
@@ -164,7 +189,7 @@ func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume
 	if resume == 0 && !s.present.hasTimedOut {
 		s.absent = append(s.absent, member)
 	}
-	pause := min(appliedPauseMin<<min(s.failures-1, 10), appliedPauseMax)
+	pause := async.Backoff(appliedPauseMin, appliedPauseMax, s.failures-1)
 	if s.isLastCall {
 		pause = 0
 	}
@@ -256,7 +281,7 @@ func (s *appliedStream) stream(
 		case *raftpb.SubscriptionStarted:
 			goesOn = s.onStarted(sub, m)
 		case *raftpb.Applied:
-			if s.result != nil && len(m.Result) == 0 { // a release before 0.6
+			if s.withResults && len(m.Result) == 0 { // a release before 0.6
 				return node.Index(m.Index + 1), nil
 			}
 			goesOn = s.onApplied(sub, m)
@@ -290,14 +315,12 @@ func (s *appliedStream) onApplied(sub *appliedSubscription, m *raftpb.Applied) b
 	sub.number, sub.bytes = m.Number, sub.bytes+m.CreditBytes()
 	s.next, s.group = node.Index(m.Index+1), cmp.Or(s.group, m.GroupId)
 	s.endRound()
-	if s.result != nil {
-		*s.result = m.Result
-	}
-	s.isEnded = !s.yield(machine.Command{
+	command := machine.Command{
 		Index: node.Index(m.Index), Term: node.Term(m.Term),
 		Time: time.Unix(0, m.TimeUnixNano).UTC(),
 		Data: m.Command, Version: m.Version,
-	}, nil)
+	}
+	s.isEnded = !s.yield(hooks.Applied{Command: command, Result: m.Result})
 	if !s.isEnded {
 		sub.grantCredit(s.client.system)
 	}

@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -319,7 +320,8 @@ func TestASlowLoopHoldsAWindowOfCommands(t *testing.T) {
 	defer client.Close()
 	s := &appliedStream{client: client, next: 1, timeout: time.Hour}
 	got, grants, granted := 0, 0, uint64(creditWindow)
-	s.yield = func(command machine.Command, _ error) bool {
+	s.yield = func(a hooks.Applied) bool {
+		command := a.Command
 		if want := fmt.Sprintf("many-%d", got); string(command.Data) != want {
 			t.Errorf("got %q, want %q", command.Data, want)
 		}

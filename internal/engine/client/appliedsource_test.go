@@ -9,8 +9,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/async"
@@ -287,7 +287,8 @@ func TestAppliedLeavesASilentMember(t *testing.T) {
 	var got []node.Index
 	s := &appliedStream{
 		client: c, next: 5, timeout: 5 * time.Millisecond,
-		yield: func(command machine.Command, _ error) bool {
+		yield: func(a hooks.Applied) bool {
+			command := a.Command
 			got = append(got, command.Index)
 			return len(got) < 2
 		},

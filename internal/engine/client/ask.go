@@ -17,7 +17,7 @@ const askTimeout = 5 * time.Second
 // Ask implements raft.Client.Ask.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(machine.Result, error)) {
 	finish, caller := reenter.OrderedCallback(ctx, &c.asks, done)
-	askqueue.Of(c).Ask(ctx.Self(), askqueue.Command[machine.Result]{
+	c.queue.Ask(ctx.Self(), askqueue.Command{
 		Context: tracing.WithMessage(c.askTimeout.Context(), ctx), Data: command,
 		Done: finish, Asker: askqueue.AskerOf(caller),
 	})

@@ -13,10 +13,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// queueHolder is the name under which a client embeds its queue.
-type queueHolder = askqueue.Holder[machine.Result]
+// Queue returns the queue of the client's ordered commands.
+func (c *Client) Queue() *askqueue.Queue { return c.queue }
 
-func (c *Client) newQueue(cfg Config) queueHolder {
+func (c *Client) newQueue(cfg Config) *askqueue.Queue {
 	failures := &askqueue.Failures{Logger: c.logger, Meters: c.system.Config.MetricsProvider}
 	if len(cfg.Members) > 0 {
 		failures.Group = process.GroupOf(cfg.Members[0])
@@ -30,7 +30,7 @@ func (c *Client) newQueue(cfg Config) queueHolder {
 // Shutdown implements raft.Client.Shutdown.
 func (c *Client) Shutdown(ctx context.Context) error {
 	defer c.Close()
-	if left := askqueue.Of(c).Finish(ctx, askqueue.WhileProgress); left > 0 {
+	if left := c.queue.Finish(ctx, askqueue.WhileProgress); left > 0 {
 		return errors.Join(fmt.Errorf("raft: shutting the client down: %w: %d commands are "+
 			"unfinished", raftpb.ErrUnknown, left), ctx.Err())
 	}
@@ -41,7 +41,7 @@ func (c *Client) Shutdown(ctx context.Context) error {
 type orderedSender struct{ client *Client }
 
 func (s orderedSender) Send(
-	command askqueue.Command[machine.Result], waited time.Duration, wait bool,
+	command askqueue.Command, waited time.Duration, wait bool,
 ) error {
 	c, done := s.client, command.Done
 	o := &clientRequest{
@@ -66,7 +66,7 @@ func (s orderedSender) Send(
 
 func (s orderedSender) start(o *clientRequest, command []byte, wait bool) error {
 	if kit := s.client.kit; kit != nil {
-		return kit.startOrdered(o, command, wait)
+		return kit.Start(kitRequest{o, command, wait})
 	}
 	return s.client.start(o, command, wait)
 }
@@ -100,6 +100,6 @@ func (s orderedSender) Progress() askqueue.Progress {
 // reportFailure stands in for the callback of a command that has none.
 func (c *Client) reportFailure(_ machine.Result, err error) {
 	if err != nil {
-		askqueue.Of(c).Failures().Report(err)
+		c.queue.Failures().Report(err)
 	}
 }

@@ -14,6 +14,8 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/askqueue"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/logging"
 	"example.com/raftactor/internal/platform/persystem"
@@ -25,7 +27,6 @@ import (
 // Client implements raft.Client, which documents its promises. The two types share this struct, so
 // an exported field would become public.
 type Client struct {
-	queueHolder
 	system  *actor.ActorSystem
 	members []*actor.PID
 	// unusable is the error of all requests to the group, or nil.
@@ -37,6 +38,8 @@ type Client struct {
 	fenced *destination
 	// stream identifies the ordered commands at the leader if they have no session.
 	stream uint64
+	// queue has the ordered commands that are not in flight yet.
+	queue *askqueue.Queue
 	// asks keeps the callbacks of Ask in order.
 	asks reenter.Order
 	// route is the member that gets the requests: the leader, if it is known. Nil if there are no
@@ -64,7 +67,7 @@ type Client struct {
 	// them between the bubbles of testing/synctest.
 	donePool sync.Pool
 	// kit is nil outside of the test kit.
-	kit *clientKit
+	kit hooks.ClientKit
 }
 
 // New implements raft.NewClient.
@@ -107,12 +110,14 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 	c.proposals = newInflightRequests(c, countMax, bytesMax, !cfg.NoSession && cfg.Term == 0)
 	c.queries = newInflightRequests(c, countMax, bytesMax, false)
 	c.openings = newInflightRequests(c, 1, 0, false)
-	c.queueHolder = c.newQueue(cfg)
-	c.asks.OnUnhandled = askqueue.Of(c).Failures().Report
+	c.queue = c.newQueue(cfg)
+	c.asks.OnUnhandled = c.queue.Failures().Report
 	if c.unusable == nil {
 		c.fenced = c.resolve(c.members[0])
 		c.route.Store(c.fenced)
-		c.kit = newClientKit(c)
+		if kit := hooks.KitOf(system); kit != nil {
+			c.kit = kit.NewClient(process.GroupOf(c.members[0]))
+		}
 	} else {
 		c.members = nil
 	}
@@ -150,7 +155,7 @@ func (c *Client) run(o *clientRequest, command []byte) (r machine.Result, err er
 	o.done = c.donePool.Get().(chan struct{})
 	defer c.donePool.Put(o.done)
 	if c.kit != nil {
-		return c.kit.run(o, command)
+		return c.kit.Run(kitRequest{o, command, true})
 	}
 	if err := c.start(o, command, true); err != nil {
 		return machine.Result{}, err

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/raftpb"
 )
 
@@ -36,7 +35,7 @@ func (f *inflightRequests) judge(o *clientRequest) verdict {
 		return sendNow
 	}
 	deadline, hasDeadline := o.limit().Deadline()
-	closing := askqueue.Of(f.client).Closing()
+	closing := f.client.queue.Closing()
 	if closing != nil && (!hasDeadline || closing.Deadline.Before(deadline)) {
 		// A closing client ends the command, and counts it.
 		waited = min(waited, time.Since(closing.Began))

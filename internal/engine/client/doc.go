@@ -21,7 +21,7 @@
 //   - Commands that cannot finish in time: pace.go, deadlines.go.
 //   - [Client.Applied]: applied.go; its choice of a member: choice.go; loops that share a
 //     subscription: taps.go.
-//   - The faults that raftactortest injects: kit.go.
+//   - What raftactortest may do to a request: kit.go.
 //
 // # Silent members
 //

@@ -92,7 +92,7 @@ type trial struct {
 	*actortest.Chaos
 	seed    uint64
 	weather weather
-	hooks   hooks
+	hooks   testHooks
 	// now counts steps: it is the time of the history.
 	now int64
 	// lastEnd is when an operation has ended last, and calmUntil the tick before which no trouble begins.
@@ -125,8 +125,8 @@ type trial struct {
 	hash   hash.Hash64 // of all events, or nil
 }
 
-// hooks are where a test may plant a mistake. The zero hooks do nothing.
-type hooks struct {
+// testHooks are where a test may plant a mistake. The zero ones do nothing.
+type testHooks struct {
 	// consistency of the reads.
 	consistency raftpb.Consistency
 	// machine makes what a member is given in place of its dictionary.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/platform/async"
 )
 
 // An attempt without a reply may be lost, or only slow, and the client cannot know which. So it
@@ -36,7 +37,7 @@ var settled = new(lateAttempt)
 // patience returns the time for which to wait for a reply, after so many late attempts. usual is
 // the time that the last such reply has taken: if all are slow, repetitions only add load.
 func patience(lateCount uint8, usual time.Duration) time.Duration {
-	return max(min(patienceMin<<min(lateCount, 10), patienceMax), 2*usual)
+	return max(async.Backoff(patienceMin, patienceMax, int(lateCount)), 2*usual)
 }
 
 // isRepeatable reports whether another attempt follows a late one. The machine executes each

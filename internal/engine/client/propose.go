@@ -6,14 +6,13 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
 )
 
 // Propose implements raft.Client.Propose.
 func (c *Client) Propose(ctx context.Context, command []byte) (machine.Result, error) {
-	if err := askqueue.Of(c).Err(); err != nil {
+	if err := c.queue.Err(); err != nil {
 		return machine.Result{}, err
 	}
 	o := &clientRequest{
@@ -26,14 +25,14 @@ func (c *Client) Propose(ctx context.Context, command []byte) (machine.Result, e
 func (c *Client) ProposeAsync(
 	ctx context.Context, command []byte, done func(machine.Result, error),
 ) error {
-	return askqueue.Of(c).Send(ctx, command, done, true)
+	return c.queue.Send(ctx, command, done, true)
 }
 
 // TryProposeAsync implements raft.Client.TryProposeAsync.
 func (c *Client) TryProposeAsync(
 	ctx context.Context, command []byte, done func(machine.Result, error),
 ) error {
-	return askqueue.Of(c).Send(ctx, command, done, false)
+	return c.queue.Send(ctx, command, done, false)
 }
 
 // ProposeFuture implements raft.Client.ProposeFuture.

@@ -4,62 +4,87 @@ import (
 	"bytes"
 	"context"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/share"
 	"example.com/raftactor/internal/querybatch"
 	"example.com/raftactor/node"
 )
+
+// A Query is a request of [Client.Send].
+type Query struct {
+	// Payload belongs to the client from then on.
+	Payload []byte
+	// IsLocal allows a stale state that has reached MinIndex, as [Client.QueryLocal] does.
+	IsLocal  bool
+	MinIndex node.Index
+	// Shared is nil unless the query has several callers.
+	Shared *share.Explainer
+}
+
+// An Answer is the result of a query with its origin.
+type Answer struct {
+	machine.Result
+	Origin Origin
+}
+
+// An Origin is the member that has answered a query. Only that one has the further pages of a large
+// answer.
+type Origin struct {
+	// System is that of the client, which closes Closed at its end.
+	System *actor.ActorSystem
+	Closed <-chan struct{}
+	Member *actor.PID
+	// Group is the id of the member's group, if the query has named it. Otherwise it is zero.
+	Group uint64
+}
 
 // Query implements raft.Client.Query.
 func (c *Client) Query(ctx context.Context, payload []byte) (machine.Result, error) {
 	payload = bytes.Clone(payload)
 	defer c.shared.Exit()
-	if c.shared.Enter(ctx) && c.mayShare(ctx, payload) {
+	if c.shared.Enter(ctx) && c.mayShare(payload) {
 		if r, isDone, err := c.queryShared(ctx, payload); isDone {
 			return r, err
 		}
 	}
-	return c.run(c.newQuery(ctx, payload), nil)
-}
-
-// newQuery returns the request for a linearizable query, which keeps the payload.
-func (c *Client) newQuery(ctx context.Context, payload []byte) *clientRequest {
-	o := &clientRequest{
-		first: request.Request{Kind: request.Query}, inflight: &c.queries, ctx: ctx,
-		payload: payload,
-	}
-	if shared := hooks.SharedRequestOf(ctx); shared != nil {
-		shared.Explain.Store(new(o.failure))
-	}
-	c.expectOrigin(ctx)
-	return o
+	return c.run(c.newQuery(ctx, Query{Payload: payload}), nil)
 }
 
 // QueryLocal implements raft.Client.QueryLocal.
 func (c *Client) QueryLocal(
 	ctx context.Context, payload []byte, minIndex node.Index,
 ) (machine.Result, error) {
-	c.expectOrigin(ctx)
-	return c.run(&clientRequest{
-		first:    request.Request{Kind: request.Query, AllowStale: true, MinIndex: minIndex},
-		inflight: &c.queries, ctx: ctx, payload: bytes.Clone(payload),
-	}, nil)
+	q := Query{Payload: bytes.Clone(payload), IsLocal: true, MinIndex: minIndex}
+	return c.run(c.newQuery(ctx, q), nil)
 }
 
-// expectOrigin records the group that a query is going to name, if its caller wants to know.
-func (c *Client) expectOrigin(ctx context.Context) {
-	if origin := hooks.OriginOf(ctx); origin != nil {
-		origin.Group = c.groupID.Load()
+// Send sends a query in a request of its own, and returns the answer.
+func (c *Client) Send(ctx context.Context, q Query) (Answer, error) {
+	o := c.newQuery(ctx, q)
+	o.origin = &Origin{System: c.system, Closed: c.closed, Group: c.groupID.Load()}
+	result, err := c.run(o, nil)
+	if err != nil {
+		return Answer{}, err
 	}
+	return Answer{result, *o.origin}, nil
 }
 
-// recordOrigin records the member that has answered a query, if its caller wants to know.
+func (c *Client) newQuery(ctx context.Context, q Query) *clientRequest {
+	o := &clientRequest{
+		first:    request.Request{Kind: request.Query, AllowStale: q.IsLocal, MinIndex: q.MinIndex},
+		inflight: &c.queries, ctx: ctx, payload: q.Payload,
+	}
+	if q.Shared != nil {
+		q.Shared.Set(o.failure)
+	}
+	return o
+}
+
+// recordOrigin records the member whose attempt has the answer.
 func (o *clientRequest) recordOrigin(attempt *request.Request, late *lateAttempt) {
-	origin := hooks.OriginOf(o.ctx)
-	if origin == nil {
-		return
-	}
 	for late != nil && late.request != attempt {
 		late = late.earlier
 	}
@@ -69,10 +94,10 @@ func (o *clientRequest) recordOrigin(attempt *request.Request, late *lateAttempt
 	} else {
 		to = o.to
 	}
-	c := o.inflight.client
-	origin.System, origin.Closed, origin.Member = c.system, c.closed, to.pid
-	if to.isLocal || origin.Group != c.groupID.Load() { // the attempt has named none, or another
-		origin.Group = 0
+	o.origin.Member = to.pid
+	// The attempt may have named no group, or another one.
+	if to.isLocal || o.origin.Group != o.inflight.client.groupID.Load() {
+		o.origin.Group = 0
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/share"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -16,13 +17,29 @@ func (c *Client) Ready(ctx context.Context, member *actor.PID) (node.Index, erro
 	return c.askMember(ctx, member, request.Ready)
 }
 
+// ReadyShared is Ready for several callers.
+func (c *Client) ReadyShared(
+	ctx context.Context, member *actor.PID, e *share.Explainer,
+) (node.Index, error) {
+	o := c.newRequestTo(ctx, member, request.Ready)
+	e.Set(o.failure)
+	r, err := c.run(o, nil)
+	return r.Index, err
+}
+
+func (c *Client) newRequestTo(
+	ctx context.Context, member *actor.PID, k request.Kind,
+) *clientRequest {
+	return &clientRequest{
+		first: request.Request{Kind: k}, inflight: &c.queries, ctx: ctx, onlyMember: member,
+	}
+}
+
 // askMember asks only that member.
 func (c *Client) askMember(
 	ctx context.Context, member *actor.PID, k request.Kind,
 ) (node.Index, error) {
-	o := &clientRequest{
-		first: request.Request{Kind: k}, inflight: &c.queries, ctx: ctx, onlyMember: member,
-	}
+	o := c.newRequestTo(ctx, member, k)
 	if member == nil {
 		return 0,
 			fmt.Errorf("raft: %s: the member's PID is nil: %w", o.describe(), raftpb.ErrNotApplied)

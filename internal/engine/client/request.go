@@ -56,8 +56,9 @@ type clientRequest struct {
 	// the first attempt of an ordered command, it is when the client has accepted that.
 	time atomic.Int64
 
-	// reply is written by the goroutine that sets late to settled.
-	reply attemptReply
+	// reply is written by the goroutine that sets late to settled. So is origin, unless it is nil.
+	reply  attemptReply
+	origin *Origin
 	// err is the error of a request that has ended, or nil.
 	err error
 
@@ -116,7 +117,7 @@ func (o *clientRequest) isIdempotent() bool {
 
 // limit returns the context that ends the request.
 func (o *clientRequest) limit() context.Context {
-	return askqueue.Of(o.inflight.client).Limit(o.ctx, o.asker)
+	return o.inflight.client.queue.Limit(o.ctx, o.asker)
 }
 
 // encode sets the payload of a proposal. The sendQueue encodes the command again for another id.
@@ -183,7 +184,7 @@ func (o *clientRequest) OnReply(attempt *request.Request, r request.Reply) {
 		return
 	}
 	o.recordReplyTime(attempt, late)
-	if attempt.Kind == request.Query {
+	if o.origin != nil {
 		o.recordOrigin(attempt, late)
 	}
 	if late != nil {

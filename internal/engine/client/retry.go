@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/raftpb"
 )
@@ -106,7 +107,7 @@ func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *raftpb.Rejected) {
 		w.retry(o)
 	default:
 		hint := int64(time.Duration(rejected.RetryAfterMs) * time.Millisecond / clientTick)
-		ticks := max(min(int64(1)<<o.pauses, pauseTicksMax), hint)
+		ticks := max(async.Backoff[int64](1, pauseTicksMax, int(o.pauses)), hint)
 		o.pauses = min(o.pauses+1, 16)
 		o.time.Store(w.clock.Ticks() + ticks + int64(w.jitter*float64(ticks+1)))
 		w.paused = append(w.paused, o)

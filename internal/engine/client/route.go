@@ -5,7 +5,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
@@ -51,7 +50,7 @@ func (d *destination) send(attempt *request.Request) {
 		m, group, requests := attempt.ToMessage(), d.client.groupID.Load(), d.client.remoteRequests
 		setGroupID(m, group)
 		if p, ok := m.(*raftpb.Propose); ok && group != 0 && group == requests.writtenGroup.Load() {
-			p.Command = askqueue.Of(d.client).TrimFirstSuffix(p.Command)
+			p.Command = d.client.queue.TrimFirstSuffix(p.Command)
 		}
 		d.process.SendUserMessage(d.pid, &actor.MessageEnvelope{
 			Message: m, Sender: requests.add(remoteRequest{attempt, d.pid, group}),

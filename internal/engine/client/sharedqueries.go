@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/share"
 	"example.com/raftactor/internal/querybatch"
@@ -24,12 +23,11 @@ type sharedQueries = share.Queue[[]byte, []request.Reply]
 
 // mayShare reports whether a query may share a request. All concurrent queries must fit into the
 // client's limits, so that none passes another that waits for room.
-func (c *Client) mayShare(ctx context.Context, payload []byte) bool {
+func (c *Client) mayShare(payload []byte) bool {
 	callers, route := c.shared.Callers(), c.route.Load()
 	fits := len(payload) <= sharedBytesMax && callers <= c.queries.countMax &&
 		callers*sharedBytesMax <= c.queries.bytesMax
 	return fits && route != nil && route.isLocal && c.kit == nil && c.worker.isRealTime &&
-		hooks.SharedRequestOf(ctx) == nil && hooks.OriginOf(ctx) == nil &&
 		querybatch.Len(payload) == 0
 }
 
@@ -51,8 +49,10 @@ func (c *Client) queryShared(
 }
 
 // sendShared returns the replies to the first queries, or to none.
-func (c *Client) sendShared(ctx context.Context, payloads [][]byte) []request.Reply {
-	o := c.newQuery(ctx, nil)
+func (c *Client) sendShared(
+	ctx context.Context, payloads [][]byte, e *share.Explainer,
+) []request.Reply {
+	o := c.newQuery(ctx, Query{Shared: e})
 	batch := &request.Batch{Responder: o, Payloads: payloads}
 	for _, payload := range payloads {
 		batch.PayloadBytes += len(payload)

@@ -9,17 +9,27 @@ import (
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 
 // Status implements raft.Client.Status.
 func (c *Client) Status(ctx context.Context, member *actor.PID) (*raftpb.Status, error) {
+	return c.status(ctx, member, &raftpb.GetStatus{Details: true})
+}
+
+// BriefStatus is Status without the latencies, the events and the last snapshot, which are most of
+// its cost.
+func (c *Client) BriefStatus(ctx context.Context, member *actor.PID) (*raftpb.Status, error) {
+	return c.status(ctx, member, &raftpb.GetStatus{})
+}
+
+func (c *Client) status(
+	ctx context.Context, member *actor.PID, request *raftpb.GetStatus,
+) (*raftpb.Status, error) {
 	if member == nil {
 		return nil,
 			fmt.Errorf("raft: requesting a status: the PID is nil: %w", raftpb.ErrNotApplied)
 	}
-	request := &raftpb.GetStatus{Details: !raftstatus.IsBrief(ctx)}
 	status, err := RequestStatus(ctx, c.system, member, request, c.closed)
 	if err != nil {
 		return nil, fmt.Errorf("raft: requesting the status of %s: %w", member.Id, err)

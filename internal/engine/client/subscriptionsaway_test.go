@@ -10,6 +10,7 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
@@ -134,7 +135,8 @@ func TestAppliedFromAnotherSystemHoldsABoundedNumberOfBytes(t *testing.T) {
 	}
 	got := 0
 	s := &appliedStream{client: awayClient(f, 1), next: 1, timeout: appliedTimeout}
-	s.yield = func(command machine.Command, _ error) bool {
+	s.yield = func(a hooks.Applied) bool {
+		command := a.Command
 		if command.Data[0] != byte(got) || len(command.Data) != size {
 			t.Errorf("command %d is one of %d", got, command.Data[0])
 		}

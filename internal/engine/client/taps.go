@@ -5,15 +5,15 @@ import (
 	"slices"
 	"sync"
 
-	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
 // Each loop over [Client.Applied] could have a subscription of its own. But then each command would
 // cross the network once for each loop, and a client with a few watchers would need a wider link
-// than a follower does. So the loops that are at the same index share one subscription, their tap.
-// Two taps merge when they reach the same index, and a loop that falls behind the others leaves.
+// than a follower does (TestClientsShareOneSubscription). So the loops that are at the same index
+// share one subscription, their tap. Two taps merge when they reach the same index, and a loop that
+// falls behind the others leaves.
 
 // taps are the subscriptions of a client at members in other processes. The zero value is empty.
 type taps struct {
@@ -27,7 +27,7 @@ type taps struct {
 type position struct {
 	group uint64
 	next  node.Index
-	// withResults distinguishes the streams of [hooks.WithResult].
+	// withResults distinguishes the streams of [Client.Results].
 	withResults bool
 }
 
@@ -57,11 +57,10 @@ type appliedLoop struct {
 // followShared yields the commands from a position on. It returns the index that follows them, and
 // no error if yield has returned false.
 func (c *Client) followShared(
-	ctx context.Context, from position, yield func(machine.Command, error) bool,
+	ctx context.Context, from position, yield func(hooks.Applied) bool,
 ) (next node.Index, err error) {
 	l := &appliedLoop{position: from, changed: make(chan struct{}, 1)}
 	defer c.taps.leave(l)
-	result := hooks.ResultOf(ctx)
 	for next = from.next; ; {
 		if err := c.endOfLoop(ctx); err != nil {
 			return next, err
@@ -69,10 +68,7 @@ func (c *Client) followShared(
 		a, ok, err := c.taps.take(c, l)
 		switch {
 		case ok:
-			if result != nil {
-				*result = a.Result
-			}
-			if next = a.Command.Index + 1; !yield(a.Command, nil) {
+			if next = a.Command.Index + 1; !yield(a) {
 				return next, nil
 			}
 		case err != nil:
@@ -143,14 +139,8 @@ func (ts *taps) start(c *Client, from position) *tap {
 	ctx, cancel := context.WithCancel(context.Background())
 	t := &tap{room: make(chan struct{}, 1), cancel: cancel, ended: make(chan struct{})}
 	ts.moveTo(t, from)
-	s := appliedStream{client: c, next: from.next, group: from.group, timeout: appliedTimeout}
-	var result []byte
-	if from.withResults {
-		s.result = &result
-	}
-	s.yield = func(command machine.Command, _ error) bool {
-		return ts.deliver(ctx, t, hooks.Applied{Command: command, Result: result}, s.position())
-	}
+	s := c.newStream(from)
+	s.yield = func(a hooks.Applied) bool { return ts.deliver(ctx, t, a, s.position()) }
 	s.started = func() bool {
 		ts.mu.Lock()
 		defer ts.mu.Unlock()

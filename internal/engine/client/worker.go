@@ -87,8 +87,11 @@ type (
 		strandedAttempt *request.Request
 	}
 	// requestDropped: the test kit fails a request without an attempt.
-	requestDropped struct{ *clientRequest }
-	ticksNeeded    struct{}
+	requestDropped struct {
+		*clientRequest
+		cause error
+	}
+	ticksNeeded struct{}
 	// membersNeeded: the client needs the leader, or the members that it was not given.
 	membersNeeded struct{}
 	ticked        struct{}
@@ -177,7 +180,7 @@ func (w *clientWorker) handle(message any) {
 	case attemptStranded:
 		w.onStranded(m.clientRequest, m.strandedAttempt)
 	case requestDropped:
-		w.end(m.clientRequest, errOfKit)
+		w.end(m.clientRequest, m.cause)
 	case ticked:
 		w.onTick(w.clock.Ticks())
 	case membersNeeded:

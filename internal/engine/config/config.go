@@ -8,7 +8,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 	"example.com/raftactor/timer"
@@ -32,6 +34,10 @@ type Config struct {
 	OnStopped func()
 
 	Limits
+
+	// Keeper and Entry are nil unless the library itself has spawned the member.
+	Keeper keeper.Keeper
+	Entry  *registry.Member
 
 	// Only tests set the remaining fields.
 

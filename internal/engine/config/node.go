@@ -3,6 +3,7 @@ package config
 import (
 	"time"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/node"
 )
@@ -33,11 +34,12 @@ func (c Config) NodeConfig() node.Config {
 		UnappliedBytesMax:   c.UnappliedBytesMax, SnapshotEntries: c.SnapshotEntries,
 		RetainEntries: c.RetainEntries, SnapshotBytes: c.SnapshotBytes, RetainBytes: c.RetainBytes,
 	}
-	if _, ok := c.Transport.(node.AddressedTransport); ok { // which reports lost connections
+	transport := hooks.TransportOf(c.Transport)
+	if transport.Addressed != nil { // which reports lost connections
 		n.IdleHeartbeatTicks = c.Ticks(IdleHeartbeatInterval)
 	}
-	if transport, ok := c.Transport.(node.AuthenticatedTransport); ok {
-		n.System = transport.System()
+	if transport.Authenticated != nil {
+		n.System = transport.Authenticated.System()
 	}
 	if len(members) > 0 {
 		n.Bootstrap = node.NewConfiguration(members...)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
@@ -51,7 +52,7 @@ func (c Config) Validate() error {
 				*limit.value)
 		}
 	}
-	if transport, ok := c.Transport.(node.CommandLimiter); ok &&
+	if transport := hooks.TransportOf(c.Transport).Limiter; transport != nil &&
 		full.CommandBytesMax > transport.CommandBytesMax() {
 		fault("CommandBytesMax is %d, but the transport carries commands of at most %d bytes: "+
 			"lower it, or raise the transport's limit", full.CommandBytesMax,
@@ -75,7 +76,7 @@ func (c Config) Validate() error {
 
 // CheckAddress returns an error if the transport cannot use the address.
 func (c Config) CheckAddress(address string) error {
-	if checker, ok := c.Transport.(node.AddressValidator); ok {
+	if checker := hooks.TransportOf(c.Transport).Validator; checker != nil {
 		return checker.CheckAddress(address)
 	}
 	return nil
@@ -83,8 +84,8 @@ func (c Config) CheckAddress(address string) error {
 
 // CheckFounderAddresses compares the configuration with the transport. It returns all faults.
 func (c Config) CheckFounderAddresses() error {
-	transport, ok := c.Transport.(node.AddressedTransport)
-	if !ok || len(c.Members) == 0 {
+	transport := hooks.TransportOf(c.Transport).Addressed
+	if transport == nil || len(c.Members) == 0 {
 		return nil
 	}
 	var faults []error

@@ -16,7 +16,6 @@ import (
 type addressBook struct {
 	*core
 
-	link node.Link
 	// unreachable are the members to which the transport has no connection.
 	unreachable []node.ID
 	// disconnected is node.Fitness.Disconnected. Unlike unreachable, it also follows
@@ -61,8 +60,8 @@ func (b *addressBook) reachesLeader() bool {
 
 // ownChange returns the request that records the address of this member if it has moved, or nil.
 func (b *addressBook) ownChange() *request.Request {
-	transport, hasAddress := b.cfg.Transport.(node.AddressedTransport)
-	if !hasAddress || !b.isIn(b.node.Configuration()) || b.node.Leader() == node.None ||
+	transport := b.network.Addressed
+	if transport == nil || !b.isIn(b.node.Configuration()) || b.node.Leader() == node.None ||
 		b.addressOf(b.cfg.ID) == transport.Address() {
 		return nil
 	}
@@ -134,19 +133,13 @@ func (b *addressBook) configureLink() {
 	b.linked = c.Members
 	b.link.Configure(c)
 	b.updateConnectivity()
-	transport, hasAddress := b.cfg.Transport.(node.AddressedTransport)
+	transport := b.network.Addressed
 	own, isMember := c.Member(b.cfg.ID)
-	b.hasMoved = hasAddress && isMember && own.Address != transport.Address()
-}
-
-// A connectivityLink is a [node.Link] that knows the connections to the other members' processes.
-type connectivityLink interface {
-	Disconnected() uint64
-	Listening() uint64
+	b.hasMoved = transport != nil && isMember && own.Address != transport.Address()
 }
 
 func (b *addressBook) updateConnectivity() {
-	if link, ok := b.link.(connectivityLink); ok {
+	if link := b.ownLink; link != nil {
 		b.disconnected, b.listening.Members = link.Disconnected(), link.Listening()
 	}
 }

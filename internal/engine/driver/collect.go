@@ -25,16 +25,10 @@ const collectingWriteMax = 2 * time.Millisecond
 // they are also half of the open ones.
 const collectedMin = 8
 
-// A batchingStorage writes the records of its members in batches, as that of package persist does.
-type batchingStorage interface {
-	// WritesAlone reports whether the latest batch had the records of only one member.
-	WritesAlone() bool
-}
-
 // beginTurn decides whether the commands of this turn wait for the next batch.
 func (d *dispatcher) beginTurn() {
-	storage, isBatching := d.storage.(batchingStorage)
-	d.leadsAlone = d.node.Role() == node.Leader && isBatching && storage.WritesAlone()
+	shared := d.disk.Shared
+	d.leadsAlone = d.node.Role() == node.Leader && shared != nil && shared.WritesAlone()
 	if !d.leadsAlone {
 		d.gatherer.stop()
 	}

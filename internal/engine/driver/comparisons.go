@@ -42,7 +42,6 @@ type comparisons struct {
 	onSender func(node.ID, *node.ResultChecksum)
 
 	// machine is nil until the applier has started. hasHashFailed is about the last attempt.
-	machine       *apply.Started
 	hasHashFailed bool
 	states, skips []*ownValue
 	// early are the values of other members for which this one has none yet.
@@ -85,12 +84,7 @@ type peerValue struct {
 }
 
 // onStarted records what the machine can do.
-func (c *comparisons) onStarted(machine *apply.Started) {
-	c.machine = machine
-	c.reviewVerdict()
-}
-
-func (c *comparisons) hashesState() bool { return c.machine != nil && c.machine.HashesState }
+func (c *comparisons) hashesState() bool { return c.machine != nil && c.machine.Hasher != nil }
 
 func (c *comparisons) canHash() bool { return c.hashesState() && !c.hasHashFailed }
 

@@ -33,10 +33,10 @@ func (r *raftActor) handleControl(message any) {
 	case *node.ResultChecksum:
 		r.results.shareResults(m)
 	case *apply.Started:
-		r.validator.hasMachine, r.validator.checker = true, m.Checker
-		r.yielding.machine = m.Yielder
-		r.comparisons.onStarted(m)
-		if !m.IsDurable { // after a crash, a durable machine must not be ahead of the log
+		r.machine = m.Machine
+		r.comparisons.reviewVerdict()
+		// After a crash, a durable machine must not be ahead of the log.
+		if r.machine.Durable == nil {
 			r.step(&node.ApplyUnsynced{})
 		}
 	case *apply.Found:

@@ -7,10 +7,11 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -25,7 +26,18 @@ type core struct {
 	mailbox *mailbox.Mailbox
 	storage node.Storage
 	keeper  keeper.Keeper // or nil
-	listed  persystem.Member
+	// disk and network are the optional abilities of storage and of cfg.Transport. They are
+	// constant, so any goroutine reads them.
+	disk    hooks.Storage
+	network hooks.Transport
+	// link is set at the start. ownLink has its optional abilities, or is nil.
+	link    node.Link
+	ownLink hooks.Link
+	// entry lists the member in its actor system. It is nil before the start, and under a
+	// scheduler.
+	entry *registry.Member
+	// machine is nil until the applier has created it. Use only what is safe for concurrent use.
+	machine *hooks.Machine
 	// node is for reading. A part that has events for it is handed the raft actor's step.
 	node *node.Node
 	// clock counts the handled ticks.

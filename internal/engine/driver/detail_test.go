@@ -7,6 +7,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/raftpb"
 )
 
@@ -18,7 +19,9 @@ func (e *echo) Apply(c machine.Command) ([]byte, error) {
 	return c.Data, err
 }
 
-func (*echo) SplitResult(whole []byte) (result, detail []byte) {
+func (*echo) SetHooks(h *hooks.Machine) { h.SplitResult = splitAtBar }
+
+func splitAtBar(whole []byte) (result, detail []byte) {
 	if k := bytes.IndexByte(whole, '|'); k >= 0 {
 		return whole[:k], whole[k:]
 	}

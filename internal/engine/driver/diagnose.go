@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/raftstatus"
@@ -76,7 +77,9 @@ const absentMemberAdvice = "a member that is down may count as not upgraded: sta
 const applyLagMax = 1 << 16
 
 // statusProblems returns the problems that a status shows.
-func statusProblems(c config.Config, s *raftpb.Status) (found []*raftpb.Problem) {
+func statusProblems(
+	c config.Config, t hooks.Transport, s *raftpb.Status,
+) (found []*raftpb.Problem) {
 	add := func(kind raftpb.Problem_Kind, member uint64, format string, args ...any) {
 		found = append(found, newProblem(kind, member, format, args...))
 	}
@@ -91,8 +94,8 @@ func statusProblems(c config.Config, s *raftpb.Status) (found []*raftpb.Problem)
 			"this member has version %d, and the group has version %d until all members are "+
 				"upgraded; %s", s.Version, s.GroupVersion, absentMemberAdvice)
 	}
-	if transport, ok := c.Transport.(node.ProblemReporter); ok {
-		for _, problem := range transport.Problems() {
+	if t.Reporter != nil {
+		for _, problem := range t.Reporter.Problems() {
 			add(raftpb.Problem_TRANSPORT, 0, "%s", problem)
 		}
 	}
@@ -192,12 +195,13 @@ const commitStallTimeouts = 8
 // lateLeaderProblems returns the problem of a member whose commands would get no reply in time,
 // because they do not reach the leader, or the leader does not commit or apply them.
 func lateLeaderProblems(
-	c config.Config, s *raftpb.Status, commitDelay, leaderDelay time.Duration,
+	c config.Config, network hooks.Network, s *raftpb.Status,
+	commitDelay, leaderDelay time.Duration,
 ) []*raftpb.Problem {
 	isReported := func(p *raftpb.Problem) bool {
 		return p.Kind == raftpb.Problem_REPLICATION_STALLED
 	}
-	switch sendDelay := delayToLeader(c, s); {
+	switch sendDelay := delayToLeader(network, s); {
 	case slices.ContainsFunc(s.Problems, isReported):
 	case sendDelay/commitStallTimeouts >= c.ElectionTimeout:
 		return []*raftpb.Problem{newProblem(raftpb.Problem_REPLICATION_STALLED, s.Leader,
@@ -234,19 +238,12 @@ func awaitedVoterProblems(
 		"commands wait until member %d has caught up: %s", voter, progress)}
 }
 
-// A delayReporter is the transport of package raftremote.
-type delayReporter interface {
-	// Delay returns the time for which the messages of a group wait before they leave for an
-	// address.
-	Delay(group, address string) time.Duration
-}
-
 // delayToLeader returns the time for which a command from this process waits for the connection.
-func delayToLeader(c config.Config, s *raftpb.Status) time.Duration {
-	if transport, ok := c.Transport.(delayReporter); ok && s.Leader != s.Id {
+func delayToLeader(network hooks.Network, s *raftpb.Status) time.Duration {
+	if network != nil && s.Leader != s.Id {
 		for _, m := range s.Members {
 			if m.Id == s.Leader {
-				return transport.Delay(s.Group, m.Address)
+				return network.Delay(s.Group, m.Address)
 			}
 		}
 	}

@@ -42,7 +42,7 @@ func (r *diskRefusal) update() {
 	cause := node.None
 	if r.node.Role() == node.Leader {
 		cause = r.room.fullFollower()
-		r.notifyFollowers(cause != node.None || isDiskFull(r.storage))
+		r.notifyFollowers(cause != node.None || r.isDiskFull())
 	} else if r.isRefusing {
 		r.isRefusing = r.term == r.node.Term() && r.ticksSinceNotice() <= r.cfg.Ticks(noticeLife)
 		if r.isRefusing {

@@ -9,32 +9,16 @@ import (
 	"syscall"
 	"time"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
-// A limitedStorage knows the room on its disk, as that of package persist does.
-type limitedStorage interface {
-	// Room returns the bytes of the commands that the member may accept now, from clients and from
-	// its leader.
-	Room() (proposedBytes, replicatedBytes int64)
-	// NeedRoom has the store make room for a command, and reports whether it has given up.
-	NeedRoom(bytes int64) (isFull bool)
-	// IsFull reports whether the store refuses commands until an operator makes room.
-	IsFull() bool
-	// HasOpenedFull reports whether the store has had no room since it was opened. Commands wait
-	// while it tries to make some, but a restart must not look like a repair.
-	HasOpenedFull() bool
-}
-
 // isDiskFull reports whether a member refuses commands for lack of room. It is safe for concurrent
 // use, and waits for nothing.
-func isDiskFull(storage node.Storage) bool {
-	limited, isLimited := storage.(limitedStorage)
-	return isLimited && limited.IsFull()
-}
+func (c *core) isDiskFull() bool { return c.disk.Shared != nil && c.disk.Shared.IsFull() }
 
 // diskRoom keeps commands from filling the disks of a group, because a write without room holds up
 // the member. The leader accepts a command only if its own disk has room, and those of a majority.
@@ -95,10 +79,10 @@ var makingRoom = reject.Overloaded("a disk has little room: its store is making 
 
 // take takes the room for a command at the leader, or returns its rejection.
 func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
-	storage, isLimited := d.storage.(limitedStorage)
+	storage := d.disk.Shared
 	if isFirstOfTurn {
 		d.ownBytes, d.majorityBytes = math.MaxInt64, d.majorityRoom()
-		if isLimited {
+		if storage != nil {
 			d.ownBytes, _ = storage.Room()
 		}
 	}
@@ -204,7 +188,7 @@ func (d *diskRoom) isFull(r roomReport) bool {
 // fullMembers returns the members whose disks this leader knows to be full. Each message to such a
 // follower renews its report.
 func (d *diskRoom) fullMembers() (full []node.ID) {
-	if isDiskFull(d.storage) {
+	if d.isDiskFull() {
 		full = append(full, d.cfg.ID)
 	}
 	for id, report := range d.reports {
@@ -251,7 +235,7 @@ func (d *diskRoom) onPeer(from node.ID, room *node.DiskRoom) {
 // report sends the room of this member to its leader, which lacks wantedBytes, or zero.
 func (d *diskRoom) report(leader node.ID, wantedBytes int64) {
 	room := &node.DiskRoom{FreeBytes: ampleBytes, HasDropped: d.shortage.bytes > 0}
-	if storage, isLimited := d.storage.(limitedStorage); isLimited {
+	if storage := d.disk.Shared; storage != nil {
 		room.FreeBytes = d.freeBytes(storage)
 		wantedBytes = max(wantedBytes, d.shortage.bytes)
 		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes) || storage.IsFull()
@@ -261,7 +245,7 @@ func (d *diskRoom) report(leader node.ID, wantedBytes int64) {
 }
 
 // freeBytes returns the room of this follower for new commands, which come after dropped ones.
-func (d *diskRoom) freeBytes(storage limitedStorage) int64 {
+func (d *diskRoom) freeBytes(storage hooks.SharedStorage) int64 {
 	if d.shortage.bytes > 0 {
 		return 0
 	}
@@ -271,8 +255,8 @@ func (d *diskRoom) freeBytes(storage limitedStorage) int64 {
 
 // allows reports whether the node may get a message.
 func (d *diskRoom) allows(message node.Message) bool {
-	storage, isLimited := d.storage.(limitedStorage)
-	if !isLimited || message.Head().Term < d.node.Term() {
+	storage := d.disk.Shared
+	if storage == nil || message.Head().Term < d.node.Term() {
 		return true
 	}
 	switch m := message.(type) {
@@ -287,7 +271,7 @@ func (d *diskRoom) allows(message node.Message) bool {
 
 // onLeader keeps the leader informed. The room also changes while the group is idle, because other
 // groups and programs use the disk.
-func (d *diskRoom) onLeader(storage limitedStorage, h *node.Header) {
+func (d *diskRoom) onLeader(storage hooks.SharedStorage, h *node.Header) {
 	if d.term != h.Term {
 		d.term, d.reportedBytes = h.Term, ampleBytes
 		d.endShortage()
@@ -308,7 +292,7 @@ func (d *diskRoom) onLeader(storage limitedStorage, h *node.Header) {
 
 // allowsEntries drops entries that do not fit, and all later ones until there is room. The node
 // would reject the later ones, and the leader would then repeat them all in each round trip.
-func (d *diskRoom) allowsEntries(storage limitedStorage, m *node.AppendEntries) bool {
+func (d *diskRoom) allowsEntries(storage hooks.SharedStorage, m *node.AppendEntries) bool {
 	last := d.storage.Log().LastIndex()
 	if m.PrevIndex > last {
 		return d.shortage.bytes == 0
@@ -346,7 +330,7 @@ func (d *diskRoom) rejectRead(c *request.Request, index node.Index) *raftpb.Reje
 		return nil
 	}
 	const format = "member %d is behind, because its disk is full: read at another member, or %s"
-	if c.Kind == request.Ready && isDiskFull(d.storage) {
+	if c.Kind == request.Ready && d.isDiskFull() {
 		return reject.New(raftpb.Code_NO_SPACE, raftpb.Outcome_NOT_APPLIED, format, d.cfg.ID,
 			noSpaceRemedy)
 	}
@@ -358,8 +342,8 @@ func (d *diskRoom) rejectRead(c *request.Request, index node.Index) *raftpb.Reje
 // snapshots are tried only if they may fit. Otherwise the leader would fill the disk again and
 // again. The first attempt is made in any case, because a file system may compress.
 func (d *diskRoom) allowsSnapshot(chunk *node.SnapshotChunk) bool {
-	storage, isLimited := d.storage.(limitedStorage)
-	if !isLimited {
+	storage := d.disk.Shared
+	if storage == nil {
 		return true
 	}
 	_, d.roomBeforeSnapshot = storage.Room()
@@ -372,8 +356,8 @@ func (d *diskRoom) allowsSnapshot(chunk *node.SnapshotChunk) bool {
 
 // onSnapshotFailed handles a snapshot that this member could not receive.
 func (d *diskRoom) onSnapshotFailed(m *node.InstallSnapshot, err error) {
-	storage, isLimited := d.storage.(limitedStorage)
-	if !isLimited || !isNoSpace(err) {
+	storage := d.disk.Shared
+	if storage == nil || !isNoSpace(err) {
 		return
 	}
 	_, room := storage.Room()

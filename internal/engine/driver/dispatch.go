@@ -133,7 +133,7 @@ func (d *dispatcher) versionRejection(c *request.Request) *raftpb.Rejected {
 // or for earlier requests.
 func (d *dispatcher) mustWait(c *request.Request) bool {
 	switch needsLeader := c.Class() != request.Administration && !c.AllowStale || c.IsForLeader(); {
-	case (c.Kind == request.Propose || c.AllowStale) && !d.validator.hasMachine,
+	case (c.Kind == request.Propose || c.AllowStale) && d.machine == nil,
 		c.Kind == request.Propose && d.isCollecting:
 		return true
 	case needsLeader && !d.addresses.reachesLeader():
@@ -153,7 +153,7 @@ func (d *dispatcher) dispatchWaiting() {
 	status := d.node.Status()
 	state := waitState{
 		clock: d.clock, term: status.Term, commit: status.Commit,
-		isStarted: d.validator.hasMachine, isCollecting: d.isCollecting,
+		isStarted: d.machine != nil, isCollecting: d.isCollecting,
 	}
 	if d.addresses.reachesLeader() {
 		state.leader = status.Leader
@@ -183,7 +183,7 @@ func (d *dispatcher) dispatchWaiting() {
 // waitCause returns the reason why requests wait.
 func (d *dispatcher) waitCause() string {
 	switch {
-	case !d.validator.hasMachine:
+	case d.machine == nil:
 		return "newMachine has not returned"
 	case d.node.Leader() == node.None:
 		return d.rejecter.notLeader().Detail

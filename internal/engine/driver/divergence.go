@@ -127,7 +127,7 @@ func (s *results) reportDivergence(theirs memberSum, c *node.ResultChecksum) {
 	s.differing = append(s.differing, theirs)
 	causes := "a machine is not deterministic, the members run different versions of it, or a " +
 		"result is encoded in a random order"
-	if s.comparisons.machine.HasOwnCodec {
+	if s.machine.HasOwnCodec {
 		causes = "a likely cause is Options.Codec, which must encode equal results as equal " +
 			"bytes in all processes, as gob does not; otherwise " + causes
 	}

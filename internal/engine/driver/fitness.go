@@ -114,7 +114,7 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 		return node.ConditionStalled, causeDiskStalled
 	case machine >= machineLimit:
 		return node.ConditionStalled, causeMachineStalled
-	case isDiskFull(f.storage):
+	case f.isDiskFull():
 		return node.ConditionStalled, causeDiskFull
 	case f.isOutvoted.Load():
 		return node.ConditionStalled, causeDiverged

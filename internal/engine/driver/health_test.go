@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -221,7 +222,8 @@ func TestProblemsAreThoseOfTheStatus(t *testing.T) {
 					want = []raftpb.Problem_Kind{test.want}
 				}
 				var got []raftpb.Problem_Kind
-				for _, p := range append(statusProblems(c, s), handlerProblems(s.Queues)...) {
+				found := statusProblems(c, hooks.Transport{}, s)
+				for _, p := range append(found, handlerProblems(s.Queues)...) {
 					got = append(got, p.Kind)
 				}
 				if !slices.Equal(got, want) {
@@ -230,7 +232,8 @@ func TestProblemsAreThoseOfTheStatus(t *testing.T) {
 			}
 		})
 	}
-	if got := statusProblems(c, &raftpb.Status{Leader: 1, Queues: &raftpb.Queues{}}); len(got) > 0 {
+	healthy := &raftpb.Status{Leader: 1, Queues: &raftpb.Queues{}}
+	if got := statusProblems(c, hooks.Transport{}, healthy); len(got) > 0 {
 		t.Errorf("got %v", got)
 	}
 }

@@ -3,6 +3,7 @@ package driver
 import (
 	"time"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/mailbox"
@@ -27,6 +28,8 @@ type connectivityChanged struct{}
 
 func (connectivityChanged) IgnoreDeadLetterLogging() {}
 
+var _ hooks.Receiver = peerReceiver{}
+
 // A peerReceiver puts the messages from the transport into the mailbox.
 type peerReceiver struct {
 	mailbox     *mailbox.Mailbox
@@ -36,7 +39,7 @@ type peerReceiver struct {
 }
 
 // HasDisk reports whether the member's log outlives its process.
-func (i peerReceiver) HasDisk() bool { return !isInMemory(i.status.storage) }
+func (i peerReceiver) HasDisk() bool { return !i.status.disk.IsInMemory }
 
 // HadDisk leaves the judgement to the keeper, which knows whether the memory was a choice.
 func (i peerReceiver) HadDisk() {

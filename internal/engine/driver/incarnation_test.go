@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/actor/machine"
@@ -16,8 +15,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// An idleKeeper is a parent like that of a Value, but takes no steps.
-type idleKeeper struct{ actor.SpawnerContext }
+// An idleKeeper stands in for that of a Value, and takes no steps.
+type idleKeeper struct{}
 
 func (idleKeeper) OnEvent(any)                               {}
 func (idleKeeper) Problems(*raftpb.Status) []*raftpb.Problem { return nil }
@@ -32,17 +31,11 @@ func (idleKeeper) Screen(keeper.Arrival) keeper.Admission { return keeper.Admit 
 
 func TestOutdatedStorageNeedsAPersonOnlyWithoutAKeeper(t *testing.T) {
 	for name, c := range map[string]struct {
-		parent         func(actor.SpawnerContext) actor.SpawnerContext
+		keeper         keeper.Keeper
 		record, advice string
 	}{
-		"Spawn": {
-			func(root actor.SpawnerContext) actor.SpawnerContext { return root },
-			"[ERROR] raft: storage outdated", "have the leader remove member 3",
-		},
-		"Open": {
-			func(root actor.SpawnerContext) actor.SpawnerContext { return idleKeeper{root} },
-			"[WARN]  raft: storage outdated", "returns by itself",
-		},
+		"Spawn": {nil, "[ERROR] raft: storage outdated", "have the leader remove member 3"},
+		"Open":  {idleKeeper{}, "[WARN]  raft: storage outdated", "returns by itself"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
@@ -50,7 +43,9 @@ func TestOutdatedStorageNeedsAPersonOnlyWithoutAKeeper(t *testing.T) {
 			f.Stop(3)
 			logTo(f, &out, hclog.Warn)
 			newMachine := func() machine.Machine { return &actortest.Journal{} }
-			pid, err := Spawn(c.parent(f.System.Root), f.Config(3), newMachine)
+			cfg := f.Config(3)
+			cfg.Keeper = c.keeper
+			pid, err := Spawn(f.System.Root, cfg, newMachine)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -10,12 +10,13 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/event"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/engine/ticker"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -72,7 +73,9 @@ func (r *raftActor) start(ctx actor.Context) {
 		r.fail(fmt.Errorf("raft: joining the transport: %w", err))
 		return
 	}
-	r.outbox.link, r.addresses.link = link, link
+	own, losses := hooks.LinkOf(r.cfg.Transport, link)
+	hooks.Warn(r.logger.Warn, append(r.storageLosses, losses...))
+	r.link, r.ownLink = link, own
 	r.addresses.configureLink()
 	r.removalDetector.updateMembership(0)
 	r.feed.start(&r.children, r.newMachine)
@@ -107,6 +110,7 @@ func (r *raftActor) open() error {
 		return errors.Join(fmt.Errorf("raft: starting the member: %w", err), storage.Close())
 	}
 	r.storage, r.node = storage, n
+	r.disk, r.storageLosses = hooks.StorageOf(storage)
 	r.held.stats = &r.stats
 	r.held.onSynced = func(seq uint64, err error) {
 		var at time.Duration
@@ -140,8 +144,8 @@ func (r *raftActor) fail(err error) {
 			r.cfg.OnFailure(err)
 		}()
 	}
-	if link, ok := r.outbox.link.(interface{ RecordFailure(error) }); ok {
-		link.RecordFailure(err) // for requests from other systems
+	if r.ownLink != nil {
+		r.ownLink.RecordFailure(err)
 	}
 	r.disconnect()
 	r.children.ctx.Stop(r.children.ctx.Self())
@@ -178,8 +182,8 @@ func (r *raftActor) disconnect() {
 	r.ticks.stop()
 	r.dispatcher.wakeAt(0)
 	r.relay.close()
-	if r.outbox.link != nil {
-		r.outbox.link.Leave()
+	if r.link != nil {
+		r.link.Leave()
 	}
 	r.removalDetector.stop()
 	r.admitted.stop()
@@ -192,7 +196,7 @@ func (r *raftActor) close() {
 			r.logger.Error("closing the storage", "error", err)
 		}
 	}
-	persystem.GroupsOf(r.system).Remove(&r.listed)
+	r.endState(registry.Spawned)
 	r.notify(keeper.Stopped{Self: r.children.ctx.Self()})
 	r.feed.runner.Close()
 	r.children.stopMeter()
@@ -222,14 +226,14 @@ func awaitClosed(done <-chan struct{}, timeout time.Duration) {
 // mayLeadAtOnce reports whether the member may campaign when it starts. A lone founder on a network
 // waits for an election timeout, because members of an existing group may contact it.
 func (r *raftActor) mayLeadAtOnce() bool {
-	_, isNetwork := r.cfg.Transport.(node.AddressedTransport)
+	isNetwork := r.network.Addressed != nil
 	return !isNetwork || r.node.Status().LastIndex > 1 || r.node.Configuration().VoterCount() != 1
 }
 
 // reportToKit makes the member known to the test kit, if it runs in a process of that kit.
 func (r *raftActor) reportToKit() {
-	if kit := persystem.InterceptorOf(r.system); kit != nil {
-		kit.OnRaftActor(persystem.RaftActor{
+	if kit := hooks.KitOf(r.system); kit != nil {
+		kit.OnRaftActor(hooks.RaftActor{
 			Group: r.cfg.Group, PID: r.self, IsSpawned: r.keeper == nil,
 			Compact: func(through uint64) { r.snapshots.onCompactionNeeded(node.Index(through)) },
 		})

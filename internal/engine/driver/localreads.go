@@ -17,10 +17,9 @@ import (
 // names the cause, and lets a client in another process try the next member.
 type localReads struct {
 	*core
-	validator *validator
-	catchUp   *catchUp
-	feed      *applierFeed
-	standing  *standing
+	catchUp  *catchUp
+	feed     *applierFeed
+	standing *standing
 
 	// hasBegun: the member has had a state to show. Its later states are newer.
 	hasBegun bool
@@ -35,8 +34,11 @@ func (l *localReads) check(c *request.Request) *raftpb.Rejected {
 	if !c.AllowStale {
 		return nil
 	}
-	reader, ok := l.validator.checker.(hooks.LocalReader)
-	if !ok || !reader.IsLocalRead(c.Payload) {
+	if l.machine == nil {
+		return nil
+	}
+	reader := l.machine.LocalReader
+	if reader == nil || !reader.IsLocalRead(c.Payload) {
 		return nil
 	}
 	if exclusion := l.standing.exclusion; exclusion != nil {

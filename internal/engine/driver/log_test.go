@@ -206,7 +206,7 @@ func TestRecordsKeepTheirTimeWithSlog(t *testing.T) {
 		t.Fatal("nothing was logged")
 	}
 	for _, r := range records {
-		if source := r.Source(); r.Time.After(before) || source == nil || !strings.Contains(source.File, "actor/") ||
+		if source := r.Source(); r.Time.After(before) || source == nil || !strings.Contains(source.File, "engine/") ||
 			strings.Contains(source.File, "memberlog") {
 			t.Errorf("%q has the time %v, behind %v, and is of %v", r.Message, r.Time, before, source)
 		}

@@ -11,7 +11,6 @@ type outbox struct {
 	*core
 	addresses *addressBook
 
-	link         node.Link
 	peerMessages peerMessages
 }
 
@@ -71,18 +70,11 @@ func (o *outbox) sendTo(peer node.ID, address string, e *node.PeerEnvelope) {
 	o.link.Send(peer, address, e)
 }
 
-// A queuedLink is a link with a queue, as that of package raftremote is.
-type queuedLink interface {
-	// ChunkRoom returns the size of the largest chunk that the queue to a member takes now, or
-	// zero.
-	ChunkRoom(to node.ID, address string) int
-}
-
 // chunkRoom returns the size of the largest chunk that the link takes now, or zero. It is safe for
 // concurrent use.
 func (o *outbox) chunkRoom(peer node.ID, address string) int {
-	if link, ok := o.link.(queuedLink); ok {
-		return link.ChunkRoom(peer, address)
+	if o.ownLink != nil {
+		return o.ownLink.ChunkRoom(peer, address)
 	}
 	return math.MaxInt
 }

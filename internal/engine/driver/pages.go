@@ -4,7 +4,6 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/internal/engine/apply"
-	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
@@ -15,8 +14,7 @@ import (
 // a read would take hundreds of times as long as a command.
 type pages struct {
 	*core
-	validator *validator
-	feed      *applierFeed
+	feed *applierFeed
 
 	// running counts the pages that are being produced. Any goroutine uses it.
 	running atomic.Int64
@@ -30,8 +28,7 @@ func (p *pages) takes(c *request.Request) bool {
 	if c.Kind != request.Query {
 		return false
 	}
-	pager, ok := p.validator.checker.(hooks.Pager)
-	return ok && pager.IsPageRequest(c.Payload)
+	return p.machine != nil && p.machine.Pager != nil && p.machine.Pager.IsPageRequest(c.Payload)
 }
 
 // serve answers on another goroutine, because the machine may have to encode the page.
@@ -41,7 +38,7 @@ func (p *pages) serve(c *request.Request) {
 		c.Reject(p.system, reject.Overloaded("too many pages at once"))
 		return
 	}
-	pager := p.validator.checker.(hooks.Pager)
+	pager := p.machine.Pager
 	go func() {
 		r, err := request.Reply{Index: p.feed.machineApplied()}, async.ErrGoexit
 		defer func() {

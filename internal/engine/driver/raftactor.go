@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/mailbox"
@@ -73,6 +74,8 @@ type raftActor struct {
 	reporter        statusReporter
 	notices         notices
 
+	// storageLosses are logged at the start.
+	storageLosses []hooks.Loss
 	// started is closed at the end of the start, and reported when OnFailure has returned.
 	started, reported chan struct{}
 
@@ -101,10 +104,8 @@ func (r *raftActor) wire() {
 		removalDetector: &r.removalDetector, yielding: &r.yielding, localReads: &r.localReads,
 		pages: &r.pages,
 	}
-	r.pages = pages{core: c, validator: &r.validator, feed: &r.feed}
-	r.localReads = localReads{
-		core: c, validator: &r.validator, catchUp: &r.catchUp, feed: &r.feed, standing: &r.standing,
-	}
+	r.pages = pages{core: c, feed: &r.feed}
+	r.localReads = localReads{core: c, catchUp: &r.catchUp, feed: &r.feed, standing: &r.standing}
 	r.waiting = waitingRequests{core: c, removalDetector: &r.removalDetector}
 	r.executor = executor{
 		core: c, step: r.step, admitted: &r.admitted, waiting: &r.waiting, queries: &r.queries,

@@ -113,7 +113,7 @@ func (r *raftActor) takeQuietSync() {
 // leaveToRelay ends a turn. A program's own link gets no call on the goroutine of the store, where
 // a panic or a wait would harm all groups.
 func (r *raftActor) leaveToRelay() {
-	if _, isOwn := r.outbox.link.(queuedLink); isOwn && len(r.held.inflight) > 0 {
+	if r.ownLink != nil && len(r.held.inflight) > 0 {
 		r.relay.endTurn(&r.held, !r.awaitsDisk())
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/process"
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/registry"
 )
 
 // A member runs from its start until it fails or begins to stop. So Spawn can distinguish a second
@@ -32,9 +32,10 @@ func storageKeyOf(c config.Config) (storageKey, bool) {
 
 // beginRunning lists the member in its actor system.
 func (c *core) beginRunning() {
-	c.listed.Group, c.listed.ID = c.cfg.Group, uint64(c.cfg.ID)
-	c.listed.IsRunning.Store(true)
-	persystem.GroupsOf(c.system).Add(&c.listed)
+	if c.entry = c.cfg.Entry; c.entry == nil {
+		c.entry = &registry.Member{Group: c.cfg.Group, ID: c.cfg.ID}
+	}
+	registry.Of(c.system).Set(c.entry, registry.Spawned|registry.Running, true)
 	if key, ok := storageKeyOf(c.cfg); ok {
 		storages.Store(key, c)
 	}
@@ -42,9 +43,15 @@ func (c *core) beginRunning() {
 
 // endRunning lets a successor wait for the member, which stays listed until it is closed.
 func (c *core) endRunning() {
-	c.listed.IsRunning.Store(false)
+	c.endState(registry.Running)
 	if key, ok := storageKeyOf(c.cfg); ok {
 		storages.CompareAndDelete(key, c)
+	}
+}
+
+func (c *core) endState(s registry.State) {
+	if c.entry != nil {
+		registry.Of(c.system).Set(c.entry, s, false)
 	}
 }
 
@@ -55,6 +62,6 @@ func isRunning(system *actor.ActorSystem, cfg config.Config) bool {
 			return true
 		}
 	}
-	isIt := func(m *persystem.Member) bool { return m.ID == uint64(cfg.ID) && m.IsRunning.Load() }
-	return slices.ContainsFunc(persystem.GroupsOf(system).MembersOf(cfg.Group), isIt)
+	isIt := func(m *registry.Member) bool { return m.ID == cfg.ID }
+	return slices.ContainsFunc(registry.Of(system).InGroup(cfg.Group, registry.Running), isIt)
 }

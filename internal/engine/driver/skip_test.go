@@ -120,10 +120,7 @@ func TestACommandOnTrialIsSkippedOnlyIfItFails(t *testing.T) {
 			for id := node.ID(1); id <= 3; id++ {
 				spawnWith(f, id, func() machine.Machine {
 					f.Machines[id] = poisonedJournal()
-					return hooks.OnTrial{
-						Machine: wrap(f.Machines[id]),
-						Indices: []node.Index{1, 3, 4, 5, 6, 7, 8, 9, 99},
-					}
+					return onTrial(wrap(f.Machines[id]), 1, 3, 4, 5, 6, 7, 8, 9, 99)
 				})
 			}
 			leader := f.Elect()
@@ -156,7 +153,7 @@ func TestATrialThatCannotBeUndoneFailsWithTheSetting(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := actortest.NewFixture(t, 1)
 			spawnWith(f, 1, func() machine.Machine {
-				return hooks.OnTrial{Machine: m, Indices: []node.Index{3, 4, 5, 6, 7, 8}}
+				return onTrial(m, 3, 4, 5, 6, 7, 8)
 			})
 			index := f.Apply(f.Elect(), "before").Index + 1
 			f.Ask(1, &raftpb.Propose{Command: []byte("poison")})
@@ -167,4 +164,10 @@ func TestATrialThatCannotBeUndoneFailsWithTheSetting(t *testing.T) {
 			}
 		})
 	}
+}
+
+func onTrial(m machine.Machine, indices ...node.Index) machine.Machine {
+	tried := hooks.MachineOf(m)
+	tried.Trial.Indices = indices
+	return tried
 }

@@ -10,7 +10,7 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/stats"
@@ -46,7 +46,6 @@ func trySpawn(
 	if err != nil {
 		return nil, err
 	}
-	r.keeper, _ = parent.(keeper.Keeper)
 	if err := r.open(); err != nil {
 		return nil, err
 	}
@@ -74,7 +73,10 @@ func newRaftActor(cfg config.Config, newMachine func() machine.Machine) (*raftAc
 			cfg.Group)
 	}
 	r := &raftActor{
-		core: core{cfg: cfg.WithDefaults()}, newMachine: newMachine, started: make(chan struct{}),
+		core: core{
+			cfg: cfg.WithDefaults(), keeper: cfg.Keeper, network: hooks.TransportOf(cfg.Transport),
+		},
+		newMachine: newMachine, started: make(chan struct{}),
 	}
 	r.wire()
 	return r, nil

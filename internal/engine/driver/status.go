@@ -175,7 +175,8 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		s.Problems = append(s.Problems, awaited...)
 		commitDelay = 0
 	}
-	s.Problems = append(s.Problems, lateLeaderProblems(p.cfg, s, commitDelay, leaderDelay)...)
+	late := lateLeaderProblems(p.cfg, p.network.Network, s, commitDelay, leaderDelay)
+	s.Problems = append(s.Problems, late...)
 	return s
 }
 

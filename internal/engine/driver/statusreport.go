@@ -2,12 +2,10 @@ package driver
 
 import (
 	"slices"
-	"time"
 
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/engine/subscribe"
-	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
@@ -37,7 +35,7 @@ func (r *statusReporter) status() *raftpb.Status {
 	box := r.mailbox.Stats()
 	s.Sessions, s.Subscribers = uint64(r.stats.Sessions.Load()), uint64(r.hub.Count.Load())
 	s.Unordered = r.orderSupport.isMissing.Load()
-	addStorageStats(s, r.storage)
+	r.addStorageStats(s)
 	q := s.Queues
 	q.Requests, q.RequestBytes = uint64(box.Requests.Waiting), uint64(box.Requests.Bytes)
 	q.PeerMessages, q.PeerBytes, q.PeerDropped = uint64(box.Peer.Waiting), uint64(box.Peer.Bytes),
@@ -46,17 +44,18 @@ func (r *statusReporter) status() *raftpb.Status {
 	q.Pending, q.PendingBytes = uint64(pending), uint64(pendingBytes)
 	q.LogRecords, q.Events = uint64(r.logger.Len()), uint64(r.events.Len())
 	q.RequestsRejected, q.NoticesDropped = r.stats.Overloaded.Load(), r.stats.NoticesDropped.Load()
-	if transport, ok := r.cfg.Transport.(node.AddressedTransport); ok {
+	if transport := r.network.Addressed; transport != nil {
 		s.Address = transport.Address()
 	}
-	if transport, ok := r.cfg.Transport.(hostTransport); ok {
+	if transport := r.network.Network; transport != nil {
 		s.ListenAddress, s.Notes = transport.ListenAddress(), transport.Notes()
 	}
-	if s.InMemory = isInMemory(r.storage); s.InMemory && s.Address != "" {
+	if s.InMemory = r.disk.IsInMemory; s.InMemory && s.Address != "" {
 		s.Notes = append(s.Notes, "this member keeps its data in memory only")
 	}
-	s.Problems = slices.Concat(s.Problems, statusProblems(r.cfg, s), configProblems(r.cfg, s),
-		skipProblems(s, r.skips.All()), r.transportReports.problems(s), r.catchUp.problemsOf(s))
+	s.Problems = slices.Concat(s.Problems, statusProblems(r.cfg, r.network, s),
+		configProblems(r.cfg, s), skipProblems(s, r.skips.All()), r.transportReports.problems(s),
+		r.catchUp.problemsOf(s))
 	r.time.addTo(s)
 	s.Problems = append(s.Problems, r.comparisons.reported.all()...)
 	if r.keeper != nil {
@@ -73,36 +72,16 @@ func (r *statusReporter) addDetails(s *raftpb.Status) {
 	s.Snapshot, s.Events = r.stats.SavedSnapshot.Load(), r.recorded.Events()
 }
 
-// A hostTransport reports on the network of its host, as that of package raftremote does.
-type hostTransport interface {
-	// ListenAddress returns the IP address and the port that are bound, or "".
-	ListenAddress() string
-	// Notes returns notes for the status, in a new slice.
-	Notes() []string
-}
-
-// isInMemory reports whether a storage is that of raft.NewMemoryStore.
-func isInMemory(storage node.Storage) bool {
-	_, ok := storage.(interface{ InMemory() })
-	return ok
-}
-
-// A sharedStorage writes together with those of other members, as that of package persist does.
-type sharedStorage interface {
-	// WriteAge returns the time for which the store has been busy with its current write, or zero.
-	WriteAge() time.Duration
-}
-
 // addStorageStats adds the sizes of the storage, and the problems of its disk.
-func addStorageStats(s *raftpb.Status, storage node.Storage) {
-	if shared, ok := storage.(sharedStorage); ok { // an idle member has no write of its own
+func (r *statusReporter) addStorageStats(s *raftpb.Status) {
+	shared := r.disk.Shared
+	if shared != nil { // an idle member has no write of its own
 		s.UnsyncedMs = max(s.UnsyncedMs, shared.WriteAge().Milliseconds())
 	}
-	sizes := storage.Stats()
+	sizes := r.storage.Stats()
 	s.PinnedBytes = sizes.RetainedBytes
 	s.DiskBytes, s.DiskFreeBytes = sizes.DiskBytes, sizes.DiskFreeBytes
-	limited, ok := storage.(limitedStorage)
-	if ok && (limited.IsFull() || limited.HasOpenedFull()) {
+	if shared != nil && (shared.IsFull() || shared.HasOpenedFull()) {
 		s.Problems = append(s.Problems, newProblem(raftpb.Problem_DISK_FULL, 0,
 			"the disk of %d MiB is full, so the member refuses commands: %s", s.DiskBytes>>20,
 			noSpaceRemedy))

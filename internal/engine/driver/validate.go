@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
@@ -13,10 +12,6 @@ import (
 // A validator finds invalid requests.
 type validator struct {
 	*core
-
-	// hasMachine: newMachine has returned. checker is the machine if it checks commands, or nil.
-	hasMachine bool
-	checker    machine.CommandChecker
 }
 
 // minIndexLeadMax limits how far the minimum index of a read may be above the member's log. Such a
@@ -56,13 +51,14 @@ func (v *validator) validate(c *request.Request) *raftpb.Rejected {
 // rejection of an invalid one, or nil.
 func (v *validator) checkCommand(c *request.Request) *raftpb.Rejected {
 	isNewer := c.Version > v.cfg.Version // dispatch rejects it
-	if v.checker == nil || c.Kind != request.Propose || c.IsChecked || isNewer {
+	isChecking := v.machine != nil && v.machine.Checker != nil
+	if !isChecking || c.Kind != request.Propose || c.IsChecked || isNewer {
 		return nil
 	}
 	c.IsChecked = true
 	command, _ := session.Decode(c.Payload)
 	if err := apply.CallMachine("CheckCommand", func() (err error) {
-		c.Version, err = v.checker.CheckCommand(command.Data, c.Version)
+		c.Version, err = v.machine.Checker.CheckCommand(command.Data, c.Version)
 		return err
 	}); err != nil {
 		return reject.Invalid("proposing: %v", err)

@@ -3,7 +3,6 @@ package driver
 import (
 	"errors"
 
-	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/node"
 )
@@ -19,8 +18,6 @@ type yielding struct {
 	executor *executor
 	rejecter *rejecter
 
-	// machine is nil unless the machine has such work.
-	machine hooks.Yielder
 	// held is the request that waits for the machine, or nil.
 	held *request.Request
 	// term is the leadership for whose end the machine prepares, or zero.
@@ -32,7 +29,8 @@ type yielding struct {
 // takes reports whether a request for this member has to pass through hold.
 func (y *yielding) takes(c *request.Request) bool {
 	transfer, isTransfer := c.Change.(*node.TransferLeadership)
-	if y.machine == nil || !isTransfer || transfer.Target == y.cfg.ID {
+	canYield := y.machine != nil && y.machine.Yielder != nil
+	if !canYield || !isTransfer || transfer.Target == y.cfg.ID {
 		return false
 	}
 	members := y.node.Configuration()
@@ -70,12 +68,12 @@ func (y *yielding) update() {
 		}
 		return
 	}
-	if c != nil && y.machine.PrepareToYield() {
+	if c != nil && y.machine.Yielder.PrepareToYield() {
 		y.held = nil
 		y.executor.execute(c)
 	}
 	if y.held == nil && y.executor.transfer == nil && y.clock >= y.doubtUntil {
 		y.term = 0
-		y.machine.Resume()
+		y.machine.Yielder.Resume()
 	}
 }

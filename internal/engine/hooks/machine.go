@@ -1,5 +1,3 @@
-// Package extension declares optional methods of the library's own machines: that of a value, and
-// that of a partition of durable grains. They are no public API.
 package hooks
 
 import (
@@ -10,14 +8,75 @@ import (
 	"example.com/raftactor/node"
 )
 
-// ErrOtherProgram matches an error of Restore for which the program is to blame, not the snapshot.
-// To apply the log with that program instead would hide the mistake.
-var ErrOtherProgram = errors.New("the snapshot is that of another program")
-
-// OnTrial is a result of a newMachine function: the machine, with the indices of commands that are
-// skipped if it fails at them. The applier takes the machine out.
-type OnTrial struct {
+// A Machine is a state machine with all its optional abilities. A field is zero if it lacks one.
+type Machine struct {
 	machine.Machine
+
+	// Any program can implement these.
+
+	Batch   machine.BatchMachine
+	Checker machine.CommandChecker
+	Durable machine.DurableMachine
+	Hasher  machine.StateHasher
+
+	// A [Provider] sets these.
+
+	SlowQuerier SlowQuerier
+	Pager       Pager
+	LocalReader LocalReader
+	History     HistoryReader
+	Yielder     Yielder
+	// SplitResult returns the two parts of a result of Apply that may end with a detail of at most
+	// 255 bytes. Members and clients of earlier releases do not know the detail. So it has its own
+	// field in replies, and is not in checksums.
+	SplitResult func(whole []byte) (result, detail []byte)
+	// HasOwnCodec reports whether the program has chosen the encoding of its values. Equal results
+	// may then have different bytes.
+	HasOwnCodec bool
+
+	Trial Trial
+}
+
+// A Provider is one of the library's own state machines.
+type Provider interface {
+	// SetHooks adds its abilities to those of the public interfaces.
+	SetHooks(*Machine)
+}
+
+// MachineOf returns a state machine with its abilities. That is m itself if it is a *Machine.
+func MachineOf(m machine.Machine) *Machine {
+	if resolved, ok := m.(*Machine); ok {
+		return resolved
+	}
+	h := &Machine{Machine: m}
+	h.Batch, _ = m.(machine.BatchMachine)
+	h.Checker, _ = m.(machine.CommandChecker)
+	h.Durable, _ = m.(machine.DurableMachine)
+	h.Hasher, _ = m.(machine.StateHasher)
+	if p, ok := m.(Provider); ok {
+		p.SetHooks(h)
+	}
+	return h
+}
+
+// Losses returns the abilities that the state machine hides, if it is a wrapper. Unwrap is no
+// remedy here, because commands would then bypass the wrapper.
+func (h *Machine) Losses() (losses []Loss) {
+	add := func(isHidden bool, method, lost string) {
+		if isHidden {
+			losses = append(losses, NewLoss(h.Machine, lost, "forward the method "+method))
+		}
+	}
+	add(Hides[machine.BatchMachine](h.Machine), "ApplyBatch", "batches of commands")
+	add(Hides[machine.CommandChecker](h.Machine), "CheckCommand", "the check of commands")
+	add(Hides[machine.DurableMachine](h.Machine), "AppliedIndex",
+		"the stored index, without which a restart applies commands again")
+	add(Hides[machine.StateHasher](h.Machine), "HashState", "the comparison of states")
+	return losses
+}
+
+// A Trial has the indices of commands that are skipped if the state machine fails at them.
+type Trial struct {
 	Indices []node.Index
 	// Setting has the elements of Options.Skip, also those of other groups.
 	Setting []string
@@ -42,7 +101,7 @@ type SlowQuerier interface {
 	StartQuery(payload []byte, applied node.Index) (answer func(context.Context) ([]byte, error))
 }
 
-// A Pager is a [machine.CommandChecker] that sends large answers in pages. Its methods are safe for
+// A Pager is a state machine that sends large answers in pages. Its methods are safe for
 // concurrent use, also during Apply.
 type Pager interface {
 	// IsPageRequest reports whether a query asks for a further page of an answer.
@@ -51,33 +110,14 @@ type Pager interface {
 	Page(payload []byte) ([]byte, error)
 }
 
-// A LocalReader is a [machine.CommandChecker] with queries that must not see a state from before
-// the member has replayed its log. The raft actor calls the methods, also during Apply.
+// A LocalReader is a state machine with queries that must not see a state from before the
+// member has replayed its log. The raft actor calls the methods, also during Apply.
 type LocalReader interface {
 	// IsLocalRead reports whether a query is one of these.
 	IsLocalRead(payload []byte) bool
 	// IsEmpty reports whether the machine has had neither a command nor a snapshot.
 	IsEmpty() bool
 }
-
-// A ResultSplitter is a machine whose results may end with a detail. Members and clients of earlier
-// releases do not know it. So it has its own field in replies, and is not in checksums.
-type ResultSplitter interface {
-	// SplitResult returns the two parts of a result of Apply. The detail has at most 255 bytes.
-	SplitResult(whole []byte) (result, detail []byte)
-}
-
-// An Encoder is a machine that encodes the values of a program.
-type Encoder interface {
-	// HasOwnCodec reports whether the program has chosen the encoding. The state then has no hash,
-	// and equal results may have different bytes.
-	HasOwnCodec() bool
-}
-
-// NilDetail is the detail of a result that is a nil protobuf message, which protobuf encodes as it
-// does an empty one. It is the only detail that snapshots keep. Its bytes are the reserved field
-// 19000, so an earlier release that gets them within an answer skips them.
-const NilDetail = "\xc0\xa3\x09\x00"
 
 // A Yielder is a machine whose leader has work in progress outside of the log, as the partitions of
 // durable grains have. A requested transfer of the leadership waits for that work.
@@ -90,43 +130,11 @@ type Yielder interface {
 	Resume()
 }
 
-// A Position identifies an entry.
-type Position struct {
-	Index node.Index
-	Term  node.Term
-	// Time is in nanoseconds since 1970.
-	Time int64
-}
+// ErrOtherProgram matches an error of Restore for which the program is to blame, not the snapshot.
+// To apply the log with that program instead would hide the mistake.
+var ErrOtherProgram = errors.New("the snapshot is that of another program")
 
-// PositionOf returns the position of a command.
-func PositionOf(c machine.Command) Position { return Position{c.Index, c.Term, c.Time.UnixNano()} }
-
-// A History distinguishes the old entries of a member from new ones, without its wall clock. It is
-// safe for concurrent use.
-type History interface {
-	// Start returns the moment of the member's start, and Now the present one.
-	Start() Moment
-	Now() Moment
-	// ShareResults lets the member send results to subscribers that ask for them.
-	ShareResults(Results)
-	// GroupID returns Status.GroupId, which is zero until the member has founded or joined its
-	// group.
-	GroupID() uint64
-}
-
-// A Moment is a point in the life of a member.
-type Moment interface {
-	// IsAfter reports whether a committed entry was proposed before the moment. In doubt, it was
-	// not. IsAfter may wait for a heartbeat of the leader, until ctx is done.
-	IsAfter(ctx context.Context, entry Position) (bool, error)
-}
-
-// A HistoryReader is a machine that needs the History of its member.
-type HistoryReader interface {
-	// SetHistory is called before the first Apply.
-	SetHistory(History)
-	// BeforeRestore announces a snapshot, with the term and the time of its last entry, and an
-	// index after which it has no command. A Restore without it only undoes a command that has
-	// failed.
-	BeforeRestore(last Position)
-}
+// NilDetail is the detail of a result that is a nil protobuf message, which protobuf encodes as it
+// does an empty one. It is the only detail that snapshots keep. Its bytes are the reserved field
+// 19000, so an earlier release that gets them within an answer skips them.
+const NilDetail = "\xc0\xa3\x09\x00"

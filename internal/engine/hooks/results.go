@@ -1,8 +1,6 @@
 package hooks
 
 import (
-	"context"
-
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/node"
 )
@@ -19,18 +17,4 @@ type Results interface {
 	// After returns some of the commands that directly follow an index. The caller must not change
 	// them. Commands up to floor may be missing, so there are none for an index below it.
 	After(index node.Index) (next []Applied, floor node.Index)
-}
-
-type resultKey struct{}
-
-// WithResult returns a context for one loop over Client.Applied. The commands then come from the
-// [Results] of the members, and the client sets result before it yields a command.
-func WithResult(ctx context.Context, result *[]byte) context.Context {
-	return context.WithValue(ctx, resultKey{}, result)
-}
-
-// ResultOf returns the result of a context of [WithResult], or nil.
-func ResultOf(ctx context.Context) *[]byte {
-	result, _ := ctx.Value(resultKey{}).(*[]byte)
-	return result
 }

@@ -11,7 +11,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Keeper is a parent for raft.Spawn that looks after its member. No method may block.
+// A Keeper looks after a member that the library has spawned. No method may block.
 type Keeper interface {
 	// OnEvent gets each event of the member when it happens, and those of this package.
 	OnEvent(event any)

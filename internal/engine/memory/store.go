@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"sync"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
 
@@ -142,5 +143,7 @@ func NewSnapshotReader(data []byte) node.SnapshotReader {
 	return snapshotReader{bytes.NewReader(data)}
 }
 
-// InMemory marks the storage for the member's status.
+var _ hooks.MemoryStorage = (*storage)(nil)
+
+// InMemory implements [hooks.MemoryStorage].
 func (*storage) InMemory() {}

@@ -25,7 +25,7 @@ type busyQueue struct {
 
 func newBusyQueue(t *testing.T) *busyQueue {
 	q := &busyQueue{sent: make(chan sentRequest, 8)}
-	q.Send = func(ctx context.Context, calls []int) struct{} {
+	q.Send = func(ctx context.Context, calls []int, _ *share.Explainer) struct{} {
 		q.sent <- sentRequest{ctx, calls}
 		return <-ctx.Done()
 	}

@@ -1,4 +1,4 @@
-// Package share lets the concurrent reads of a client share requests.
+// Package share lets concurrent reads share requests.
 //
 // A request costs far more than the answer to a small query. So a call joins the next request,
 // which waits until the request before it has its reply. A call never joins a request that was
@@ -13,6 +13,7 @@
 package share
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -20,15 +21,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/raftpb"
 )
 
 const (
-	// aloneMax is the number of concurrent calls that do not share, and so wait for no other.
-	aloneMax = 4
+	aloneMaxDefault = 4
 	// holdMax limits the wait for the request before, so a long route or a failover adds no more.
 	holdMax = time.Millisecond
 )
@@ -36,9 +35,12 @@ const (
 // A Queue collects calls for requests. It is safe for concurrent use.
 type Queue[Call, Reply any] struct {
 	// Send makes the request for some calls, on a goroutine of its own.
-	Send func(context.Context, []Call) Reply
+	Send func(context.Context, []Call, *Explainer) Reply
 	// CallsMax limits the calls of a request, unless it is zero.
 	CallsMax int
+	// AloneMax is the number of concurrent calls that do not share, and so wait for no other.
+	// Default 4.
+	AloneMax int64
 
 	// callers counts the calls between Enter and Exit.
 	callers atomic.Int64
@@ -57,12 +59,20 @@ type request[Call, Reply any] struct {
 
 	// waiting counts the callers. left is closed after the last one.
 	waiting          atomic.Int64
-	shared           hooks.SharedRequest
+	explainer        Explainer
 	cancel           context.CancelFunc
 	full, done, left chan struct{}
 	// reply is set before done is closed.
 	reply Reply
 }
+
+// An Explainer makes the error for a caller that leaves a request before its reply.
+type Explainer struct {
+	explain atomic.Pointer[func(cause error) error]
+}
+
+// Set lets a function make the error, which knows the request's last rejection.
+func (e *Explainer) Set(explain func(cause error) error) { e.explain.Store(&explain) }
 
 // A requestContext has the time at which a member can drop a request. It is done only when the last
 // caller has left, so that the error of that caller has the last rejection, too.
@@ -77,8 +87,8 @@ func (c requestContext) Deadline() (time.Time, bool) { return c.deadline, !c.dea
 // needs its own, whose retries are the events of its span. So does a call whose fate the test kit
 // chooses.
 func (q *Queue[Call, Reply]) Enter(ctx context.Context) bool {
-	return q.callers.Add(1) > aloneMax && ctx.Err() == nil && !tracing.IsTraced(ctx) &&
-		persystem.CallerOf(ctx) == persystem.OtherCaller
+	return q.callers.Add(1) > cmp.Or(q.AloneMax, aloneMaxDefault) && ctx.Err() == nil &&
+		!tracing.IsTraced(ctx) && persystem.CallerOf(ctx) == persystem.OtherCaller
 }
 
 // Callers returns the number of calls between Enter and Exit.
@@ -102,7 +112,7 @@ func (q *Queue[Call, Reply]) Share(
 	case <-ctx.Done():
 	}
 	defer q.leave(r)
-	if explain := r.shared.Explain.Load(); explain != nil {
+	if explain := r.explainer.explain.Load(); explain != nil {
 		return reply, 0, (*explain)(ctx.Err())
 	}
 	return reply, 0, fmt.Errorf("raft: querying: %w: %w", raftpb.ErrNotApplied, ctx.Err())
@@ -176,6 +186,5 @@ func (q *Queue[Call, Reply]) send(
 	q.mu.Lock()
 	q.seal(r)
 	q.mu.Unlock()
-	ctx = hooks.WithSharedRequest(requestContext{ctx, r.deadline}, &r.shared)
-	r.reply = q.Send(ctx, r.calls)
+	r.reply = q.Send(requestContext{ctx, r.deadline}, r.calls, &r.explainer)
 }

@@ -14,6 +14,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/harness/fatetest"
 	"example.com/raftactor/internal/harness/simtest"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/querybatch"
@@ -356,21 +358,21 @@ func TestAnInvalidArgumentIsReportedAsSuch(t *testing.T) {
 }
 
 // A rejectingKit fails the reads of its workload.
-type rejectingKit struct{ persystem.Interceptor }
+type rejectingKit struct{ fatetest.Chooser }
 
 func (rejectingKit) OnRequest(
-	ctx context.Context, _ persystem.Request,
-) (persystem.Fate, func(persystem.Outcome)) {
+	ctx context.Context, _ fatetest.Request,
+) (fatetest.Fate, func(fatetest.Outcome)) {
 	if persystem.CallerOf(ctx) != persystem.Workload {
-		return persystem.Untouched, nil
+		return fatetest.Untouched, nil
 	}
-	return persystem.Rejected, func(persystem.Outcome) {}
+	return fatetest.Rejected, func(fatetest.Outcome) {}
 }
 
 func TestTheKitCanFailEachConcurrentRead(t *testing.T) {
 	simulate(t, func(f *fixture) {
 		p := f.world.Process()
-		persystem.EdgesOf(p.System).Interceptor = rejectingKit{}
+		hooks.SetKit(p.System, fatetest.Kit{Chooser: rejectingKit{}})
 		p.SetLink(simtest.Link{Delay: 2 * time.Millisecond})
 		f.client = f.closing(raftactor.Connect(p.System, "g", f.processes[0].Address,
 			raftactor.Options{Insecure: true}, resize))

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.com/raftactor/internal/harness/cachetest"
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/internal/platform/idle"
 )
@@ -25,7 +26,7 @@ const diskBytes = 1 << 40
 type Disk struct {
 	dir       string
 	syncCount atomic.Int64
-	cache     atomic.Pointer[disk.Cache] // or nil
+	cache     atomic.Pointer[cachetest.Cache] // or nil
 	// snapshotDelay is a time.Duration.
 	snapshotDelay atomic.Int64
 
@@ -42,7 +43,7 @@ type Disk struct {
 func newDisk(dir string) *Disk { return &Disk{dir: dir, changed: make(chan struct{})} }
 
 // EnableCache prepares the disk for [Process.LosePower]. Call it before the store opens.
-func (d *Disk) EnableCache() { d.cache.Store(new(disk.Cache)) }
+func (d *Disk) EnableCache() { d.cache.Store(new(cachetest.Cache)) }
 
 // SetSyncTime sets the time of each sync, also of those that have begun.
 func (d *Disk) SetSyncTime(syncTime time.Duration) {
@@ -91,7 +92,7 @@ func (d *Disk) usedBytes() (used int64) {
 	return used
 }
 
-// A mount is a disk as one run of a process sees it. It implements disk.Disk.
+// A mount is a disk as one run of a process sees it.
 type mount struct {
 	disk *Disk
 	// killed is closed when that run is killed.
@@ -99,14 +100,18 @@ type mount struct {
 	idle   *idle.Gate
 }
 
-// IdleGate is for [disk.IdleGate].
+var _ disk.ProcessDisk = mount{}
+
 func (m mount) IdleGate() *idle.Gate { return m.idle }
 
-// BeginSnapshot is for [disk.BeginSnapshot].
 func (m mount) BeginSnapshot() { time.Sleep(time.Duration(m.disk.snapshotDelay.Load())) }
 
-// Cache is for [disk.CacheOf].
-func (m mount) Cache() *disk.Cache { return m.disk.cache.Load() }
+func (m mount) Cache() disk.Cache {
+	if cache := m.disk.cache.Load(); cache != nil {
+		return cache
+	}
+	return nil
+}
 
 func (m mount) Change(growthBytes int64) error {
 	if isClosed(m.killed) {

@@ -15,13 +15,22 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
+// Backoff returns a pause that begins at first, has doubled so many times, and stays within limit.
+func Backoff[T ~int | ~int64](first, limit T, doublings int) T {
+	pause := first
+	for ; doublings > 0 && 0 < pause && pause < limit; doublings-- {
+		pause *= 2
+	}
+	return min(pause, limit)
+}
+
 // Attempts is a loop with backoff. Its body runs at once, and again after pauses that double from
 // pauseMin up to pauseMax. The loop ends when ctx is done during a pause, so the body runs at least
 // once.
 func Attempts(ctx context.Context, pauseMin, pauseMax time.Duration) func(yield func() bool) {
 	return func(yield func() bool) {
-		for pause := pauseMin; yield() && Sleep(ctx, pause) == nil; {
-			pause = min(2*pause, pauseMax)
+		for n := 0; yield() && Sleep(ctx, Backoff(pauseMin, pauseMax, n)) == nil; {
+			n++
 		}
 	}
 }

@@ -3,6 +3,7 @@ package async
 import (
 	"context"
 	"fmt"
+	"math"
 	"testing"
 	"time"
 
@@ -25,5 +26,13 @@ func TestAttemptsBackOffUntilTheContextEnds(t *testing.T) {
 				t.Errorf("got %s, want %s", got, want)
 			}
 		})
+	}
+}
+
+func TestBackoffDoublesUpToItsLimit(t *testing.T) {
+	for doublings, want := range map[int]int{-1: 3, 0: 3, 1: 6, 2: 12, 3: 20, math.MaxInt: 20} {
+		if got := Backoff(3, 20, doublings); got != want {
+			t.Errorf("%d doublings: got %d, want %d", doublings, got, want)
+		}
 	}
 }

@@ -23,6 +23,16 @@ type Disk interface {
 	Space() (totalBytes, freeBytes int64)
 }
 
+// A ProcessDisk is the [Disk] of a simulated process.
+type ProcessDisk interface {
+	Disk
+	// IdleGate and Cache may return nil.
+	IdleGate() *idle.Gate
+	Cache() Cache
+	// BeginSnapshot may delay the start of a snapshot.
+	BeginSnapshot()
+}
+
 // mounts has the disks by directory. It is global, because file paths are global, too.
 var mounts sync.Map
 
@@ -44,7 +54,7 @@ func Below(dir string) Disk {
 
 // IdleGate returns the gate of the simulated process whose disk has a directory, or nil.
 func IdleGate(dir string) *idle.Gate {
-	if d, ok := Below(dir).(interface{ IdleGate() *idle.Gate }); ok {
+	if d, ok := Below(dir).(ProcessDisk); ok {
 		return d.IdleGate()
 	}
 	return nil
@@ -52,7 +62,7 @@ func IdleGate(dir string) *idle.Gate {
 
 // BeginSnapshot lets the disk of a simulation delay a snapshot in a directory.
 func BeginSnapshot(dir string) {
-	if d, ok := Below(dir).(interface{ BeginSnapshot() }); ok {
+	if d, ok := Below(dir).(ProcessDisk); ok {
 		d.BeginSnapshot()
 	}
 }

@@ -10,6 +10,9 @@ import (
 // An RWMutex is held by one writer or by any number of readers. Those that wait get it in the order
 // of their calls, so neither kind starves. The zero value is unlocked.
 //
+// sync.RWMutex cannot guard a value's state. A call of Read must give up at the end of its context
+// while an apply function hangs, and a user's test in fake time must go on while one sleeps.
+//
 // As with sync.Mutex, a new writer may take the lock while a waiting one is being woken. If the
 // lock belonged to a goroutine that does not run yet, all others would queue up behind it. A writer
 // that has woken in vain gets the lock handed over the next time.

@@ -29,8 +29,6 @@ type Edges struct {
 	Idle *idle.Gate
 	// OnApplied gets each command that a machine has applied. It must not keep the bytes.
 	OnApplied func(Applied)
-	// Interceptor is set in the processes of the test kit.
-	Interceptor Interceptor
 }
 
 // Applied describes a command with its result at one member.

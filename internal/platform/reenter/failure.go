@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/platform/async"
 )
 
 // A panic suspends the actor's mailbox until its supervisor decides. But continuations are system
@@ -40,7 +42,7 @@ func (i *Instance) awaitSupervisor() {
 		resumed.complete()
 	})
 	if i.guard != nil {
-		i.guard.afterResume(i.life, time.Millisecond, w.complete)
+		i.guard.afterResume(i.life, 0, w.complete)
 		return
 	}
 	self := i.ctx.Self()
@@ -52,11 +54,12 @@ func (i *Instance) awaitSupervisor() {
 }
 
 // afterResume calls f when the mailbox is not suspended, unless ctx ends before.
-func (g *guard) afterResume(ctx context.Context, pause time.Duration, f func()) {
+func (g *guard) afterResume(ctx context.Context, checks int, f func()) {
 	switch {
 	case ctx.Err() != nil:
 	case g.isSuspended():
-		time.AfterFunc(pause, func() { g.afterResume(ctx, min(2*pause, resumePauseMax), f) })
+		pause := async.Backoff(time.Millisecond, resumePauseMax, checks)
+		time.AfterFunc(pause, func() { g.afterResume(ctx, checks+1, f) })
 	default:
 		f()
 	}

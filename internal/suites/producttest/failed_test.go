@@ -15,7 +15,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
-	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/persist"
 )
 
@@ -96,7 +96,7 @@ func TestAFailedMemberIsListedUntilItIsClosedOrOpenedAgain(t *testing.T) {
 			t.Helper()
 			far, err := raftactor.GroupsAt(patient(t), w.System(), p.Address,
 				raftactor.Options{Insecure: true})
-			own, failed := raftactor.Groups(p.System), persystem.FailuresOf(p.System).All()
+			own, failed := raftactor.Groups(p.System), registry.Of(p.System).All(registry.Failed)
 			if !slices.Equal(far, want) || !slices.Equal(own, want) || len(failed) != failures {
 				t.Errorf("got %v, %v from afar, %v, and %d failures, want %v and %d", far, err, own,
 					len(failed), want, failures)

@@ -22,90 +22,98 @@ const (
 // without a row uses that of its parent. Tests and examples may import anything.
 var imports = map[string]string{
 	".": "actor raftpb persist remote node internal protoactor protobuf hclog",
-	"admin": "actor raftpb internal/member internal/group internal/contract " +
-		"internal/platform protoactor protobuf",
+	"actor": "internal/engine raftpb node mailbox timer leaves " +
+		"protoactor protobuf hclog otel",
+	"actor/event":   "node",
+	"actor/machine": "node",
+	"admin":         "actor raftpb internal/member internal/group leaves protoactor protobuf",
 	"cmd":           "internal/raftctl",
 	"mailbox":       "protoactor",
 	"node":          "",
-	"persist":       "unix node internal/platform hclog",
+	"persist":       "unix node internal/engine/hooks internal/platform hclog",
 	"raftactortest": ". actor internal protoactor protobuf",
 	"raftpb":        "node protoactor protobuf",
-	"remote": "raftpb node internal/contract internal/platform protoactor remoting " +
-		"protobuf hclog otel unix",
-	"timer": "",
+	"remote":        "raftpb node leaves protoactor remoting protobuf hclog otel unix",
+	"timer":         "",
 
-	"actor": "internal/engine raftpb node mailbox timer internal/contract internal/platform " +
-		"protoactor protobuf hclog otel",
-	"actor/event":               "node",
-	"internal/engine/actortest": "actor internal raftpb node timer",
-	"internal/engine/apply": "internal/engine/logread internal/engine/process " +
-		"internal/engine/reject internal/engine/request internal/engine/session " +
-		"internal/engine/stats internal/engine/subscribe actor/machine raftpb node " +
-		"internal/platform internal/contract protoactor",
-	"internal/engine/client": "actor/event internal/engine/process internal/engine/reject " +
-		"internal/engine/request internal/engine/session internal/engine/ticker " +
-		"internal/engine/transfer actor/machine raftpb node mailbox timer internal/contract " +
-		"internal/platform protoactor protobuf hclog otel",
-	"internal/engine/config": "internal/engine/apply internal/engine/session node mailbox timer " +
-		"hclog",
-	"internal/engine/driver": "actor/event internal/engine/apply internal/engine/config " +
-		"internal/engine/logread internal/engine/process internal/engine/reject " +
-		"internal/engine/request internal/engine/session internal/engine/stats " +
-		"internal/engine/subscribe internal/engine/ticker internal/engine/transfer actor/machine " +
-		"raftpb node mailbox timer internal/contract internal/platform protoactor protobuf " +
-		"hclog otel",
-	"internal/engine/logread": "node protoactor",
-	"internal/engine/memory":  "node",
-	"internal/engine/process": "raftpb node internal/platform internal/contract protoactor",
-	"internal/engine/reject":  "raftpb protoactor protobuf",
-	"internal/engine/request": "internal/engine/process internal/engine/reject " +
-		"internal/engine/session internal/engine/stats raftpb node internal/platform " +
-		"internal/contract protoactor protobuf",
-	"internal/engine/session": "node internal/contract",
-	"internal/engine/stats": "raftpb node internal/platform internal/contract protoactor " +
-		"otel",
-	"internal/engine/subscribe": "internal/engine/process internal/engine/reject " +
-		"internal/engine/session internal/engine/stats actor/machine raftpb node " +
-		"internal/platform internal/contract protoactor protobuf",
-	"internal/engine/ticker":   "timer internal/platform protoactor",
-	"internal/engine/transfer": "node internal/contract internal/platform protoactor",
-	"actor/machine":            "node",
-
-	"cluster": ". actor admin internal/contract internal/platform " +
-		"internal/value/codec grains protoactor remoting protobuf otel",
-	"cluster/internal/copies": ". actor persist cluster/internal/durable internal/host " +
-		"internal/contract internal/platform protoactor",
-	"cluster/internal/durable": ". actor internal/contract internal/platform grains protoactor " +
-		"protobuf otel btree memlimit",
+	"cluster": ". actor admin leaves internal/value/codec grains protoactor remoting protobuf otel",
+	"cluster/internal/copies": ". actor persist cluster/internal/durable internal/host leaves " +
+		"protoactor",
+	"cluster/internal/durable": ". actor leaves grains protoactor protobuf otel btree memlimit",
 	"cluster/raftclustertest": ". actor cluster raftactortest internal/harness " +
 		"internal/platform",
 
-	"internal/contract": "actor/machine raftpb node internal/platform protoactor protobuf otel",
+	"internal/engine/actortest": "actor internal raftpb node mailbox timer",
+	"internal/engine/apply": "internal/engine/logread internal/engine/process " +
+		"internal/engine/reject internal/engine/request internal/engine/session " +
+		"internal/engine/stats internal/engine/subscribe actor/machine raftpb node leaves " +
+		"protoactor",
+	"internal/engine/askqueue": "actor/machine raftpb leaves protoactor otel",
+	"internal/engine/client": "internal/engine/askqueue internal/engine/process " +
+		"internal/engine/reject internal/engine/request internal/engine/session " +
+		"internal/engine/share internal/engine/ticker internal/engine/transfer actor/event " +
+		"actor/machine raftpb node mailbox timer leaves protoactor protobuf hclog otel",
+	"internal/engine/config": "internal/engine/apply internal/engine/keeper " +
+		"internal/engine/session node mailbox timer leaves hclog",
+	"internal/engine/driver": "internal/engine/apply internal/engine/config " +
+		"internal/engine/keeper internal/engine/logread internal/engine/process " +
+		"internal/engine/reject internal/engine/request internal/engine/session " +
+		"internal/engine/stats internal/engine/subscribe internal/engine/ticker " +
+		"internal/engine/transfer actor/event actor/machine raftpb node mailbox timer leaves " +
+		"protoactor protobuf hclog otel",
+	"internal/engine/hooks":   "actor/machine node internal/platform protoactor protobuf",
+	"internal/engine/keeper":  "raftpb node protoactor",
+	"internal/engine/logread": "node protoactor",
+	"internal/engine/memory":  "node internal/engine/hooks",
+	"internal/engine/process": "raftpb node leaves protoactor",
+	"internal/engine/reject":  "raftpb protoactor protobuf",
+	"internal/engine/request": "internal/engine/process internal/engine/reject " +
+		"internal/engine/session internal/engine/stats raftpb node leaves protoactor protobuf",
+	"internal/engine/session": "node leaves",
+	"internal/engine/share":   "raftpb leaves",
+	"internal/engine/stats":   "raftpb node leaves protoactor otel",
+	"internal/engine/subscribe": "internal/engine/process internal/engine/reject " +
+		"internal/engine/session internal/engine/stats actor/machine raftpb node leaves " +
+		"protoactor protobuf",
+	"internal/engine/ticker":   "timer internal/platform protoactor",
+	"internal/engine/transfer": "node leaves protoactor",
 
-	"internal/group": "actor raftpb persist internal/platform internal/contract " +
-		"protoactor protobuf hclog",
-	"internal/group/verdict": "actor raftpb internal/contract",
+	"internal/grainadmin": "raftpb internal/platform protoactor protobuf",
+	"internal/platform":   "timer protoactor protobuf hclog",
+	"internal/querybatch": "",
+	"internal/quickpb":    "raftpb protobuf",
+	"internal/rafterr":    "raftpb node internal/platform",
+	"internal/raftstatus": "raftpb node",
+	"internal/registry":   "node internal/platform protoactor",
+	"internal/stream":     "raftpb node internal/platform protoactor protobuf",
+	"internal/tracing":    "raftpb node protoactor otel",
+
+	"internal/group": "actor raftpb persist internal/engine/askqueue internal/engine/client " +
+		"leaves protoactor protobuf hclog",
+	"internal/group/verdict": "actor raftpb leaves",
 
 	"internal/harness/bubbletest":  "",
+	"internal/harness/cachetest":   "internal/platform",
+	"internal/harness/fatetest":    "actor/machine raftpb leaves",
 	"internal/harness/historytest": "actor",
 	"internal/harness/proctest":    "",
 	"internal/harness/sampletest":  "timer/timertest",
 	"internal/harness/simtest":     ". timer remote/certs internal",
 
-	"internal/host": "actor persist remote node internal/group internal/contract " +
-		"internal/platform protoactor hclog",
+	"internal/host": "actor persist remote node internal/group internal/engine/session leaves " +
+		"protoactor hclog",
 	"internal/host/groupfile": "internal/platform",
 	"internal/host/rescue": "persist node internal/host/groupfile internal/platform " +
 		"internal/host/tombstone hclog",
 	"internal/host/tombstone": "node internal/platform internal/host/groupfile",
 
 	"internal/member": "actor raftpb persist node internal/group internal/host " +
-		"internal/contract internal/platform protoactor protobuf hclog",
+		"internal/engine/askqueue internal/engine/client internal/engine/config " +
+		"internal/engine/driver internal/engine/keeper internal/engine/share leaves " +
+		"protoactor protobuf hclog",
 
-	"internal/platform": "timer protoactor protobuf hclog",
-
-	"internal/raftctl": "actor raftpb persist remote node internal/host internal/group " +
-		"internal/contract internal/platform protoactor protobuf hclog kong",
+	"internal/raftctl": "actor raftpb persist remote node internal/host internal/group leaves " +
+		"protoactor protobuf hclog kong",
 
 	"internal/suites/matrixtest":    "",
 	"internal/suites/outsidetest":   "actor persist remote",
@@ -113,12 +121,12 @@ var imports = map[string]string{
 	"internal/suites/proceduretest": "internal/harness/proctest",
 	"internal/suites/repotest":      "protobuf",
 
-	"internal/value": "actor internal/platform internal/contract internal/group " +
-		"internal/member protoactor hclog",
+	"internal/value": "actor internal/group internal/member internal/engine/askqueue " +
+		"internal/engine/client internal/engine/share leaves protoactor hclog",
 	"internal/value/codec":   "internal/platform protobuf",
-	"internal/value/feed":    "node internal/contract",
+	"internal/value/feed":    "node internal/engine/hooks",
 	"internal/value/ordered": "internal/value/codec btree",
-	"internal/value/paging":  "raftpb internal/contract protobuf",
+	"internal/value/paging":  "raftpb internal/engine/client internal/stream protobuf",
 	"internal/value/result":  "",
 	"internal/value/state":   "internal/platform internal/value/codec internal/value/ordered",
 }
@@ -127,6 +135,13 @@ const protoActor = "github.com/asynkron/protoactor-go/"
 
 // libraries defines the short names in imports.
 var libraries = map[string][]string{
+	"leaves": { // what all layers share
+		module + "/internal/engine/hooks", module + "/internal/grainadmin",
+		module + "/internal/platform", module + "/internal/querybatch",
+		module + "/internal/quickpb", module + "/internal/rafterr",
+		module + "/internal/raftstatus", module + "/internal/registry",
+		module + "/internal/stream", module + "/internal/tracing",
+	},
 	"btree":    {"github.com/tidwall/btree"},
 	"grains":   {protoActor + "cluster"},
 	"memlimit": {"github.com/KimMachineGun/automemlimit"},
@@ -163,7 +178,7 @@ func TestTheTableRefusesImportsAgainstTheLayers(t *testing.T) {
 		"internal/member":         "internal/value",
 		"internal/platform/async": "node",
 		"internal/raftctl":        "internal/harness/simtest",
-		"persist":                 "internal/engine/keeper",
+		"persist":                 "internal/engine/driver",
 	} {
 		if mayImport(dir, module+"/"+imported) {
 			t.Errorf("%s may import %s", dir, imported)

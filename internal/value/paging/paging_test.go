@@ -12,7 +12,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/stream"
@@ -45,7 +45,7 @@ func readFrom(first []byte, page func(request []byte) ([]byte, error)) *Reader {
 			async.Post(system, sender, &raftpb.Answer{Result: result})
 		}
 	}).Register(system, "member")
-	origin := hooks.Origin{System: system, Member: member}
+	origin := client.Origin{System: system, Member: member}
 	return NewReader(context.Background(), first, origin, time.Second)
 }
 

@@ -11,7 +11,7 @@ import (
 // cached is a simulated disk that can lose its power. It passes all changes through a cache.
 type cached struct {
 	mounted
-	cache *disk.Cache
+	cache disk.Cache
 }
 
 func (c cached) Create(name string) (File, error) {
@@ -52,7 +52,7 @@ func (c cached) HasLostName(file io.Closer, name string) bool {
 
 type cachedFile struct {
 	File
-	cache *disk.Cache
+	cache disk.Cache
 	id    *disk.CachedFile
 }
 

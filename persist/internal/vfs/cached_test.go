@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/raftactor/internal/platform/disk"
+	"example.com/raftactor/internal/harness/cachetest"
 )
 
 type soundDisk struct{}
@@ -32,7 +32,7 @@ func TestALossOfPowerDiscardsExactlyTheUnsyncedChanges(t *testing.T) {
 		"write rename syncdir":  "b=one ",
 		"write rename truncate": "a=one b=two ",
 	} {
-		dir, c := t.TempDir(), cached{mounted{disk: soundDisk{}}, new(disk.Cache)}
+		dir, c := t.TempDir(), cached{mounted{disk: soundDisk{}}, new(cachetest.Cache)}
 		a, b := filepath.Join(dir, "a"), filepath.Join(dir, "b")
 		check := func(all ...error) {
 			if err := errors.Join(all...); err != nil {
@@ -58,7 +58,7 @@ func TestALossOfPowerDiscardsExactlyTheUnsyncedChanges(t *testing.T) {
 		for step := range strings.FieldsSeq(script) {
 			check(steps[step]())
 		}
-		check(f.Close(), c.cache.Discard())
+		check(f.Close(), c.cache.(*cachetest.Cache).Discard())
 		files, err := os.ReadDir(dir)
 		check(err)
 		got := ""

@@ -10,14 +10,10 @@ import "example.com/raftactor/node"
 // and a failover are over by then.
 const disconnectedTicks = 2
 
-// A connectivityReceiver is a [node.Receiver] that learns when to call Disconnected and Listening
-// again.
-type connectivityReceiver interface{ ConnectivityChanged() }
-
-// Disconnected returns [node.Fitness].Disconnected for the last configuration.
+// Disconnected implements [hooks.Link].
 func (m *member) Disconnected() uint64 { return m.membersAt((*peer).isDisconnected) }
 
-// Listening returns [node.PeersListening].Members for the last configuration.
+// Listening implements [hooks.Link].
 func (m *member) Listening() uint64 {
 	return m.membersAt(func(p *peer) bool { return p.isListening })
 }
@@ -64,8 +60,8 @@ func (t *Transport) updateConnectivity(ticks int) {
 		return
 	}
 	for _, m := range t.allMembers() {
-		if receiver, ok := m.inbox.(connectivityReceiver); ok {
-			m.call(func(node.Receiver) { receiver.ConnectivityChanged() })
+		if m.receiver != nil {
+			m.call(func(node.Receiver) { m.receiver.ConnectivityChanged() })
 		}
 	}
 }

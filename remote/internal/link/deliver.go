@@ -39,23 +39,11 @@ func (c *conn) deliver(e *node.PeerEnvelope, forwards []answer) {
 	}
 }
 
-// A screener is a [node.Receiver] that tells its group from others of the same name.
-type screener interface {
-	// Admits reports whether an envelope may be delivered. It comes before admit, which would route
-	// the member's requests for the sender's ID to the sender's address.
-	Admits(*node.PeerEnvelope) bool
-	// Vouches reports whether the sender of an admitted envelope may have left the address that
-	// the member knows, without further proof.
-	Vouches(*node.PeerEnvelope) bool
-	// Refused gets an envelope that admit has refused.
-	Refused(*node.PeerEnvelope)
-}
-
 // screen reports whether an envelope is for delivery, and reports a refusal.
 func (m *member) screen(e *node.PeerEnvelope, c *conn) bool {
-	s, isScreener := m.inbox.(screener)
+	s := m.receiver
 	isAdmitted, isVouched := true, false
-	if isScreener {
+	if s != nil {
 		m.call(func(node.Receiver) { isAdmitted, isVouched = s.Admits(e), s.Vouches(e) })
 	}
 	if !isAdmitted {
@@ -64,7 +52,7 @@ func (m *member) screen(e *node.PeerEnvelope, c *conn) bool {
 	err := m.admit(e, c, isVouched)
 	if err != nil {
 		c.peer.reportRefusal(err)
-		if isScreener {
+		if s != nil {
 			m.call(func(node.Receiver) { s.Refused(e) })
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 )
 
@@ -26,7 +27,7 @@ func dialPause(failures int, mayBeEnding bool) time.Duration {
 	if failures == 1 && mayBeEnding {
 		return 0
 	}
-	pause := min(dialPauseMin<<min(failures-1, 10), dialPauseMax)
+	pause := async.Backoff(dialPauseMin, dialPauseMax, failures-1)
 	return pause + rand.N(pause)
 }
 

@@ -26,14 +26,6 @@ func (c *coder) diskNotice(n *diskNotice) {
 	c.bool(&n.wantsReply)
 }
 
-// A diskReceiver is a [node.Receiver] that takes part in this. Its methods do not block.
-type diskReceiver interface {
-	// HasDisk reports whether the member's log outlives its process.
-	HasDisk() bool
-	// HadDisk reports to a member without a disk that a peer remembers one at its address.
-	HadDisk()
-}
-
 // announceDisks sends the notices of all members to a peer that has just accepted a connection.
 func (p *peer) announceDisks() {
 	p.eachMember(func(m *member, _ node.ID) { m.sendDiskNotice(p, true) })
@@ -51,8 +43,8 @@ func (m *member) announceDisk(before, now node.Configuration) {
 
 // sendDiskNotice does nothing without a connection, because the next one begins with all notices.
 func (m *member) sendDiskNotice(p *peer, wantsReply bool) {
-	receiver, ok := m.inbox.(diskReceiver)
-	if !ok || !p.outbound[controlConn].isConnected() {
+	receiver := m.receiver
+	if receiver == nil || !p.outbound[controlConn].isConnected() {
 		return
 	}
 	n := &diskNotice{group: m.group, hasDisk: receiver.HasDisk(), wantsReply: wantsReply}
@@ -68,8 +60,8 @@ func (m *member) sendDiskNotice(p *peer, wantsReply bool) {
 // namesake, or of a member that is not added yet. Adding it makes both sides send theirs.
 func (c *conn) receiveDiskNotice(n *diskNotice) {
 	for _, m := range c.t.membersOf(n.group) {
-		receiver, ok := m.inbox.(diskReceiver)
-		if !ok || !m.recordDisk(c.remote.address, n.hasDisk) {
+		receiver := m.receiver
+		if receiver == nil || !m.recordDisk(c.remote.address, n.hasDisk) {
 			continue
 		}
 		if n.hadDisk && !receiver.HasDisk() {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 )
 
@@ -123,13 +124,15 @@ type lookups struct {
 
 	failure  error // of the latest lookup
 	failedAt time.Time
-	pause    time.Duration
+	// failures counts those in a row.
+	failures int
 }
 
 // LookupHost implements [resolver].
 func (l *lookups) LookupHost(ctx context.Context, host string) ([]string, error) {
 	l.mu.Lock()
-	failure, isPausing := l.failure, time.Since(l.failedAt) < l.pause
+	pause := async.Backoff(lookupPauseMin, lookupPauseMax, l.failures-1)
+	failure, isPausing := l.failure, l.failures > 0 && time.Since(l.failedAt) < pause
 	l.mu.Unlock()
 	if isPausing {
 		return nil, failure
@@ -138,9 +141,9 @@ func (l *lookups) LookupHost(ctx context.Context, host string) ([]string, error)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failure = err; err == nil {
-		l.pause = 0
+		l.failures = 0
 	} else {
-		l.failedAt, l.pause = time.Now(), min(max(2*l.pause, lookupPauseMin), lookupPauseMax)
+		l.failedAt, l.failures = time.Now(), l.failures+1
 	}
 	return ips, err
 }
@@ -149,7 +152,7 @@ func (l *lookups) LookupHost(ctx context.Context, host string) ([]string, error)
 func (l *lookups) endPause() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.pause = 0
+	l.failures = 0
 }
 
 // lastFailure returns the error of the latest lookup, or nil.

@@ -4,8 +4,11 @@ import (
 	"slices"
 	"sync"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
 )
+
+var _ hooks.Link = (*member)(nil)
 
 // A member is a registered one: a [node.Link].
 type member struct {
@@ -14,6 +17,9 @@ type member struct {
 	id    node.ID
 	name  string // of the raft actor
 	inbox node.Receiver
+	// receiver and silence are the optional abilities of inbox. Each may be nil.
+	receiver hooks.Receiver
+	silence  node.SilenceReceiver
 
 	// mu is held for reading during calls of inbox, so that there are none after Leave.
 	mu         sync.RWMutex
@@ -72,20 +78,15 @@ func (m *member) Send(to node.ID, address string, e *node.PeerEnvelope) {
 	})
 }
 
-// An unsentReceiver is a [node.Receiver] that distinguishes a full queue from a loss. It passes the
-// message to its node as [node.Unsent].
-type unsentReceiver interface{ Unsent(*node.AppendEntries) }
-
 // reportUnsent reports the first AppendEntries among the messages that a full queue has dropped.
 func (m *member) reportUnsent(to node.ID, dropped []node.Message) {
-	receiver, ok := m.inbox.(unsentReceiver)
-	if !ok {
+	if m.receiver == nil {
 		m.call(func(inbox node.Receiver) { inbox.Unreachable(to) })
 		return
 	}
 	for _, message := range dropped {
 		if first, ok := message.(*node.AppendEntries); ok {
-			m.call(func(node.Receiver) { receiver.Unsent(first) })
+			m.call(func(node.Receiver) { m.receiver.Unsent(first) })
 			return
 		}
 	}

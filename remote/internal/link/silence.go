@@ -19,10 +19,8 @@ func (c *conn) reportSilence() {
 	}
 	silence := silenceTicks * c.t.cfg.PeerTimeout / ticksPerTimeout
 	c.peer.eachMember(func(m *member, id node.ID) {
-		m.call(func(inbox node.Receiver) {
-			if inbox, ok := inbox.(node.SilenceReceiver); ok {
-				inbox.Silent(id, silence.Nanoseconds())
-			}
-		})
+		if m.silence != nil {
+			m.call(func(node.Receiver) { m.silence.Silent(id, silence.Nanoseconds()) })
+		}
 	})
 }

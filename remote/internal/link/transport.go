@@ -16,6 +16,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
 	"example.com/raftactor/remote/internal/watches"
@@ -222,6 +223,10 @@ func (t *Transport) Register(group string, id node.ID, inbox node.Receiver) (nod
 			"its actor first", id, group)
 	}
 	m := &member{t: t, group: group, id: id, inbox: inbox, name: MemberName{group, id}.String()}
+	var losses []hooks.Loss
+	m.receiver, losses = hooks.ReceiverOf(inbox)
+	m.silence, _ = hooks.As[node.SilenceReceiver](inbox)
+	hooks.Warn(t.cfg.Logger.Warn, losses)
 	delete(t.failures, group)
 	t.members[key], t.groups[group] = m, append(t.groups[group], m)
 	t.cfg.Actors.ProcessRegistry.Add(localActor{t.router}, MemberName{Group: group}.String())

@@ -1,0 +1,18 @@
+// Package hooks declares what the engine can use beyond the public interfaces of its parts.
+//
+// The public interfaces are small and frozen, so that users can implement them. The library's own
+// parts can do more, and each has one contract here, which it asserts at compile time:
+//
+//	part            contract                         implemented by
+//	state machine   [Machine], through a [Provider]  internal/value; partitions of durable grains
+//	store           [SharedStorage], [MemoryStorage] persist; internal/engine/memory
+//	link            [Network], [Link], [Receiver]    remote; the raft actor is the Receiver
+//	test kit        [Kit]                            internal/harness/fatetest
+//
+// A member resolves each contract once, when it starts, and keeps the result in a field that may be
+// nil.
+//
+// A user's wrapper, such as one that measures the store, has only the public methods. It keeps the
+// others with a method Unwrap, which [As] follows. Without one, [Hides] finds the wrapped value,
+// and the member logs a [Loss].
+package hooks

@@ -1,0 +1,49 @@
+package hooks
+
+import (
+	"context"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/node"
+)
+
+// A Position identifies an entry.
+type Position struct {
+	Index node.Index
+	Term  node.Term
+	// Time is in nanoseconds since 1970.
+	Time int64
+}
+
+// PositionOf returns the position of a command.
+func PositionOf(c machine.Command) Position { return Position{c.Index, c.Term, c.Time.UnixNano()} }
+
+// A History distinguishes the old entries of a member from new ones, without its wall clock. It is
+// safe for concurrent use.
+type History interface {
+	// Start returns the moment of the member's start, and Now the present one.
+	Start() Moment
+	Now() Moment
+	// ShareResults lets the member send results to subscribers that ask for them.
+	ShareResults(Results)
+	// GroupID returns Status.GroupId, which is zero until the member has founded or joined its
+	// group.
+	GroupID() uint64
+}
+
+// A Moment is a point in the life of a member.
+type Moment interface {
+	// IsAfter reports whether a committed entry was proposed before the moment. In doubt, it was
+	// not. IsAfter may wait for a heartbeat of the leader, until ctx is done.
+	IsAfter(ctx context.Context, entry Position) (bool, error)
+}
+
+// A HistoryReader is a machine that needs the History of its member.
+type HistoryReader interface {
+	// SetHistory is called before the first Apply.
+	SetHistory(History)
+	// BeforeRestore announces a snapshot, with the term and the time of its last entry, and an
+	// index after which it has no command. A Restore without it only undoes a command that has
+	// failed.
+	BeforeRestore(last Position)
+}

@@ -1,0 +1,132 @@
+package hooks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/platform/persystem"
+)
+
+// A Kit is the test kit's place between a program and the library. Only the processes of
+// raftactortest have one, so a program links none of what the kit does to its requests. The methods
+// are safe for concurrent use, and do not block.
+type Kit interface {
+	// NewClient returns the kit's part of a client.
+	NewClient(group string) ClientKit
+	// OnGrainCall returns the call that stands in for one of the program.
+	OnGrainCall(GrainCall) Call
+	// OnTurn returns the error with which a durable grain's turn ends: its own, [ErrTurnDiscarded]
+	// or [ErrTurnRepeated].
+	OnTurn(Turn) error
+	// OnActivation reports the start of a grain.
+	OnActivation(kind, identity string)
+	// OnRaftActor reports the start of a member.
+	OnRaftActor(RaftActor)
+	// OnStreamEnd reports the end of a stream of applied commands.
+	OnStreamEnd(group string, err error)
+}
+
+var kits = persystem.NewSlot[Kit](nil)
+
+// SetKit sets the kit of an actor system, before its first member or client starts.
+func SetKit(system *actor.ActorSystem, k Kit) { *kits.Of(system) = k }
+
+// KitOf returns the kit of an actor system with a member or a client, or nil. It takes no lock.
+func KitOf(system *actor.ActorSystem) Kit {
+	if k := kits.Find(system); k != nil {
+		return *k
+	}
+	return nil
+}
+
+// A ClientKit makes the requests of one client in its place.
+type ClientKit interface {
+	// Run starts a request without a callback, and returns its outcome.
+	Run(Request) (machine.Result, error)
+	// Start starts an ordered command.
+	Start(Request) error
+}
+
+// A Request is a client's request that has not started. The kit calls either Start, or Admit and
+// then Fail.
+type Request interface {
+	Context() context.Context
+	Kind() RequestKind
+	// Command is valid until the call of the [ClientKit] returns.
+	Command() []byte
+	// Start makes the first attempt.
+	Start() error
+	// Admit adds the request to those in flight, without an attempt. isInDoubt makes the outcome of
+	// its failure unknown. Fail then ends it.
+	Admit(isInDoubt bool) (hasEnded bool, err error)
+	Fail(cause error)
+	// Await returns the outcome of a request without a callback.
+	Await() (machine.Result, error)
+	// MapOutcome passes the outcome of an ordered command through f.
+	MapOutcome(f func(machine.Result, error) (machine.Result, error))
+	// Repeat sends an ordered command through the same client, past the kit.
+	Repeat(ctx context.Context, command []byte, done func(machine.Result, error))
+}
+
+// A RequestKind classifies the requests of a client.
+type RequestKind int
+
+// The kinds of requests.
+const (
+	OtherRequest RequestKind = iota
+	Read
+	Command
+	FencedCommand
+)
+
+// A Call is a request to a grain. Await follows a successful Send.
+type Call interface {
+	Send() error
+	Await() (reply any, err error)
+}
+
+// A GrainCall is a call of the program that has not been sent.
+type GrainCall struct {
+	Call
+	Kind, Identity string
+	Message        proto.Message
+	Timeout        time.Duration
+	// Fail returns the error of a call that was not delivered, or whose outcome is unknown.
+	// IsUnknown distinguishes the two.
+	Fail      func(isUnknown bool, cause error) error
+	IsUnknown func(error) bool
+	// Copy returns the same call with another timeout, or nil if it cannot outlive its caller.
+	Copy func(timeout time.Duration) Call
+}
+
+// A Turn is a turn of a durable grain whose code has run, and has returned Err.
+type Turn struct {
+	Kind, Identity string
+	Message        proto.Message
+	// IsCall is false for a reminder, and for a message of Tell.
+	IsCall bool
+	Err    error
+}
+
+// The errors with which the kit ends a turn. After ErrTurnRepeated, the message arrives again, as
+// after a crash.
+var (
+	ErrTurnDiscarded = errors.New("raftactortest discards the turn")
+	ErrTurnRepeated  = fmt.Errorf("%w, and repeats its message", ErrTurnDiscarded)
+)
+
+// A RaftActor is a member, from its start to its end.
+type RaftActor struct {
+	Group string
+	PID   *actor.PID
+	// IsSpawned reports whether the program itself has called raft.Spawn.
+	IsSpawned bool
+	// Compact has the member drop its log up to an index, as a store does that needs the room.
+	Compact func(through uint64)
+}

@@ -1,0 +1,117 @@
+package hooks
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/node"
+)
+
+// A Network is a [node.Transport] between processes. Its methods are safe for concurrent use.
+type Network interface {
+	// ListenAddress returns the IP address and the port that are bound, or "".
+	ListenAddress() string
+	// Notes returns notes for the status, in a new slice.
+	Notes() []string
+	// Delay returns the time for which the messages of a group wait before they leave for an
+	// address.
+	Delay(group, address string) time.Duration
+	// Cluster returns the ID of the cluster, or "".
+	Cluster() string
+	// CheckRestart returns an error if the network would not start again with its present files.
+	CheckRestart() error
+	// ForgetFailure undoes [Link.RecordFailure] for a group.
+	ForgetFailure(group string)
+}
+
+// A Sharer is the transport of a raftremote.Remote, whose Config is C. It lets the members and
+// clients of an actor system share their connections, without a public function for that.
+type Sharer[C any] interface {
+	Share(*actor.ActorSystem, C) (_ node.Transport, release func(context.Context), _ error)
+}
+
+// A Link is a [node.Link] of a [Network]. Any goroutine may call its methods.
+type Link interface {
+	// Disconnected returns [node.Fitness].Disconnected for the last configuration.
+	Disconnected() uint64
+	// Listening returns [node.PeersListening].Members for the last configuration.
+	Listening() uint64
+	// ChunkRoom returns the size of the largest chunk that the queue to a member takes now, or
+	// zero.
+	ChunkRoom(to node.ID, address string) int
+	// RecordFailure keeps the reason of the member's failure, for requests from other systems.
+	RecordFailure(reason error)
+}
+
+// A Receiver is the [node.Receiver] of a raft actor, as a [Network] uses it. Any goroutine may call
+// its methods. They do not block.
+type Receiver interface {
+	// ConnectivityChanged asks for further calls of [Link.Disconnected] and [Link.Listening].
+	ConnectivityChanged()
+	// Unsent reports a message that a full queue has dropped, which is no loss in the network.
+	Unsent(*node.AppendEntries)
+
+	// Admits reports whether an envelope may be delivered, which one from another group of the same
+	// name may not. The link asks before it routes the member's requests for the sender's ID to the
+	// sender's address.
+	Admits(*node.PeerEnvelope) bool
+	// Vouches reports whether the sender of an admitted envelope may have left the address that
+	// the member knows, without further proof.
+	Vouches(*node.PeerEnvelope) bool
+	// Refused gets an envelope whose sender the link has rejected.
+	Refused(*node.PeerEnvelope)
+
+	// HasDisk reports whether the member's log outlives its process.
+	HasDisk() bool
+	// HadDisk reports to a member without a disk that a peer remembers one at its address.
+	HadDisk()
+}
+
+// Transport has the optional abilities of a [node.Transport]. Each field may be nil.
+type Transport struct {
+	Addressed     node.AddressedTransport
+	Authenticated node.AuthenticatedTransport
+	Validator     node.AddressValidator
+	Limiter       node.CommandLimiter
+	Reporter      node.ProblemReporter
+	Network       Network
+}
+
+// TransportOf returns the abilities of a transport.
+func TransportOf(transport node.Transport) (t Transport) {
+	t.Addressed, _ = As[node.AddressedTransport](transport)
+	t.Authenticated, _ = As[node.AuthenticatedTransport](transport)
+	t.Validator, _ = As[node.AddressValidator](transport)
+	t.Limiter, _ = As[node.CommandLimiter](transport)
+	t.Reporter, _ = As[node.ProblemReporter](transport)
+	t.Network, _ = As[Network](transport)
+	return t
+}
+
+// LinkOf returns the abilities of a link, or nil, and those that the wrappers of the link and of
+// its transport hide.
+func LinkOf(transport node.Transport, link node.Link) (l Link, losses []Loss) {
+	if Hides[Network](transport) {
+		losses = append(losses, NewLoss(transport, "the address, the limits and the problems of "+
+			"the connections, and quiet idle groups", "add the method Unwrap() node.Transport"))
+	}
+	if Hides[Link](link) {
+		losses = append(losses, NewLoss(link, "the quick failover after a lost connection, and "+
+			"the pacing of snapshots", "add the method Unwrap() node.Link"))
+	}
+	l, _ = As[Link](link)
+	return l, losses
+}
+
+// ReceiverOf returns the abilities of a receiver, or nil, and those that its wrappers hide.
+func ReceiverOf(inbox node.Receiver) (r Receiver, losses []Loss) {
+	if Hides[Receiver](inbox) {
+		losses = append(losses, NewLoss(inbox, "the quick failover after a lost connection, and "+
+			"the protection from other groups of the same name",
+			"add the method Unwrap() node.Receiver"))
+	}
+	r, _ = As[Receiver](inbox)
+	return r, losses
+}

@@ -1,0 +1,58 @@
+package hooks
+
+import (
+	"time"
+
+	"example.com/raftactor/node"
+)
+
+// A SharedStorage is a member's part of a store whose members share one log on one disk.
+type SharedStorage interface {
+	// Room returns the bytes of the commands that the member may accept now, from clients and from
+	// its leader.
+	Room() (proposedBytes, replicatedBytes int64)
+	// NeedRoom has the store make room for a command, and reports whether it has given up.
+	NeedRoom(bytes int64) (isFull bool)
+	// IsFull reports whether the store refuses commands until an operator makes room.
+	IsFull() bool
+	// HasOpenedFull reports whether the store has had no room since it was opened. Commands wait
+	// while it tries to make some, but a restart must not look like a repair.
+	HasOpenedFull() bool
+	// WriteAge returns the time for which the store has been busy with its current write, or zero.
+	WriteAge() time.Duration
+	// WritesAlone reports whether the latest batch had the records of only one member.
+	WritesAlone() bool
+}
+
+// A MemoryStorage ends with its process.
+type MemoryStorage interface {
+	// InMemory has no effect.
+	InMemory()
+}
+
+// Storage has the optional abilities of a [node.Storage].
+type Storage struct {
+	// Shared may be nil.
+	Shared     SharedStorage
+	IsInMemory bool
+}
+
+// StorageOf returns the abilities of a storage, and those that its wrappers hide.
+func StorageOf(storage node.Storage) (s Storage, losses []Loss) {
+	const unwrap = "add the method Unwrap() node.Storage"
+	s.Shared, _ = As[SharedStorage](storage)
+	_, s.IsInMemory = As[MemoryStorage](storage)
+	switch {
+	case s.Shared != nil || s.IsInMemory:
+	case Hides[SharedStorage](storage):
+		losses = append(losses, NewLoss(storage, "the handling of a full disk, the detection of "+
+			"its stalls while the group is idle, and larger batches", unwrap))
+	case Hides[MemoryStorage](storage):
+		losses = append(losses, NewLoss(storage, "the report that the data is in memory", unwrap))
+	}
+	if log := storage.Log(); Hides[node.MemoLog](log) {
+		losses = append(losses, NewLoss(log, "what the member knows about its peers at a restart",
+			"forward the methods Memo and SetMemo"))
+	}
+	return s, losses
+}

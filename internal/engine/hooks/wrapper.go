@@ -1,0 +1,79 @@
+package hooks
+
+import (
+	"fmt"
+	"reflect"
+)
+
+// As returns the first T among a value and those that it wraps. A wrapper has the method Unwrap()
+// W.
+func As[T, W any](outer W) (found T, ok bool) {
+	for {
+		if found, ok = any(outer).(T); ok {
+			return found, true
+		}
+		wrapper, isWrapper := any(outer).(interface{ Unwrap() W })
+		if !isWrapper {
+			return found, false
+		}
+		outer = wrapper.Unwrap()
+	}
+}
+
+// wrappersMax limits the depth of the search in Hides, because fields may form a cycle.
+const wrappersMax = 8
+
+// Hides reports whether a value wraps a T that [As] cannot find. A wrapper is a struct with exactly
+// one field that holds a W. With several, it is a composition, which has its own abilities.
+func Hides[T, W any](outer W) bool {
+	if _, ok := As[T](outer); ok {
+		return false
+	}
+	layer := reflect.ValueOf(outer)
+	for range wrappersMax {
+		if layer = wrappedBy(layer, reflect.TypeFor[W]()); !layer.IsValid() {
+			return false
+		}
+		if layer.Type().AssignableTo(reflect.TypeFor[T]()) {
+			return true
+		}
+	}
+	return false
+}
+
+// wrappedBy returns the one value in the fields of a struct that implements an interface, or the
+// zero Value.
+func wrappedBy(wrapper reflect.Value, kind reflect.Type) (inner reflect.Value) {
+	if wrapper = reflect.Indirect(wrapper); wrapper.Kind() != reflect.Struct {
+		return inner
+	}
+	for k := range wrapper.NumField() {
+		field := wrapper.Field(k)
+		if !field.Type().Implements(kind) || field.IsZero() && field.Kind() != reflect.Struct {
+			continue
+		}
+		if inner.IsValid() {
+			return reflect.Value{}
+		}
+		if inner = field; inner.Kind() == reflect.Interface {
+			inner = inner.Elem()
+		}
+	}
+	return inner
+}
+
+// A Loss describes what a user's wrapper hides, and how it can keep that.
+type Loss struct{ wrapper, lost, remedy string }
+
+// NewLoss returns the loss of a wrapper.
+func NewLoss[W any](wrapper W, lost, remedy string) Loss {
+	return Loss{fmt.Sprintf("%T", wrapper), lost, remedy}
+}
+
+// Warn logs losses with the method Warn of a logger.
+func Warn(warn func(message string, args ...any), losses []Loss) {
+	for _, l := range losses {
+		warn("a wrapper hides abilities of what it wraps",
+			"wrapper", l.wrapper, "lost", l.lost, "remedy", l.remedy)
+	}
+}

@@ -1,0 +1,27 @@
+package persystem
+
+import "context"
+
+// A Caller is the source of a request, as far as its context shows.
+type Caller int
+
+// The callers. OtherCaller may be the program or the library.
+const (
+	OtherCaller Caller = iota
+	AlarmLoop
+	ReadingActor
+	Workload
+)
+
+type callerKey struct{}
+
+// WithCaller returns a context whose requests are those of a caller.
+func WithCaller(ctx context.Context, c Caller) context.Context {
+	return context.WithValue(ctx, callerKey{}, c)
+}
+
+// CallerOf returns the caller of [WithCaller], or OtherCaller.
+func CallerOf(ctx context.Context) Caller {
+	c, _ := ctx.Value(callerKey{}).(Caller)
+	return c
+}
