@@ -235,7 +235,7 @@ func TestAPartitionThatWasFoundedTwiceGetsNoCallsUntilOneIsSetAside(t *testing.T
 		time.Sleep(10 * time.Second)
 		e.start(e.machines[1:]...)
 		time.Sleep(40 * time.Second)
-		founder.node.awaitProblem(e.T, "was founded twice")
+		founder.node.awaitProblem(e.T, "was bootstrapped twice")
 		if got, err := founder.node.call("7", ""); !errors.Is(err, ErrNotDelivered) {
 			e.Errorf("got %v and %v, want %v", got, err, ErrNotDelivered)
 		}

@@ -46,7 +46,7 @@ func TestGrainsStopGrowingBeforeAnyCopyRunsOutOfMemory(t *testing.T) {
 				err := grow()
 				for ; err == nil && count < 100; err = grow() {
 					count++
-					wasWarned = wasWarned || client.hasProblem("used 60 % of its 4 MiB of room")
+					wasWarned = wasWarned || client.hasProblem("used 60 % of its 4 MiB of space")
 					time.Sleep(time.Second)
 				}
 				if !errors.Is(err, ErrDiscarded) ||
@@ -81,11 +81,11 @@ func TestASoftLimitOnMemoryOnlyWarns(t *testing.T) {
 			e.call(fmt.Sprint(k), "grow 100000")
 			time.Sleep(time.Second)
 		}
-		e.client().awaitProblem(e.T, "used 60 % of its 1 MiB of room")
+		e.client().awaitProblem(e.T, "used 60 % of its 1 MiB of space")
 	})
 }
 
-// fillRoom gives the machines 1 MiB of room, and fills it.
+// fillRoom gives the machines 1 MiB of space, and fills it.
 func (e *estate) fillRoom(machines ...*machine) {
 	for k := range 11 {
 		e.call(fmt.Sprint(k), "grow 100000; stop")

@@ -144,5 +144,5 @@ func (l *lookout) strandFounder(
 	}
 	return outlook{problem: "all founders run, but they are no majority of the voters: start the " +
 		"others; if those are gone for good, shut the founders down and start them again, " +
-		"so that they found the cluster anew"}, l.patience()
+		"so that they bootstrap the cluster anew"}, l.patience()
 }

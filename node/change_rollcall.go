@@ -140,8 +140,8 @@ func (n *Node) checkMajorityWithout(
 		return ErrNoContact
 	}
 	return needed(need, id, "the majority would need a voter with a full disk or late replies: "+
-		"make room on the disks or speed up the links of %v, remove those members first, or force "+
-		"the change", impaired)
+		"make space on the disks or speed up the links of %v, remove those members first, or "+
+		"force the change", impaired)
 }
 
 // checkMachines checks that a follower that loses its vote is not the last voter that applies

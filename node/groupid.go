@@ -41,7 +41,7 @@ func (n *Node) acceptGroup(m Message) bool {
 			return false
 		}
 		n.reportViolation(m, OtherGroup, "the group ids differ: one group was recovered, or the "+
-			"groups were founded separately")
+			"groups were bootstrapped separately")
 		if !isReply(m) { // so that the sender reports it, too
 			h := n.replyTo(m)
 			if !n.isKnownPeer(h.To) {

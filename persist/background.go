@@ -54,7 +54,7 @@ func (s *Store) prepareSpare(bytes int64) {
 	s.background.start(func() {
 		err := s.pool.prepareUnless(bytes)
 		if isFull(err) { // there may be room when the segment is needed
-			s.logger.Warn("no room for the next segment of the log", "dir", s.dir, "error", err)
+			s.logger.Warn("no space for the next segment of the log", "dir", s.dir, "error", err)
 			return
 		}
 		if err != nil && !descriptors.AreLacking(err) { // only the end of the store ends that wait

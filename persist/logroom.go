@@ -126,7 +126,7 @@ func (s *Store) checkLogRoom() {
 		l.wantedBytes.Store(0)
 		l.hasHadRoom.Store(true)
 		if wasFull {
-			s.logger.Info("the disk has room for commands again", "dir", s.dir)
+			s.logger.Info("the disk has space for commands again", "dir", s.dir)
 		}
 	case wasFull:
 	case isCompacting:

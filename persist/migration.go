@@ -47,7 +47,7 @@ func (s *Store) migrate() (*TailInfo, error) {
 	s.logger.Info("migrating the store to the current layout", "dir", s.dir)
 	if err := m.run(); err != nil {
 		return nil, fmt.Errorf("persist: migrating the store in %s to the current layout: %w; "+
-			"nothing is lost: check that the disk works and has room for a copy of the log, and "+
+			"nothing is lost: check that the disk works and has space for a copy of the log, and "+
 			"open the store again", s.dir, err)
 	}
 	return m.log.Tail, nil

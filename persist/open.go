@@ -89,7 +89,7 @@ func open(dir string, opts Options) (*Store, error) {
 		return nil, fmt.Errorf("persist: opening the store in %s: %w", dir, err)
 	}
 	if opts.SegmentBytes < wantedBytes {
-		s.logger.Warn("the volume has too little room for SegmentBytes: using the default",
+		s.logger.Warn("the volume has too little space for SegmentBytes: using the default",
 			"dir", dir, "wanted-bytes", wantedBytes, "segment-bytes", opts.SegmentBytes)
 	}
 	if err := s.recover(); err != nil {

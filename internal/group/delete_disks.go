@@ -24,7 +24,7 @@ func (f *diskFaults) record(s *raft.Status) {
 	remedy := ""
 	switch {
 	case raftstatus.HasFullDisk(s):
-		remedy = "make room on the full disk of member %s"
+		remedy = "make space on the full disk of member %s"
 	case raftstatus.Has(s, raft.Problem_STORAGE_STALLED):
 		remedy = "repair the hanging disk of member %s"
 	}

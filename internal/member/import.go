@@ -62,8 +62,8 @@ type awaitedImport struct {
 // has.
 func (m *Member) importOnce(cfg Config, stored host.Stored, mayFound bool) (host.Stored, error) {
 	if stored.HasData() && stored.SnapshotGroup == 0 { // an import would have left a snapshot
-		return stored, errors.New("the group was founded without the Import, and lacks its data: " +
-			"to keep the group, set no Import; to import, empty the directories of all its " +
+		return stored, errors.New("the group was bootstrapped without the Import, and lacks its " +
+			"data: to keep the group, set no Import; to import, empty the directories of all its " +
 			"members, which loses their commands")
 	}
 	if stored.HasData() {

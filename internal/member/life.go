@@ -141,7 +141,7 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 				other.Id, other.Address)
 		}
 		if l.member.mayBeNew && own.LastIndex == 0 && own.Leader == 0 {
-			detail += fmt.Sprintf("; a repaired store founds no group: if this group is new, "+
+			detail += fmt.Sprintf("; a repaired store bootstraps no group: if this group is new, "+
 				"delete the file %q in Dir, and restart this member", persist.RepairedFile)
 		}
 		problems = append(problems, &raft.Problem{Kind: raft.Problem_AWAITING_VOTE, Detail: detail})
@@ -151,16 +151,16 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 			&raft.Problem{Kind: raft.Problem_REMOVED, Detail: hasLeftDetail})
 	}
 	if l.hasWithheldVote.Load() && own.LastIndex == 0 && l.member.formerFiles != "" {
-		detail := fmt.Sprintf("others want to found the group without data, and %q may have it: "+
-			"see raftctl recover --into; to found it all the same, delete the file %q in Dir, "+
-			"and restart this member", l.member.formerFiles, persist.RepairedFile)
+		detail := fmt.Sprintf("others want to bootstrap the group without data, and %q may have "+
+			"it: see raftctl recover --into; to bootstrap it all the same, delete the file %q in "+
+			"Dir, and restart this member", l.member.formerFiles, persist.RepairedFile)
 		problems = append(problems, &raft.Problem{Kind: raft.Problem_FOUNDING, Detail: detail})
 	}
 	if s.isFollowing() && l.cfg.hidesGroup(own) {
 		problems = append(problems, &raft.Problem{
 			Kind: raft.Problem_LONE_FOUNDER,
 			Detail: "Founders and Join name no member of the group, so founders with empty " +
-				"directories would found a second one: add the addresses of members to Join",
+				"directories would bootstrap a second one: add the addresses of members to Join",
 		})
 	}
 	if detail := l.rivalry.Load(); detail != nil {
@@ -242,8 +242,8 @@ func (l *life) Ignores(h *node.Header) bool {
 }
 
 const hasLeftDetail = "this member has left its group: stop it, add it again, or start it with " +
-	"Options.Join; to found a new group instead, remove the group's tombstone: its file in the " +
-	"store's directory \"" + tombstone.FallbackSubdir + "\", or else in \"" +
+	"Options.Join; to bootstrap a new group instead, remove the group's tombstone: its file in " +
+	"the store's directory \"" + tombstone.FallbackSubdir + "\", or else in \"" +
 	tombstone.Subdir + "\""
 
 // staysOutside reports whether the member has left before its start, and has no order to join.

@@ -33,12 +33,14 @@ func (m *Member) checkRivals(cfg Config, stored host.Stored) error {
 		return nil
 	}
 	for _, other := range m.groupsAtContacts() {
-		hasItsID := func(g node.GroupID) bool { return raftstatus.PublicGroupID(g) == other.GroupId }
+		hasItsID := func(g node.GroupID) bool {
+			return raftstatus.PublicGroupID(g) == other.GroupId
+		}
 		isSame := slices.ContainsFunc(stored.Groups, hasItsID) ||
 			raftstatus.Member(other, uint64(m.id)).GetIncarnation() == uint64(stored.Incarnation)
 		if !isSame && !raftstatus.Has(other, raft.Problem_SUPERSEDED) {
-			return fmt.Errorf("this member's data was restored, recovered or founded separately, "+
-				"and %s has another group of this name%s: %s (%w)", other.Address,
+			return fmt.Errorf("this member's data was restored, recovered or bootstrapped "+
+				"separately, and %s has another group of this name%s: %s (%w)", other.Address,
 				describeLeader(other), rivalRemedy, raft.ErrFounding)
 		}
 	}

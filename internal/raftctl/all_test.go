@@ -141,7 +141,7 @@ func TestAllGroupsAreBackedUpRestoredAndRecovered(t *testing.T) {
 		timed(t, exitOK, "To recover: 0 of "+groups, "recover", "--all", dir, hosts[1].options.Dir,
 			"--yes")
 		timed(t, exitOK, "Nothing has been changed", "recover", "--all", dir)
-		timed(t, exitOK, "Founded in "+salvaged+": "+groups, "recover", "--all", dir, "--into",
+		timed(t, exitOK, "Bootstrapped in "+salvaged+": "+groups, "recover", "--all", dir, "--into",
 			salvaged, "--yes")
 		timed(t, exitOK, fmt.Sprint("Old members deleted: ", *groupCount), "recover", "--all", dir,
 			hosts[1].options.Dir, "--force", "--yes")

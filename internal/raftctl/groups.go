@@ -83,8 +83,8 @@ func (*deleteCommand) Help() string {
 	return "The group must have a leader, unless it has none because too many members have " +
 		"failed. A member that is down deletes its data when it reaches another process of the " +
 		"group again.\n\n" +
-		"--force is for a group that was never founded, or has lost its majority for good. If " +
-		"a majority is only cut off, it continues the group for some time."
+		"--force is for a group that was never bootstrapped, or has lost its majority for good. " +
+		"If a majority is only cut off, it continues the group for some time."
 }
 
 func (c *deleteCommand) Run(out *printer) error {

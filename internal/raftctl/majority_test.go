@@ -101,14 +101,14 @@ func TestFullFollowersAreNamedThroughALeaderWithRoom(t *testing.T) {
 		operator := simtest.Of(t).Process()
 		_, _ = leader.Propose(withDeadline(t), strings.Repeat("x", 600<<10)) // it is refused
 		time.Sleep(time.Second)
-		g.expect(exitFailed, "Make room on the full disk of member 2 or 3", "status", "--all")
+		g.expect(exitFailed, "Make space on the full disk of member 2 or 3", "status", "--all")
 		_, table, _ := ctl("status", "--group=large", "--insecure", "--at", g.processes[0].Address)
 		if strings.Count(table, "DISK_") != 4 || strings.Count(table, "DISK_FULL") != 4 {
 			t.Errorf("got %s\nwant DISK_FULL in the row and in one line of each full member", table)
 		}
 		operator.Cut(g.processes[1:]...)
 		newSystem = func() *actor.ActorSystem { return operator.System }
-		g.expect(exitFailed, "Make room on the full disk of member 2 or 3", "status", "--all")
+		g.expect(exitFailed, "Make space on the full disk of member 2 or 3", "status", "--all")
 	})
 }
 

@@ -28,10 +28,10 @@ type recoverCommand struct {
 // Help implements [kong.HelpProvider].
 func (*recoverCommand) Help() string {
 	return "If a majority of a group is lost for good, the group accepts no more commands. This " +
-		"command founds a new group with one member: the surviving one with the newest log. The " +
-		"other groups in the directories stay as they are. --all does so for each group without " +
-		"a majority in the directories. The command first asks the other members, and leaves a " +
-		"group alone that still works. If they use TLS, it needs --tls for that.\n\n" +
+		"command bootstraps a new group with one member: the surviving one with the newest log. " +
+		"The other groups in the directories stay as they are. --all does so for each group " +
+		"without a majority in the directories. The command first asks the other members, and " +
+		"leaves a group alone that still works. If they use TLS, it needs --tls for that.\n\n" +
 		"With --into, the directories may be damaged, or the former files of a repair. The " +
 		"command only reads them, and combines their intact snapshots and entries."
 }
@@ -132,7 +132,7 @@ func (c *recoverCommand) recoverInPlace(
 			"all groups, use --all.", count(len(others), "other group"), firstNames(others))
 	}
 	if c.Yes && plan.hasMajority() && !c.Force {
-		return errors.New("a majority survived: use --force to found a new group all the same")
+		return errors.New("a majority survived: use --force to bootstrap a new group all the same")
 	}
 	deleted, err := c.executeIfConfirmed(out, []recoveryPlan{plan}, unlock)
 	if err != nil || !c.Yes {
@@ -228,7 +228,7 @@ func (p *printer) describeJoining(first node.ID, old node.Configuration) {
 	p.line("2. Start the other members as new ones: with directories without data of this group, "+
 		"with the address of member %d as Options.Join, and with Options.ID from %d on. "+
 		"Those with Options.Founders keep their IDs, which must differ from %[1]d. They need "+
-		"that Join, too, unless Founders has the address: otherwise they may found an empty "+
+		"that Join, too, unless Founders has the address: otherwise they may bootstrap an empty "+
 		"group. Start member %[1]d first.\n"+
 		"A member of the old group that comes back cannot join the new one. When they meet, "+
 		"it stops serving, and reports SUPERSEDED and GROUP_CONFLICT.", first, last+1)

@@ -141,7 +141,7 @@ func (c *recoverCommand) describeRecovered(out *printer, groups, deleted int) {
 func checkFailures(failures int) error {
 	if failures > 0 {
 		return fmt.Errorf("%s cannot be recovered: see FAILED above, and act on that before the "+
-			"start, because a program founds a missing group empty", count(failures, "group"))
+			"start, because a program bootstraps a missing group empty", count(failures, "group"))
 	}
 	return nil
 }

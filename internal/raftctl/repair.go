@@ -93,5 +93,5 @@ func (c *repairCommand) describeNextSteps(out *printer, aside string) {
 		"if a majority of the voters still has its data.\n"+
 		"Otherwise, stop all members, and salvage the group from the files of all of them: "+
 		"raftctl recover %[1]s OTHER-DIR... --group G --into NEW-DIR\n"+
-		"To found the group without its data, delete %[2]s.", aside, marker)
+		"To bootstrap the group without its data, delete %[2]s.", aside, marker)
 }

@@ -41,7 +41,7 @@ func (c *restoreCommand) restoreAll(out *printer) error {
 func (p *printer) describeJoiningAll() {
 	p.line("2. Start the other processes with directories without data of these groups. Add the " +
 		"addresses of step 1 to their Options.Join, unless their Options.Founders has them: " +
-		"otherwise founders may found empty groups.\n" +
+		"otherwise founders may bootstrap empty groups.\n" +
 		"A member of an old group that comes back cannot join the new one. When they meet, it " +
 		"stops serving, and reports SUPERSEDED and GROUP_CONFLICT.")
 }

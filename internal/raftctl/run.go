@@ -61,8 +61,8 @@ type commands struct {
 	Snapshot snapshotCommand `cmd:"" help:"Make a member save its state now."`
 	Backup   backupCommand   `cmd:"" help:"Copy the state of a running group to a file."`
 	Events   eventsCommand   `cmd:"" help:"Show the latest events of all members."`
-	Recover  recoverCommand  `cmd:"" help:"Found a group again after the loss of a majority."`
-	Restore  restoreCommand  `cmd:"" help:"Found a group from a backup."`
+	Recover  recoverCommand  `cmd:"" help:"Bootstrap a group again after the loss of a majority."`
+	Restore  restoreCommand  `cmd:"" help:"Bootstrap a group from a backup."`
 	Certs    certsCommand    `cmd:"" help:"Make certificates for a first try of TLS."`
 
 	Verify verifyBackupCommand `cmd:"" help:"Read a backup, and report damage."`

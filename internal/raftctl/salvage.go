@@ -30,7 +30,7 @@ func (c *recoverCommand) salvage(out *printer, known inventory) error {
 	switch {
 	case len(logs) == 0:
 	case !c.Yes:
-		out.line("\nNothing has been changed. To found the %s, repeat the command with --yes.",
+		out.line("\nNothing has been changed. To bootstrap the %s, repeat the command with --yes.",
 			selected)
 	default:
 		if err := all.Found(c.Into, logs, c.progress(out, "salvaging", len(logs))); err != nil {
@@ -65,8 +65,9 @@ func (c *recoverCommand) describeSalvage(
 		out.line("Only the former files of a repair have this group%s.", note)
 	}
 	if others := known.namesBesides(append(storedGroups(c.Into), c.Group)...); len(others) > 0 {
-		out.line("%s lacks %s of these directories: %s. A program founds a missing group empty. "+
-			"Before the start, repeat the command for each one with the same --into, or use --all.",
+		out.line("%s lacks %s of these directories: %s. A program bootstraps a missing group "+
+			"empty. Before the start, repeat the command for each one with the same --into, or "+
+			"use --all.",
 			c.Into, count(len(others), "other group"), firstNames(others))
 	}
 	return []*rescue.SalvagedLog{log}, nil

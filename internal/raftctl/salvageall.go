@@ -31,7 +31,7 @@ func (c *recoverCommand) describeSalvages(
 			action = "FAILED: " + err.Error()
 		default:
 			logs = append(logs, log)
-			action = fmt.Sprintf("found member %d with the entries up to %d",
+			action = fmt.Sprintf("bootstrap member %d with the entries up to %d",
 				rescue.FirstID(all.Survivors(name)), log.Last)
 			if log.Newest > log.Last {
 				action += fmt.Sprintf("; %d to %d are LOST", log.Last+1, log.Newest)
@@ -57,7 +57,7 @@ func (c *recoverCommand) describeSalvages(
 
 // concludeSalvages prints the next steps after the salvage of all groups.
 func (c *recoverCommand) concludeSalvages(out *printer, _ *rescue.Salvages, founded int) {
-	out.line("\nFounded in %s: %s.\n\nNext steps:\n1. Start the process of %s on this "+
+	out.line("\nBootstrapped in %s: %s.\n\nNext steps:\n1. Start the process of %s on this "+
 		"directory, with its usual options.", c.Into, count(founded, "group"), c.Dirs[0])
 	out.describeJoiningAll()
 }

@@ -187,7 +187,7 @@ func TestAGroupWithFullDisksDoesNotWork(t *testing.T) {
 			}
 		}
 		g := &sickGroup{t: t, processes: processes}
-		g.expect(exitFailed, "Make room on the full disk of member", "status", "--all")
+		g.expect(exitFailed, "Make space on the full disk of member", "status", "--all")
 		for _, p := range processes {
 			p.Disk.SetSize(64 << 20)
 		}
@@ -222,7 +222,7 @@ func TestARestartHidesNoFullDisk(t *testing.T) {
 		v, err = raftactor.Open(p.System, "g", p.Options, grow)
 		must(t, err)
 		defer v.Close(t.Context())
-		g.expect(exitFailed, "Make room on the full disk of member", "status", "--all", "--wait")
+		g.expect(exitFailed, "Make space on the full disk of member", "status", "--all", "--wait")
 		p.Disk.Heal()
 		g.expect(exitOK, "The group works", "status", "--all", "--wait")
 	})

@@ -58,7 +58,7 @@ func (c cursor) checkGroup(group uint64) error {
 		return nil
 	}
 	return startError(fmt.Sprintf("the cursor is of another group (ID %016x, not %016x), perhaps "+
-		"from before this one was restored, recovered or founded again", c.group, group))
+		"from before this one was restored, recovered or bootstrapped again", c.group, group))
 }
 
 // cursorTexts makes the texts of many cursors with one allocation. The zero value is ready.

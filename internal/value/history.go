@@ -97,5 +97,5 @@ func checkReached(index, present raft.Index) error {
 		return nil
 	}
 	return startError(fmt.Sprintf("index %d is beyond the group's last index %d, so the group was "+
-		"restored or founded again", index, present))
+		"restored or bootstrapped again", index, present))
 }

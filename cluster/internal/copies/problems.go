@@ -41,7 +41,7 @@ func (v View) problemsOf(k int, p Partition) (problems []string) {
 	case p.Voters == nil:
 	case v.Running[p.System] && v.Running[p.Rival.System]:
 		problems = append(problems, fmt.Sprintf(
-			"partition %d was founded twice, at %s and at %s, so its grains get no calls: "+
+			"partition %d was bootstrapped twice, at %s and at %s, so its grains get no calls: "+
 				"stop the processes with the data that you do not want, "+
 				"and set their directories aside",
 			k, strings.Join(p.Voters, ", "), strings.Join(p.Rival.Voters, ", ")))

@@ -49,7 +49,7 @@ func (m memory) isShort() bool { return m.lowest() > 0 && m.stored >= m.room()/1
 
 // problem returns the same text while the situation stays the same, or "" if there is room.
 func (m memory) problem(process string) string {
-	const room = "%d MiB of room, a quarter of its limit on memory"
+	const room = "%d MiB of space, a quarter of its limit on memory"
 	const remedy = ": raise that limit, add processes, or delete grains"
 	switch {
 	case m.isFull():

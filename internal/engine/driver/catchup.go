@@ -121,7 +121,7 @@ func (c *catchUp) problemsOf(s *raftpb.Status) []*raftpb.Problem {
 			"catching up: this member has %s", raftstatus.DescribeTransfer(incoming))}
 	case c.lacksRoomIn.Load() == s.Term:
 		return []*raftpb.Problem{newProblem(raftpb.Problem_CATCHING_UP, 0,
-			"catching up: the disk has no room for the leader's latest entries")}
+			"catching up: the disk has no space for the leader's latest entries")}
 	case target == 0:
 		return []*raftpb.Problem{newProblem(raftpb.Problem_CATCHING_UP, 0,
 			"catching up: the leader has not confirmed its commit index yet")}

@@ -20,8 +20,8 @@ import (
 func configProblems(c config.Config, s *raftpb.Status) (found []*raftpb.Problem) {
 	if len(c.Members) == 1 && len(s.Members) > 1 {
 		found = append(found, newProblem(raftpb.Problem_LONE_FOUNDER, s.Id,
-			"member %d has founded the group alone, and the group now has %d members: if this "+
-				"storage were lost, the member would found a second group; start it with "+
+			"member %d has bootstrapped the group alone, and the group now has %d members: if "+
+				"this storage were lost, the member would bootstrap a second group; start it with "+
 				"Options.ID and Options.Join, or without Config.Members", c.ID, len(s.Members)))
 	}
 	m := raftstatus.Member(s, uint64(c.ID))

@@ -74,8 +74,8 @@ const (
 const noSpaceRemedy = "enlarge the volume, or delete files of other programs"
 
 // makingRoom rejects a command while there may soon be room. Clients try again.
-var makingRoom = reject.Overloaded("a disk has little room: its store is making more, or the " +
-	"leader waits for a successor that has room")
+var makingRoom = reject.Overloaded("a disk has little space: its store is making more, or the " +
+	"leader waits for a successor that has space")
 
 // take takes the room for a command at the leader, or returns its rejection.
 func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
@@ -111,7 +111,7 @@ func (d *diskRoom) noSpace(members []node.ID, command []byte) *raftpb.Rejected {
 		names[i] = fmt.Sprint("member ", id)
 	}
 	return reject.New(raftpb.Code_NO_SPACE, raftpb.Outcome_NOT_APPLIED,
-		"no room for a command of %d bytes on the disk of %s: %s", len(command),
+		"no space for a command of %d bytes on the disk of %s: %s", len(command),
 		strings.Join(names, " and "), noSpaceRemedy)
 }
 

@@ -42,7 +42,7 @@ func (f *founding) tick() {
 	names := memberNames(f.cfg, missing)
 	f.logger.Warn("waiting for founders: a new group accepts commands when all of them are up",
 		"missing", names)
-	remedy := " and no member has data, found the group again, with empty stores. If they " +
+	remedy := " and no member has data, bootstrap the group again, with empty stores. If they " +
 		"all run, keep their stores, and see their own status: another group may list them"
 	switch {
 	case hasData: // a migrated group has commands before its founding ends

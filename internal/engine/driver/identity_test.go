@@ -186,7 +186,7 @@ func TestAPeerOfAnotherGroupIsReportedOnce(t *testing.T) {
 		})
 	}
 	if got := actortest.Events[*event.GroupConflict](f); len(got) != 1 || got[0].Peer != leader ||
-		!strings.Contains(got[0].Detail, "founded separately") {
+		!strings.Contains(got[0].Detail, "bootstrapped separately") {
 		t.Errorf("got %v, want one GroupConflict with member %d", got, leader)
 	}
 	if p := problemOf(f, follower, raftpb.Problem_GROUP_CONFLICT); p == nil ||

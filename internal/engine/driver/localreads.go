@@ -67,7 +67,7 @@ func (l *localReads) checkStart(s *node.Status, reader hooks.LocalReader) *raftp
 	case l.catchUp.wasDone, target != 0 && applied >= target:
 		return nil
 	case s.Group == 0:
-		return notReadable("this member has not founded or joined its group yet")
+		return notReadable("this member has not bootstrapped or joined its group yet")
 	case applied < s.Commit:
 		return notReadable("this member is replaying its log: %d of %d entries are applied",
 			applied, known)

@@ -34,8 +34,10 @@ func logTo(f *actortest.Fixture, out *bytes.Buffer, level hclog.Level) {
 func TestLogsTellWhatHappens(t *testing.T) {
 	for level, want := range map[hclog.Level][]string{
 		hclog.Trace: {"[TRACE] raft: sent", "[DEBUG] raft: role changed", "[INFO]  raft: role changed"},
-		hclog.Debug: {"[DEBUG] raft: role changed", "role=candidate", "role=leader", "leader changed", "group founded"},
-		hclog.Info:  {"[INFO]  raft: role changed", "role=leader", "leader changed", "group founded"},
+		hclog.Debug: {"[DEBUG] raft: role changed", "role=candidate", "role=leader", "leader " +
+			"changed", "group bootstrapped"},
+		hclog.Info: {"[INFO]  raft: role changed", "role=leader", "leader changed", "group " +
+			"bootstrapped"},
 	} {
 		t.Run(level.String(), func(t *testing.T) {
 			var out bytes.Buffer
@@ -206,7 +208,8 @@ func TestRecordsKeepTheirTimeWithSlog(t *testing.T) {
 		t.Fatal("nothing was logged")
 	}
 	for _, r := range records {
-		if source := r.Source(); r.Time.After(before) || source == nil || !strings.Contains(source.File, "engine/") ||
+		source := r.Source()
+		if r.Time.After(before) || source == nil || !strings.Contains(source.File, "engine/") ||
 			strings.Contains(source.File, "memberlog") {
 			t.Errorf("%q has the time %v, behind %v, and is of %v", r.Message, r.Time, before, source)
 		}

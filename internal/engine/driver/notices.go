@@ -120,7 +120,7 @@ func (n *notices) logMembers(a *node.MembershipChanged) {
 		switch {
 		case !n.isIn(a.Configuration) && !n.isIn(n.logged): // from before this member has joined
 		case n.logged.Group == 0 && a.Configuration.Group != 0 && n.isIn(n.logged):
-			n.logger.Info("group founded", "members", members)
+			n.logger.Info("group bootstrapped", "members", members)
 		case members != memberList(n.logged):
 			n.logger.Info("members changed", "members", members, "index", uint64(a.Index))
 		}

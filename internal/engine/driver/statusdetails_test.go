@@ -26,7 +26,8 @@ func TestStatusHasDetails(t *testing.T) {
 		}
 		texts += e.Text + "\n"
 	}
-	for _, want := range []string{"member started term=1", "leader changed leader=", "group founded members=1"} {
+	for _, want := range []string{"member started term=1", "leader changed leader=", "group " +
+		"bootstrapped members=1"} {
 		if !strings.Contains(texts, want) {
 			t.Errorf("%q is missing in:\n%s", want, texts)
 		}

@@ -27,7 +27,7 @@ var remedies = []struct {
 	{raftstatus.Absent, "Bring back member %s, or repair the network."},
 }
 
-const makeRoom = "Make room on the full disk of member %s: enlarge the volume, or delete files " +
+const makeRoom = "Make space on the full disk of member %s: enlarge the volume, or delete files " +
 	"of other programs."
 
 // remedy returns the advice for a group that lacks a majority. It follows from what the members

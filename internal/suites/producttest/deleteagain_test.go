@@ -84,7 +84,7 @@ func TestADeletionNamesTheDisksThatHoldItUp(t *testing.T) {
 		"two hang":   {3, 1, hang, "repair the hanging disk of member 2 and member 3"},
 		"all hang":   {3, 0, hang, "repair the hanging disk of member 1"},
 		"one hangs":  {1, 0, hang, "repair the hanging disk of member 1"},
-		"no reserve": {1, 0, fill, "make room on the full disk of member 1"},
+		"no reserve": {1, 0, fill, "make space on the full disk of member 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {

@@ -374,7 +374,7 @@ func TestAnImportIsNeverLeftOutSilently(t *testing.T) {
 		closeSums(t, v)
 		importSum(alone)
 		_, err = raftactor.Open(alone.System, "sum", alone.Options, addUp)
-		expectText(t, err, "founded without the Import")
+		expectText(t, err, "bootstrapped without the Import")
 	})
 }
 

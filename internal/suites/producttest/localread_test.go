@@ -294,7 +294,7 @@ func TestANewMemberShowsNoStateBeforeItHasCaughtUp(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
 		first := openSumIn(t, p[0], addUp)
-		expectNoLocalRead(t, first, 0, "not founded or joined")
+		expectNoLocalRead(t, first, 0, "not bootstrapped or joined")
 		openSumIn(t, p[1], addUp)
 		openSumIn(t, p[2], addUp)
 		expectLocalTotal(t, first, 0, 0)
