@@ -191,6 +191,7 @@ func (r *raftActor) disconnect() {
 
 // close runs when all children have stopped, so that no actor uses the storage.
 func (r *raftActor) close() {
+	r.backups.readers.Close()
 	if r.storage != nil {
 		if err := r.storage.Close(); err != nil {
 			r.logger.Error("closing the storage", "error", err)

@@ -428,6 +428,16 @@ func TestASnapshotCanBeReadInManyParts(t *testing.T) {
 	}
 }
 
+func TestAStoppedMemberClosesTheSnapshotOfABackup(t *testing.T) {
+	f, leader := actortest.NewGroup(t)
+	actortest.Done[*raftpb.SnapshotTaken](f, leader, &raftpb.TakeSnapshot{})
+	f.Ask(leader, &raftpb.ReadSnapshot{}).Wait(t)
+	f.Stop(leader)
+	if n := f.Store(leader).Readers; n != 0 {
+		t.Errorf("got %d open snapshots, want none", n)
+	}
+}
+
 func TestAnOpenSnapshotOutlivesANewerOne(t *testing.T) {
 	f, leader := actortest.NewGroup(t)
 	index := actortest.Done[*raftpb.SnapshotTaken](f, leader, &raftpb.TakeSnapshot{}).Index

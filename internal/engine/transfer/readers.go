@@ -72,6 +72,17 @@ func (r *Readers) Read(
 	return s.meta, s.Size(), data, nil
 }
 
+// Close closes the snapshots without waiting for their timeouts.
+func (r *Readers) Close() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range r.open {
+		s.expiry.Stop()
+		_ = s.Close() // it was only read
+	}
+	r.open = nil
+}
+
 // parts has the memory of full parts. As garbage, they raise the peak of a backup from 1.0 to 1.55
 // times the memory at rest.
 var parts = sync.Pool{New: func() any { return new([stream.PartBytesMax]byte) }}
