@@ -2,11 +2,11 @@ package raftcluster
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"syscall"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/internal/raftstatus"
 )
 
@@ -113,5 +113,5 @@ func (s *steward) dueCommand(
 // hasExited reports whether a process's port is closed, or belongs to a newer process.
 func (s *steward) hasExited(ctx context.Context, v *view, p process) bool {
 	return v.isReplaced(p) ||
-		errors.Is(s.router.knock(ctx, p.Applicant.Address, tick), syscall.ECONNREFUSED)
+		oserror.Is(s.router.knock(ctx, p.Applicant.Address, tick), syscall.ECONNREFUSED)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/replay"
 	"example.com/raftactor/persist/internal/vfs"
@@ -131,7 +132,7 @@ func damagedFiles(found *Inspection, files []string) (damaged []string, err erro
 	}
 	for _, err := range found.Unreadable {
 		path := (*fs.PathError)(nil)
-		if !errors.Is(err, syscall.EIO) || !errors.As(err, &path) {
+		if !oserror.Is(err, syscall.EIO) || !errors.As(err, &path) {
 			return nil, err // no permission, for example
 		}
 		name, err := filepath.Rel(found.Dir, path.Path)

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -20,6 +19,7 @@ import (
 	"example.com/raftactor/internal/platform/descriptors"
 	"example.com/raftactor/internal/platform/locks"
 	"example.com/raftactor/internal/platform/logging"
+	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
 )
@@ -83,8 +83,7 @@ func (h *Host) TryBury(group string) error {
 // or if the write has lacked a file descriptor.
 func (h *Host) withRoom(write func() error) error {
 	err := descriptors.Retry(write)
-	isFull := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
-	if isFull && h.disk.MakeRoom() {
+	if oserror.IsFull(err) && h.disk.MakeRoom() {
 		return descriptors.Retry(write)
 	}
 	return err

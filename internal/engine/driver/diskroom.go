@@ -1,17 +1,16 @@
 package driver
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -357,7 +356,7 @@ func (d *diskRoom) allowsSnapshot(chunk *node.SnapshotChunk) bool {
 // onSnapshotFailed handles a snapshot that this member could not receive.
 func (d *diskRoom) onSnapshotFailed(m *node.InstallSnapshot, err error) {
 	storage := d.disk.Shared
-	if storage == nil || !isNoSpace(err) {
+	if storage == nil || !oserror.IsFull(err) {
 		return
 	}
 	_, room := storage.Room()
@@ -367,10 +366,6 @@ func (d *diskRoom) onSnapshotFailed(m *node.InstallSnapshot, err error) {
 		bytes: max(room, before, 0) + 1,
 		last:  d.storage.Log().LastIndex(), snapshot: m.Meta.Index,
 	})
-}
-
-func isNoSpace(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
 func (d *diskRoom) hasEntry(e *node.Entry) bool {

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 	"syscall"
 
+	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -58,14 +58,16 @@ func (s damageReportingStorage) OpenSnapshot(meta node.SnapshotMeta) (node.Snaps
 	return damageReportingReader{reader, s, meta.Index}, nil
 }
 
-// damageErrors would also stop the member's next start, unlike errors that pass, such as too many
-// open files. Package persist marks a wrong checksum as file systems do, with EBADMSG.
-var damageErrors = []error{
-	syscall.EBADMSG, syscall.EIO, syscall.EISDIR, fs.ErrNotExist, fs.ErrPermission,
+// isDamage reports whether an error would also stop the member's next start, unlike errors that
+// pass, such as too many open files. Package persist marks a wrong checksum as file systems do,
+// with EBADMSG.
+func isDamage(err error) bool {
+	return oserror.Is(err, syscall.EBADMSG, syscall.EIO, syscall.EISDIR) ||
+		errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
 }
 
 func (s damageReportingStorage) reportIfDamage(index node.Index, err error) {
-	if slices.ContainsFunc(damageErrors, func(kind error) bool { return errors.Is(err, kind) }) {
+	if isDamage(err) {
 		s.member.PostUserMessage(snapshotDamaged{index, err})
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/engine/transfer"
+	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -172,7 +173,7 @@ func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
 		s.owedAt = 2*m.Meta.Index - s.damaged.index
 	}
 	rejected := reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED, "%v", m.Err)
-	if isStreamed || isNoSpace(m.Err) {
+	if isStreamed || oserror.IsFull(m.Err) {
 		rejected = reject.New(raftpb.Code_NO_SPACE, raftpb.Outcome_NOT_APPLIED, "%v: %s", m.Err,
 			noSpaceRemedy)
 	}
@@ -191,7 +192,7 @@ func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
 	}
 	s.logger.Error("snapshot failed", args...)
 	s.lastFailure = fmt.Sprintf("no snapshot was taken, and the log keeps growing: %v", m.Err)
-	s.lackedRoom = isNoSpace(m.Err)
+	s.lackedRoom = oserror.IsFull(m.Err)
 	s.updateProblem()
 	s.publish(&event.SnapshotFailed{
 		Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Meta.Index,

@@ -7,11 +7,12 @@
 package descriptors
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"syscall"
 	"time"
+
+	"example.com/raftactor/internal/platform/oserror"
 )
 
 const (
@@ -22,9 +23,7 @@ const (
 )
 
 // AreLacking reports whether an operation has failed because no descriptor was free.
-func AreLacking(err error) bool {
-	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
-}
+func AreLacking(err error) bool { return oserror.Is(err, syscall.EMFILE, syscall.ENFILE) }
 
 // RetryWhile repeats an operation that lacks a descriptor, as long as mayWait returns true.
 func RetryWhile(mayWait func() bool, operation func() error) error {

@@ -30,7 +30,7 @@ var imports = map[string]string{
 	"cmd":           "internal/raftctl",
 	"mailbox":       "protoactor",
 	"node":          "",
-	"persist":       "unix node internal/engine/hooks internal/platform hclog",
+	"persist":       "unix windows node internal/engine/hooks internal/platform hclog",
 	"raftactortest": ". actor internal protoactor protobuf",
 	"raftpb":        "node protoactor protobuf",
 	"remote":        "raftpb node leaves protoactor remoting protobuf hclog otel unix",
@@ -79,7 +79,7 @@ var imports = map[string]string{
 	"internal/engine/transfer": "node leaves protoactor",
 
 	"internal/grainadmin": "raftpb internal/platform protoactor protobuf",
-	"internal/platform":   "timer protoactor protobuf hclog",
+	"internal/platform":   "timer protoactor protobuf hclog windows",
 	"internal/querybatch": "",
 	"internal/quickpb":    "raftpb protobuf",
 	"internal/rafterr":    "raftpb node internal/platform",
@@ -155,6 +155,7 @@ var libraries = map[string][]string{
 	"protobuf": {"google.golang.org/protobuf"},
 	"remoting": {protoActor + "remote", "google.golang.org/grpc"},
 	"unix":     {"golang.org/x/sys/unix"},
+	"windows":  {"golang.org/x/sys/windows"},
 }
 
 func TestImportsFollowTheTable(t *testing.T) {

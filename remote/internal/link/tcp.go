@@ -8,6 +8,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"example.com/raftactor/internal/platform/oserror"
 )
 
 // nextAddressDelay is the head start of each address of a host before the next one (RFC 8305).
@@ -79,5 +81,5 @@ func dialFirst(
 func isNoProcess(err error) bool {
 	var op *net.OpError
 	isDial := errors.As(err, &op) && op.Op == "dial"
-	return isDial && (errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ECONNRESET))
+	return isDial && oserror.Is(err, syscall.ECONNREFUSED, syscall.ECONNRESET)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/internal/platform/printable"
 )
 
@@ -26,8 +27,8 @@ type warning struct{ message, source, reason string }
 // WarnRejected logs that a connection was rejected. Systems try again and again, so it logs each
 // host and reason once in a while. It reports whether it has logged this one.
 func (t *Transport) WarnRejected(from net.Addr, err error) (isNew bool) {
-	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) ||
-		errors.Is(err, syscall.EPIPE) || errors.Is(err, net.ErrClosed) {
+	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) ||
+		oserror.Is(err, syscall.ECONNRESET, syscall.EPIPE) {
 		t.cfg.Logger.Debug("connection closed during the handshake", "from", from.String(), "error",
 			err)
 		return false // by a load balancer that checks the port, or by a process that stops
