@@ -65,7 +65,7 @@ func TestGoldenFilesNeverChange(t *testing.T) {
 			case err != nil:
 			case file.Name() == "fuzz" || file.Name() == "rapid": // inputs of failed tests
 				return fs.SkipDir
-			case !file.IsDir() && !isPinned[name]:
+			case !file.IsDir() && !isPinned[filepath.ToSlash(name)]:
 				t.Errorf("%s has no checksum in goldenSums", name)
 			}
 			return err

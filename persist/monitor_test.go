@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,12 @@ import (
 	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/persist/internal/format"
 )
+
+func skipIfOpenFilesAreProtected(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("no program can delete or move a file that the store has open for writing")
+	}
+}
 
 func TestAStoreFailsWhenItLosesAFile(t *testing.T) {
 	remove := func(pattern string) func(string) error {
@@ -38,6 +45,9 @@ func TestAStoreFailsWhenItLosesAFile(t *testing.T) {
 		"a snapshot":         remove(snapshotsDir + "/*"),
 	} {
 		t.Run(name, func(t *testing.T) {
+			if !strings.Contains(name, "snapshot") {
+				skipIfOpenFilesAreProtected(t)
+			}
 			dir := filepath.Join(t.TempDir(), "data")
 			s := mustOpen(t, dir, quiet())
 			m := mustMember(t, s, "g", 1)
@@ -86,6 +96,7 @@ func TestASegmentThatRecoveryHasShortenedIsNoLoss(t *testing.T) {
 }
 
 func TestAnIdleMemberIsNotifiedOfADeletedDirectory(t *testing.T) {
+	skipIfOpenFilesAreProtected(t)
 	bubbletest.Run(t, func(t *testing.T) {
 		dir, opts := t.TempDir(), quiet()
 		opts.synchronous = false

@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -130,7 +131,7 @@ func TestAReadOnlyDirectoryIsAnError(t *testing.T) {
 	for _, kind := range []simfs.Kind{simfs.MkdirAll, simfs.Lock, simfs.Create} {
 		disk := simfs.New()
 		disk.Inject(failing(syscall.EACCES, "", kind))
-		if _, err := Open(useDir, onDisk(disk, 1)); !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), useDir) {
+		if _, err := Open(useDir, onDisk(disk, 1)); !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), filepath.Clean(useDir)) {
 			t.Errorf("%v is not permitted: got %v", kind, err)
 		}
 		disk.Inject(nil)
@@ -140,7 +141,7 @@ func TestAReadOnlyDirectoryIsAnError(t *testing.T) {
 
 func TestADirectoryIsForOneStore(t *testing.T) {
 	disk, s := inMemory(t)
-	if _, err := Open(useDir, onDisk(disk, 2)); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), useDir) {
+	if _, err := Open(useDir, onDisk(disk, 2)); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), filepath.Clean(useDir)) {
 		t.Errorf("got %v", err)
 	}
 	m := mustMember(t, s, "g", 1)
@@ -270,7 +271,7 @@ func TestTheErrorNamesTheFailedPreparation(t *testing.T) {
 	_, openErr := s.Open("g", 1)
 	for what, err := range map[string]error{"Open": openErr, "Close": s.Close()} {
 		if !errors.Is(err, syscall.EIO) || !strings.Contains(err.Error(), "preparing the next segment") ||
-			!strings.Contains(err.Error(), useDir) {
+			!strings.Contains(err.Error(), filepath.Clean(useDir)) {
 			t.Errorf("%s: got %v", what, err)
 		}
 	}
@@ -283,7 +284,7 @@ func TestTheFirstFailureIsReported(t *testing.T) {
 	s.fail(syscall.EIO)
 	_, openErr := s.Open("g", 1)
 	for what, err := range map[string]error{"Open": openErr, "BindCluster": s.BindCluster("north"), "Close": s.Close()} {
-		if !errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EIO) || !strings.Contains(err.Error(), useDir) {
+		if !errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EIO) || !strings.Contains(err.Error(), filepath.Clean(useDir)) {
 			t.Errorf("%s: got %v", what, err)
 		}
 	}
@@ -361,8 +362,9 @@ func TestRecoveryReportsItsResult(t *testing.T) {
 		batches += len(sp.parts[file]) - 1
 		bytes += int64(len(sp.disk.Content(sp.path(file))))
 	}
+	hasTime := got.Took > 0 || runtime.GOOS == "windows" // whose clock may not have ticked
 	if got.Members != 3 || got.Segments != len(sp.segmentsOf()) || got.Batches != int64(batches) ||
-		got.Took <= 0 || got.TailDropped != nil {
+		!hasTime || got.TailDropped != nil {
 		t.Errorf("got %+v, want 3 members, %d segments and %d batches", got, len(sp.segmentsOf()), batches)
 	}
 	if got.Bytes < bytes/2 || got.Bytes > 2*bytes {

@@ -67,7 +67,7 @@ func TestAChoicePicksEachPart(t *testing.T) {
 }
 
 func TestTheExtremesOfAPowerLoss(t *testing.T) {
-	f := New()
+	f := newUnix()
 	durableFile(t, f, "b", fill("b", 1))
 	before := dump(f)
 	file := durableFile(t, f, "a", fill("a", 2))
@@ -141,7 +141,7 @@ func TestACutBeforeAFailedSyncHasHappenedOnceTheLengthIsDurable(t *testing.T) {
 }
 
 func TestAFailedSyncDirMarksClean(t *testing.T) {
-	f := New()
+	f := newUnix()
 	create(t, f, "a")
 	f.Inject(FailNth(SyncDir, 1, Fault{Err: syscall.EIO}))
 	if err := f.SyncDir("."); err == nil {
@@ -172,7 +172,7 @@ func TestALyingSyncMakesNothingDurable(t *testing.T) {
 }
 
 func TestImagesAreIndependent(t *testing.T) {
-	f := New()
+	f := newUnix()
 	file := durableFile(t, f, "a", fill("a", 200))
 	write(t, file, fill("b", 2), 0)
 	original, losses := dump(f), f.CrashOutcomes()
@@ -181,6 +181,7 @@ func TestImagesAreIndependent(t *testing.T) {
 		want[i] = dump(losses.State(uint64(i)))
 	}
 	spoil := func(f *FS) {
+		f.UseUnixRules()
 		file, err := f.OpenWritable("a")
 		noError(t, err)
 		write(t, file, fill("x", 3), 0)

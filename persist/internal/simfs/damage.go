@@ -19,13 +19,10 @@ func (f *FS) Content(name string) []byte {
 }
 
 // Handles returns the number of open files.
-func (f *FS) Handles() (n int) {
+func (f *FS) Handles() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, k := range f.open {
-		n += k
-	}
-	return n
+	return len(f.handles)
 }
 
 // Flip inverts one bit of a file, in the page cache and on the disk.

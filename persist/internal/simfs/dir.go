@@ -1,6 +1,7 @@
 package simfs
 
 import (
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -69,7 +70,7 @@ func (op *DirOp) touches(name string) bool {
 }
 
 func (op *DirOp) touchesDir(dir string) bool {
-	return filepath.Dir(op.Name) == dir || op.Kind == Rename && filepath.Dir(op.To) == dir
+	return path.Dir(op.Name) == dir || op.Kind == Rename && path.Dir(op.To) == dir
 }
 
 // follows reports whether the operation depends on an earlier one: they share a name.
@@ -139,7 +140,7 @@ func (f *FS) removeUnlinked() {
 	}
 	var left []*file
 	for _, file := range f.files {
-		if used[file.id] || f.open[file.id] > 0 {
+		if used[file.id] || f.isOpen(file.id) {
 			left = append(left, file)
 		}
 	}
@@ -214,11 +215,12 @@ func (ns namespace) key() string {
 	return string(key)
 }
 
-// clean is [filepath.Clean], with a fast path.
+// clean returns the shortest form of a path. On all systems, that has slashes and no drive.
 func clean(name string) string {
+	name = filepath.ToSlash(name[len(filepath.VolumeName(name)):])
 	if strings.Contains(name, "//") || strings.Contains(name, "/.") ||
 		strings.HasSuffix(name, "/") || strings.HasPrefix(name, ".") {
-		return filepath.Clean(name)
+		return path.Clean(name)
 	}
 	return name
 }

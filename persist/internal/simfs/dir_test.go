@@ -45,7 +45,7 @@ func TestALostCreationLosesTheFileThoughItWasSynced(t *testing.T) {
 }
 
 func TestAnUnsyncedRenameMayBeLostAndIsAtomic(t *testing.T) {
-	f := New()
+	f := newUnix()
 	durableFile(t, f, "a", "a")
 	durableFile(t, f, "b", "b")
 	noError(t, f.Rename("a", "b"))
@@ -58,7 +58,7 @@ func TestAnUnsyncedRenameMayBeLostAndIsAtomic(t *testing.T) {
 }
 
 func TestAnUnsyncedRemovalMayBeLost(t *testing.T) {
-	f := New()
+	f := newUnix()
 	durableFile(t, f, "a", fill("a", 1))
 	noError(t, f.Remove("a"))
 	wantStates(t, f, "a", "|a", "none")
@@ -75,7 +75,7 @@ func TestOperationsOnOtherNamesAreLostIndependently(t *testing.T) {
 }
 
 func TestOperationsOnOneNameKeepTheirOrder(t *testing.T) {
-	f := New()
+	f := newUnix()
 	create(t, f, "tmp")
 	noError(t, f.Rename("tmp", "a"))
 	noError(t, f.Rename("a", "b"))
@@ -83,7 +83,7 @@ func TestOperationsOnOneNameKeepTheirOrder(t *testing.T) {
 }
 
 func TestARemovalAfterACreationLeavesNothingNew(t *testing.T) {
-	f := New()
+	f := newUnix()
 	create(t, f, "a")
 	noError(t, f.Remove("a"))
 	wantNames(t, f, "", "a")
@@ -100,7 +100,7 @@ func TestSyncDirConcernsOneDirectory(t *testing.T) {
 
 func TestARenameAcrossDirectoriesIsDurableWithEither(t *testing.T) {
 	for _, dir := range []string{"x", "y"} {
-		f := New()
+		f := newUnix()
 		noError(t, f.MkdirAll("x"))
 		noError(t, f.MkdirAll("y"))
 		create(t, f, "x/a")

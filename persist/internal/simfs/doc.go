@@ -63,6 +63,15 @@
 // [FS.SetLimit] fills the disk. [FS.Flip] and [FS.Zero] damage a file, in the page cache and on the
 // disk.
 //
+// # Open files
+//
+// The rules of Windows apply, so that each test also shows that the store keeps to them. These
+// operations fail with [ErrInUse], unless [FS.UseUnixRules] was called:
+//
+//   - renaming or removing a file that is locked, or open for writing
+//   - replacing an open file
+//   - giving a file the name of a removed file that is still open
+//
 // # What it does not do
 //
 // Only files are renamed and removed, and there are no links. Writes do not carry over a page what

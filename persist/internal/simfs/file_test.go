@@ -182,7 +182,7 @@ func TestReadAtEndsWithTheFile(t *testing.T) {
 }
 
 func TestHandlesOutliveTheName(t *testing.T) {
-	f := New()
+	f := newUnix()
 	a, b := durableFile(t, f, "a", "old a"), durableFile(t, f, "b", "old b")
 	noError(t, f.Rename("a", "b"))
 	noError(t, f.SyncDir("."))
@@ -202,7 +202,7 @@ func TestHandlesOutliveTheName(t *testing.T) {
 }
 
 func TestAnUnlinkedFileIsRemovedWhenItIsClosed(t *testing.T) {
-	f := New()
+	f := newUnix()
 	a := durableFile(t, f, "a", "a")
 	noError(t, f.Remove("a"))
 	noError(t, f.SyncDir("."))

@@ -28,8 +28,10 @@ type FS struct {
 	files   []*file   // by id
 	nextID  uint64
 
-	open   map[uint64]int  // how many handles a file has
-	locked map[uint64]bool // the files with a lock
+	handles []*handle       // the open ones
+	locked  map[uint64]bool // the files with a lock
+	// hasUnixRules lifts the rules of Windows for open files.
+	hasUnixRules bool
 
 	hook   func(Op)
 	inject func(Op) *Fault
@@ -95,7 +97,7 @@ func (f *FS) fileIndex(id uint64) (int, bool) {
 // used returns the bytes of all files.
 func (f *FS) used() (bytes int64) {
 	for _, file := range f.files {
-		if f.open[file.id] > 0 || slices.ContainsFunc(f.names,
+		if f.isOpen(file.id) || slices.ContainsFunc(f.names,
 			func(e dirEntry) bool { return e.id == file.id }) {
 			bytes += file.size
 		}

@@ -2,6 +2,7 @@ package simfs
 
 import (
 	"io/fs"
+	"slices"
 	"sync/atomic"
 	"syscall"
 )
@@ -14,17 +15,17 @@ type handle struct {
 	writable bool
 	lock     bool
 	closed   bool // guarded by fs.mu
+	// removedAs is the last name of a removed file, or "". Guarded by fs.mu.
+	removedAs string
 	// isDirect: the handle has a direct writer.
 	isDirect atomic.Bool
 }
 
 // handle returns a new handle of a file.
 func (f *FS) handle(id uint64, name string, writable bool) *handle {
-	if f.open == nil {
-		f.open = map[uint64]int{}
-	}
-	f.open[id]++
-	return &handle{fs: f, id: id, name: name, writable: writable}
+	h := &handle{fs: f, id: id, name: name, writable: writable}
+	f.handles = append(f.handles, h)
+	return h
 }
 
 // check returns the error of an impossible operation.
@@ -153,7 +154,7 @@ func (h *handle) Close() error {
 		return &fs.PathError{Op: "close", Path: h.name, Err: fs.ErrClosed}
 	}
 	h.closed = true
-	h.fs.open[h.id]--
+	h.fs.handles = slices.DeleteFunc(h.fs.handles, func(other *handle) bool { return other == h })
 	if h.lock {
 		delete(h.fs.locked, h.id)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestTheHookIsCalledForEachChange(t *testing.T) {
-	f := New()
+	f := newUnix()
 	var told []string
 	f.OnOperation(func(op Op) { told = append(told, fmt.Sprintf("%v %v", op.Done, op)) })
 	noError(t, f.MkdirAll("d"))
@@ -188,7 +188,7 @@ func TestAFailedWriteMayHaveWrittenAPart(t *testing.T) {
 }
 
 func TestAFullDiskTakesWhatFits(t *testing.T) {
-	f := New()
+	f := newUnix()
 	f.SetLimit(10)
 	file := durableFile(t, f, "a", "aaaa")
 	other := durableFile(t, f, "b", "bbb")

@@ -244,7 +244,7 @@ func TestTheStatesOfAPowerLossAreThoseOfBruteForce(t *testing.T) {
 	const statesMax = 1000
 	checked := 0
 	for seed := range uint64(80) {
-		r := &run{t: t, rng: rand.New(rand.NewPCG(seed, 4)), fs: New(), open: map[int]vfs.File{}}
+		r := &run{t: t, rng: rand.New(rand.NewPCG(seed, 4)), fs: newUnix(), open: map[int]vfs.File{}}
 		r.oracle = oracle{files: map[int]*oracleFile{}, names: map[string]int{}, durable: map[string]int{}}
 		r.fs.SetOutcomes(plain)
 		for range 12 {

@@ -1,9 +1,10 @@
 package simfs
 
 import (
+	"cmp"
 	"io"
 	"io/fs"
-	"path/filepath"
+	"path"
 	"slices"
 	"syscall"
 
@@ -19,7 +20,7 @@ func (f *FS) MkdirAll(dir string) error {
 			return 0, op.failed(fault)
 		}
 		var made []string
-		for d := dir; !f.isDir(d); d = filepath.Dir(d) {
+		for d := dir; !f.isDir(d); d = path.Dir(d) {
 			if _, isFile := f.names.lookup(d); isFile && d == dir {
 				return 0, op.err(fs.ErrExist)
 			} else if isFile {
@@ -61,7 +62,7 @@ func (f *FS) create(op Op) (id uint64, err error) {
 	if _, exists := f.names.lookup(op.Name); exists || f.isDir(op.Name) {
 		return 0, op.err(fs.ErrExist)
 	}
-	if err := f.checkParent(op.Name); err != nil {
+	if err := cmp.Or(f.checkParent(op.Name), f.checkTarget(op.Name)); err != nil {
 		return 0, op.err(err)
 	}
 	id = f.nextID
@@ -119,6 +120,9 @@ func (f *FS) Rename(old, new string) error {
 		case op.Name == op.To:
 			return 0, nil
 		}
+		if err := cmp.Or(f.checkMove(id), f.checkTarget(op.To)); err != nil {
+			return 0, op.err(err)
+		}
 		f.perform(DirOp{Kind: Rename, Name: op.Name, To: op.To, id: id})
 		return 0, nil
 	})
@@ -133,9 +137,13 @@ func (f *FS) Remove(name string) error {
 			return 0, op.failed(fault)
 		}
 		id, err := f.lookup(op.Name)
+		if err == nil {
+			err = f.checkMove(id)
+		}
 		if err != nil {
 			return 0, op.err(err)
 		}
+		f.keepName(id, op.Name)
 		f.perform(DirOp{Kind: Remove, Name: op.Name, id: id})
 		return 0, nil
 	})
@@ -153,13 +161,13 @@ func (f *FS) ReadDir(dir string) (names []string, err error) {
 			return 0, op.err(err)
 		}
 		for _, e := range f.names {
-			if filepath.Dir(e.name) == op.Name {
-				names = append(names, filepath.Base(e.name))
+			if path.Dir(e.name) == op.Name {
+				names = append(names, path.Base(e.name))
 			}
 		}
 		for _, d := range f.dirs {
-			if d != op.Name && filepath.Dir(d) == op.Name {
-				names = append(names, filepath.Base(d))
+			if d != op.Name && path.Dir(d) == op.Name {
+				names = append(names, path.Base(d))
 			}
 		}
 		slices.Sort(names)
@@ -229,7 +237,7 @@ func (f *FS) checkDir(dir string) error {
 	if f.isDir(dir) {
 		return nil
 	}
-	for d := dir; !f.isDir(d); d = filepath.Dir(d) {
+	for d := dir; !f.isDir(d); d = path.Dir(d) {
 		if _, isFile := f.names.lookup(d); isFile {
 			return syscall.ENOTDIR
 		}
@@ -237,7 +245,7 @@ func (f *FS) checkDir(dir string) error {
 	return fs.ErrNotExist
 }
 
-func (f *FS) checkParent(name string) error { return f.checkDir(filepath.Dir(name)) }
+func (f *FS) checkParent(name string) error { return f.checkDir(path.Dir(name)) }
 
 // lookup returns the file with a name.
 func (f *FS) lookup(name string) (uint64, error) {

@@ -18,6 +18,13 @@ func noError(t testing.TB, err error) {
 	}
 }
 
+// newUnix returns a file system on which a test need not close its files.
+func newUnix() *FS {
+	f := New()
+	f.UseUnixRules()
+	return f
+}
+
 // create makes a file.
 func create(t testing.TB, f *FS, name string) vfs.File {
 	t.Helper()

@@ -101,7 +101,7 @@ func TestASnapshotIsReadAgain(t *testing.T) {
 	for _, name := range f.names() {
 		info, err := os.Stat(filepath.Join(f.dir, name))
 		mustDo(t, err)
-		if info.Mode().Perm() != 0o600 {
+		if info.Mode().Perm() != 0o600 && runtime.GOOS != "windows" {
 			t.Errorf("%s: permissions %v", name, info.Mode())
 		}
 	}
@@ -200,6 +200,7 @@ func TestAReaderOutlivesTheFile(t *testing.T) {
 	if err != nil || !bytes.Equal(got, state) {
 		t.Errorf("%d bytes, %v", len(got), err)
 	}
+	mustDo(t, r.Close()) // until then, Windows may keep the name
 	if _, err := f.Open(snapshotOwner1, meta); !errors.Is(err, fs.ErrNotExist) || errors.Is(err, format.ErrDamaged) {
 		t.Errorf("opened when it was gone: %v", err)
 	}
@@ -266,7 +267,7 @@ func TestRemoveOrphansKeepsTheOthers(t *testing.T) {
 	kept, gone := f.commit(snapshotOwner1, 4, someState(10)), f.commit(snapshotOwner1, 5, nil)
 	w, err := f.Create(snapshotOwner1, snapshotMeta(6))
 	mustDo(t, err)
-	defer w.Abort()
+	mustDo(t, w.(*writer).file.Close()) // as by the end of its process
 	mustDo(t, os.WriteFile(filepath.Join(f.dir, "notes.txt"), nil, 0o600))
 	mustDo(t, f.RemoveOrphans(map[string]bool{kept.Handle.(string): true, "never-was.snap": true}))
 	want := []string{kept.Handle.(string), "notes.txt"}

@@ -1,3 +1,7 @@
+// Windows has other errors for most misuses. sharing_test.go compares its rules.
+
+//go:build !windows
+
 package vfs_test
 
 import (
@@ -118,7 +122,9 @@ func onFile(file vfs.File, kind int, offset int64, length int) string {
 func TestTheSimulationAndTheSystemAgree(t *testing.T) {
 	for seed := range uint64(30) {
 		real := &actor{fs: vfs.OS{}, dir: t.TempDir()}
-		simulated := &actor{fs: simfs.New(), dir: "/store"}
+		disk := simfs.New()
+		disk.UseUnixRules()
+		simulated := &actor{fs: disk, dir: "/store"}
 		for _, a := range []*actor{real, simulated} {
 			noError(t, a.fs.MkdirAll(filepath.Join(a.dir, "sub")))
 		}

@@ -42,13 +42,19 @@ func TestALossOfPowerDiscardsExactlyTheUnsyncedChanges(t *testing.T) {
 		check(os.WriteFile(a, []byte("one"), 0o600), os.WriteFile(b, []byte("two"), 0o600))
 		f, err := c.OpenWritable(a)
 		check(err)
+		// Windows neither renames nor removes a file that is open for writing.
+		rename := func() (err error) {
+			check(f.Close(), c.Rename(a, b))
+			f, err = c.OpenWritable(b)
+			return err
+		}
 		steps := map[string]func() error{
 			"write":    func() error { _, err := f.WriteAt([]byte("NEW"), 1); return err },
 			"truncate": func() error { return f.Truncate(1) },
-			"sync":     f.Sync,
+			"sync":     func() error { return f.Sync() },
 			"syncdir":  func() error { return c.SyncDir(dir) },
-			"remove":   func() error { return c.Remove(a) },
-			"rename":   func() error { return c.Rename(a, b) },
+			"remove":   func() error { return errors.Join(f.Close(), c.Remove(a)) },
+			"rename":   rename,
 			"create": func() error {
 				created, err := c.Create(filepath.Join(dir, "c"))
 				check(err)
@@ -58,7 +64,8 @@ func TestALossOfPowerDiscardsExactlyTheUnsyncedChanges(t *testing.T) {
 		for step := range strings.FieldsSeq(script) {
 			check(steps[step]())
 		}
-		check(f.Close(), c.cache.(*cachetest.Cache).Discard())
+		f.Close() // again, after a removal
+		check(c.cache.(*cachetest.Cache).Discard())
 		files, err := os.ReadDir(dir)
 		check(err)
 		got := ""

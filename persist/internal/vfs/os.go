@@ -9,6 +9,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+
+	"example.com/raftactor/internal/platform/oserror"
+	"example.com/raftactor/internal/platform/osfile"
 )
 
 // Permissions of new directories and files.
@@ -27,7 +30,7 @@ func (o OS) MkdirAll(dir string) error {
 	dir = filepath.Clean(dir)
 	parent := filepath.Dir(dir)
 	err := os.Mkdir(dir, dirMode)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) && parent != dir { // on Windows, a drive may be missing
 		if err := o.MkdirAll(parent); err != nil {
 			return err
 		}
@@ -49,22 +52,21 @@ func (o OS) MkdirAll(dir string) error {
 // cannotSync reports whether a sync failed because it is not possible there, not because of a disk.
 func cannotSync(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) ||
-		errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.EROFS)
+		oserror.Is(err, syscall.EINVAL, syscall.EROFS)
 }
 
 // Create implements [FS].
 func (OS) Create(name string) (File, error) {
-	return open(name, os.O_RDWR|os.O_CREATE|os.O_EXCL)
+	return opened(os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, fileMode))
 }
 
 // OpenWritable implements [FS].
-func (OS) OpenWritable(name string) (File, error) { return open(name, os.O_RDWR) }
+func (OS) OpenWritable(name string) (File, error) { return opened(os.OpenFile(name, os.O_RDWR, 0)) }
 
 // Open implements [FS].
-func (OS) Open(name string) (File, error) { return open(name, os.O_RDONLY) }
+func (OS) Open(name string) (File, error) { return opened(osfile.Open(name)) }
 
-func open(name string, flag int) (File, error) {
-	f, err := os.OpenFile(name, flag, fileMode)
+func opened(f *os.File, err error) (File, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -72,10 +74,10 @@ func open(name string, flag int) (File, error) {
 }
 
 // Rename implements [FS].
-func (OS) Rename(old, new string) error { return os.Rename(old, new) }
+func (OS) Rename(old, new string) error { return osfile.Rename(old, new) }
 
 // Remove implements [FS].
-func (OS) Remove(name string) error { return os.Remove(name) }
+func (OS) Remove(name string) error { return osfile.Remove(name) }
 
 // ReadDir implements [FS].
 func (OS) ReadDir(dir string) ([]string, error) {
@@ -88,14 +90,7 @@ func (OS) ReadDir(dir string) ([]string, error) {
 }
 
 // SyncDir implements [FS].
-func (OS) SyncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
-}
+func (OS) SyncDir(dir string) error { return osfile.SyncDir(dir) }
 
 // Lock implements [FS].
 func (OS) Lock(name string) (io.Closer, error) {

@@ -3,13 +3,18 @@ package vfs
 import (
 	"errors"
 	"io"
-	"syscall"
+
+	"example.com/raftactor/internal/platform/oserror"
 )
 
 // ErrLocked is the error of [FS.Lock] for a lock that another process holds.
 var ErrLocked = errors.New("locked by another process")
 
 // An FS is a file system. It is safe for concurrent use. Its errors match those of package os.
+//
+// Its users keep to the rules of Windows on all systems: they close a file that they can write
+// before they rename or remove it, they replace no open file, and they reuse the name of a removed
+// file only after its last reader has closed it.
 type FS interface {
 	// MkdirAll makes a directory and its parents, for the user only and durably.
 	MkdirAll(dir string) error
@@ -22,7 +27,7 @@ type FS interface {
 	Open(name string) (File, error)
 	// Rename renames a file, and replaces a file that has the new name.
 	Rename(old, new string) error
-	// Remove removes the name of a file. Open files stay usable.
+	// Remove removes the name of a file. Its readers can go on.
 	Remove(name string) error
 	// ReadDir returns the names in a directory, in order.
 	ReadDir(dir string) ([]string, error)
@@ -50,6 +55,4 @@ type File interface {
 }
 
 // IsFull reports whether an operation failed because the disk, or the quota of the user, is full.
-func IsFull(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
-}
+func IsFull(err error) bool { return oserror.IsFull(err) }
