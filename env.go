@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
 
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/platform/osfile"
 	"example.com/raftactor/internal/platform/printable"
 )
 
@@ -39,7 +41,8 @@ func OptionsFromEnv() (o Options, err error) {
 		switch strings.TrimPrefix(name, prefix) {
 		case "DIR":
 			o.Dir = value
-			if _, missing := os.Stat(raw); missing == nil { // it has the data
+			// Windows would find "data" for "data ", but no file in it.
+			if exists(raw) && !osfile.IsReserved(filepath.Base(raw)) { // it has the data
 				o.Dir = raw
 			}
 			err = checkDir(o.Dir, raw)
@@ -119,7 +122,7 @@ func checkDir(dir, raw string) error {
 	}
 	for _, at := range commentStart.FindAllStringIndex(dir, -1) {
 		meant := host.Trim(dir[:at[0]])
-		element, _, isParent := strings.Cut(dir[at[0]:], "/")
+		element, _, isParent := strings.Cut(filepath.ToSlash(dir[at[0]:]), "/")
 		isMeant := exists(dir[:at[0]]+element) && (isParent || !host.HasFiles(meant))
 		if exists(meant) && !isMeant && !isQuoted(raw) {
 			return fmt.Errorf("the value has a comment after the directory %q: put that on a line "+

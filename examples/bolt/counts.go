@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"time"
 
@@ -34,7 +35,11 @@ func openCounts(path string) (*counts, error) {
 		return nil, err
 	}
 	// While a snapshot is written, a transaction that has to enlarge the mapping waits for it.
-	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: time.Second, InitialMmapSize: 1 << 30})
+	options := &bolt.Options{Timeout: time.Second, InitialMmapSize: 1 << 30}
+	if runtime.GOOS == "windows" { // where the file is as large as its mapping
+		options.InitialMmapSize = 16 << 20
+	}
+	db, err := bolt.Open(path, 0o600, options)
 	if err != nil {
 		return nil, fmt.Errorf("opening %s: %w", path, err)
 	}

@@ -67,7 +67,8 @@ func parse(args []string) (o raftactor.Options, name string, isPipe bool, err er
 	flags.StringVar(&o.Dir, "dir", "", "the `directory` of this member's data (default: in memory)")
 	flags.StringVar(&o.TLS, "tls", "", "the certificate: `certs/db1` for certs/db1.crt and .key")
 	flags.BoolVar(&o.Insecure, "insecure", false, "no TLS: trust everyone who reaches the port")
-	flags.StringVar(&name, "name", cmp.Or(os.Getenv("USER"), "anonymous"), "your `name`")
+	user := cmp.Or(os.Getenv("USER"), os.Getenv("USERNAME"), "anonymous")
+	flags.StringVar(&name, "name", user, "your `name`")
 	flags.BoolVar(&isPipe, "pipe", false, "for scripts: print INDEX NAME TEXT for each line")
 	err = flags.Parse(args)
 	switch {

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
@@ -79,15 +80,17 @@ func (c child) start() (member, error) {
 	if _, err := bufio.NewReader(output).ReadString('\n'); err != nil {
 		return member{}, fmt.Errorf("it has ended: %w", process.Wait())
 	}
+	var isKilled atomic.Bool
 	return member{
 		pid: actor.NewPID(c.Self.Address, raft.Name(group, c.Self.ID)),
 		fail: func() string {
 			_ = process.Process.Kill() // it may have ended
+			isKilled.Store(true)
 			return "is killed"
 		},
 		close: func() error {
 			input.Close()
-			if err := process.Wait(); err != nil && process.ProcessState.Exited() {
+			if err := process.Wait(); err != nil && !isKilled.Load() {
 				return err
 			}
 			return nil

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -15,11 +16,14 @@ import (
 func TestAllSpellingsOfADirShareItsStore(t *testing.T) {
 	system, root := actor.NewActorSystem(), t.TempDir()
 	t.Chdir(root)
-	if err := os.Symlink(root, "link"); err != nil {
+	first := "link/data"
+	if runtime.GOOS == "windows" { // where a link needs a privilege
+		first = "DATA"
+	} else if err := os.Symlink(root, "link"); err != nil {
 		t.Fatal(err)
 	}
 	var hosts []*Host
-	for _, dir := range []string{"link/data", "data", "./data/", filepath.Join(root, "data")} {
+	for _, dir := range []string{first, "data", "./data/", filepath.Join(root, "data")} {
 		h, err := Open(system, Config{Dir: dir, Logger: hclog.NewNullLogger()})
 		if err != nil {
 			t.Fatal(err)

@@ -3,10 +3,14 @@ package host
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 )
 
 func TestStrayCharactersAnywhereInADirAreReported(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("no name can end with a space")
+	}
 	t.Chdir(t.TempDir())
 	for _, dir := range []string{"volume/data", "odd /data"} {
 		if err := os.MkdirAll(filepath.Join(dir, "snapshots"), 0o700); err != nil {

@@ -17,6 +17,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/platform/osfile"
 	"example.com/raftactor/persist"
 )
 
@@ -225,11 +226,9 @@ func createFile(
 
 // rename renames a file or a directory durably.
 func rename(from, to string) error {
-	if err := os.Rename(from, to); err != nil {
+	if err := osfile.Rename(from, to); err != nil {
 		return err
 	}
-	if dir, err := os.Open(filepath.Dir(to)); err == nil {
-		_, _ = dir.Sync(), dir.Close() // not every file system can sync a directory
-	}
+	_ = osfile.SyncDir(filepath.Dir(to)) // not every file system can sync a directory
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/platform/osfile"
 	"example.com/raftactor/node"
 )
 
@@ -117,7 +118,7 @@ func earlierBackups(dir, own string) (complete, incomplete []string, err error) 
 // removeBackup first takes the name from a backup, so that an interruption leaves no part under it.
 func removeBackup(path string) error {
 	if !strings.Contains(filepath.Base(path), incompleteInfix) {
-		if err := os.Rename(path, path+incompleteInfix+"0"); err != nil {
+		if err := osfile.Rename(path, path+incompleteInfix+"0"); err != nil {
 			return err
 		}
 		path += incompleteInfix + "0"

@@ -16,6 +16,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/host/groupfile"
 	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/platform/osfile"
 	"example.com/raftactor/node"
 )
 
@@ -62,6 +63,9 @@ func newContents(groups []surveyed) *contents {
 		file := g.name
 		if lower := strings.ToLower(g.name); g.name != lower && spellings[lower] > 1 {
 			file = groupfile.Unique(g.name)
+		}
+		if osfile.IsReserved(file + backupSuffix) {
+			file = "+" + file // no group has this character
 		}
 		c.Groups = append(c.Groups, listedBackup{Group: g.name, File: file + backupSuffix})
 	}

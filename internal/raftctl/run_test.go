@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -167,9 +168,11 @@ func TestDirectoryWithoutStore(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "file")
 	must(t, os.WriteFile(file, nil, 0o600))
+	none := filepath.Join(dir, "none")
+	_, missing := os.Stat(none)
 	for _, verb := range []string{"ls", "dump", "verify"} {
 		for path, want := range map[string]string{
-			dir: "has no store", file: "is no directory", filepath.Join(dir, "none"): "no such file",
+			dir: "has no store", file: "is no directory", none: missing.Error(),
 		} {
 			code, out, errs := ctl("wal", verb, path)
 			if code != exitFailed || out != "" || !strings.Contains(errs, want) || !strings.Contains(errs, path) {
@@ -181,7 +184,10 @@ func TestDirectoryWithoutStore(t *testing.T) {
 
 func TestStoresBelowADirectoryAreNamed(t *testing.T) {
 	store := makeStore(t)
-	dir := filepath.Join(t.TempDir(), "all [of] them*")
+	dir := filepath.Join(t.TempDir(), "all [of] them")
+	if runtime.GOOS != "windows" {
+		dir += "*"
+	}
 	for i := range storesMax + 2 {
 		must(t, os.MkdirAll(filepath.Join(dir, fmt.Sprint(i)), 0o700))
 		if i == 0 {

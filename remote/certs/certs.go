@@ -17,7 +17,11 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
+	"strings"
 	"time"
+
+	"example.com/raftactor/internal/platform/osfile"
 )
 
 const (
@@ -138,8 +142,11 @@ func (a *Authority) Issue(identity string, hosts ...string) (certificate, key []
 // WriteFiles issues a certificate, and writes it to dir as NAME.crt and NAME.key, and adds the
 // authority's to ca.crt, unless it is there.
 func (a *Authority) WriteFiles(dir, name, identity string, hosts ...string) error {
-	if name == "ca" {
-		return errors.New(`certs: the name "ca" would replace ca.crt: choose another one`)
+	if name == "ca" || runtime.GOOS == "windows" && strings.EqualFold(name, "ca") {
+		return fmt.Errorf("certs: the name %q would replace ca.crt: choose another one", name)
+	}
+	if osfile.IsReserved(name + ".crt") {
+		return fmt.Errorf("certs: Windows allows no file %s.crt: choose another name", name)
 	}
 	certificate, key, err := a.Issue(identity, hosts...)
 	if err != nil {

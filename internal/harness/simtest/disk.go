@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor/internal/harness/cachetest"
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/internal/platform/idle"
+	"example.com/raftactor/internal/platform/osfile"
 )
 
 // Forever is the time of a sync on a disk that hangs.
@@ -80,11 +81,12 @@ func (d *Disk) Heal() {
 }
 
 func (d *Disk) usedBytes() (used int64) {
-	_ = filepath.WalkDir(d.dir, func(_ string, entry fs.DirEntry, err error) error {
+	_ = filepath.WalkDir(d.dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return nil // a file may vanish meanwhile
 		}
-		if info, err := entry.Info(); err == nil {
+		// On Windows, the entry may have an old size while the file is open.
+		if info, err := os.Lstat(path); err == nil {
 			used += info.Size()
 		}
 		return nil
@@ -129,7 +131,7 @@ func (m mount) Change(growthBytes int64) error {
 func (m mount) Rename(oldPath, newPath string) error {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
-	return os.Rename(oldPath, newPath)
+	return osfile.Rename(oldPath, newPath)
 }
 
 func (m mount) Sync() error {

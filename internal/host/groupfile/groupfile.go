@@ -2,7 +2,8 @@
 //
 // Such a file has the name of its group, where older releases look for it. But that name may be
 // taken: by a file of the program or, where the file system ignores case, by the file of another
-// group, such as "Ann" for "ann". The file then has a [Unique] name instead.
+// group, such as "Ann" for "ann". Windows also reserves some names, such as "con". The file then
+// has a [Unique] name instead.
 //
 // The names of groups are ASCII, so no file system normalizes them. They have at most 128 bytes,
 // which leaves room for every ending.
@@ -21,6 +22,7 @@ import (
 	"syscall"
 
 	"example.com/raftactor/internal/platform/descriptors"
+	"example.com/raftactor/internal/platform/osfile"
 )
 
 // Unique returns a name that differs from those of all other groups in more than case. No group has
@@ -32,6 +34,9 @@ func Unique(group string) string {
 // Has reports whether a directory has a regular file with this name, in the same case. The
 // directory need not exist.
 func Has(dir fs.FS, name string) (bool, error) {
+	if osfile.IsReserved(name) {
+		return false, nil
+	}
 	info, err := fs.Lstat(dir, name)
 	switch {
 	case isAbsent(err):
@@ -46,8 +51,12 @@ func Has(dir fs.FS, name string) (bool, error) {
 }
 
 // IsFree reports whether a directory has nothing with this name, in any case. That also counts
-// where case matters, because a directory may be moved to another file system.
+// where case matters, because a directory may be moved to another file system. A name that this
+// system reserves is never free.
 func IsFree(dir fs.FS, name string) bool {
+	if osfile.IsReserved(name) {
+		return false
+	}
 	entries, err := list(dir)
 	if err != nil {
 		return errors.Is(err, fs.ErrNotExist)

@@ -61,6 +61,16 @@ func TestGroupsThatDifferInCaseKeepTheirIDsApart(t *testing.T) {
 	}
 }
 
+func TestAGroupWithTheNameOfADeviceKeepsItsID(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(ID(dir, "nul"), []byte("4\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(ID(dir, "nul")); string(got) != "4\n" {
+		t.Errorf("got %q and %v, want the ID", got, err)
+	}
+}
+
 func TestOnlyTheIDOfTheGroupIsRemoved(t *testing.T) {
 	dir, long := t.TempDir(), strings.Repeat("a", 128)
 	write := func(group, text string) {

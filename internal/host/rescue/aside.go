@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"example.com/raftactor/internal/platform/osfile"
 	"example.com/raftactor/persist"
 )
 
@@ -63,14 +64,14 @@ func SetAside(dir string) (aside string, err error) {
 			err = moveInto(moving, filepath.Join(dir, name))
 		}
 	}
-	if err = errors.Join(err, syncDir(moving)); err != nil {
+	if err = errors.Join(err, osfile.SyncDir(moving)); err != nil {
 		return "", err
 	}
 	aside = filepath.Join(dir, fmt.Sprint(asidePrefix, lastAside(dir)+1))
-	if err := os.Rename(moving, aside); err != nil {
+	if err := osfile.Rename(moving, aside); err != nil {
 		return "", err
 	}
-	return aside, syncDir(dir)
+	return aside, osfile.SyncDir(dir)
 }
 
 // moveInto replaces no file: a process may have created a new store since an interruption.
@@ -79,7 +80,7 @@ func moveInto(dir, path string) error {
 	if _, err := os.Lstat(target); err == nil {
 		return fmt.Errorf("%s is left from an interrupted command: move it elsewhere", dir)
 	}
-	return os.Rename(path, target)
+	return osfile.Rename(path, target)
 }
 
 // lastAside returns the highest number of a directory of SetAside, or zero.

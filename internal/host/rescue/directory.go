@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -54,6 +55,9 @@ func Copies(dir string) []string {
 
 // Escape returns a pattern that matches only the path.
 func Escape(path string) string {
+	if runtime.GOOS == "windows" { // a backslash escapes nothing, and no name has * or ?
+		return strings.ReplaceAll(path, "[", "[[]")
+	}
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
 }
 

@@ -4,6 +4,3 @@ package rescue
 
 // KeepOwner makes a change in a directory. New files inherit its permissions.
 func KeepOwner(_ string, change func() error) error { return change() }
-
-// inodeOf returns zero: files have no such number here.
-func inodeOf(string) uint64 { return 0 }

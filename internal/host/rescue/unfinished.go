@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/raftactor/internal/platform/osfile"
 	"example.com/raftactor/persist"
 )
 
@@ -65,24 +66,16 @@ func markUnfinished(dir string, groups []string) error {
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return err
 	}
-	if err := os.Rename(file.Name(), marker); err != nil {
+	if err := osfile.Rename(file.Name(), marker); err != nil {
 		return err
 	}
-	return syncDir(dir)
+	return osfile.SyncDir(dir)
 }
 
 // markFinished removes the marker durably.
 func markFinished(dir string) error {
-	if err := os.Remove(filepath.Join(dir, unfinishedFile)); err != nil {
+	if err := osfile.Remove(filepath.Join(dir, unfinishedFile)); err != nil {
 		return err
 	}
-	return syncDir(dir)
-}
-
-func syncDir(dir string) error {
-	file, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(file.Sync(), file.Close())
+	return osfile.SyncDir(dir)
 }

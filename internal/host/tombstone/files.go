@@ -14,6 +14,7 @@ import (
 	"example.com/raftactor/internal/platform/descriptors"
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/internal/platform/locks"
+	"example.com/raftactor/internal/platform/osfile"
 	"example.com/raftactor/node"
 )
 
@@ -155,10 +156,9 @@ func readText(file string) (string, error) {
 // mayCreate reports whether a new file in Subdir disturbs neither the program nor another group.
 func mayCreate(file string) bool {
 	subdir := filepath.Dir(file)
-	if _, err := os.Lstat(subdir); errors.Is(err, fs.ErrNotExist) {
-		return true
-	}
-	return !isOfProgram(subdir) && groupfile.IsFree(os.DirFS(subdir), filepath.Base(file))
+	_, err := os.Lstat(subdir)
+	mayUseSubdir := errors.Is(err, fs.ErrNotExist) || !isOfProgram(subdir)
+	return mayUseSubdir && groupfile.IsFree(os.DirFS(subdir), filepath.Base(file))
 }
 
 // isOfProgram reports whether Subdir is no directory, or has no tombstones. The remains of an
@@ -211,12 +211,12 @@ func replace(name string, text []byte) error {
 	}
 	_, err = file.Write(text)
 	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
-		err = os.Rename(file.Name(), name)
+		err = osfile.Rename(file.Name(), name)
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(file.Name()))
 	}
-	return errors.Join(syncDir(subdir), syncDir(filepath.Dir(subdir)))
+	return errors.Join(osfile.SyncDir(subdir), osfile.SyncDir(filepath.Dir(subdir)))
 }
 
 // checkSimulatedDisk returns the error of a simulation's disk for a new file.
@@ -225,12 +225,4 @@ func checkSimulatedDisk(name string, text []byte) error {
 		return d.Change(int64(len(text)))
 	}
 	return nil
-}
-
-func syncDir(name string) error {
-	dir, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -140,6 +140,18 @@ func TestNamesThatDifferInCaseShareNoFile(t *testing.T) {
 	}
 }
 
+func TestNamesThatWindowsReservesHaveTombstones(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"nul", "CON", "ann."} {
+		must(t, Write(dir, name, List{deleted}))
+		expectTombstones(t, dir, name, deleted)
+	}
+	expectTombstones(t, dir, "ann")
+	if got, want := Names(dir), []string{"CON", "ann.", "nul"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestATombstoneFromARollbackIsTheNewest(t *testing.T) {
 	dir := dirWith(t, map[string]string{"deleted/report": "ann\n"})
 	must(t, Write(dir, "a", List{left}))

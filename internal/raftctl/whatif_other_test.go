@@ -1,0 +1,5 @@
+//go:build !unix
+
+package raftctl
+
+func breakDisks(d *drill) { d.Skip("this system cannot limit the size of files") }
