@@ -207,7 +207,7 @@ func withLateSnapshot(disk *simfs.FS) vfs.FS {
 	}
 	p.sync = func(f vfs.File, name string) error {
 		if isSnapshotPath(name) {
-			late, err := disk.OpenWritable(name)
+			late, err := disk.Open(name) // unlike a writer, it lets the file be renamed
 			waiting = append(waiting, late)
 			return err
 		}

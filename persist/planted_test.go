@@ -134,7 +134,8 @@ func appendWhereTorn(s *Store) error {
 	w.position.Sequence--
 	old.size, old.file = s.opts.SegmentBytes, f
 	w.written.Store(old)
-	return errors.Join(s.opts.fs.Remove(filepath.Join(s.dir, fresh.name)), s.opts.fs.SyncDir(s.dir))
+	return errors.Join(fresh.release(), s.opts.fs.Remove(filepath.Join(s.dir, fresh.name)),
+		s.opts.fs.SyncDir(s.dir))
 }
 
 // releaseEarly releases entries when the release has been submitted.
