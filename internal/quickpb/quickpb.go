@@ -5,6 +5,9 @@
 // through a table. The functions here write the same bytes, and let a message stay on the stack.
 // BenchmarkRoundTrip compares the two. A decoder declines all unusual input, such as an unknown
 // field, so package proto alone decides what is malformed.
+//
+// With package proto in its place, a command at a follower allocates 24 times instead of 17
+// (BenchmarkCallers/Propose/follower in internal/suites/producttest).
 package quickpb
 
 import (
