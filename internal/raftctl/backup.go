@@ -3,6 +3,8 @@ package raftctl
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -88,17 +90,14 @@ func (p *processes) groupOf(name, address string) (*verdict.Group, error) {
 
 // backUpFrom writes the backup of one member.
 func (c *backupCommand) backUpFrom(out *printer, client *groupClient, s group.BackupSource) error {
-	var index raft.Index
-	write := func(ctx context.Context, w io.Writer) (err error) {
-		index, err = client.backUp(ctx, s.Member, w)
-		return err
-	}
 	if c.File == "-" {
-		return write(context.Background(), out.w)
+		_, err := client.backUp(context.Background(), s.Member, out.w)
+		return err
 	}
 	ctx, stop := untilSignal()
 	defer stop()
-	if err := createFile(ctx, c.File, write); err != nil {
+	index, _, err := client.backUpToFile(ctx, s.Member, c.File)
+	if err != nil {
 		return err
 	}
 	if c.JSON {
@@ -175,6 +174,18 @@ func (c *groupClient) backUp(
 		return 0, cmp.Or(context.Cause(ctx), err)
 	}
 	return meta.Index, nil
+}
+
+// backUpToFile is backUp into a new file. It also returns the file's SHA-256, in hexadecimal.
+func (c *groupClient) backUpToFile(
+	ctx context.Context, member *actor.PID, name string,
+) (index raft.Index, checksum string, err error) {
+	sum := sha256.New()
+	err = createFile(ctx, name, func(ctx context.Context, w io.Writer) (err error) {
+		index, err = c.backUp(ctx, member, io.MultiWriter(w, sum))
+		return err
+	})
+	return index, hex.EncodeToString(sum.Sum(nil)), err
 }
 
 // A timedReader runs a timer during each read.

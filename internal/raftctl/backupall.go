@@ -3,20 +3,14 @@ package raftctl
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/asynkron/protoactor-go/actor"
-
-	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/rafterr"
@@ -161,9 +155,14 @@ func (p *processes) backUp(
 		return err
 	}
 	source, err := group.TryBackup(sources, func(s group.BackupSource) error {
-		err := p.backUpFrom(ctx, g.name, s.Member, dir, listed)
+		client, release := p.client(g.name, []string{s.Member.Address})
+		defer release()
+		index, sum, err := client.backUpToFile(ctx, s.Member, filepath.Join(dir, listed.File))
 		if errors.Is(err, errSentNothing) { // also in the middle: the file is new each time
 			return group.UnservedError{Cause: err}
+		}
+		if err == nil {
+			listed.Index, listed.SHA256 = index, sum
 		}
 		return err
 	}, func(s group.BackupSource, err error) {
@@ -174,25 +173,6 @@ func (p *processes) backUp(
 		result.source = source.Status
 	}
 	return err
-}
-
-// backUpFrom is backUp with one member.
-func (p *processes) backUpFrom(
-	ctx context.Context, name string, member *actor.PID, dir string, listed *listedBackup,
-) error {
-	client, release := p.client(name, []string{member.Address})
-	defer release()
-	var index raft.Index
-	sum := sha256.New()
-	write := func(ctx context.Context, w io.Writer) (err error) {
-		index, err = client.backUp(ctx, member, io.MultiWriter(w, sum))
-		return err
-	}
-	if err := createFile(ctx, filepath.Join(dir, listed.File), write); err != nil {
-		return err
-	}
-	listed.Index, listed.SHA256 = index, hex.EncodeToString(sum.Sum(nil))
-	return nil
 }
 
 // backupSources returns the members that can make a backup, or the reason why there is none.
