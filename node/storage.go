@@ -10,6 +10,8 @@ var ErrInUse = errors.New("raft: storage in use: stop the other actor of this me
 
 // A Storage is the durable state of one member: a log and snapshots. The driver uses it; the node
 // uses only the log. Unless stated otherwise, only the goroutine that calls [Node.Step] uses it.
+//
+// A wrapper of the library's storages keeps their further abilities with a method Unwrap() Storage.
 type Storage interface {
 	// Log returns the node's log.
 	Log() Log

@@ -37,7 +37,7 @@ func (g *Group) Failure() *Failure {
 	return g.failure.Load()
 }
 
-// LastStatus is [Group.Status], which also accepts [Failure].Last of a member that has failed.
+// LastStatus returns a brief status of the group, or [Failure].Last of a member that has failed.
 func (g *Group) LastStatus(ctx context.Context) (*raft.Status, error) {
 	return g.firstStatus(ctx, g.entries, g.askAlsoFailed)
 }

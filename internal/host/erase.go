@@ -102,11 +102,10 @@ func (h *Host) Bury(group string, t tombstone.Tombstone) error {
 // tombstones of the name.
 func (h *Host) FinishErasing(group string) (tombstone.List, error) {
 	list, err := h.Tombstones(group)
-	store, isDurable := h.disk, h.disk != nil
-	if len(list) == 0 || !isDurable {
+	if len(list) == 0 || h.disk == nil {
 		return list, err
 	}
-	for _, id := range store.MembersOf(group) {
+	for _, id := range h.disk.MembersOf(group) {
 		stored, unread := h.read(group, id, 0) // a member that is in use has been checked
 		if unread == nil && list.IsDeleted(stored.Group(), stored.Incarnation) {
 			err = errors.Join(err, h.Erase(group, id))
@@ -131,14 +130,13 @@ func (h *Host) finishDeletions(system *actor.ActorSystem, logger hclog.Logger) {
 	cleaned := sharedCleanedDirs.Of(system)
 	cleaned.mu.Lock()
 	defer cleaned.mu.Unlock()
-	store, isOurs := h.disk, h.disk != nil
-	if !isOurs || slices.Contains(cleaned.dirs, h.dir()) {
+	if h.disk == nil || slices.Contains(cleaned.dirs, h.dir()) {
 		return
 	}
 	if cleaned.dirs = append(cleaned.dirs, h.dir()); !tombstone.MayExist(h.dir()) {
 		return
 	}
-	for _, m := range store.Members() {
+	for _, m := range h.disk.Members() {
 		if _, err := h.FinishErasing(m.Group); err != nil {
 			records := logging.NewQueue(logger, system)
 			records.Error("the data of a deleted group may remain", "name", m.Group, "error", err)
@@ -164,11 +162,10 @@ func (h *Host) Erase(group string, id node.ID) error {
 // Groups returns the names of the groups in a durable store, in order. They include those that a
 // repair has emptied.
 func (h *Host) Groups() (names []string, err error) {
-	store, isDurable := h.disk, h.disk != nil
-	if !isDurable {
+	if h.disk == nil {
 		return nil, fmt.Errorf("a %T cannot list its groups: want a *persist.Store", h.Store)
 	}
-	for _, m := range store.Members() {
+	for _, m := range h.disk.Members() {
 		if len(names) > 0 && names[len(names)-1] == m.Group {
 			continue
 		}

@@ -50,8 +50,8 @@ type Config struct {
 type Host struct {
 	Store     raft.Store
 	Transport raft.Transport
-	// Abilities are those of Transport.
-	Abilities hooks.Transport
+	// TransportHooks has the optional abilities of Transport.
+	TransportHooks hooks.Transport
 	// LacksDir: Store is in memory, because the configuration has neither Dir nor Store.
 	LacksDir bool
 	// Repair is never nil.
@@ -97,7 +97,7 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		h.Store, h.own, h.Repair = store.store, store.store, store.repair.Load()
 		h.kept = store.kept
 		h.onClose(func(context.Context) error { return store.release() })
-		if t := h.Abilities.Network; t != nil && t.Cluster() != "" {
+		if t := h.TransportHooks.Network; t != nil && t.Cluster() != "" {
 			if err := h.own.BindCluster(t.Cluster()); err != nil {
 				return nil, errors.Join(err, h.Close(context.Background()))
 			}
@@ -172,7 +172,7 @@ func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
 		defer logger.Flush()
 		logger.Warn("options are ignored: the connections keep their settings", "error", unreadable)
 	}
-	h.Transport, h.Abilities = transport, hooks.TransportOf(transport)
+	h.Transport, h.TransportHooks = transport, hooks.TransportOf(transport)
 	h.onClose(func(ctx context.Context) error {
 		release(ctx)
 		return nil

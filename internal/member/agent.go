@@ -107,7 +107,7 @@ func (a *agent) startObstacle() string {
 	hasCheckedTLS, checkedDirs := false, map[string]bool{}
 	for _, m := range a.process.running() {
 		var err error
-		if t := m.host.Abilities.Network; t != nil && !hasCheckedTLS {
+		if t := m.host.TransportHooks.Network; t != nil && !hasCheckedTLS {
 			err, hasCheckedTLS = t.CheckRestart(), true
 		}
 		if dir := m.host.Dir(); err == nil && !checkedDirs[dir] {

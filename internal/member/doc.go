@@ -40,7 +40,7 @@
 // # The end of a member
 //
 // A member is starting, running, failed, erasing or gone. One function changes its phase, and keeps
-// the lists of the process and the contexts of the group in step with it (phase.go).
+// the registry and the contexts of the group in step with it (phase.go).
 //
 // A lone founder whose data is gone would found a second group at its next start. A member that has
 // left its group therefore keeps a tombstone.
@@ -65,7 +65,7 @@
 //   - Which of two groups of the same name an empty member follows: choice.go, namesake.go,
 //     /internal/engine/driver/namesakes.go.
 //   - Failed members and lists of groups: failure.go, list.go,
-//     /internal/engine/keeper/failure.go, /internal/group/failure.go,
+//     /internal/rafterr/failure.go, /internal/group/failure.go,
 //     /internal/group/verdict/failure.go.
 //   - Whether a member founds or joins: identity.go, join.go.
 //   - The start after a repair of the store: /internal/host/repaired.go.

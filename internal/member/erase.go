@@ -104,7 +104,7 @@ const inquiryTime = 250 * time.Millisecond
 
 // awaitInquiries delays the end of the last member of a process, because the port closes with it.
 func (m *Member) awaitInquiries(e *erasure) {
-	hasPort := m.host.Abilities.Addressed != nil
+	hasPort := m.host.TransportHooks.Addressed != nil
 	if e.cause == groupDeleted && hasPort && len(m.shared.running()) == 0 {
 		time.Sleep(inquiryTime)
 	}
@@ -113,7 +113,7 @@ func (m *Member) awaitInquiries(e *erasure) {
 // endErasure ends the member. After an error, it is a failed one, whose deletion can be repeated.
 func (m *Member) endErasure(e *erasure, err error) {
 	if err == nil && e.cause == groupDeleted {
-		if t := m.host.Abilities.Network; t != nil {
+		if t := m.host.TransportHooks.Network; t != nil {
 			t.ForgetFailure(m.Name())
 		}
 		m.Logger().Warn("the group was deleted: this member has stopped, and deletes its data")

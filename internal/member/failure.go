@@ -42,7 +42,7 @@ func (m *Member) failedStatus(cause error) *raft.Status {
 	if id := m.last.Group; id != 0 {
 		s.GroupId = cmp.Or(s.GroupId, raftstatus.PublicGroupID(id))
 	}
-	if transport := m.host.Abilities.Addressed; transport != nil {
+	if transport := m.host.TransportHooks.Addressed; transport != nil {
 		s.Address = transport.Address()
 	}
 	return s

@@ -63,7 +63,7 @@ func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
 		lifecycle: lifecycle{halted: make(chan struct{}), stopped: make(chan struct{})},
 		admission: admission{turn: make(chan struct{}, 1)},
 	}
-	m.reads.Send, m.reads.AloneMax = m.sendReady, 1
+	m.reads.Send = m.sendReady
 	return m
 }
 

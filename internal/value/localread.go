@@ -184,9 +184,9 @@ func (r *remote) askLocally(
 		Payload: append([]byte(requestLocal), request...), IsLocal: true, MinIndex: minIndex,
 	}
 	begin := func(ctx context.Context) (client.Answer, error) {
-		first, err := r.group.Client().Send(ctx, local)
+		first, err := r.group.Client().SendQuery(ctx, local)
 		if isUnknownRequest(first.Result, err) {
-			first, err = r.group.Client().Send(ctx, client.Query{Payload: request})
+			first, err = r.group.Client().SendQuery(ctx, client.Query{Payload: request})
 		}
 		if index = first.Index; err == nil && index < minIndex {
 			err = fmt.Errorf("%w: the group has only reached index %d", raft.ErrNotApplied, index)

@@ -186,7 +186,7 @@ func (r *remote) askForHistory(
 ) (status historyStatus, err error) {
 	to.groupID, err = r.identify(ctx, func() (client.Origin, error) {
 		q.Payload = []byte(requestHistory)
-		answer, err := r.group.Client().Send(ctx, q)
+		answer, err := r.group.Client().SendQuery(ctx, q)
 		status, err = decodeHistoryStatus(answer.Result, err)
 		return answer.Origin, err
 	})

@@ -45,7 +45,7 @@ func (w *clientWorker) watchReads(now int64) {
 
 // isMovableRead reports whether a query is in flight that any member can answer.
 func isMovableRead(o *clientRequest) bool {
-	return o.attempt.Load() != nil && !o.first.AllowStale && o.onlyMember == nil
+	return o.attempt.Load() != nil && !o.first.AllowStale && o.onlyMember() == nil
 }
 
 func (w *clientWorker) isLateRead(o *clientRequest) bool { return isMovableRead(o) && w.isLate(o) }

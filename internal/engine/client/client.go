@@ -178,7 +178,7 @@ func (c *Client) admit(o *clientRequest, command []byte, wait bool) error {
 	}
 	var err error
 	switch {
-	case c.unusable != nil && o.onlyMember == nil:
+	case c.unusable != nil && o.onlyMember() == nil:
 		err = c.unusable
 	case o.limit().Err() != nil:
 		err = o.ctx.Err()

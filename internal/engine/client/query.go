@@ -13,7 +13,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A Query is a request of [Client.Send].
+// A Query is a request of [Client.SendQuery].
 type Query struct {
 	// Payload belongs to the client from then on.
 	Payload []byte
@@ -61,15 +61,15 @@ func (c *Client) QueryLocal(
 	return c.run(c.newQuery(ctx, q), nil)
 }
 
-// Send sends a query in a request of its own, and returns the answer.
-func (c *Client) Send(ctx context.Context, q Query) (Answer, error) {
+// SendQuery sends a query in a request of its own, and returns the answer.
+func (c *Client) SendQuery(ctx context.Context, q Query) (Answer, error) {
 	o := c.newQuery(ctx, q)
-	o.origin = &Origin{System: c.system, Closed: c.closed, Group: c.groupID.Load()}
+	o.target = &target{origin: Origin{System: c.system, Closed: c.closed, Group: c.groupID.Load()}}
 	result, err := c.run(o, nil)
 	if err != nil {
 		return Answer{}, err
 	}
-	return Answer{result, *o.origin}, nil
+	return Answer{result, o.target.origin}, nil
 }
 
 func (c *Client) newQuery(ctx context.Context, q Query) *clientRequest {
@@ -94,10 +94,11 @@ func (o *clientRequest) recordOrigin(attempt *request.Request, late *lateAttempt
 	} else {
 		to = o.to
 	}
-	o.origin.Member = to.pid
+	origin := &o.target.origin
+	origin.Member = to.pid
 	// The attempt may have named no group, or another one.
-	if to.isLocal || o.origin.Group != o.inflight.client.groupID.Load() {
-		o.origin.Group = 0
+	if to.isLocal || origin.Group != o.inflight.client.groupID.Load() {
+		origin.Group = 0
 	}
 }
 

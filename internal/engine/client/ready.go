@@ -31,7 +31,8 @@ func (c *Client) newRequestTo(
 	ctx context.Context, member *actor.PID, k request.Kind,
 ) *clientRequest {
 	return &clientRequest{
-		first: request.Request{Kind: k}, inflight: &c.queries, ctx: ctx, onlyMember: member,
+		first: request.Request{Kind: k}, inflight: &c.queries, ctx: ctx,
+		target: &target{only: member},
 	}
 }
 

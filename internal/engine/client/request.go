@@ -27,8 +27,8 @@ type clientRequest struct {
 	// first is the first attempt. All others ask for the same.
 	first    request.Request
 	inflight *inflightRequests
-	// onlyMember is the only one to ask, or nil.
-	onlyMember *actor.PID
+	// target is nil unless the caller cares which member answers.
+	target *target
 
 	// ctx has the trace. Use limit for its end. asker is zero unless an actor has sent a command.
 	ctx   context.Context
@@ -56,9 +56,8 @@ type clientRequest struct {
 	// the first attempt of an ordered command, it is when the client has accepted that.
 	time atomic.Int64
 
-	// reply is written by the goroutine that sets late to settled. So is origin, unless it is nil.
-	reply  attemptReply
-	origin *Origin
+	// reply is written by the goroutine that sets late to settled.
+	reply attemptReply
 	// err is the error of a request that has ended, or nil.
 	err error
 
@@ -93,6 +92,14 @@ type clientRequest struct {
 	detailBytes uint8
 }
 
+// A target has the member of a request.
+type target struct {
+	// only is the only member to ask, or nil.
+	only *actor.PID
+	// origin is the member that has answered a query. It is written with the request's reply.
+	origin Origin
+}
+
 // An attemptReply is the request.Reply with a result, without its small field.
 type attemptReply struct {
 	Index  node.Index
@@ -113,6 +120,14 @@ func (o *clientRequest) isIdempotent() bool {
 		return o.inflight.sessions
 	}
 	return o.first.Kind != request.Transfer && o.first.Kind != request.Snapshot
+}
+
+// onlyMember returns the only member to ask, or nil.
+func (o *clientRequest) onlyMember() *actor.PID {
+	if o.target == nil {
+		return nil
+	}
+	return o.target.only
 }
 
 // limit returns the context that ends the request.
@@ -143,8 +158,8 @@ func (o *clientRequest) newAttempt() *request.Request {
 func (o *clientRequest) send(attempt *request.Request) {
 	c := o.inflight.client
 	to := c.route.Load()
-	if o.onlyMember != nil {
-		to = c.resolve(o.onlyMember)
+	if o.onlyMember() != nil {
+		to = c.resolve(o.onlyMember())
 	} else if attempt.AllowStale {
 		to = o.localDestination()
 	} else if c.term != 0 && attempt.Kind == request.Propose {
@@ -184,7 +199,7 @@ func (o *clientRequest) OnReply(attempt *request.Request, r request.Reply) {
 		return
 	}
 	o.recordReplyTime(attempt, late)
-	if o.origin != nil {
+	if o.target != nil && attempt.Kind == request.Query {
 		o.recordOrigin(attempt, late)
 	}
 	if late != nil {

@@ -76,7 +76,7 @@ func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *raftpb.Rejected) {
 	retryNow := false
 	switch rejected.Code {
 	case raftpb.Code_UNREACHABLE, raftpb.Code_STOPPED:
-		retryNow = o.onlyMember == nil && o.quickRetries < quickRetriesMax
+		retryNow = o.onlyMember() == nil && o.quickRetries < quickRetriesMax
 		// A member that has just lost the leader names a pause, and holds the next attempt until
 		// there is another leader.
 		if rejected.RetryAfterMs == 0 || !retryNow {
@@ -150,7 +150,7 @@ func (o *clientRequest) isRetryable(code raftpb.Code) bool {
 	}
 	switch code {
 	case raftpb.Code_STOPPED:
-		return o.onlyMember == nil && o.inflight.client.term == 0 || o.first.Kind == request.Ready
+		return o.onlyMember() == nil && o.inflight.client.term == 0 || o.first.Kind == request.Ready
 	case raftpb.Code_SESSION_EXPIRED:
 		return o.inflight.sessions && o.inDoubt.Load() == 0
 	case raftpb.Code_NO_SPACE: // a late attempt may have got the last room

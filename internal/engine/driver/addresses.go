@@ -60,7 +60,7 @@ func (b *addressBook) reachesLeader() bool {
 
 // ownChange returns the request that records the address of this member if it has moved, or nil.
 func (b *addressBook) ownChange() *request.Request {
-	transport := b.network.Addressed
+	transport := b.transport.Addressed
 	if transport == nil || !b.isIn(b.node.Configuration()) || b.node.Leader() == node.None ||
 		b.addressOf(b.cfg.ID) == transport.Address() {
 		return nil
@@ -133,7 +133,7 @@ func (b *addressBook) configureLink() {
 	b.linked = c.Members
 	b.link.Configure(c)
 	b.updateConnectivity()
-	transport := b.network.Addressed
+	transport := b.transport.Addressed
 	own, isMember := c.Member(b.cfg.ID)
 	b.hasMoved = transport != nil && isMember && own.Address != transport.Address()
 }

@@ -41,7 +41,7 @@ type comparisons struct {
 	// onSender gets each message of a member, for the program and the incarnation in it.
 	onSender func(node.ID, *node.ResultChecksum)
 
-	// machine is nil until the applier has started. hasHashFailed is about the last attempt.
+	// hasHashFailed is about the last attempt.
 	hasHashFailed bool
 	states, skips []*ownValue
 	// early are the values of other members for which this one has none yet.
@@ -83,7 +83,6 @@ type peerValue struct {
 	isOtherProgram bool
 }
 
-// onStarted records what the machine can do.
 func (c *comparisons) hashesState() bool { return c.machine != nil && c.machine.Hasher != nil }
 
 func (c *comparisons) canHash() bool { return c.hashesState() && !c.hasHashFailed }

@@ -26,10 +26,10 @@ type core struct {
 	mailbox *mailbox.Mailbox
 	storage node.Storage
 	keeper  keeper.Keeper // or nil
-	// disk and network are the optional abilities of storage and of cfg.Transport. They are
+	// disk and transport are the optional abilities of storage and of cfg.Transport. They are
 	// constant, so any goroutine reads them.
-	disk    hooks.Storage
-	network hooks.Transport
+	disk      hooks.Storage
+	transport hooks.Transport
 	// link is set at the start. ownLink has its optional abilities, or is nil.
 	link    node.Link
 	ownLink hooks.Link

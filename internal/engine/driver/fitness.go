@@ -42,10 +42,10 @@ type fitness struct {
 	// now counts the ticks without those in which the process was suspended or short of CPU. All
 	// times below are on this clock, so a busy host makes no member unfit.
 	now int64
-	// machine times the committed entries, and work all that waits for the applier, such as
+	// unapplied times the committed entries, and work all that waits for the applier, such as
 	// queries.
-	machine backlog
-	work    workProgress
+	unapplied backlog
+	work      workProgress
 	// delay is the present one of the machine or the disk, or -1 if neither has work.
 	delay int64
 	// peaks are the recent delays that no later one has reached, the highest first.
@@ -65,13 +65,13 @@ type peak struct{ delay, until int64 }
 // update judges the member after a turn. It reports whether the node has something to send or to
 // sync because of that.
 func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
-	f.machine.update(applied, s.Applicable, f.now)
+	f.unapplied.update(applied, s.Applicable, f.now)
 	finished := f.feed.finished()
 	f.work.update(finished, f.feed.due(), f.now)
-	machine, work := f.machine.delay(f.now), f.work.stall(finished, f.now)
+	machine, work := f.unapplied.delay(f.now), f.work.stall(finished, f.now)
 	disk := int64(s.UnsyncedTicks)
 	f.delay = max(machine, work, disk)
-	if f.machine.isEmpty() && f.work.waiting.isEmpty() && s.UnsyncedSeq == 0 {
+	if f.unapplied.isEmpty() && f.work.waiting.isEmpty() && s.UnsyncedSeq == 0 {
 		f.delay = -1
 	}
 	// Queries that hold up no command are no reason for an election, because the next leader would

@@ -227,7 +227,7 @@ func awaitClosed(done <-chan struct{}, timeout time.Duration) {
 // mayLeadAtOnce reports whether the member may campaign when it starts. A lone founder on a network
 // waits for an election timeout, because members of an existing group may contact it.
 func (r *raftActor) mayLeadAtOnce() bool {
-	isNetwork := r.network.Addressed != nil
+	isNetwork := r.transport.Addressed != nil
 	return !isNetwork || r.node.Status().LastIndex > 1 || r.node.Configuration().VoterCount() != 1
 }
 

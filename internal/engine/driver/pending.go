@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/node"
@@ -95,7 +96,7 @@ func (cs *admittedRequests) dropAbandoned() {
 	for _, c := range cs.open {
 		if c.Sender != nil && !c.Answered.Load() {
 			sender, exists := cs.system.ProcessRegistry.Get(c.Sender)
-			if _, hasEnded := sender.(interface{ HasEnded() }); hasEnded || !exists {
+			if _, hasEnded := sender.(hooks.EndedSender); hasEnded || !exists {
 				c.Reject(cs.system, reject.Unreachable())
 			}
 		}

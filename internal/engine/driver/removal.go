@@ -121,7 +121,7 @@ func (d *removalDetector) probeRemoval(elapsed int64) {
 	if len(others) > 0 {
 		d.requestStatus(others[d.random.IntN(len(others))])
 	}
-	if d.network.Addressed == nil {
+	if d.transport.Addressed == nil {
 		return
 	}
 	contacts := slices.Clone(d.cfg.Contacts)

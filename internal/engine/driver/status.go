@@ -175,7 +175,7 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		s.Problems = append(s.Problems, awaited...)
 		commitDelay = 0
 	}
-	late := lateLeaderProblems(p.cfg, p.network.Network, s, commitDelay, leaderDelay)
+	late := lateLeaderProblems(p.cfg, p.transport.Network, s, commitDelay, leaderDelay)
 	s.Problems = append(s.Problems, late...)
 	return s
 }

@@ -44,16 +44,16 @@ func (r *statusReporter) status() *raftpb.Status {
 	q.Pending, q.PendingBytes = uint64(pending), uint64(pendingBytes)
 	q.LogRecords, q.Events = uint64(r.logger.Len()), uint64(r.events.Len())
 	q.RequestsRejected, q.NoticesDropped = r.stats.Overloaded.Load(), r.stats.NoticesDropped.Load()
-	if transport := r.network.Addressed; transport != nil {
+	if transport := r.transport.Addressed; transport != nil {
 		s.Address = transport.Address()
 	}
-	if transport := r.network.Network; transport != nil {
+	if transport := r.transport.Network; transport != nil {
 		s.ListenAddress, s.Notes = transport.ListenAddress(), transport.Notes()
 	}
 	if s.InMemory = r.disk.IsInMemory; s.InMemory && s.Address != "" {
 		s.Notes = append(s.Notes, "this member keeps its data in memory only")
 	}
-	s.Problems = slices.Concat(s.Problems, statusProblems(r.cfg, r.network, s),
+	s.Problems = slices.Concat(s.Problems, statusProblems(r.cfg, r.transport, s),
 		configProblems(r.cfg, s), skipProblems(s, r.skips.All()), r.transportReports.problems(s),
 		r.catchUp.problemsOf(s))
 	r.time.addTo(s)

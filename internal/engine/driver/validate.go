@@ -10,9 +10,7 @@ import (
 )
 
 // A validator finds invalid requests.
-type validator struct {
-	*core
-}
+type validator struct{ *core }
 
 // minIndexLeadMax limits how far the minimum index of a read may be above the member's log. Such a
 // read would wait until its deadline.

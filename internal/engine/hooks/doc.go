@@ -9,6 +9,9 @@
 //	link            [Network], [Link], [Receiver]    remote; the raft actor is the Receiver
 //	test kit        [Kit]                            internal/harness/fatetest
 //
+// Package keeper has the contract with the layer above a raft actor. Package host uses a store on
+// disk by its type, *persist.Store.
+//
 // A member resolves each contract once, when it starts, and keeps the result in a field that may be
 // nil.
 //

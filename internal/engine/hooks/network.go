@@ -69,6 +69,13 @@ type Receiver interface {
 	HadDisk()
 }
 
+// An EndedSender is the process that a [Network] returns for the sender of a request after its
+// connection has ended. No reply can reach that sender.
+type EndedSender interface {
+	// HasEnded has no effect.
+	HasEnded()
+}
+
 // Transport has the optional abilities of a [node.Transport]. Each field may be nil.
 type Transport struct {
 	Addressed     node.AddressedTransport

@@ -13,7 +13,6 @@
 package share
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -27,7 +26,8 @@ import (
 )
 
 const (
-	aloneMaxDefault = 4
+	// aloneMax is the number of concurrent calls that do not share, and so wait for no other.
+	aloneMax = 4
 	// holdMax limits the wait for the request before, so a long route or a failover adds no more.
 	holdMax = time.Millisecond
 )
@@ -38,9 +38,6 @@ type Queue[Call, Reply any] struct {
 	Send func(context.Context, []Call, *Explainer) Reply
 	// CallsMax limits the calls of a request, unless it is zero.
 	CallsMax int
-	// AloneMax is the number of concurrent calls that do not share, and so wait for no other.
-	// Default 4.
-	AloneMax int64
 
 	// callers counts the calls between Enter and Exit.
 	callers atomic.Int64
@@ -87,9 +84,12 @@ func (c requestContext) Deadline() (time.Time, bool) { return c.deadline, !c.dea
 // needs its own, whose retries are the events of its span. So does a call whose fate the test kit
 // chooses.
 func (q *Queue[Call, Reply]) Enter(ctx context.Context) bool {
-	return q.callers.Add(1) > cmp.Or(q.AloneMax, aloneMaxDefault) && ctx.Err() == nil &&
-		!tracing.IsTraced(ctx) && persystem.CallerOf(ctx) == persystem.OtherCaller
+	return q.Count() > aloneMax && ctx.Err() == nil && !tracing.IsTraced(ctx) &&
+		persystem.CallerOf(ctx) == persystem.OtherCaller
 }
+
+// Count is Enter for a caller that decides by itself. It returns the number of calls with this one.
+func (q *Queue[Call, Reply]) Count() int64 { return q.callers.Add(1) }
 
 // Callers returns the number of calls between Enter and Exit.
 func (q *Queue[Call, Reply]) Callers() int { return int(q.callers.Load()) }

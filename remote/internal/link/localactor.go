@@ -3,6 +3,7 @@ package link
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/remote/internal/watches"
 )
@@ -75,5 +76,7 @@ func (m missingActor) SendSystemMessage(pid *actor.PID, message any) {
 // Stop implements [actor.Process]. It does nothing.
 func (missingActor) Stop(*actor.PID) {}
 
-// HasEnded shows the raft actor that no sender waits for a reply.
+var _ hooks.EndedSender = missingActor{}
+
+// HasEnded implements [hooks.EndedSender].
 func (missingActor) HasEnded() {}
