@@ -8,6 +8,7 @@ require (
 	github.com/asynkron/protoactor-go v0.0.0-20240822202345-3c0e61ca19c9
 	github.com/cockroachdb/datadriven v1.0.3
 	github.com/hashicorp/go-hclog v1.6.3
+	github.com/klauspost/compress v1.21.0
 	github.com/orcaman/concurrent-map v1.0.0
 	github.com/tidwall/btree v1.8.2
 	github.com/willabides/kongplete v0.4.0

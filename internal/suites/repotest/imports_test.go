@@ -88,6 +88,8 @@ var imports = map[string]string{
 	"internal/stream":     "raftpb node internal/platform protoactor protobuf",
 	"internal/tracing":    "raftpb node protoactor otel",
 
+	"internal/platform/compress": "zstd",
+
 	"internal/group": "actor raftpb persist internal/engine/askqueue internal/engine/client " +
 		"leaves protoactor protobuf hclog",
 	"internal/group/verdict": "actor raftpb leaves",
@@ -113,7 +115,7 @@ var imports = map[string]string{
 		"protoactor protobuf hclog",
 
 	"internal/raftctl": "actor raftpb persist remote node internal/host internal/group leaves " +
-		"protoactor protobuf hclog kong",
+		"internal/engine/client protoactor protobuf hclog kong",
 
 	"internal/suites/matrixtest":    "",
 	"internal/suites/outsidetest":   "actor persist remote",
@@ -154,6 +156,7 @@ var libraries = map[string][]string{
 	},
 	"protobuf": {"google.golang.org/protobuf"},
 	"remoting": {protoActor + "remote", "google.golang.org/grpc"},
+	"zstd":     {"github.com/klauspost/compress/zstd"},
 	"unix":     {"golang.org/x/sys/unix"},
 	"windows":  {"golang.org/x/sys/windows"},
 }

@@ -1,0 +1,14 @@
+// Package compress converts the data of a snapshot between its plain and its compressed form.
+//
+// The compressed form begins with a magic number, so stores, transports and backups carry either
+// form as opaque bytes. "Compressed data" in persist/FORMAT.md specifies it:
+//
+//	magic
+//	one zstd frame for each block of 256 KiB; the last block has the rest
+//	the length of each frame
+//	the plain size
+//
+// A peer or a client that has not asked for compressed bytes gets plain ones, and continues at any
+// offset after an outage. One zstd stream could only be read from its start, so each block is a
+// frame of its own. That also bounds the window, and the memory of readers and writers.
+package compress
