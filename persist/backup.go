@@ -14,7 +14,8 @@ import (
 )
 
 // A Backup is an open backup of a group. The reader has the data of a snapshot of the group: the
-// sessions of its clients, and the state of its machine.
+// sessions of its clients, and the state of its machine. The data is plain, also if the file is
+// compressed.
 type Backup struct {
 	node.SnapshotReader
 	// Group is the name of the group.

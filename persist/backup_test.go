@@ -14,6 +14,7 @@ import (
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
+	"example.com/raftactor/persist/internal/snapshot"
 )
 
 // makeBackup returns a backup and its state, which has two chunks.
@@ -75,7 +76,7 @@ func TestDamagedBackup(t *testing.T) {
 
 func TestBackupOfANewerVersion(t *testing.T) {
 	content, _, _ := makeBackup(t)
-	binary.LittleEndian.PutUint32(content[8:], 2)
+	binary.LittleEndian.PutUint32(content[8:], snapshot.Version+1)
 	end := binary.LittleEndian.Uint32(content[12:]) - 4
 	binary.LittleEndian.PutUint32(content[end:], format.Checksum(content[:end]))
 	if b, err := openBytes(t, content); !errors.Is(err, ErrVersion) {

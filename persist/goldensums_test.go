@@ -14,6 +14,7 @@ import (
 // and never changed or removed: users have files like these.
 const goldenSums = `
 2ef932222245483e83b8686b20fee665 internal/snapshot/testdata/version1.snap
+23dce562951e241ff0a91f74247864a8 internal/snapshot/testdata/version2.snap
 1908fe354eaba84c3802d4f12fac5865 testdata/065d517/cluster.zip
 543c9ceca47118563872c77dc9117419 testdata/065d517/workshop.zip
 79e27bf10df47bbb9dcd88e2a69d02c3 testdata/22dacac/value.zip
@@ -33,6 +34,7 @@ d579d9026ec3d9792010dcf826a725ac testdata/4b782e1/version1.snap
 7c095d5646b71daa50f6fa1a8468a02b testdata/bbe0dff/marked.zip
 77bbd7ce52f53b29503ed4d1995c6f8e testdata/bfb7623/evicted.zip
 0f8a39cb4b4311966f777b2ab96a7945 testdata/bfb7623/periodic.zip
+98692edf5020b290b4c660a485dfc473 testdata/compressed.zip
 28604d8d4f9dd1a6afb8801aa2fb3361 testdata/golden-v1.txt
 7e0415e99fa8f549baa65e6145a077a8 testdata/golden-v1/0000000000000001.wal
 84f92683164f9a24bc0424a9aa6a236b testdata/golden-v1/0000000000000002.wal

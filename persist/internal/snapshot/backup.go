@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/vfs"
 )
@@ -14,15 +15,18 @@ func Write(w io.Writer, h Header, state io.Reader) error {
 	if err := h.Validate(); err != nil {
 		return err
 	}
-	if _, err := w.Write(h.append(nil)); err != nil {
-		return err
-	}
 	chunk := make([]byte, checksumBytes+ChunkBytes)
 	for size := int64(0); ; {
 		n, err := io.ReadFull(state, chunk[checksumBytes:])
 		isEnd := err == io.EOF || err == io.ErrUnexpectedEOF // a wrapped one is a failure
 		if err != nil && !isEnd {
 			return fmt.Errorf("reading the state: %w", err)
+		}
+		if size == 0 {
+			h.IsCompressed = compress.HasMagic(chunk[checksumBytes : checksumBytes+n])
+			if _, err := w.Write(h.append(nil)); err != nil {
+				return err
+			}
 		}
 		if n > 0 {
 			sum := checksum(chunk[checksumBytes:checksumBytes+n], h.Salt, uint64(size/ChunkBytes))
@@ -39,8 +43,8 @@ func Write(w io.Writer, h Header, state io.Reader) error {
 	}
 }
 
-// Read reads a file that [Write] has written. It verifies all of it first. The reader closes the
-// file. After an error, the caller does.
+// Read reads a file that [Write] has written. It verifies all of it first. The reader has the plain
+// state, and closes the file. After an error, the caller does.
 func Read(file vfs.File) (Header, node.SnapshotReader, error) {
 	r, err := newReader(file)
 	if err == nil {
@@ -49,5 +53,9 @@ func Read(file vfs.File) (Header, node.SnapshotReader, error) {
 	if err != nil {
 		return Header{}, nil, err
 	}
-	return r.header, r, nil
+	if !r.header.IsCompressed {
+		return r.header, r, nil
+	}
+	plain, err := compress.Plain(r)
+	return r.header, plain, err
 }

@@ -95,7 +95,8 @@ func (d *Dir) Open(owner Owner, meta node.SnapshotMeta) (node.SnapshotReader, er
 	}
 	r, err := newReader(file)
 	if err == nil {
-		want := Header{StoreID: d.storeID, Salt: r.header.Salt, Owner: owner, Meta: meta}
+		want := r.header
+		want.StoreID, want.Owner, want.Meta = d.storeID, owner, meta
 		if !bytes.Equal(r.header.append(nil), want.append(nil)) {
 			err = damaged(0, "it is another snapshot: the header is %+v, want %+v", r.header, want)
 		}

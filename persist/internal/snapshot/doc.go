@@ -11,6 +11,9 @@
 // The checksums of chunks and footer include a random salt, and those of chunks their number. So
 // data from another place or another file is detected as well as a flipped bit.
 //
+// The engine compresses a state, and this package stores it as it comes. An older program would
+// take such a file for intact and then fail to restore it, so the file gets version 2.
+//
 // Reading and writing need the memory of about one chunk, whatever the length of the state. Damage
 // is a [*format.DamageError], and damaged data is never returned.
 package snapshot

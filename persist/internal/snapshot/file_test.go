@@ -113,7 +113,7 @@ func repaired(file []byte) []byte {
 	}
 	file = append([]byte(nil), file...)
 	copy(file, headerMagic)
-	binary.LittleEndian.PutUint32(file[8:], Version)
+	binary.LittleEndian.PutUint32(file[8:], plainVersion)
 	length := min(int(binary.LittleEndian.Uint32(file[12:])), len(file)-footerBytes)
 	if length < prefixBytes+checksumBytes {
 		return file

@@ -8,8 +8,9 @@ import (
 	"example.com/raftactor/persist/internal/format"
 )
 
-// Version of the format.
-const Version = 1
+// Version is the newest version of the format. Only a file with a compressed state has it, so that
+// a program that knows only plainVersion reads all other files.
+const Version, plainVersion = 2, 1
 
 // ChunkBytes is the length of the state in a chunk. The last chunk has the rest.
 const ChunkBytes = 64 << 10
@@ -40,6 +41,8 @@ type Header struct {
 	Owner
 	// Meta describes the snapshot. Its handle is not stored.
 	Meta node.SnapshotMeta
+	// IsCompressed reports whether the state is in the form of package compress.
+	IsCompressed bool
 }
 
 // Validate reports an error for values that a header cannot have.
@@ -62,8 +65,12 @@ func (h *Header) append(b []byte) []byte {
 	if len(h.Meta.Configuration.Members) > 0 {
 		configuration = h.Meta.Configuration.Encode()
 	}
+	version := uint32(plainVersion)
+	if h.IsCompressed {
+		version = Version
+	}
 	b = append(b, headerMagic...)
-	b = binary.LittleEndian.AppendUint32(b, Version)
+	b = binary.LittleEndian.AppendUint32(b, version)
 	length := fixedBytes + len(h.Group) + len(configuration) + checksumBytes
 	b = binary.LittleEndian.AppendUint32(b, uint32(length))
 	for _, number := range [...]uint64{
@@ -86,8 +93,9 @@ func parseHeader(b []byte) (Header, error) {
 	if format.Checksum(b[:end]) != binary.LittleEndian.Uint32(b[end:]) {
 		return Header{}, damaged(0, "the checksum of the header, of %d bytes, is wrong", len(b))
 	}
-	if v := binary.LittleEndian.Uint32(b[8:]); v != Version {
-		return Header{}, fmt.Errorf("%w: version %d, want %d", format.ErrVersion, v, Version)
+	version := binary.LittleEndian.Uint32(b[8:])
+	if version != plainVersion && version != Version {
+		return Header{}, fmt.Errorf("%w: version %d, want %d", format.ErrVersion, version, Version)
 	}
 	decode := node.DecodeConfiguration
 	if isEarlyHeader(b[:end]) {
@@ -103,7 +111,7 @@ func parseHeader(b []byte) (Header, error) {
 	}
 	number := func(offset int) uint64 { return binary.LittleEndian.Uint64(b[offset:]) }
 	h := Header{
-		StoreID: number(16), Salt: number(24),
+		StoreID: number(16), Salt: number(24), IsCompressed: version == Version,
 		Owner: Owner{
 			Key:   node.Incarnation(number(32)),
 			Group: string(b[fixedBytes : fixedBytes+group]), ID: node.ID(number(40)),

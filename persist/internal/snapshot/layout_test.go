@@ -30,7 +30,7 @@ func goldenState() []byte {
 	return state
 }
 
-// Version 1 is always readable, and it is written as long as it is the newest.
+// Version 1 is always readable, and it is written for each plain state.
 func TestVersion1StaysReadable(t *testing.T) {
 	written := fileOf(t, header(), goldenState())
 	file, err := os.ReadFile(golden)
@@ -77,7 +77,7 @@ func read(t *testing.T, file []byte) {
 	if allocated, most := allocatedBy(func() { r, err = newReader(&memoryFile{file}) }), uint64(32*len(file)+1<<20); allocated > most {
 		t.Errorf("%d bytes allocate %d", len(file), allocated)
 	}
-	if err != nil {
+	if err != nil || r.header.IsCompressed { // FuzzOpenCompressed has such files
 		return
 	}
 	if r.Size() > int64(len(file)) {

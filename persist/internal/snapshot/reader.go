@@ -8,6 +8,7 @@ import (
 	"io"
 	"sync"
 
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/vfs"
 )
@@ -128,8 +129,23 @@ func (r *reader) readChunk(number int64) error {
 	return nil
 }
 
-// verify reads all of the state, and returns the first error.
+// verify reads all of the state, and returns the first error. A compressed state must also
+// decompress.
 func (r *reader) verify() error {
+	if err := r.verifyChunks(); err != nil || !r.header.IsCompressed {
+		return err
+	}
+	plain, err := compress.Plain(r)
+	if err == nil {
+		_, err = io.Copy(io.Discard, io.NewSectionReader(plain, 0, plain.Size()))
+	}
+	if damage, ok := errors.AsType[*compress.DamageError](err); ok {
+		return r.describe(damaged(r.headerBytes, "the compressed state: %s", damage.Detail))
+	}
+	return err
+}
+
+func (r *reader) verifyChunks() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for number := range chunksOf(r.size) {

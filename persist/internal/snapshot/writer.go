@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/vfs"
@@ -22,10 +23,10 @@ var errEnded = errors.New("persist: the snapshot has been committed or aborted")
 // A writer writes a snapshot to a temporary file, which gets its name when it is durable and has
 // been read back. Only one goroutine uses it at a time.
 type writer struct {
-	dir  *Dir
-	name string // without ending
-	file vfs.File
-	salt uint64
+	dir    *Dir
+	name   string // without ending
+	file   vfs.File
+	header Header
 	// offset is that of the current chunk. The file is durable up to the offset synced.
 	offset, synced int64
 	// chunk is the current chunk, after its checksum. size is the length of the state before it.
@@ -43,7 +44,7 @@ func (d *Dir) Create(owner Owner, meta node.SnapshotMeta) (node.SnapshotWriter, 
 		return nil, fmt.Errorf("persist: creating a snapshot: %w", err)
 	}
 	w := &writer{
-		dir: d, name: owner.name(meta.Index, d.Random()), salt: h.Salt,
+		dir: d, name: owner.name(meta.Index, d.Random()), header: h,
 		chunk: make([]byte, checksumBytes, checksumBytes+ChunkBytes),
 	}
 	w.do("creating", func() error {
@@ -102,13 +103,23 @@ func (w *writer) flush() {
 	if len(state) == 0 {
 		return
 	}
-	binary.LittleEndian.PutUint32(w.chunk, checksum(state, w.salt, uint64(w.size/ChunkBytes)))
+	if w.size == 0 && compress.HasMagic(state) {
+		w.markCompressed()
+	}
+	sum := checksum(state, w.header.Salt, uint64(w.size/ChunkBytes))
+	binary.LittleEndian.PutUint32(w.chunk, sum)
 	w.write(w.chunk)
 	w.size, w.chunk = w.size+int64(len(state)), w.chunk[:checksumBytes]
 	if w.offset-w.synced >= w.dir.syncBytes {
 		w.do("syncing", w.file.Sync)
 		w.synced = w.offset
 	}
+}
+
+// markCompressed replaces the header, which was written before the form of the state was known.
+func (w *writer) markCompressed() {
+	w.header.IsCompressed, w.offset = true, 0
+	w.write(w.header.append(nil))
 }
 
 // Write implements [node.SnapshotWriter].
@@ -128,7 +139,7 @@ func (w *writer) Write(p []byte) (int, error) {
 // Commit implements [node.SnapshotWriter].
 func (w *writer) Commit() (any, error) {
 	w.flush()
-	w.write(appendFooter(nil, w.salt, w.size))
+	w.write(appendFooter(nil, w.header.Salt, w.size))
 	w.do("syncing", w.file.Sync)
 	w.do("reading back", func() error { return readBack(w.file) })
 	w.do("closing", w.file.Close)
