@@ -20,15 +20,16 @@ import (
 var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)`)
 
 // OptionsFromEnv returns the options in the environment: RAFTACTOR_DIR, RAFTACTOR_HEAL,
-// RAFTACTOR_ID, RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS, RAFTACTOR_LISTEN,
-// RAFTACTOR_SKIP, RAFTACTOR_PRIORITY (a number, or "never"), RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS
-// and RAFTACTOR_INSECURE, and for TLSCert and the like RAFTACTOR_TLS_CERT and so on. PeerTimeout,
-// QueueBytesMax, InFlightMax, InFlightBytesMax, HistoryBytes and all Limits have a variable, too:
-// RAFTACTOR_ELECTION_TIMEOUT=2s, or RAFTACTOR_COMMAND_BYTES_MAX=4MiB. An unknown variable with this
-// prefix is an error, except for those that Kubernetes sets for a service. Spaces and quotes around
-// a value are ignored, and so is a comment after the patterns for TLS. A comment or an inner
-// carriage return in RAFTACTOR_DIR is an error, unless a directory of exactly that name exists.
-// A # before a digit counts as a comment only if the directory before it exists.
+// RAFTACTOR_COMPRESS, RAFTACTOR_ID, RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS,
+// RAFTACTOR_LISTEN, RAFTACTOR_SKIP, RAFTACTOR_PRIORITY (a number, or "never"),
+// RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS and RAFTACTOR_INSECURE, and for TLSCert and the like
+// RAFTACTOR_TLS_CERT and so on. PeerTimeout, QueueBytesMax, InFlightMax, InFlightBytesMax,
+// HistoryBytes and all Limits have a variable, too: RAFTACTOR_ELECTION_TIMEOUT=2s, or
+// RAFTACTOR_COMMAND_BYTES_MAX=4MiB. An unknown variable with this prefix is an error, except for
+// those that Kubernetes sets for a service. Spaces and quotes around a value are ignored, and so is
+// a comment after the patterns for TLS. A comment or an inner carriage return in RAFTACTOR_DIR is
+// an error, unless a directory of exactly that name exists. A # before a digit counts as a comment
+// only if the directory before it exists.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error
@@ -48,6 +49,8 @@ func OptionsFromEnv() (o Options, err error) {
 			err = checkDir(o.Dir, raw)
 		case "HEAL":
 			o.Heal, err = strconv.ParseBool(value)
+		case "COMPRESS":
+			o.Compress, err = strconv.ParseBool(value)
 		case "ID":
 			o.ID, err = strconv.ParseUint(value, 10, 64)
 		case "FOUNDERS":

@@ -87,7 +87,7 @@ func (o Options) spawn(
 	own, err := member.Start(system, h, member.Config{
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
-		Skip: skip.named, Priority: o.Priority, Import: machines.load,
+		Skip: skip.named, Priority: o.Priority, Compress: o.Compress, Import: machines.load,
 		Stamp:       machines.stamp,
 		CheckImport: machines.check, InFlight: o.inFlight(), MinVersion: o.minVersion(versions),
 	}, skip.onTrial(versions.watch(machines.newMachine), failureNotes(o.Dir, name)))
@@ -197,7 +197,7 @@ func (p *program) connect(
 	versions := &versionCheck{own: o.Version}
 	g := group.Connect(system, group.Config{
 		Name: name, Contacts: host.SplitList(members), Version: o.Version, Logger: o.Logger,
-		InFlight: o.inFlight(), MinVersion: o.minVersion(versions),
+		InFlight: o.inFlight(), MinVersion: o.minVersion(versions), Compress: o.Compress,
 	})
 	core := value.Connect(g.Group, o.valueConfig(system, name, p))
 	versions.use(core)

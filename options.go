@@ -25,6 +25,10 @@ type Options struct {
 	// member, or is deleted. The former files stay in Dir, and the problem REPAIRED names them. The
 	// call of Open or StoredGroups that opens the Dir decides, and reads all files once more.
 	Heal bool
+	// Compress compresses snapshots with zstd: in Dir, on their way to other members with this
+	// option, and in the backups that this member or client writes. Members may differ in it.
+	// Release 0.6 cannot open a compressed snapshot or backup.
+	Compress bool
 
 	// ID is the number of this member. Default: that of the founder at Address, or with Join that
 	// of a restored Dir or one that the group gives, or 1.

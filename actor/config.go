@@ -38,6 +38,10 @@ type Config struct {
 	// [NeverLeads], the member votes, and passes each leadership on if it can. A leader that was
 	// placed with TransferLeadership stays, whatever its priority.
 	Priority int
+	// Compress compresses the member's snapshots with zstd, in the store and on their way to other
+	// members with this option. The machine writes and restores plain bytes in any case. Members
+	// may differ in it. Release 0.6 cannot open a store that has a compressed snapshot.
+	Compress bool
 
 	// Store keeps the member's log. Required.
 	Store Store
@@ -141,7 +145,7 @@ func (c Config) internal() config.Config {
 	return config.Config{
 		Group: c.Group, ID: c.ID, Members: members, Contacts: c.Contacts, Version: c.Version,
 		Skip: c.Skip, Priority: c.Priority, Store: c.Store, Transport: c.Transport,
-		Logger: c.Logger, OnFailure: c.OnFailure, OnStopped: c.OnStopped,
+		Logger: c.Logger, OnFailure: c.OnFailure, OnStopped: c.OnStopped, Compress: c.Compress,
 		Limits: config.Limits(c.Limits),
 	}
 }

@@ -42,6 +42,7 @@ func startPurses[S any](t *testing.T, p *simtest.Process, deposit func(*S, int64
 	}))
 	o := Options{Durable: []string{kind.Kind}, Partitions: 2, Raft: raftactor.Options{
 		ID: p.Options.ID, Founders: p.Options.Founders, Dir: p.Options.Dir, Insecure: true,
+		Compress: p.Options.Compress, Limits: p.Options.Limits,
 	}}
 	n := configureIn(t, p.System, o, cluster.WithKinds(kind))
 	n.startSimulated(t, true)

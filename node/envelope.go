@@ -69,8 +69,12 @@ type SnapshotChunk struct {
 	// Data starts at Offset. The whole data has Size bytes.
 	Offset, Size int64
 	Data         []byte
-	// Checksum is the CRC-32C of the whole data, in the last chunk.
+	// Checksum is the CRC-32C of the whole data, in the last chunk. For compressed data, it starts
+	// from 1.
 	Checksum uint32
+	// CompressedSize is the size of the compressed data that the receiver may ask for, or zero. A
+	// transport passes on either both this field and [SnapshotAck].WantsCompressed, or neither.
+	CompressedSize int64
 }
 
 // IgnoreDeadLetterLogging keeps the chunk out of Proto.Actor's logs.
@@ -128,6 +132,8 @@ type SnapshotAck struct {
 	Failed bool
 	// ChunksMax is the number of chunks in flight for which the receiver has room. Zero means 8.
 	ChunksMax uint32
+	// WantsCompressed asks for the compressed data that the sender has offered.
+	WantsCompressed bool
 }
 
 // IgnoreDeadLetterLogging keeps the reply out of Proto.Actor's logs.

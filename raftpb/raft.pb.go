@@ -21,12 +21,13 @@
 package raftpb
 
 import (
-	actor "github.com/asynkron/protoactor-go/actor"
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	actor "github.com/asynkron/protoactor-go/actor"
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -2421,9 +2422,12 @@ type ReadSnapshot struct {
 	// The size of the part, at most 1 MiB. 0: the member chooses it, as always up to release 0.4.
 	PartBytes int64 `protobuf:"varint,4,opt,name=part_bytes,json=partBytes,proto3" json:"part_bytes,omitempty"`
 	// With part_bytes: the sender needs no bytes before this offset any more.
-	DoneOffset    int64 `protobuf:"varint,5,opt,name=done_offset,json=doneOffset,proto3" json:"done_offset,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	DoneOffset int64 `protobuf:"varint,5,opt,name=done_offset,json=doneOffset,proto3" json:"done_offset,omitempty"`
+	// The member may send compressed data, as persist/FORMAT.md describes it. Offsets and sizes then
+	// count its bytes. The same in all requests for one snapshot.
+	AcceptsCompressed bool `protobuf:"varint,6,opt,name=accepts_compressed,json=acceptsCompressed,proto3" json:"accepts_compressed,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ReadSnapshot) Reset() {
@@ -2489,6 +2493,13 @@ func (x *ReadSnapshot) GetDoneOffset() int64 {
 		return x.DoneOffset
 	}
 	return 0
+}
+
+func (x *ReadSnapshot) GetAcceptsCompressed() bool {
+	if x != nil {
+		return x.AcceptsCompressed
+	}
+	return false
 }
 
 // SnapshotPart has the data of a snapshot from an offset on. The member keeps the snapshot for a
@@ -3145,11 +3156,12 @@ func (x *Latency) GetP99Us() int64 {
 
 // SavedSnapshot is a snapshot that a member has taken since its start.
 type SavedSnapshot struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	DurationMs    int64                  `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
-	TimeUnixMs    int64                  `protobuf:"varint,4,opt,name=time_unix_ms,json=timeUnixMs,proto3" json:"time_unix_ms,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// The size in the store, after any compression.
+	Bytes         int64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	DurationMs    int64 `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	TimeUnixMs    int64 `protobuf:"varint,4,opt,name=time_unix_ms,json=timeUnixMs,proto3" json:"time_unix_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4249,7 +4261,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\x02 \x01(\x04R\x03tag\"7\n" +
 	"\rSnapshotTaken\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x10\n" +
-	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\x8e\x01\n" +
+	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\xbd\x01\n" +
 	"\fReadSnapshot\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x10\n" +
@@ -4257,7 +4269,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"part_bytes\x18\x04 \x01(\x03R\tpartBytes\x12\x1f\n" +
 	"\vdone_offset\x18\x05 \x01(\x03R\n" +
-	"doneOffset\"\x87\x02\n" +
+	"doneOffset\x12-\n" +
+	"\x12accepts_compressed\x18\x06 \x01(\bR\x11acceptsCompressed\"\x87\x02\n" +
 	"\fSnapshotPart\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12$\n" +
@@ -4532,58 +4545,61 @@ func file_actor_raft_proto_rawDescGZIP() []byte {
 	return file_actor_raft_proto_rawDescData
 }
 
-var file_actor_raft_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-var file_actor_raft_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
-var file_actor_raft_proto_goTypes = []any{
-	(Consistency)(0),                // 0: raftactor.v1.Consistency
-	(Code)(0),                       // 1: raftactor.v1.Code
-	(Outcome)(0),                    // 2: raftactor.v1.Outcome
-	(SubscriptionEnded_Reason)(0),   // 3: raftactor.v1.SubscriptionEnded.Reason
-	(ChangeMembers_Change)(0),       // 4: raftactor.v1.ChangeMembers.Change
-	(TransferLeadership_Purpose)(0), // 5: raftactor.v1.TransferLeadership.Purpose
-	(Status_Role)(0),                // 6: raftactor.v1.Status.Role
-	(Problem_Kind)(0),               // 7: raftactor.v1.Problem.Kind
-	(MemberInfo_State)(0),           // 8: raftactor.v1.MemberInfo.State
-	(MemberInfo_Contact)(0),         // 9: raftactor.v1.MemberInfo.Contact
-	(Rejected_Reason)(0),            // 10: raftactor.v1.Rejected.Reason
-	(Failure_Kind)(0),               // 11: raftactor.v1.Failure.Kind
-	(*Propose)(nil),                 // 12: raftactor.v1.Propose
-	(*Proposed)(nil),                // 13: raftactor.v1.Proposed
-	(*OpenSession)(nil),             // 14: raftactor.v1.OpenSession
-	(*SessionOpened)(nil),           // 15: raftactor.v1.SessionOpened
-	(*Query)(nil),                   // 16: raftactor.v1.Query
-	(*Answer)(nil),                  // 17: raftactor.v1.Answer
-	(*AwaitReady)(nil),              // 18: raftactor.v1.AwaitReady
-	(*IsReady)(nil),                 // 19: raftactor.v1.IsReady
-	(*Subscribe)(nil),               // 20: raftactor.v1.Subscribe
-	(*GrantCredit)(nil),             // 21: raftactor.v1.GrantCredit
-	(*SubscriptionStarted)(nil),     // 22: raftactor.v1.SubscriptionStarted
-	(*Applied)(nil),                 // 23: raftactor.v1.Applied
-	(*SubscriptionEnded)(nil),       // 24: raftactor.v1.SubscriptionEnded
-	(*Unsubscribe)(nil),             // 25: raftactor.v1.Unsubscribe
-	(*ChangeMembers)(nil),           // 26: raftactor.v1.ChangeMembers
-	(*MembersChanged)(nil),          // 27: raftactor.v1.MembersChanged
-	(*TransferLeadership)(nil),      // 28: raftactor.v1.TransferLeadership
-	(*LeadershipTransferred)(nil),   // 29: raftactor.v1.LeadershipTransferred
-	(*TakeSnapshot)(nil),            // 30: raftactor.v1.TakeSnapshot
-	(*SnapshotTaken)(nil),           // 31: raftactor.v1.SnapshotTaken
-	(*ReadSnapshot)(nil),            // 32: raftactor.v1.ReadSnapshot
-	(*SnapshotPart)(nil),            // 33: raftactor.v1.SnapshotPart
-	(*GetStatus)(nil),               // 34: raftactor.v1.GetStatus
-	(*Status)(nil),                  // 35: raftactor.v1.Status
-	(*Latency)(nil),                 // 36: raftactor.v1.Latency
-	(*SavedSnapshot)(nil),           // 37: raftactor.v1.SavedSnapshot
-	(*Event)(nil),                   // 38: raftactor.v1.Event
-	(*Problem)(nil),                 // 39: raftactor.v1.Problem
-	(*SnapshotTransfer)(nil),        // 40: raftactor.v1.SnapshotTransfer
-	(*MemberInfo)(nil),              // 41: raftactor.v1.MemberInfo
-	(*Queues)(nil),                  // 42: raftactor.v1.Queues
-	(*Rejected)(nil),                // 43: raftactor.v1.Rejected
-	(*Failure)(nil),                 // 44: raftactor.v1.Failure
-	(*Event_LeaderChange)(nil),      // 45: raftactor.v1.Event.LeaderChange
-	(*Problem_AwaitedImport)(nil),   // 46: raftactor.v1.Problem.AwaitedImport
-	(*actor.PID)(nil),               // 47: actor.PID
-}
+var (
+	file_actor_raft_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
+	file_actor_raft_proto_msgTypes  = make([]protoimpl.MessageInfo, 35)
+	file_actor_raft_proto_goTypes   = []any{
+		Consistency(0),                // 0: raftactor.v1.Consistency
+		Code(0),                       // 1: raftactor.v1.Code
+		Outcome(0),                    // 2: raftactor.v1.Outcome
+		SubscriptionEnded_Reason(0),   // 3: raftactor.v1.SubscriptionEnded.Reason
+		ChangeMembers_Change(0),       // 4: raftactor.v1.ChangeMembers.Change
+		TransferLeadership_Purpose(0), // 5: raftactor.v1.TransferLeadership.Purpose
+		Status_Role(0),                // 6: raftactor.v1.Status.Role
+		Problem_Kind(0),               // 7: raftactor.v1.Problem.Kind
+		MemberInfo_State(0),           // 8: raftactor.v1.MemberInfo.State
+		MemberInfo_Contact(0),         // 9: raftactor.v1.MemberInfo.Contact
+		Rejected_Reason(0),            // 10: raftactor.v1.Rejected.Reason
+		Failure_Kind(0),               // 11: raftactor.v1.Failure.Kind
+		(*Propose)(nil),               // 12: raftactor.v1.Propose
+		(*Proposed)(nil),              // 13: raftactor.v1.Proposed
+		(*OpenSession)(nil),           // 14: raftactor.v1.OpenSession
+		(*SessionOpened)(nil),         // 15: raftactor.v1.SessionOpened
+		(*Query)(nil),                 // 16: raftactor.v1.Query
+		(*Answer)(nil),                // 17: raftactor.v1.Answer
+		(*AwaitReady)(nil),            // 18: raftactor.v1.AwaitReady
+		(*IsReady)(nil),               // 19: raftactor.v1.IsReady
+		(*Subscribe)(nil),             // 20: raftactor.v1.Subscribe
+		(*GrantCredit)(nil),           // 21: raftactor.v1.GrantCredit
+		(*SubscriptionStarted)(nil),   // 22: raftactor.v1.SubscriptionStarted
+		(*Applied)(nil),               // 23: raftactor.v1.Applied
+		(*SubscriptionEnded)(nil),     // 24: raftactor.v1.SubscriptionEnded
+		(*Unsubscribe)(nil),           // 25: raftactor.v1.Unsubscribe
+		(*ChangeMembers)(nil),         // 26: raftactor.v1.ChangeMembers
+		(*MembersChanged)(nil),        // 27: raftactor.v1.MembersChanged
+		(*TransferLeadership)(nil),    // 28: raftactor.v1.TransferLeadership
+		(*LeadershipTransferred)(nil), // 29: raftactor.v1.LeadershipTransferred
+		(*TakeSnapshot)(nil),          // 30: raftactor.v1.TakeSnapshot
+		(*SnapshotTaken)(nil),         // 31: raftactor.v1.SnapshotTaken
+		(*ReadSnapshot)(nil),          // 32: raftactor.v1.ReadSnapshot
+		(*SnapshotPart)(nil),          // 33: raftactor.v1.SnapshotPart
+		(*GetStatus)(nil),             // 34: raftactor.v1.GetStatus
+		(*Status)(nil),                // 35: raftactor.v1.Status
+		(*Latency)(nil),               // 36: raftactor.v1.Latency
+		(*SavedSnapshot)(nil),         // 37: raftactor.v1.SavedSnapshot
+		(*Event)(nil),                 // 38: raftactor.v1.Event
+		(*Problem)(nil),               // 39: raftactor.v1.Problem
+		(*SnapshotTransfer)(nil),      // 40: raftactor.v1.SnapshotTransfer
+		(*MemberInfo)(nil),            // 41: raftactor.v1.MemberInfo
+		(*Queues)(nil),                // 42: raftactor.v1.Queues
+		(*Rejected)(nil),              // 43: raftactor.v1.Rejected
+		(*Failure)(nil),               // 44: raftactor.v1.Failure
+		(*Event_LeaderChange)(nil),    // 45: raftactor.v1.Event.LeaderChange
+		(*Problem_AwaitedImport)(nil), // 46: raftactor.v1.Problem.AwaitedImport
+		(*actor.PID)(nil),             // 47: actor.PID
+	}
+)
+
 var file_actor_raft_proto_depIdxs = []int32{
 	0,  // 0: raftactor.v1.Query.consistency:type_name -> raftactor.v1.Consistency
 	47, // 1: raftactor.v1.Subscribe.subscriber:type_name -> actor.PID

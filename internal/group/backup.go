@@ -53,7 +53,7 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 			attempt, giveUp := context.WithCancel(ctx)
 			defer giveUp()
 			endWatch := g.watchDisk(attempt, s.Member, patience, giveUp)
-			meta, state, err := g.client.OpenSnapshot(attempt, s.Member)
+			meta, state, err := g.client.OpenSnapshot(attempt, s.Member, g.cfg.Compress)
 			endWatch()
 			if attempt.Err() != nil && ctx.Err() == nil {
 				isAnyLate = true

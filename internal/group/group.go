@@ -28,6 +28,8 @@ type Config struct {
 	// MinVersion returns the version that a command needs. Unless it is nil, each actor's commands
 	// have their own order.
 	MinVersion func(command []byte) uint32
+	// Compress lets Backup write the compressed form of a snapshot.
+	Compress bool
 	// Logger may be nil.
 	Logger hclog.Logger
 }

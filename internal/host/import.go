@@ -9,6 +9,7 @@ import (
 
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
 )
 
@@ -24,6 +25,8 @@ type FirstState struct {
 	Voters []node.Member
 	// Data is the machine's part of the snapshot.
 	Data io.WriterTo
+	// Compress stores the snapshot compressed.
+	Compress bool
 	// Check is called when Data is stored, and returns an error unless it restores. It may be nil.
 	Check func(io.Reader) error
 }
@@ -85,10 +88,14 @@ func (f FirstState) write(storage node.Storage, meta node.SnapshotMeta) (handle 
 		return nil, err
 	}
 	defer w.Abort()
-	if _, err := w.Write(emptySessions); err != nil {
-		return nil, err
-	}
-	if _, err := f.Data.WriteTo(w); err != nil {
+	_, err = compress.Write(w, f.Compress, func(plain io.Writer) error {
+		if _, err := plain.Write(emptySessions); err != nil {
+			return err
+		}
+		_, err := f.Data.WriteTo(plain)
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
 	return w.Commit()
@@ -99,11 +106,15 @@ func (f FirstState) check(storage node.Storage, meta node.SnapshotMeta) error {
 	if f.Check == nil {
 		return nil
 	}
-	r, err := storage.OpenSnapshot(meta)
+	stored, err := storage.OpenSnapshot(meta)
 	if err != nil {
 		return err
 	}
-	defer r.Close()
+	defer stored.Close()
+	r, err := compress.Plain(stored)
+	if err != nil {
+		return err
+	}
 	start := int64(len(emptySessions))
 	return f.Check(io.NewSectionReader(r, start, r.Size()-start))
 }

@@ -196,7 +196,9 @@ func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, int64
 	// The indices up to 2 would look like those of a founding that has not ended.
 	index = max(index, 2)
 	data := &measuredView{view: view}
-	first := host.FirstState{Index: index, Version: cfg.Version, Voters: voters, Data: data}
+	first := host.FirstState{
+		Index: index, Version: cfg.Version, Voters: voters, Data: data, Compress: cfg.Compress,
+	}
 	if cfg.CheckImport != nil {
 		first.Check = func(snapshot io.Reader) error {
 			release() // the Restore of a durable machine may wait for its open views

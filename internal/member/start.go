@@ -27,6 +27,7 @@ type Config struct {
 	Join, Address string
 	Learner       bool
 	Priority      int
+	Compress      bool
 	Dir           string
 	Version       uint32
 	Skip          []raft.Index
@@ -70,7 +71,7 @@ func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
 func (cfg Config) group() group.Config {
 	return group.Config{
 		Name: cfg.Name, Contacts: cfg.contacts(), Version: cfg.Version, Logger: cfg.Logger,
-		InFlight: cfg.InFlight, MinVersion: cfg.MinVersion,
+		InFlight: cfg.InFlight, MinVersion: cfg.MinVersion, Compress: cfg.Compress,
 	}
 }
 
@@ -135,7 +136,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 // actorConfig returns the configuration of the raft actor.
 func (m *Member) actorConfig(cfg Config, founders []raft.Member, l *life) config.Config {
 	c := config.Config{
-		Group: m.Name(), ID: m.id, Contacts: cfg.contacts(),
+		Group: m.Name(), ID: m.id, Contacts: cfg.contacts(), Compress: cfg.Compress,
 		Store: m.host.Store, Transport: m.host.Transport, Priority: cfg.Priority,
 		Version: cfg.Version, Skip: cfg.Skip, Limits: config.Limits(cfg.Limits), Logger: cfg.Logger,
 		OnFailure: m.End, OnStopped: m.onStopped, Keeper: l, Entry: &m.entry,

@@ -17,6 +17,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/platform/osfile"
@@ -162,7 +163,8 @@ func (c *groupClient) backUp(
 		cancel(fmt.Errorf("backing up: %s %w for %v: raise --timeout, or ask another member",
 			member.Address, errSentNothing, c.Timeout))
 	})
-	meta, state, err := c.OpenSnapshot(ctx, member)
+	const acceptsCompressed = true // the member's option decides
+	meta, state, err := (*client.Client)(c.Client).OpenSnapshot(ctx, member, acceptsCompressed)
 	silence.Stop()
 	if err != nil && parent.Err() == nil && !errors.Is(err, raft.ErrDenied) {
 		return 0, group.UnservedError{Cause: cmp.Or(context.Cause(ctx), err)}

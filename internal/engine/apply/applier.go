@@ -25,11 +25,13 @@ type Config struct {
 	Group string
 	// NewMachine creates the machine when the applier starts.
 	NewMachine func() machine.Machine
-	Storage    node.Storage
-	System     *actor.ActorSystem
-	Member     *actor.PID // the raft actor
-	Stats      *stats.Member
-	Logger     *async.Logger
+	// CreateSnapshot returns the destination of a snapshot, and whether it wants compressed data.
+	CreateSnapshot func(node.SnapshotMeta) (w node.SnapshotWriter, isCompressed bool, err error)
+	Storage        node.Storage
+	System         *actor.ActorSystem
+	Member         *actor.PID // the raft actor
+	Stats          *stats.Member
+	Logger         *async.Logger
 	// RestoreIndex is the index of the newest snapshot that the machine must restore. Written by
 	// the raft actor.
 	RestoreIndex *atomic.Uint64

@@ -23,7 +23,9 @@ func (Progressed) IgnoreDeadLetterLogging() {}
 // Restored: the machine has the state of a snapshot, or a later one.
 type Restored struct {
 	Index node.Index
-	Bytes int64 // of the snapshot
+	Bytes int64 // the plain size of the snapshot
+	// IsCompressed reports that the snapshot is stored compressed.
+	IsCompressed bool
 	// IsKept reports that a durable machine has not needed the snapshot.
 	IsKept bool
 	// Err is the reason why the state was built from the log instead, or nil.
@@ -59,10 +61,12 @@ func (*SnapshotDeferred) IgnoreDeadLetterLogging() {}
 
 // SnapshotEnded: a snapshot of the machine is durable, or has failed with Err.
 type SnapshotEnded struct {
-	Meta  node.SnapshotMeta
-	Err   error
-	Bytes int64         // the size of the snapshot
-	Took  time.Duration // the time to write it
+	Meta node.SnapshotMeta
+	Err  error
+	// Bytes is the plain size of the snapshot, from which its cost follows. StoredBytes is lower if
+	// it is compressed.
+	Bytes, StoredBytes int64
+	Took               time.Duration // the time to write it
 }
 
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.

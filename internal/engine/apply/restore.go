@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -25,6 +26,7 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 	state, err := a.Storage.OpenSnapshot(meta)
 	if err == nil {
 		defer state.Close()
+		state, err = compress.Plain(state)
 	}
 	if a.isSkipping = node.Index(a.RestoreIndex.Load()) > meta.Index; a.isSkipping {
 		return nil
@@ -37,7 +39,10 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 		return fmt.Errorf("raft: restoring the snapshot at %d: %w", meta.Index, err)
 	}
 	a.sessions, sessions.DropsData = sessions, a.sessions.DropsData
-	restored := &Restored{Index: meta.Index, Bytes: state.Size(), IsKept: a.hasStateOf(m)}
+	restored := &Restored{
+		Index: meta.Index, Bytes: state.Size(), IsCompressed: compress.IsUnpacked(state),
+		IsKept: a.hasStateOf(m),
+	}
 	last := hooks.Position{Index: meta.Index, Term: meta.Term, Time: meta.Time}
 	if from := sessions.Suppressed.IdleFrom; from != 0 && from <= meta.Index {
 		a.gap, last.Index = subscribe.Gap{Lo: from, Hi: meta.Index + 1}, from-1

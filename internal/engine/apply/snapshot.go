@@ -44,7 +44,7 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 	a.sessions.Suppressed.DropBefore(max(m.First, a.versionFrom))
 	header := session.EncodeHeader(a.sessions)
 	writer := &snapshotWriterActor{
-		storage: a.Storage, member: a.Member, meta: meta,
+		create: a.CreateSnapshot, member: a.Member, meta: meta,
 		header: header, view: view, isStopping: &a.isStopping,
 		pacer: newPacer(&a.Hub.Applied, a.IsSnapshotAwaited),
 	}

@@ -11,17 +11,18 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
 )
 
 // A snapshotWriterActor writes a view of the machine to the storage, reports SnapshotEnded, and
 // stops.
 type snapshotWriterActor struct {
-	storage node.Storage
-	member  *actor.PID
-	meta    node.SnapshotMeta
-	header  []byte
-	view    machine.View
+	create func(node.SnapshotMeta) (w node.SnapshotWriter, isCompressed bool, err error)
+	member *actor.PID
+	meta   node.SnapshotMeta
+	header []byte
+	view   machine.View
 	// isStopping: the member stops, so the snapshot is not needed.
 	isStopping *atomic.Bool
 	pacer      pacer
@@ -31,41 +32,50 @@ func (s *snapshotWriterActor) Receive(ctx actor.Context) {
 	switch ctx.Message().(type) {
 	case *actor.Started:
 		start := time.Now()
-		handle, bytes, err := s.write()
+		ended := &SnapshotEnded{Meta: s.meta}
+		ended.Err = s.write(ended)
+		ended.Took = time.Since(start)
 		s.view, s.header = nil, nil // a parent still refers to its last child
-		s.meta.Handle = handle
-		ctx.Send(s.member, &SnapshotEnded{s.meta, err, bytes, time.Since(start)})
+		ctx.Send(s.member, ended)
 		ctx.Stop(ctx.Self())
 	}
 }
 
-func (s *snapshotWriterActor) write() (handle any, bytes int64, err error) {
-	writer, err := s.storage.CreateSnapshot(s.meta)
+// write writes the snapshot, and records its handle and its sizes in ended.
+func (s *snapshotWriterActor) write(ended *SnapshotEnded) error {
+	writer, isCompressed, err := s.create(s.meta)
 	if err != nil {
 		_ = s.releaseView()
-		return nil, 0, fmt.Errorf("raft: creating the snapshot at %d: %w", s.meta.Index, err)
+		return fmt.Errorf("raft: creating the snapshot at %d: %w", s.meta.Index, err)
 	}
 	defer writer.Abort()
+	// The pacer follows the compression, which thus counts as work.
 	written := &errorRecordingWriter{to: writer, isStopping: s.isStopping, pacer: s.pacer}
-	err = CallMachine("WriteTo", func() error {
-		if _, err := written.Write(s.header); err != nil {
-			return err
-		}
-		_, err := s.view.WriteTo(written)
-		return err
-	})
+	plainBytes, err := compress.Write(written, isCompressed, s.writePlain)
 	released := s.releaseView()
 	if written.err != nil {
-		return nil, 0, fmt.Errorf("raft: writing the snapshot at %d: %w", s.meta.Index, written.err)
+		return fmt.Errorf("raft: writing the snapshot at %d: %w", s.meta.Index, written.err)
 	}
 	if err = cmp.Or(err, released); err != nil {
-		return nil, 0, fmt.Errorf("raft: writing the machine's state to the snapshot at %d: %w",
+		return fmt.Errorf("raft: writing the machine's state to the snapshot at %d: %w",
 			s.meta.Index, err)
 	}
-	if handle, err = writer.Commit(); err != nil {
-		return nil, 0, fmt.Errorf("raft: making the snapshot at %d durable: %w", s.meta.Index, err)
+	handle, err := writer.Commit()
+	if err != nil {
+		return fmt.Errorf("raft: making the snapshot at %d durable: %w", s.meta.Index, err)
 	}
-	return handle, written.bytes, nil
+	ended.Meta.Handle, ended.Bytes, ended.StoredBytes = handle, plainBytes, written.bytes
+	return nil
+}
+
+func (s *snapshotWriterActor) writePlain(w io.Writer) error {
+	return CallMachine("WriteTo", func() error {
+		if _, err := w.Write(s.header); err != nil {
+			return err
+		}
+		_, err := s.view.WriteTo(w)
+		return err
+	})
 }
 
 // releaseView releases the view before the snapshot is committed, so that a panic leaves no

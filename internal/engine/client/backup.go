@@ -25,14 +25,15 @@ func (c *Client) TakeSnapshot(ctx context.Context, member *actor.PID) (node.Inde
 	return c.askMember(ctx, member, request.Snapshot)
 }
 
-// OpenSnapshot implements raft.Client.OpenSnapshot.
+// OpenSnapshot implements raft.Client.OpenSnapshot. With acceptsCompressed, the data has the form
+// in which the member stores it.
 func (c *Client) OpenSnapshot(
-	ctx context.Context, member *actor.PID,
+	ctx context.Context, member *actor.PID, acceptsCompressed bool,
 ) (meta node.SnapshotMeta, data io.Reader, err error) {
 	if _, err := c.Ready(ctx, member); err != nil {
 		return meta, nil, err
 	}
-	s := &snapshotDownload{client: c, member: member}
+	s := &snapshotDownload{client: c, member: member, acceptsCompressed: acceptsCompressed}
 	first, err := s.open(ctx)
 	if err != nil {
 		return meta, nil, err
@@ -54,8 +55,9 @@ const backupOutageMin = 30 * time.Second
 
 // A snapshotDownload reads a member's snapshot.
 type snapshotDownload struct {
-	client *Client
-	member *actor.PID
+	client            *Client
+	member            *actor.PID
+	acceptsCompressed bool
 	// index is zero before the first part. streamID is zero, unless the snapshot has no file.
 	index, streamID uint64
 	parts           *stream.Reader
@@ -91,6 +93,7 @@ func (s *snapshotDownload) open(ctx context.Context) (*raftpb.SnapshotPart, erro
 func (s *snapshotDownload) newRequest(r stream.Request) proto.Message {
 	m := &raftpb.ReadSnapshot{
 		Index: s.index, Offset: r.Offset, PartBytes: r.Bytes, DoneOffset: r.Done,
+		AcceptsCompressed: s.acceptsCompressed,
 	}
 	if s.streamID != 0 {
 		m.Index, m.Tag = stream.BackupIndex, s.streamID

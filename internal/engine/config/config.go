@@ -25,6 +25,7 @@ type Config struct {
 	Version  uint32
 	Skip     []node.Index
 	Priority int
+	Compress bool
 
 	Store     Store
 	Transport node.Transport

@@ -55,7 +55,10 @@ func (b *backups) readSnapshot(m *raftpb.ReadSnapshot) (reply any) {
 	latest := b.publishedStatus.latestSnapshot()
 	index := cmp.Or(node.Index(m.Index), latest.Index)
 	storage := damageReportingStorage{b.storage, b.mailbox}
-	meta, size, data, err := b.readers.Read(storage, latest, index, m.Offset, m.PartBytes)
+	meta, size, data, err := b.readers.Read(storage, latest, transfer.PartRequest{
+		Index: index, Offset: m.Offset, Bytes: m.PartBytes, AcceptsCompressed: m.AcceptsCompressed,
+	})
+	storage.reportIfUndecodable(index, err)
 	switch {
 	case err != nil && b.publishedStatus.latestSnapshot().Index != latest.Index:
 		return b.readSnapshot(m) // a newer one has just replaced it

@@ -73,7 +73,7 @@ func (b *backupStreams) streamFor(m *raftpb.ReadSnapshot) (*transfer.Stream, err
 		b.mu.Unlock()
 		return nil, errStreamBusy
 	case isNew:
-		stream = transfer.NewStream(m.Tag)
+		stream = transfer.NewStream(m.Tag, m.AcceptsCompressed)
 		b.latest, b.isWaiting = stream, true
 	}
 	b.mu.Unlock()
@@ -103,21 +103,13 @@ func (r streamRequest) OnReply(*request.Request, request.Reply) {
 	r.stream.End(errStreamBusy)
 }
 
-// streamingStorage is the storage as the applier sees it.
-type streamingStorage struct {
-	node.Storage
-	streams *backupStreams
-}
-
-// CreateSnapshot returns the stream that waits for a snapshot, if there is one.
-func (s streamingStorage) CreateSnapshot(meta node.SnapshotMeta) (node.SnapshotWriter, error) {
-	b := s.streams
+// takeWaiting returns the stream that waits for a snapshot, once, or nil.
+func (b *backupStreams) takeWaiting() *transfer.Stream {
 	b.mu.Lock()
-	stream, isWaiting := b.latest, b.isWaiting
-	b.isWaiting = false
-	b.mu.Unlock()
-	if isWaiting {
-		return stream.Begin(meta), nil
+	defer b.mu.Unlock()
+	if !b.isWaiting {
+		return nil
 	}
-	return s.Storage.CreateSnapshot(meta)
+	b.isWaiting = false
+	return b.latest
 }

@@ -340,17 +340,17 @@ func (d *diskRoom) rejectRead(c *request.Request, index node.Index) *raftpb.Reje
 // allowsSnapshot drops the offer of a snapshot that has not fit, until there is more room. Later
 // snapshots are tried only if they may fit. Otherwise the leader would fill the disk again and
 // again. The first attempt is made in any case, because a file system may compress.
-func (d *diskRoom) allowsSnapshot(chunk *node.SnapshotChunk) bool {
+func (d *diskRoom) allowsSnapshot(meta node.SnapshotMeta, size int64) bool {
 	storage := d.disk.Shared
 	if storage == nil {
 		return true
 	}
 	_, d.roomBeforeSnapshot = storage.Room()
-	d.snapshotBytes = chunk.Size
+	d.snapshotBytes = size
 	if d.shortage.snapshot == 0 || d.shortage.bytes <= d.roomBeforeSnapshot {
 		return true
 	}
-	return d.shortage.snapshot != chunk.Snapshot.Meta.Index && chunk.Size <= d.roomBeforeSnapshot
+	return d.shortage.snapshot != meta.Index && size <= d.roomBeforeSnapshot
 }
 
 // onSnapshotFailed handles a snapshot that this member could not receive.

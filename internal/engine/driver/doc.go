@@ -114,5 +114,6 @@
 //
 // The log normally retains some entries that a snapshot covers. An empty member could get a skipped
 // command from these entries, and fail at it. A snapshot that was requested with TakeSnapshot
-// therefore also compacts the log beyond each skipped command (snapshots.go).
+// therefore also compacts the log beyond each skipped command (snapshots.go). Such a request also
+// replaces a compressed snapshot if the member has lost Config.Compress (snapshotform.go).
 package driver

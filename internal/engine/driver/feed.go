@@ -59,7 +59,7 @@ func (f *applierFeed) start(children *children, newMachine func() machine.Machin
 	}
 	applier := children.spawnChild("applier", func() actor.Actor {
 		return apply.New(apply.Config{
-			Storage:    stallReportingStorage{streamingStorage{f.storage, f.streams}, f.mailbox},
+			Storage: f.storage, CreateSnapshot: f.createSnapshot,
 			NewMachine: newMachine, System: f.system, Member: f.self,
 			Stats: &f.stats, Logger: f.logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
 			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.ChecksumEntries,
@@ -77,6 +77,20 @@ func (f *applierFeed) start(children *children, newMachine func() machine.Machin
 	f.logReader = children.spawnChild("reader", func() actor.Actor {
 		return &logread.Reader{Storage: f.storage, Member: f.self}
 	})
+}
+
+// createSnapshot returns the destination of the machine's next snapshot: a backup that waits for
+// it, or the storage. The applier's children call it.
+func (f *applierFeed) createSnapshot(
+	meta node.SnapshotMeta,
+) (w node.SnapshotWriter, isCompressed bool, err error) {
+	isCompressed = f.cfg.Compress
+	if stream := f.streams.takeWaiting(); stream != nil {
+		w, isCompressed = stream.Begin(meta), isCompressed && stream.AcceptsCompressed
+	} else if w, err = f.storage.CreateSnapshot(meta); err != nil {
+		return nil, false, err
+	}
+	return reportStalls(w, meta.Index, f.mailbox), isCompressed, nil
 }
 
 // witness returns the function that passes results to a simulation, or nil.

@@ -111,6 +111,9 @@ func (r *raftActor) open() error {
 	}
 	r.storage, r.node = storage, n
 	r.disk, r.storageLosses = hooks.StorageOf(storage)
+	if !r.cfg.Compress {
+		r.snapshots.unwanted.index = n.Status().Snapshot
+	}
 	r.held.stats = &r.stats
 	r.held.onSynced = func(seq uint64, err error) {
 		var at time.Duration

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"syscall"
 
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
@@ -68,6 +69,14 @@ func isDamage(err error) bool {
 
 func (s damageReportingStorage) reportIfDamage(index node.Index, err error) {
 	if isDamage(err) {
+		s.member.PostUserMessage(snapshotDamaged{index, err})
+	}
+}
+
+// reportIfUndecodable reports the damage that only the decompression finds, as in a store without
+// checksums.
+func (s damageReportingStorage) reportIfUndecodable(index node.Index, err error) {
+	if _, ok := errors.AsType[*compress.DamageError](err); ok {
 		s.member.PostUserMessage(snapshotDamaged{index, err})
 	}
 }

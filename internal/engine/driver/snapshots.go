@@ -40,6 +40,9 @@ type ownSnapshots struct {
 	// unadopted are the saved snapshots that cover entries that are not durable yet.
 	unadopted []*apply.SnapshotEnded
 
+	// unwanted is the snapshot from before the start, until it is known to have a permitted form.
+	unwanted unwantedSnapshot
+
 	// recent are the indices of the last snapshots of an outvoted member.
 	recent []node.Index
 
@@ -81,13 +84,17 @@ func (s *ownSnapshots) serveSnapshotRequests() {
 		s.compactSkips(saved)
 	}
 	s.publishedStatus.update()
+	isUnwanted := s.unwanted.is(saved)
 	s.requests = slices.DeleteFunc(s.requests, func(c *request.Request) bool {
-		if c.Index <= saved {
+		if c.Index <= saved && !isUnwanted {
 			c.Answer(s.system, request.Reply{Index: saved})
 		}
 		return c.Answered.Load()
 	})
 	s.isAwaited.Store(len(s.requests) > 0)
+	if len(s.requests) > 0 && isUnwanted {
+		s.replaceUnwanted()
+	}
 	if len(s.requests) > 0 || saved < s.toCover {
 		s.step(&node.RequestSnapshot{})
 	}
@@ -132,7 +139,7 @@ func (s *ownSnapshots) adoptDurable() {
 func (s *ownSnapshots) adopt(m *apply.SnapshotEnded) {
 	s.stats.Count(stats.SnapshotsTaken)
 	s.stats.SavedSnapshot.Store(&raftpb.SavedSnapshot{
-		Index: uint64(m.Meta.Index), Bytes: m.Bytes, DurationMs: m.Took.Milliseconds(),
+		Index: uint64(m.Meta.Index), Bytes: m.StoredBytes, DurationMs: m.Took.Milliseconds(),
 		TimeUnixMs: time.Now().UnixMilli(),
 	})
 	s.step(&node.SnapshotSaved{Meta: m.Meta, Bytes: int64(m.Bytes)})
@@ -208,6 +215,7 @@ func (s *ownSnapshots) snapshotDeferred(m *apply.SnapshotDeferred) {
 
 // restored reports how the machine has got the state of a snapshot.
 func (s *ownSnapshots) restored(m *apply.Restored) {
+	s.unwanted.onRestored(m)
 	switch {
 	case m.Err != nil:
 		s.logger.Error("the snapshot does not restore; built its state from the log",

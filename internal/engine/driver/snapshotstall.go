@@ -24,24 +24,17 @@ type snapshotStalled struct{ index node.Index }
 
 func (snapshotStalled) IgnoreDeadLetterLogging() {}
 
-// stallReportingStorage reports a snapshot that hangs. A member takes one snapshot at a time, so
-// its log would grow for ever.
-type stallReportingStorage struct {
-	node.Storage
-	member *mailbox.Mailbox
-}
-
-// CreateSnapshot implements [node.Storage]. The caller must call Abort, also after Commit.
-func (s stallReportingStorage) CreateSnapshot(meta node.SnapshotMeta) (node.SnapshotWriter, error) {
-	writer, err := s.Storage.CreateSnapshot(meta)
-	if err != nil {
-		return nil, err
-	}
-	w := &watchedWriter{SnapshotWriter: writer, member: s.member, index: meta.Index}
+// reportStalls returns a writer that reports to the member when the snapshot hangs. A member takes
+// one snapshot at a time, so its log would grow for ever. The caller must call Abort, also after
+// Commit.
+func reportStalls(
+	writer node.SnapshotWriter, index node.Index, member *mailbox.Mailbox,
+) node.SnapshotWriter {
+	w := &watchedWriter{SnapshotWriter: writer, member: member, index: index}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.timer = time.AfterFunc(snapshotStallTime/snapshotStallChecks, w.check)
-	return w, nil
+	return w
 }
 
 // A watchedWriter has a timer of its own, so a member without a running snapshot has no work.

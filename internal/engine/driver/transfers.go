@@ -95,6 +95,7 @@ func (s *snapshotTransfers) snapshotSent(m *transfer.Sent) {
 	}
 	if m.Err != nil {
 		s.logger.Warn("sending a snapshot failed", "to", uint64(peer), "error", m.Err)
+		damageReportingStorage{s.storage, s.mailbox}.reportIfUndecodable(m.Transfer.Index, m.Err)
 	} else {
 		s.stats.Count(stats.SnapshotsSent)
 	}
@@ -158,7 +159,8 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 		return
 	}
 	if !s.receiver.Matches(e) && c.Offset == 0 {
-		if s.running.Load() >= receiversMax || !s.diskRoom.allowsSnapshot(c) {
+		size, _ := s.chooseForm(c)
+		if s.running.Load() >= receiversMax || !s.diskRoom.allowsSnapshot(c.Snapshot.Meta, size) {
 			return // the storage hangs or is full; the sender repeats its offer
 		}
 		for _, a := range s.step(&node.Receive{Message: node.Clone(c.Snapshot)}) {
@@ -182,6 +184,15 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 	}
 }
 
+// chooseForm returns the form in which this member wants an offered snapshot, and its size. A
+// member without Config.Compress stores nothing that an older release could not open.
+func (s *snapshotTransfers) chooseForm(offer *node.SnapshotChunk) (size int64, isCompressed bool) {
+	if s.cfg.Compress && offer.CompressedSize > 0 {
+		return offer.CompressedSize, true
+	}
+	return offer.Size, false
+}
+
 // receiveSnapshot starts to receive a snapshot, and ends an earlier attempt.
 func (s *snapshotTransfers) receiveSnapshot(first *node.PeerEnvelope) {
 	if s.receiver != nil {
@@ -192,13 +203,14 @@ func (s *snapshotTransfers) receiveSnapshot(first *node.PeerEnvelope) {
 	t := &transfer.Transfer{
 		Peer: first.From, ID: first.Chunk.Transfer, Index: snapshot.Meta.Index, IsIncoming: true,
 	}
-	t.Size.Store(first.Chunk.Size)
+	size, isCompressed := s.chooseForm(first.Chunk)
+	t.Size.Store(size)
 	chunksMax := min(max(s.cfg.PeerBytesMax/2/transfer.ChunkBytes, 1), transfer.InflightMax)
 	address := s.addresses.addressOf(t.Peer)
 	t.PID = s.children.spawnTransfer(&transfer.Receiver{
 		Transfer: t, Storage: s.storage, Owner: s.self, Snapshot: snapshot,
 		Send:    func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
-		Running: &s.running, ChunksMax: uint32(chunksMax),
+		Running: &s.running, ChunksMax: uint32(chunksMax), IsCompressed: isCompressed,
 	})
 	s.receiver, s.newest = t, t
 	s.publish()

@@ -10,6 +10,9 @@
 // acknowledgement shows which ones are lost, and the transfer continues there. Both sides wait
 // longer for the end of an outage the more time they have spent on the transfer.
 //
+// The offer of a compressed snapshot has both its sizes. The sender decompresses it, unless the
+// acknowledgement asks for the stored bytes.
+//
 // [Sender] and [Receiver] are actors. The raft actor delivers chunks, acknowledgements and ticks to
 // them through a [Transfer], which limits the waiting messages.
 package transfer

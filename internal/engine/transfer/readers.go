@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
@@ -28,16 +29,26 @@ type Readers struct {
 }
 
 type openSnapshot struct {
-	node.SnapshotReader
+	plain  node.SnapshotReader
 	meta   node.SnapshotMeta
 	expiry *time.Timer
 }
 
-// Read returns a part of the snapshot at index, and its size. A snapshot that clients are reading
-// stays readable when there is a newer one. With zero bytes, the part is as large as possible.
+// A PartRequest asks for a part of the snapshot at Index.
+type PartRequest struct {
+	Index node.Index
+	// With zero Bytes, the part is as large as possible.
+	Offset, Bytes int64
+	// AcceptsCompressed asks for the stored form, in place of the plain one.
+	AcceptsCompressed bool
+}
+
+// Read returns a part of a snapshot, and the snapshot's size. A snapshot that clients are reading
+// stays readable when there is a newer one.
 func (r *Readers) Read(
-	storage node.Storage, latest node.SnapshotMeta, index node.Index, offset, bytes int64,
+	storage node.Storage, latest node.SnapshotMeta, request PartRequest,
 ) (meta node.SnapshotMeta, size int64, data []byte, err error) {
+	index, offset, bytes := request.Index, request.Offset, request.Bytes
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := &openSnapshot{meta: latest}
@@ -50,7 +61,7 @@ func (r *Readers) Read(
 	case index != latest.Index || index == 0:
 		return meta, 0, nil, fmt.Errorf("there is no snapshot at %d: start again", index)
 	default:
-		if s.SnapshotReader, err = storage.OpenSnapshot(latest); err != nil {
+		if s.plain, err = openPlain(storage, latest); err != nil {
 			return meta, 0, nil, fmt.Errorf("opening the snapshot at %d: %w", index, err)
 		}
 		s.expiry = time.AfterFunc(readTimeout, func() { r.close(s) })
@@ -59,17 +70,22 @@ func (r *Readers) Read(
 		r.open[0].expiry.Reset(0)
 		r.open = r.open[1:]
 	}
-	if offset > s.Size() && bytes > 0 { // a reader requests parts ahead
-		return s.meta, s.Size(), nil, nil
+	form := s.plain
+	if request.AcceptsCompressed {
+		form = compress.Stored(s.plain)
 	}
-	if offset < 0 || offset > s.Size() || bytes < 0 {
-		return meta, 0, nil, fmt.Errorf("offset %d in a snapshot of %d bytes", offset, s.Size())
+	size = form.Size()
+	if offset > size && bytes > 0 { // a reader requests parts ahead
+		return s.meta, size, nil, nil
 	}
-	data = newPart(min(cmp.Or(bytes, math.MaxInt64), stream.RequestBytesMax, s.Size()-offset))
-	if _, err := s.ReadAt(data, offset); err != nil && !errors.Is(err, io.EOF) {
+	if offset < 0 || offset > size || bytes < 0 {
+		return meta, 0, nil, fmt.Errorf("offset %d in a snapshot of %d bytes", offset, size)
+	}
+	data = newPart(min(cmp.Or(bytes, math.MaxInt64), stream.RequestBytesMax, size-offset))
+	if _, err := form.ReadAt(data, offset); err != nil && !errors.Is(err, io.EOF) {
 		return meta, 0, nil, fmt.Errorf("reading the snapshot at %d: %w", index, err)
 	}
-	return s.meta, s.Size(), data, nil
+	return s.meta, size, data, nil
 }
 
 // Close closes the snapshots without waiting for their timeouts.
@@ -78,7 +94,7 @@ func (r *Readers) Close() {
 	defer r.mu.Unlock()
 	for _, s := range r.open {
 		s.expiry.Stop()
-		_ = s.Close() // it was only read
+		_ = s.plain.Close() // it was only read
 	}
 	r.open = nil
 }
@@ -106,5 +122,5 @@ func (r *Readers) close(s *openSnapshot) {
 	defer r.mu.Unlock()
 	r.open = slices.DeleteFunc(r.open, func(other *openSnapshot) bool { return other == s })
 	s.expiry.Stop()
-	_ = s.Close() // it was only read
+	_ = s.plain.Close() // it was only read
 }

@@ -24,6 +24,8 @@ type Receiver struct {
 	Running *atomic.Int64
 	// ChunksMax is the number of chunks that the sender may have in flight.
 	ChunksMax uint32
+	// IsCompressed asks for the compressed form, which the sender has offered.
+	IsCompressed bool
 
 	writer   node.SnapshotWriter
 	received int64
@@ -40,7 +42,7 @@ func (r *Receiver) Receive(ctx actor.Context) {
 			r.end(ctx, nil, fmt.Errorf("creating it: %w", err))
 			return
 		}
-		r.writer = writer
+		r.writer, r.checksum = writer, firstChecksum(r.IsCompressed)
 	case *node.SnapshotChunk:
 		r.Transfer.waiting.Add(-1)
 		r.onChunk(ctx, m)
@@ -86,6 +88,7 @@ func (r *Receiver) onChunk(ctx actor.Context, c *node.SnapshotChunk) {
 func (r *Receiver) acknowledge() {
 	r.Send(&node.PeerEnvelope{Ack: &node.SnapshotAck{
 		Transfer: r.Transfer.ID, Received: r.received, ChunksMax: r.ChunksMax,
+		WantsCompressed: r.IsCompressed,
 	}})
 }
 

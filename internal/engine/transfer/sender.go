@@ -10,6 +10,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
@@ -28,7 +29,11 @@ type Sender struct {
 	DelayTicks   int
 	TickInterval time.Duration
 
-	reader node.SnapshotReader
+	// reader has the plain form, unless the receiver has asked for the compressed one, and
+	// isCompressed is set. compressedSize is zero if that form is not on offer, or not any more.
+	reader         node.SnapshotReader
+	isCompressed   bool
+	compressedSize int64
 	// These are offsets: up to sent, chunks were sent; up to acked, they were acknowledged; up to
 	// checksummed, they are in checksum.
 	sent, acked, checksummed int64
@@ -73,12 +78,15 @@ func (s *Sender) Receive(ctx actor.Context) {
 }
 
 func (s *Sender) start(ctx actor.Context) {
-	reader, err := s.Storage.OpenSnapshot(s.Snapshot.Meta)
+	reader, err := openPlain(s.Storage, s.Snapshot.Meta)
 	if err != nil {
 		s.end(ctx, fmt.Errorf("opening it: %w", err))
 		return
 	}
 	s.reader, s.window, s.clock.now = reader, stream.NewWindow(firstWindowBytes), -s.DelayTicks
+	if compress.IsUnpacked(reader) {
+		s.compressedSize = compress.Stored(reader).Size()
+	}
 	s.Transfer.Size.Store(reader.Size())
 	s.offerIfDue()
 }
@@ -113,6 +121,10 @@ func (s *Sender) onAck(ctx actor.Context, m *node.SnapshotAck) {
 		s.inflightMax = min(cmp.Or(int(m.ChunksMax), olderInflightMax), InflightMax)
 		s.offers = nil
 		s.clock.onProgress()
+		s.chooseForm(m.WantsCompressed)
+	case m.WantsCompressed != s.isCompressed: // it has restarted with other options
+		s.end(ctx, errForgotten)
+		return
 	case m.Received > s.acked && m.Received <= s.reader.Size():
 		s.onProgress(m.Received)
 	case len(s.offers) == 0 || m.Received > 0 && m.Received != s.acked: // it is outdated
@@ -125,6 +137,16 @@ func (s *Sender) onAck(ctx actor.Context, m *node.SnapshotAck) {
 		s.sent, s.isComplete, s.inflights, s.offers = s.acked, false, nil, nil
 	}
 	s.sendChunks(ctx)
+}
+
+// chooseForm follows the receiver's reply to the offer.
+func (s *Sender) chooseForm(wantsCompressed bool) {
+	if !wantsCompressed || s.compressedSize == 0 {
+		s.compressedSize = 0
+		return
+	}
+	s.reader, s.isCompressed, s.checksum = compress.Stored(s.reader), true, firstChecksum(true)
+	s.Transfer.Size.Store(s.compressedSize)
 }
 
 func (s *Sender) onProgress(received int64) {
@@ -168,7 +190,7 @@ func (s *Sender) sendChunks(ctx actor.Context) {
 func (s *Sender) newChunk(offset int64, data []byte) *node.SnapshotChunk {
 	return &node.SnapshotChunk{
 		Snapshot: s.Snapshot, Transfer: s.Transfer.ID, Offset: offset, Size: s.reader.Size(),
-		Data: data,
+		Data: data, CompressedSize: s.compressedSize,
 	}
 }
 

@@ -26,6 +26,8 @@ var errStreamEnded = errors.New("the snapshot has ended early: start again")
 type Stream struct {
 	// ID is the client's number for the stream.
 	ID uint64
+	// AcceptsCompressed reports whether the client has asked for compressed data.
+	AcceptsCompressed bool
 
 	blocks chan stream.Part
 	ending sync.Once
@@ -46,8 +48,11 @@ type Stream struct {
 }
 
 // NewStream returns a stream that waits for its writer.
-func NewStream(id uint64) *Stream {
-	s := &Stream{ID: id, blocks: make(chan stream.Part), ended: make(chan struct{})}
+func NewStream(id uint64, acceptsCompressed bool) *Stream {
+	s := &Stream{
+		ID: id, AcceptsCompressed: acceptsCompressed,
+		blocks: make(chan stream.Part), ended: make(chan struct{}),
+	}
 	s.source = &stream.Source{Next: s.receive}
 	return s
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
@@ -39,6 +40,29 @@ var (
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// firstChecksum returns the checksum of no data. It depends on the form, so that a receiver never
+// stores a form that it has not asked for: a chunk may reach a process that has just restarted with
+// other options, or with an older release.
+func firstChecksum(isCompressed bool) uint32 {
+	if isCompressed {
+		return 1
+	}
+	return 0
+}
+
+// openPlain opens a snapshot in its plain form.
+func openPlain(storage node.Storage, meta node.SnapshotMeta) (node.SnapshotReader, error) {
+	stored, err := storage.OpenSnapshot(meta)
+	if err != nil {
+		return nil, err
+	}
+	plain, err := compress.Plain(stored)
+	if err != nil {
+		_ = stored.Close() // it was only read
+	}
+	return plain, err
+}
 
 // A Transfer is one attempt to send a snapshot from or to Peer. ID numbers the sender's attempts.
 type Transfer struct {

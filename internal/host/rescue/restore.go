@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -78,7 +79,8 @@ func installSnapshot(m node.Storage, meta node.SnapshotMeta, backup *persist.Bac
 		return err
 	}
 	defer w.Abort()
-	if _, err := io.Copy(w, io.NewSectionReader(backup, 0, backup.Size())); err != nil {
+	stored := compress.Stored(backup.SnapshotReader) // the plain form may not fit the volume
+	if _, err := io.Copy(w, io.NewSectionReader(stored, 0, stored.Size())); err != nil {
 		return err
 	}
 	if meta.Handle, err = w.Commit(); err != nil {

@@ -184,6 +184,7 @@ func (c *coder) chunk(k *node.SnapshotChunk) {
 	c.size(&k.Size)
 	uvarint(c, &k.Checksum)
 	c.bytes(&k.Data)
+	c.size(&k.CompressedSize)
 	if c.decodes {
 		k.Data = slices.Clone(k.Data)
 	}
@@ -195,6 +196,7 @@ func (c *coder) ack(a *node.SnapshotAck) {
 	c.bool(&a.Done)
 	c.bool(&a.Failed)
 	uvarint(c, &a.ChunksMax)
+	c.bool(&a.WantsCompressed)
 }
 
 func (c *coder) checksum(s *node.ResultChecksum) {

@@ -1,0 +1,142 @@
+package driver
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/memory"
+	"example.com/raftactor/internal/platform/compress"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+const paddingBytes = 600 << 10
+
+// restart starts a member again, with or without Config.Compress.
+func restart(f *actortest.Fixture, id node.ID, isCompressed bool) {
+	f.Helper()
+	f.Configure = func(c *config.Config) { c.RetainEntries, c.Compress = -1, isCompressed }
+	f.Stop(id)
+	f.Spawn(id, &actortest.Journal{Padding: paddingBytes})
+}
+
+// newCompressedLag returns a lag whose snapshots are compressed.
+func newCompressedLag(t *testing.T, lateCompresses bool) *lag {
+	l := newLag(t, paddingBytes)
+	restart(l.Fixture, l.late, lateCompresses)
+	for _, id := range l.Others(l.late) {
+		restart(l.Fixture, id, true)
+	}
+	l.Until("a leader", func() bool { return l.Leader() != 0 })
+	l.leader = l.Leader()
+	l.Apply(l.leader, "compressed")
+	l.Pass(3)
+	for _, id := range l.Others(l.late) {
+		actortest.Done[*raftpb.SnapshotTaken](l.Fixture, id, &raftpb.TakeSnapshot{})
+	}
+	l.Events = nil
+	return l
+}
+
+func storedSnapshot(f *actortest.Fixture, id node.ID) []byte {
+	return f.Store(id).Storage.Log().Snapshot().Handle.(*memory.Snapshot).Data
+}
+
+func expectForm(f *actortest.Fixture, id node.ID, wantCompressed bool) {
+	f.Helper()
+	if got := compress.HasMagic(storedSnapshot(f, id)); got != wantCompressed {
+		f.Errorf("member %d: got a compressed snapshot: %v, want %v", id, got, wantCompressed)
+	}
+}
+
+func TestAMemberGetsTheFormThatItAsksForThroughABadNetwork(t *testing.T) {
+	for _, lateCompresses := range []bool{false, true} {
+		t.Run(fmt.Sprint(lateCompresses), func(t *testing.T) {
+			l, random := newCompressedLag(t, lateCompresses), rand.New(rand.NewPCG(1, 2))
+			l.Network.Fault = func(e *node.PeerEnvelope) []*node.PeerEnvelope {
+				if e.Chunk == nil && e.Ack == nil {
+					return []*node.PeerEnvelope{e}
+				}
+				return slices.Repeat([]*node.PeerEnvelope{e}, random.IntN(4))
+			}
+			l.comesUp()
+			expectForm(l.Fixture, l.late, lateCompresses)
+			got, sent := storedSnapshot(l.Fixture, l.late), storedSnapshot(l.Fixture, l.leader)
+			if lateCompresses && !bytes.Equal(got, sent) {
+				t.Error("the member has other bytes than the leader")
+			}
+		})
+	}
+}
+
+func TestATransportWithoutTheNewFieldsCarriesPlainSnapshots(t *testing.T) {
+	l := newCompressedLag(t, true)
+	l.Network.Fault = func(e *node.PeerEnvelope) []*node.PeerEnvelope {
+		if e.Chunk != nil {
+			e.Chunk.CompressedSize = 0
+		} else if e.Ack != nil {
+			e.Ack.WantsCompressed = false
+		}
+		return []*node.PeerEnvelope{e}
+	}
+	l.comesUp()
+	expectForm(l.Fixture, l.late, false)
+}
+
+// The request stems from the member's former process, and the only chunk is also the last.
+func TestAMemberStoresNoFormThatItHasNotAskedFor(t *testing.T) {
+	l, isForged := newCompressedLag(t, false), false
+	l.Network.Fault = func(e *node.PeerEnvelope) []*node.PeerEnvelope {
+		if e.Ack != nil && !isForged {
+			e.Ack.WantsCompressed, isForged = true, true
+		}
+		return []*node.PeerEnvelope{e}
+	}
+	l.comesUp()
+	expectForm(l.Fixture, l.late, false)
+}
+
+func TestDamageInACompressedSnapshotOfAStoreWithoutChecksumsIsReported(t *testing.T) {
+	for name, read := range map[string]func(*lag){
+		"backup":   func(l *lag) { l.Ask(l.leader, &raftpb.ReadSnapshot{}).Wait(l) },
+		"transfer": func(l *lag) { l.Network.Heal() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newCompressedLag(t, false)
+			storedSnapshot(l.Fixture, l.leader)[30] ^= 1
+			read(l)
+			l.Until("the damage is reported", func() bool {
+				return raftstatus.Has(l.Status(l.leader), raftpb.Problem_SNAPSHOT_FAILED)
+			})
+			l.Apply(l.leader, "after which the leader takes another snapshot")
+			l.Until("the problem ends", func() bool {
+				return !raftstatus.Has(l.Status(l.leader), raftpb.Problem_SNAPSHOT_FAILED)
+			})
+		})
+	}
+}
+
+func TestARequestReplacesTheCompressedSnapshotOfAnIdleMemberWithoutTheOption(t *testing.T) {
+	l := newCompressedLag(t, true)
+	l.comesUp()
+	follower := l.Others(l.Leader())[0]
+	actortest.Done[*raftpb.SnapshotTaken](l.Fixture, follower, &raftpb.TakeSnapshot{})
+	expectForm(l.Fixture, follower, true)
+	restart(l.Fixture, follower, false)
+	reply := l.Ask(follower, &raftpb.TakeSnapshot{})
+	l.Pass(30)
+	first := actortest.Only[*raftpb.SnapshotTaken](l.Fixture, reply)
+	expectForm(l.Fixture, follower, false)
+
+	restart(l.Fixture, follower, false)
+	again := actortest.Done[*raftpb.SnapshotTaken](l.Fixture, follower, &raftpb.TakeSnapshot{})
+	if again.Index != first.Index {
+		t.Errorf("got a snapshot at %d, want the plain one at %d", again.Index, first.Index)
+	}
+}
