@@ -26,7 +26,7 @@ type tills struct {
 // Release 0.5 evicts sessions by the size of results, and later releases by entries. Each leader
 // imposes its rule on all members.
 func TestMembersOfTwoReleasesEvictTheSameSessions(t *testing.T) {
-	g := newTills(t)
+	g := newTills(t, "bfb7623")
 	for round, releases := range []string{
 		"old old old", "new old old", "new old new", "new new new", "old old old",
 	} {
@@ -44,7 +44,7 @@ func TestMembersOfTwoReleasesEvictTheSameSessions(t *testing.T) {
 
 // Clients and followers of each release call a leader of each release.
 func TestCallersOfTwoReleasesGetTheirResults(t *testing.T) {
-	g := newTills(t)
+	g := newTills(t, "bfb7623")
 	g.restart([]string{"old", "new", "new"})
 	for leader := range 2 {
 		g.ask(leader, "lead")
@@ -58,14 +58,15 @@ func TestCallersOfTwoReleasesGetTheirResults(t *testing.T) {
 	}
 }
 
-func newTills(t *testing.T) *tills {
+// newTills builds the program as "new", and as "old" with the release at a commit.
+func newTills(t *testing.T, commit string) *tills {
 	if !*every {
-		t.Skip("it builds release 0.5: use -every")
+		t.Skip("it builds an older release: use -every")
 	}
 	const pkg = "./internal/suites/proceduretest/testdata/till"
 	g := &tills{T: t, programs: proceduretest.NewPrograms(t)}
 	g.programs.Build(t, "new", ".", pkg)
-	g.programs.BuildAt(t, "bfb7623", "old", ".", pkg)
+	g.programs.BuildAt(t, commit, "old", ".", pkg)
 	g.reserve()
 	return g
 }
@@ -84,18 +85,32 @@ func (g *tills) reserve() {
 
 func (g *tills) restart(releases []string) {
 	for k, release := range releases {
-		if g.processes[k] != nil {
-			g.processes[k].Kill()
-		}
-		_, address, _ := strings.Cut(g.founders[k], "=")
-		cmd := exec.Command(g.programs.Path(release))
-		cmd.Env = []string{
-			fmt.Sprint("RAFTACTOR_ID=", k+1), "RAFTACTOR_FOUNDERS=" + strings.Join(g.founders, ","),
-			"RAFTACTOR_DIR=" + g.dirs[k], "RAFTACTOR_INSECURE=true",
-			"RAFTACTOR_SESSION_BYTES_MAX=65536", "RAFTACTOR_ADDRESS=" + address,
-		}
-		g.processes[k] = proctest.Start(g.T, fmt.Sprint(release, " till ", k+1), cmd)
+		g.start(k, release)
 	}
+}
+
+// start kills a process if it runs, and starts it with further variables.
+func (g *tills) start(k int, release string, variables ...string) {
+	if g.processes[k] != nil {
+		g.processes[k].Kill()
+	}
+	g.processes[k] = proctest.Start(g.T, fmt.Sprint(release, " till ", k+1),
+		g.command(k, release, variables...))
+}
+
+func (g *tills) command(k int, release string, variables ...string) *exec.Cmd {
+	cmd := exec.Command(g.programs.Path(release))
+	cmd.Env = append([]string{
+		fmt.Sprint("RAFTACTOR_ID=", k+1), "RAFTACTOR_FOUNDERS=" + strings.Join(g.founders, ","),
+		"RAFTACTOR_DIR=" + g.dirs[k], "RAFTACTOR_INSECURE=true",
+		"RAFTACTOR_SESSION_BYTES_MAX=65536", "RAFTACTOR_ADDRESS=" + g.address(k),
+	}, variables...)
+	return cmd
+}
+
+func (g *tills) address(k int) string {
+	_, address, _ := strings.Cut(g.founders[k], "=")
+	return address
 }
 
 func (g *tills) ask(k int, order string) string {

@@ -59,6 +59,8 @@ type program struct {
 	isFlawed atomic.Bool
 	// release is that of the next start. The test's goroutine sets it while the program is down.
 	release *release
+	// startCount belongs to the goroutine that starts the program.
+	startCount uint64
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -109,6 +111,7 @@ func (r *replica) hasEnded() bool {
 
 // start gives the program a new actor system, and opens its groups.
 func (p *program) start(groups []*group) {
+	p.toggleCompression()
 	r := &run{release: p.release, metrics: metric.NewManualReader()}
 	p.Restart(actor.WithMetricProviders(metric.NewMeterProvider(metric.WithReader(r.metrics))))
 	persystem.EdgesOf(p.System).ChecksumEntries = checksumEntries
@@ -134,6 +137,16 @@ func (p *program) start(groups []*group) {
 			p.open(g)
 		}
 	}
+}
+
+// toggleCompression turns the option on or off with each start, in three of four seeds. Neighbours
+// begin with different settings, so snapshots and backups pass between all pairs of them. Nothing
+// is drawn, so that the schedule of a seed stays.
+func (p *program) toggleCompression() {
+	if seed := p.scenario.seed; seed%4 != seed/4%4 {
+		p.Options.Compress = (p.startCount+p.id+seed/2)%2 == 0
+	}
+	p.startCount++
 }
 
 // findsElsewhere reports whether another program lists a group.
