@@ -172,7 +172,7 @@ func (h *Host) Groups() (names []string, err error) {
 		if _, err := h.FinishErasing(m.Group); err != nil {
 			return nil, err
 		}
-		if len(store.MembersOf(m.Group)) > 0 {
+		if len(h.disk.MembersOf(m.Group)) > 0 {
 			names = append(names, m.Group)
 		}
 	}
