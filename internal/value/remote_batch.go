@@ -46,7 +46,8 @@ func (b *batches) send(ctx context.Context, calls []*call, e *share.Explainer) (
 	for _, c := range calls {
 		batch = querybatch.Append(batch, requestAnswer, c.encoded)
 	}
-	if reply, err := b.client().SendQuery(ctx, client.Query{Payload: batch, Shared: e}); err == nil {
+	q := client.Query{Payload: batch, Shared: e}
+	if reply, err := b.client().SendQuery(ctx, q); err == nil {
 		answers = querybatch.Split(reply.Data)
 	}
 	if answers == nil && ctx.Err() == nil && !b.isPaused.Swap(true) {

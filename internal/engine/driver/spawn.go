@@ -74,7 +74,8 @@ func newRaftActor(cfg config.Config, newMachine func() machine.Machine) (*raftAc
 	}
 	r := &raftActor{
 		core: core{
-			cfg: cfg.WithDefaults(), keeper: cfg.Keeper, transport: hooks.TransportOf(cfg.Transport),
+			cfg: cfg.WithDefaults(), keeper: cfg.Keeper,
+			transport: hooks.TransportOf(cfg.Transport),
 		},
 		newMachine: newMachine, started: make(chan struct{}),
 	}
