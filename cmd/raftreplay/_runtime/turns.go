@@ -1,0 +1,151 @@
+package runtime
+
+// The goroutines of a bubble take turns. One has the turn, and the others that are ready wait in a
+// list that the scheduler does not see. A turn ends only when its goroutine blocks, yields or
+// exits. So preemption, system calls and the garbage collector still happen, but cannot change the
+// order. The process has one P, which guards these variables.
+var replay struct {
+	// bubble is the one that runs, or nil. bubbles counts those that have begun.
+	bubble  *synctestBubble
+	bubbles uint64
+	// holder has the turn. It is nil while no goroutine of the bubble is ready.
+	holder      guintptr
+	turns       uint64
+	fingerprint uint64
+	printsTurns bool
+	readyCount  uint64
+	ready       [1 << 20]guintptr
+}
+
+func init() {
+	replay.printsTurns = gogetenv("RAFTREPLAY_TURNS") != ""
+}
+
+func replayBegin(root *g) {
+	if replay.bubble != nil {
+		fatal("raftreplay: two bubbles run at once: run them one after the other")
+	}
+	replayEmptyPools()
+	replay.bubbles++
+	replay.turns, replay.fingerprint = 0, 0
+	replayReseed()
+	replay.holder.set(root)
+	replay.bubble = root.bubble
+}
+
+// replayEnd prints the line that the command looks for. A crash calls it, too.
+func replayEnd() {
+	if replay.bubble != nil {
+		print("raftreplay: ", replay.turns, " turns, schedule ", hex(replay.fingerprint), "\n")
+	}
+}
+
+// replayEmptyPools does what the garbage collector would do at a moment that does not repeat.
+func replayEmptyPools() {
+	if poolcleanup != nil {
+		mp := acquirem()
+		poolcleanup()
+		poolcleanup() // the first call keeps the items as victims
+		releasem(mp)
+	}
+}
+
+// replayHold reports whether a goroutine that has become ready has to wait for its turn.
+func replayHold(gp *g) bool {
+	if gp.bubble == nil || gp.bubble != replay.bubble || gp == replay.holder.ptr() {
+		return false
+	}
+	if replay.holder == 0 { // something outside of the bubble has woken it
+		replay.holder.set(gp)
+		return false
+	}
+	replayEnqueue(gp)
+	return true
+}
+
+func replayEnqueue(gp *g) {
+	if replay.readyCount == uint64(len(replay.ready)) {
+		fatal("raftreplay: more than a million goroutines are ready")
+	}
+	replay.ready[replay.readyCount].set(gp)
+	replay.readyCount++
+}
+
+// replayYield is Gosched for the holder of the turn.
+func replayYield(gp *g) {
+	casgstatus(gp, _Grunning, _Grunnable)
+	dropg()
+	replayEnqueue(gp)
+	replay.holder = 0
+	schedule()
+}
+
+// replaySwitch lets a turn go on in the coroutine of iter.Pull.
+func replaySwitch(from, to *g) {
+	if replay.holder.ptr() == from {
+		replay.holder.set(to)
+	}
+}
+
+// replayLeave takes the caller out of its bubble until replayJoin, as the garbage collector does
+// with a goroutine that assists it. The caller keeps the turn, also while it waits for a channel.
+func replayLeave() *synctestBubble {
+	bubble := getg().bubble
+	getg().bubble = nil
+	return bubble
+}
+
+func replayJoin(bubble *synctestBubble) { getg().bubble = bubble }
+
+// replaySchedule passes the turn on if it has ended.
+func replaySchedule() {
+	if replay.bubble == nil {
+		return
+	}
+	if gp := replay.holder.ptr(); gp != nil {
+		if replayIsBlocked(gp) {
+			replay.fingerprint = replayMix(replay.fingerprint, uint64(gp.waitreason))
+		} else if readgstatus(gp)&^_Gscan != _Gdead {
+			return
+		}
+		replay.holder = 0
+	}
+	if replay.readyCount == 0 {
+		return
+	}
+	if gomaxprocs != 1 {
+		fatal("raftreplay: the test has changed GOMAXPROCS, which must stay 1")
+	}
+	replay.turns++
+	replayReseed()
+	chosen := replayDraw(&replayRandom.inside[replayForWaits]) % replay.readyCount
+	gp := replay.ready[chosen].ptr()
+	replayRecord(gp)
+	replay.readyCount--
+	replay.ready[chosen] = replay.ready[replay.readyCount]
+	replay.holder.set(gp)
+	runqput(getg().m.p.ptr(), gp, true)
+}
+
+// replayIsBlocked reports whether a goroutine waits for the program, and not for the runtime.
+func replayIsBlocked(gp *g) bool {
+	if readgstatus(gp)&^_Gscan != _Gwaiting || gp.bubble == nil {
+		return false
+	}
+	switch gp.waitreason {
+	case waitReasonChanReceive, waitReasonChanSend, waitReasonSelect, waitReasonSyncWaitGroupWait,
+		waitReasonIOWait:
+		return true
+	}
+	return gp.waitreason.isIdleInSynctest() || gp.waitreason.isMutexWait()
+}
+
+// replayRecord adds a turn to the fingerprint. That has no addresses, so it outlasts a new build.
+func replayRecord(gp *g) {
+	now := replay.bubble.now
+	replay.fingerprint = replayMix(replayMix(replay.fingerprint, uint64(now)), replay.readyCount)
+	if replay.printsTurns {
+		print("turn ", replay.turns, " at ", now, ", one of ", replay.readyCount, ": ",
+			funcname(findfunc(gp.startpc)), "\n")
+	}
+}

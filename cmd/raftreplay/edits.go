@@ -1,0 +1,79 @@
+package main
+
+// goRelease is the release of Go, with all its patches, for which the edits are written.
+const goRelease = "go1.26"
+
+// An edit replaces a text in a file below GOROOT/src. In the replacement, @ stands for that text.
+// No edit adds a line, so that stack traces keep their line numbers.
+type edit struct {
+	file, text, replacement string
+	// isRepeated allows the text to occur more than once.
+	isRepeated bool
+}
+
+func once(file, text, replacement string) edit { return edit{file, text, replacement, false} }
+
+func each(file, text, replacement string) edit { return edit{file, text, replacement, true} }
+
+// edits connect the standard library to the files in _runtime.
+var edits = []edit{
+	// The goroutines of a bubble take turns.
+	once("runtime/synctest.go", "\tgp.bubble = bubble\n\tdefer func() {",
+		"\tgp.bubble = bubble; replayBegin(gp)\n\tdefer func() { replayEnd(); replay.bubble = nil"),
+	once("runtime/panic.go", "func startpanic_m() bool {", "@ replayEnd()"),
+	once("runtime/proc.go", "func runqput(pp *p, gp *g, next bool) {",
+		"@ if replayHold(gp) { return }"),
+	once("runtime/proc.go", "func schedule() {", "@ replaySchedule()"),
+	once("runtime/proc.go", "func mexit(osStack bool) {", "@ replaySchedule()"), // LockOSThread
+	once("runtime/proc.go", "func Gosched() {",
+		"@ if getg().bubble != nil { mcall(replayYield); return }"),
+	once("runtime/coro.go", "setGNoWB(&mp.curg, gnext)", "@; replaySwitch(gp, gnext)"),
+
+	// The runtime's own waits end no turn, because their number and their end depend on other
+	// threads. signal.Notify and signal.Stop wait for the thread that receives signals.
+	once("runtime/signal_unix.go", "func sigenable(sig uint32) {",
+		"@ defer replayJoin(replayLeave())"),
+	once("runtime/signal_unix.go", "func sigdisable(sig uint32) {",
+		"@ defer replayJoin(replayLeave())"),
+	each("runtime/mgc.go", "\tGosched()", "\tmcall(gosched_m)"),
+	each("runtime/sigqueue.go", "\tGosched()", "\tmcall(gosched_m)"),
+
+	// A mutex measures in fake time whether a goroutine starves.
+	once("runtime/sema.go", "func internal_sync_nanotime() int64 {",
+		"@ if bubble := getg().bubble; bubble != nil { return bubble.now }"),
+
+	// The garbage collector has no effect that the program can see.
+	once("runtime/proc.go", "if gcCleanups.needsWake() {", "if false {"),
+	once("runtime/proc.go", "if fingStatus.Load()&(fingWait|fingWake) == fingWait|fingWake {",
+		"if false {"),
+	once("runtime/mgc.go", "if poolcleanup != nil {", "if false {"),
+	once("runtime/mheap.go", "_registerWeakPointer(p unsafe.Pointer) unsafe.Pointer {",
+		"@ replayKept = append(replayKept, p)"),
+
+	// The seed determines all random numbers. A new thread draws none.
+	once("runtime/rand.go", "globalRand.state.Init(*seed)", "clear(seed[:]); @"),
+	once("runtime/rand.go", "func rand() uint64 {", "@ return replayRand(replayForProgram)"),
+	once("runtime/rand.go", "func maps_rand() uint64 {", "@ return replayRand(replayForMaps)"),
+	once("runtime/rand.go", "mp.cheaprand = rand()", "mp.cheaprand = bootstrapRand()"),
+	once("runtime/select.go", "cheaprandn(uint32(norder + 1))",
+		"replayRand(replayForWaits) % uint64(norder+1)"),
+	once("runtime/time.go", "t.rand = cheaprand()", "t.rand = uint32(replayRand(replayForWaits))"),
+	once("crypto/internal/sysrand/rand.go", "import (", `@ "math/rand/v2"`),
+	once("crypto/internal/sysrand/rand.go", "func Read(b []byte) {",
+		"@ for i := range b { b[i] = byte(rand.Uint32()) }; return"),
+
+	// The order of a map does not depend on addresses.
+	once("runtime/alg.go", "import (", `@ "internal/runtime/maps"`),
+	once("runtime/alg.go", "func alginit() {", "@ maps.HashKey = replayHashKey"),
+	once("runtime/alg.go", "func typehash(t *_type, p unsafe.Pointer, h uintptr) uintptr {\n\tif ",
+		"func typehash(t *_type, p unsafe.Pointer, h uintptr) uintptr {\n"+
+			"\tif replayIsPointer(t) { return replayHashPointer(p, h) }; if !t.Pointers() && "),
+	once("internal/runtime/maps/runtime.go", "func rand() uint64",
+		"@; var HashKey func(*abi.MapType, unsafe.Pointer, uintptr) uintptr"),
+	each("internal/runtime/maps/map.go", "typ.Hasher(", "HashKey(typ, "),
+	each("internal/runtime/maps/table.go", "typ.Hasher(", "HashKey(typ, "),
+	each("internal/runtime/maps/runtime.go", "typ.Hasher(", "HashKey(typ, "),
+	each("internal/runtime/maps/runtime_fast32.go", "typ.Hasher(", "HashKey(typ, "),
+	each("internal/runtime/maps/runtime_fast64.go", "typ.Hasher(", "HashKey(typ, "),
+	each("internal/runtime/maps/runtime_faststr.go", "typ.Hasher(", "HashKey(typ, "),
+}
