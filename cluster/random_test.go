@@ -9,10 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/harness/replaytest"
 	"example.com/raftactor/internal/harness/sampletest"
 )
 
-var seed = flag.Uint64("seed", 0, "the only seed of the random test")
+var seed = flag.Uint64("seed", replaytest.Seed(), "the only seed of the random test")
 
 // Processes stop, crash, lose their directories and return in any order. The estate checks the
 // leases meanwhile. In the end, all processes run, and at most the advised restart is needed.

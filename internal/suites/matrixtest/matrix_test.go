@@ -19,7 +19,12 @@ import (
 	"example.com/raftactor/internal/harness/simtest"
 )
 
-var runs = flag.Int("runs", 1, "run each row so many times, and print the means")
+var (
+	runs = flag.Int("runs", 1, "run each row so many times, and print the means")
+	// A correct product exceeds the tight limits now and then. So they suit only a run that
+	// repeats, as that of .ci/run under raftreplay does, and neither go test nor a search.
+	isTight = flag.Bool("tight", false, "allow no time for a rare series of split votes")
+)
 
 func TestMain(m *testing.M) {
 	otel.SetMeterProvider(noop.NewMeterProvider()) // the default one keeps all actor systems
@@ -117,13 +122,19 @@ func (g *group) measure(length time.Duration) (got outcome) {
 	return got
 }
 
-// slowTermsMax limits the terms for which an election on slow disks gets time.
-const slowTermsMax = 4
+// termsMax limits the terms for which an election gets time, on slow disks and otherwise.
+func termsMax() (slow, usual int) {
+	if *isTight {
+		return 2, 4
+	}
+	return 4, simtest.ElectionTermsMax
+}
 
 func (l limits) check(t *testing.T, got outcome) {
 	if l.gap == 0 {
 		return
 	}
+	slowTermsMax, usualTermsMax := termsMax()
 	mayFail := l.gap > patience/2 // a command that has waited through the gap still needs its time
 	if terms := min(int(got.elections), slowTermsMax); terms > 1 && l.perTerm > 0 {
 		longer := time.Duration(terms-1) * l.perTerm
@@ -133,7 +144,7 @@ func (l limits) check(t *testing.T, got outcome) {
 		}
 	}
 	if splits := int(got.elections) - got.leaders; splits > 0 && l.gap >= failover.gap {
-		l.gap = max(l.gap, simtest.FailoverTime(min(1+splits, simtest.ElectionTermsMax)))
+		l.gap = max(l.gap, simtest.FailoverTime(min(1+splits, usualTermsMax)))
 	}
 	if got.gap > l.gap || got.latency > l.latency || got.leaders > l.leaders ||
 		got.failed > 0 && !mayFail {

@@ -9,12 +9,14 @@ package plantedtest
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
 
+	"example.com/raftactor/internal/harness/replaytest"
 	"example.com/raftactor/raftactortest"
 )
 
@@ -41,7 +43,7 @@ func Try[A any](
 }
 
 // TryUpTo is [Try] with several runs of the same seeds. It is for a bug that depends on the order
-// of goroutines, which a seed does not fix.
+// of goroutines, which a seed does not fix under go test. Under raftreplay, there is one run.
 func TryUpTo[A any](
 	t *testing.T, runs int, symptom string,
 	scenario func(t *testing.T, hasBug bool) raftactortest.Scenario[A],
@@ -82,11 +84,15 @@ func explore[A any](
 // expectFailure runs a test in a child process, and logs the kit's report.
 func expectFailure(t *testing.T, test string, runs int, symptom *regexp.Regexp) {
 	output, err := runChild(t, test)
-	for run := 1; err == nil && run < runs; run++ {
-		t.Logf("run %d has not found the bug", run)
-		output, err = runChild(t, test)
+	if replaytest.Seed() != 0 {
+		fmt.Printf("%s", output) // raftreplay needs the child's schedules for the fingerprint
+	} else {
+		for run := 1; err == nil && run < runs; run++ {
+			t.Logf("run %d has not found the bug", run)
+			output, err = runChild(t, test)
+		}
+		t.Logf("%s", output)
 	}
-	t.Logf("%s", output)
 	switch {
 	case err == nil:
 		t.Error("the kit has not found the bug")

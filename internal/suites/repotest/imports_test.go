@@ -99,6 +99,7 @@ var imports = map[string]string{
 	"internal/harness/fatetest":    "actor/machine raftpb leaves",
 	"internal/harness/historytest": "actor",
 	"internal/harness/proctest":    "",
+	"internal/harness/replaytest":  "",
 	"internal/harness/sampletest":  "timer/timertest",
 	"internal/harness/simtest":     ". timer remote/certs internal",
 
@@ -119,7 +120,7 @@ var imports = map[string]string{
 
 	"internal/suites/matrixtest":    "",
 	"internal/suites/outsidetest":   "actor persist remote",
-	"internal/suites/plantedtest":   "raftactortest",
+	"internal/suites/plantedtest":   "raftactortest internal/harness/replaytest",
 	"internal/suites/proceduretest": "internal/harness/proctest",
 	"internal/suites/repotest":      "protobuf",
 

@@ -1,9 +1,10 @@
 // Package scenariotest runs the whole product through its public API, in fake time and under random
 // faults. It has only tests.
 //
-//	go test ./internal/suites/scenariotest -seeds 8              # the seeds of .ci/run
-//	go test ./internal/suites/scenariotest -for 10m -timeout 0   # random ones
-//	go test ./internal/suites/scenariotest -seed 7 -v -count 10  # one, with its schedule
+//	go run ./cmd/raftreplay -seed 1-8 internal/suites/scenariotest  # as in .ci/run
+//	go test ./internal/suites/scenariotest -seeds 8                 # in any order of goroutines
+//	go test ./internal/suites/scenariotest -for 10m -timeout 0      # random seeds
+//	go test ./internal/suites/scenariotest -seed 7 -v -count 10     # one, with its schedule
 //	go test ./internal/suites/scenariotest -run Damaged -seeds 200 -timeout 0
 //
 // A seed chooses three to five programs with TLS, each with a member of every group, and a client.
@@ -34,8 +35,9 @@
 // Now and then a crowd reads at the client, whose calls then share requests. In
 // TestSharedReadsAreLinearizable, the client is so far away that commands overtake the replies.
 //
-// A seed repeats the faults and the operations, but not the order of goroutines, so a failure may
-// need several runs. It prints the seed, the schedule and the latest log records of the members.
+// A failure prints the seed, the schedule and the latest log records of the members. Under go test,
+// a seed repeats the faults and the operations, but not the order of goroutines, so a failure may
+// need several runs. Under raftreplay, it repeats exactly.
 //
 // The checks are about four promises:
 //

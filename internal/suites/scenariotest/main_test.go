@@ -15,12 +15,13 @@ import (
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/metric/noop"
 
+	"example.com/raftactor/internal/harness/replaytest"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
 var (
 	seedCount = flag.Uint64("seeds", 1, "run the seeds from 1 to this one")
-	onlySeed  = flag.Uint64("seed", 0, "run only this seed")
+	onlySeed  = flag.Uint64("seed", replaytest.Seed(), "run only this seed")
 	runTime   = flag.Duration("for", 0, "run random seeds for this time, in place of the fixed ones")
 )
 
