@@ -27,7 +27,7 @@ var edits = []edit{
 	once("runtime/proc.go", "func mexit(osStack bool) {", "@ replaySchedule()"), // LockOSThread
 	once("runtime/proc.go", "func Gosched() {",
 		"@ if getg().bubble != nil { mcall(replayYield); return }"),
-	once("runtime/coro.go", "setGNoWB(&mp.curg, gnext)", "@; replaySwitch(gp, gnext)"),
+	once("runtime/coro.go", "setGNoWB(&mp.curg, gnext)", "@; replaySwitch(gnext)"),
 
 	// The runtime's own waits end no turn, because their number and their end depend on other
 	// threads. signal.Notify and signal.Stop wait for the thread that receives signals.
@@ -61,6 +61,12 @@ var edits = []edit{
 	once("crypto/internal/sysrand/rand.go", "import (", `@ "math/rand/v2"`),
 	once("crypto/internal/sysrand/rand.go", "func Read(b []byte) {",
 		"@ for i := range b { b[i] = byte(rand.Uint32()) }; return"),
+
+	// A select waits for its channels in the order of their creation, and not of their addresses.
+	once("runtime/chan.go", "lock mutex\n}", "lock mutex; number uintptr\n}"),
+	once("runtime/chan.go", "c.dataqsiz = uint(size)",
+		"@; replay.channels++; c.number = replay.channels"),
+	once("runtime/select.go", "func (c *hchan) sortkey() uintptr {", "@ return c.number"),
 
 	// The order of a map does not depend on addresses.
 	once("runtime/alg.go", "import (", `@ "internal/runtime/maps"`),

@@ -8,6 +8,8 @@ var replay struct {
 	// bubble is the one that runs, or nil. bubbles counts those that have begun.
 	bubble  *synctestBubble
 	bubbles uint64
+	// channels counts those that were made.
+	channels uintptr
 	// holder has the turn. It is nil while no goroutine of the bubble is ready.
 	holder      guintptr
 	turns       uint64
@@ -80,10 +82,11 @@ func replayYield(gp *g) {
 	schedule()
 }
 
-// replaySwitch lets a turn go on in the coroutine of iter.Pull.
-func replaySwitch(from, to *g) {
-	if replay.holder.ptr() == from {
-		replay.holder.set(to)
+// replaySwitch lets a turn go on in a coroutine of iter.Pull, and in its caller when the coroutine
+// yields or exits.
+func replaySwitch(next *g) {
+	if next.bubble != nil && next.bubble == replay.bubble {
+		replay.holder.set(next)
 	}
 }
 

@@ -56,6 +56,18 @@ var sources = map[string]func(*testing.T) any{
 		next, stop := iter.Pull(func(yield func(int) bool) { runtime.Gosched(); yield(1) })
 		next()
 		stop()
+		makeGarbage() // a preemption must not end the turn, although the coroutine has
+	}),
+	"addresses of channels": orderOfGoroutines(func() {
+		for range os.Getpid() % 64 {
+			time.After(time.Hour)
+		}
+		first := time.After(time.Second)
+		runtime.GC()
+		select { // it starts the timers in the order in which it locks their channels
+		case <-first:
+		case <-time.After(time.Minute):
+		}
 	}),
 	"select": func(*testing.T) any {
 		var cases []int
@@ -84,12 +96,12 @@ var sources = map[string]func(*testing.T) any{
 // TestChance sleeps for a time that depends on each source, so the fingerprint covers them all.
 func TestChance(t *testing.T) {
 	for name, source := range sources {
-		synctest.Test(t, func(t *testing.T) {
-			got := fmt.Append(nil, source(t))
-			t.Logf("%s: %s", name, got)
-			time.Sleep(time.Duration(crc32.ChecksumIEEE(got)))
-			go func() {}() // a turn at that time
-			synctest.Wait()
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				got := fmt.Append(nil, source(t))
+				t.Logf("%s", got)
+				time.Sleep(time.Duration(crc32.ChecksumIEEE(got)))
+			})
 		})
 	}
 }
