@@ -12,7 +12,7 @@ import (
 func TestEveryFieldOfAConfigReachesTheMember(t *testing.T) {
 	cfg := Config{
 		Group: "g", ID: 1, Members: []Member{{1, "host-1"}}, Contacts: []string{"host-2"},
-		Version: 2, Skip: []Index{3}, Priority: 4, Store: NewMemoryStore(),
+		Version: 2, Skip: []Index{3}, Compress: true, Priority: 4, Store: NewMemoryStore(),
 		Transport: NewMemoryTransport(), Logger: hclog.NewNullLogger(),
 		OnFailure: func(error) {}, OnStopped: func() {}, Limits: Limits{PendingMax: 5},
 	}

@@ -49,8 +49,8 @@ func (h *Host) IsDurable() bool { return h.dir() != "" }
 
 // dir returns the directory of the store, or "".
 func (h *Host) dir() string {
-	if h.disk != nil {
-		return h.disk.Dir()
+	if store := h.disk(); store != nil {
+		return store.Dir()
 	}
 	return ""
 }
@@ -83,7 +83,7 @@ func (h *Host) TryBury(group string) error {
 // or if the write has lacked a file descriptor.
 func (h *Host) withRoom(write func() error) error {
 	err := descriptors.Retry(write)
-	if oserror.IsFull(err) && h.disk.MakeRoom() {
+	if oserror.IsFull(err) && h.disk().MakeRoom() {
 		return descriptors.Retry(write)
 	}
 	return err
@@ -102,10 +102,10 @@ func (h *Host) Bury(group string, t tombstone.Tombstone) error {
 // tombstones of the name.
 func (h *Host) FinishErasing(group string) (tombstone.List, error) {
 	list, err := h.Tombstones(group)
-	if len(list) == 0 || h.disk == nil {
+	if len(list) == 0 || h.disk() == nil {
 		return list, err
 	}
-	for _, id := range h.disk.MembersOf(group) {
+	for _, id := range h.disk().MembersOf(group) {
 		stored, unread := h.read(group, id, 0) // a member that is in use has been checked
 		if unread == nil && list.IsDeleted(stored.Group(), stored.Incarnation) {
 			err = errors.Join(err, h.Erase(group, id))
@@ -130,13 +130,13 @@ func (h *Host) finishDeletions(system *actor.ActorSystem, logger hclog.Logger) {
 	cleaned := sharedCleanedDirs.Of(system)
 	cleaned.mu.Lock()
 	defer cleaned.mu.Unlock()
-	if h.disk == nil || slices.Contains(cleaned.dirs, h.dir()) {
+	if h.disk() == nil || slices.Contains(cleaned.dirs, h.dir()) {
 		return
 	}
 	if cleaned.dirs = append(cleaned.dirs, h.dir()); !tombstone.MayExist(h.dir()) {
 		return
 	}
-	for _, m := range h.disk.Members() {
+	for _, m := range h.disk().Members() {
 		if _, err := h.FinishErasing(m.Group); err != nil {
 			records := logging.NewQueue(logger, system)
 			records.Error("the data of a deleted group may remain", "name", m.Group, "error", err)
@@ -162,17 +162,17 @@ func (h *Host) Erase(group string, id node.ID) error {
 // Groups returns the names of the groups in a durable store, in order. They include those that a
 // repair has emptied.
 func (h *Host) Groups() (names []string, err error) {
-	if h.disk == nil {
+	if h.disk() == nil {
 		return nil, fmt.Errorf("a %T cannot list its groups: want a *persist.Store", h.Store)
 	}
-	for _, m := range h.disk.Members() {
+	for _, m := range h.disk().Members() {
 		if len(names) > 0 && names[len(names)-1] == m.Group {
 			continue
 		}
 		if _, err := h.FinishErasing(m.Group); err != nil {
 			return nil, err
 		}
-		if len(h.disk.MembersOf(m.Group)) > 0 {
+		if len(h.disk().MembersOf(m.Group)) > 0 {
 			names = append(names, m.Group)
 		}
 	}

@@ -57,8 +57,6 @@ type Host struct {
 	// Repair is never nil.
 	Repair *Repair
 	own    *persist.Store // that of Config.Dir, or nil
-	// disk is Store, or the store that it wraps, if that is on disk. Otherwise it is nil.
-	disk *persist.Store
 	// kept is nil unless own heals itself.
 	kept *keptFiles
 
@@ -106,7 +104,6 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 	if h.Store == nil {
 		h.Store, h.LacksDir = raft.NewMemoryStore(), true
 	}
-	h.disk, _ = hooks.As[*persist.Store](h.Store)
 	if h.IsDurable() {
 		if err := rescue.CheckFinished(h.dir()); err != nil {
 			return nil, errors.Join(err, h.Close(context.Background()))
@@ -117,6 +114,12 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		h.finishDeletions(system, cfg.Logger)
 	}
 	return h, nil
+}
+
+// disk returns Store, or the store that it wraps, if that is on disk. Otherwise it returns nil.
+func (h *Host) disk() *persist.Store {
+	store, _ := hooks.As[*persist.Store](h.Store)
+	return store
 }
 
 // IsInMemory reports whether the store is the library's own in memory.

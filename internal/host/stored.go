@@ -45,7 +45,7 @@ func (s Stored) Group() node.GroupID {
 // which its start then reports, and for a store that cannot list its members: to open one would
 // create it.
 func (h *Host) Stored(group string, id node.ID) Stored {
-	if h.disk == nil || !slices.Contains(h.disk.MembersOf(group), id) {
+	if h.disk() == nil || !slices.Contains(h.disk().MembersOf(group), id) {
 		return Stored{}
 	}
 	stored, _ := h.read(group, id, time.Second)
