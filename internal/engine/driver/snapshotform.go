@@ -53,7 +53,7 @@ func (e entryRequest) OnReply(_ *request.Request, r request.Reply) {
 	if r.Rejected.GetCode() != raftpb.Code_NO_SPACE {
 		return
 	}
-	e.logger.Warn("the snapshot stays compressed while the group has no room for an entry",
+	e.logger.Warn("the snapshot stays compressed while the group has no space for an entry",
 		"index", uint64(e.saved))
 	for _, c := range e.waiting {
 		c.Answer(e.system, request.Reply{Index: e.saved})
