@@ -24,8 +24,9 @@ const (
 
 // Readers are the snapshots that clients are reading. They are safe for concurrent use.
 type Readers struct {
-	mu   sync.Mutex
-	open []*openSnapshot // guarded by mu; the least recently used comes first
+	mu       sync.Mutex
+	open     []*openSnapshot // guarded by mu; the least recently used comes first
+	isClosed bool            // guarded by mu
 }
 
 type openSnapshot struct {
@@ -54,6 +55,8 @@ func (r *Readers) Read(
 	s := &openSnapshot{meta: latest}
 	k := slices.IndexFunc(r.open, func(s *openSnapshot) bool { return s.meta.Index == index })
 	switch {
+	case r.isClosed:
+		return meta, 0, nil, errors.New("the member has stopped")
 	case k >= 0:
 		s = r.open[k]
 		r.open = slices.Delete(r.open, k, k+1)
@@ -88,7 +91,7 @@ func (r *Readers) Read(
 	return s.meta, size, data, nil
 }
 
-// Close closes the snapshots without waiting for their timeouts.
+// Close closes the snapshots without waiting for their timeouts. Later reads fail.
 func (r *Readers) Close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -96,7 +99,7 @@ func (r *Readers) Close() {
 		s.expiry.Stop()
 		_ = s.plain.Close() // it was only read
 	}
-	r.open = nil
+	r.open, r.isClosed = nil, true
 }
 
 // parts has the memory of full parts. As garbage, they raise the peak of a backup from 1.0 to 1.55
