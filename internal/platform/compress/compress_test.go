@@ -231,3 +231,61 @@ func FuzzPlain(f *testing.F) {
 		}
 	})
 }
+
+func TestAWrongSizeAllocatesNoTableOfThatSize(t *testing.T) {
+	stored := compressed(t, noise(16*blockBytes), blockBytes)
+	stored[len(stored)-4] ^= 1 << 6 // adds a million blocks, whose lengths would just fit
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := Plain(dataOf(stored))
+	runtime.ReadMemStats(&after)
+	allocated := after.TotalAlloc - before.TotalAlloc
+	if !errors.Is(err, syscall.EBADMSG) || allocated > 1<<20 {
+		t.Errorf("got %v after %d KiB, want damage within 1 MiB", err, allocated>>10)
+	}
+}
+
+func TestTheLengthsOfFramesAreCheckedBeforeAnyRead(t *testing.T) {
+	for name, stored := range map[string][]byte{
+		"a frame above the limit": assemble(1, make([]byte, frameBytesMax+1)),
+		"a byte after the frames": slices.Insert(assemble(1, []byte("x")), len(magic), 0),
+	} {
+		if _, err := Plain(dataOf(stored)); !errors.Is(err, syscall.EBADMSG) {
+			t.Errorf("%s: got %v, want damage", name, err)
+		}
+	}
+}
+
+// Backups share a reader, so one of them may go on before the damage that another has met.
+func TestADamagedBlockSpoilsNoOtherOne(t *testing.T) {
+	want := noise(2 * blockBytes)
+	stored := compressed(t, want, len(want))
+	stored[len(stored)-1000] ^= 1
+	plain, err := Plain(dataOf(stored))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := make([]byte, 100)
+	for _, offset := range []int64{0, blockBytes, 0} {
+		_, err := plain.ReadAt(got, offset)
+		if isSound := err == nil && bytes.HasPrefix(want, got); isSound != (offset == 0) {
+			t.Errorf("got %x, %v at %d", got[:8], err, offset)
+		}
+	}
+}
+
+// In https://github.com/restic/restic/issues/3783, the image of a disk came back with other bytes
+// once it was compressed. Such data mixes all kinds of blocks, and passes through one buffer.
+func TestMixedDataFromAReusedBufferComesBack(t *testing.T) {
+	const run = blockBytes + blockBytes/3
+	want := slices.Concat(noise(run), make([]byte, 2*run), text(run), noise(run), []byte(magic))
+	var stored bytes.Buffer
+	_, err := Write(&stored, true, func(w io.Writer) error {
+		_, err := io.Copy(w, iotest.HalfReader(bytes.NewReader(want)))
+		return err
+	})
+	got, readErr := readAll(stored.Bytes())
+	if err != nil || readErr != nil || !bytes.Equal(got, want) {
+		t.Errorf("got %d other bytes, %v and %v", len(got), err, readErr)
+	}
+}

@@ -92,17 +92,16 @@ func (r *reader) readLengths() error {
 	if r.size, end = int64(declared), end-blocks*lengthBytes; r.size < 0 || end < int64(len(magic)) {
 		return damaged("%d bytes cannot have the plain size %d", r.stored.Size(), declared)
 	}
-	lengths := make([]byte, blocks*lengthBytes)
-	if err := readFull(r.stored, lengths, end); err != nil {
-		return err
-	}
 	offset := int64(len(magic))
 	r.offsets = append(r.offsets, offset)
-	for encoded := range slices.Chunk(lengths, lengthBytes) {
-		length := int64(binary.LittleEndian.Uint32(encoded))
+	var encoded [lengthBytes]byte // one at a time, because a wrong size may declare millions
+	for number := range blocks {
+		if err := readFull(r.stored, encoded[:], end+number*lengthBytes); err != nil {
+			return err
+		}
+		length := int64(binary.LittleEndian.Uint32(encoded[:]))
 		if length == 0 || length > frameBytesMax {
-			return damaged("frame %d has %d bytes, want 1 to %d", len(r.offsets)-1, length,
-				frameBytesMax)
+			return damaged("frame %d has %d bytes, want 1 to %d", number, length, frameBytesMax)
 		}
 		offset += length
 		r.offsets = append(r.offsets, offset)
