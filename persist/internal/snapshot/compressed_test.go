@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -102,4 +103,43 @@ func FuzzOpenCompressed(f *testing.F) {
 			t.Errorf("got %d of %d bytes, %v from a verified file", n, r.Size(), err)
 		}
 	})
+}
+
+// A machine may keep a compressed backup in its state, at any offset.
+func TestTheMagicWithinAPlainStateMeansNothing(t *testing.T) {
+	plain := append(state(1, ChunkBytes), compressed(t, []byte("inner"))...)
+	for _, file := range [][]byte{fileOf(t, header(), plain), streamOf(t, plain)} {
+		got, err := readPlain(file)
+		if version := file[8]; err != nil || version != plainVersion || !bytes.Equal(got, plain) {
+			t.Errorf("got %d other bytes, %v from version %d", len(got), err, version)
+		}
+	}
+}
+
+// A program that uses only the store may have written any bytes with release 0.6.
+func TestTheMagicInAFileOfVersion1MeansNothing(t *testing.T) {
+	stored := compressed(t, []byte("inner"))
+	file := streamOf(t, stored)
+	file[8] = plainVersion
+	resum(file)
+	if got, err := readPlain(file); err != nil || !bytes.Equal(got, stored) {
+		t.Errorf("got %q, %v, want %q", got, err, stored)
+	}
+}
+
+// In https://github.com/camunda/camunda/issues/57874, a snapshot that had arrived in chunks of two
+// bytes did not verify after a restart. Here, such chunks also split the magic.
+func TestACompressedStateMayArriveInPiecesOfAnySize(t *testing.T) {
+	stored, file := compressed(t, state(1, 1000)), &memoryFile{}
+	w, err := create(file, header())
+	mustDo(t, err)
+	for piece := range slices.Chunk(stored, 2) {
+		_, err = w.Write(piece)
+		mustDo(t, err)
+	}
+	_, err = w.Commit()
+	mustDo(t, err)
+	if got, err := readPlain(file.data); err != nil || !bytes.Equal(got, state(1, 1000)) {
+		t.Errorf("got %d other bytes, %v", len(got), err)
+	}
 }
