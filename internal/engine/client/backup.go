@@ -40,7 +40,7 @@ func (c *Client) OpenSnapshot(
 	}
 	configuration, err := node.DecodeConfiguration(first.Configuration)
 	if data = bytes.NewReader(first.Data); !isLastPart(first) {
-		s.index, data = first.Index, s
+		s.index, s.size, data = first.Index, first.Size, s
 		s.parts = stream.NewReader(ctx, s.streamConfig(first.Data))
 	}
 	return node.SnapshotMeta{
@@ -60,7 +60,9 @@ type snapshotDownload struct {
 	acceptsCompressed bool
 	// index is zero before the first part. streamID is zero, unless the snapshot has no file.
 	index, streamID uint64
-	parts           *stream.Reader
+	// size is that of a snapshot with a file.
+	size  int64
+	parts *stream.Reader
 }
 
 // open has the member take a snapshot, and returns the first part.
@@ -110,6 +112,11 @@ func (s *snapshotDownload) streamConfig(first []byte) stream.Config {
 			part, ok := reply.(*raftpb.SnapshotPart)
 			if !ok {
 				return stream.Part{}, fmt.Errorf("unexpected reply %T", reply)
+			}
+			// A member that has lost its store may have this index again, in another form.
+			if s.streamID == 0 && part.Size != s.size {
+				return stream.Part{}, fmt.Errorf("the snapshot at %d now has %d bytes instead of "+
+					"%d: start again", s.index, part.Size, s.size)
 			}
 			return stream.Part{Data: part.Data, IsLast: isLastPart(part)}, nil
 		},

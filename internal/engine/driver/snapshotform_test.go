@@ -2,16 +2,20 @@ package driver
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
+	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/memory"
 	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -89,12 +93,13 @@ func TestATransportWithoutTheNewFieldsCarriesPlainSnapshots(t *testing.T) {
 	expectForm(l.Fixture, l.late, false)
 }
 
-// The request stems from the member's former process, and the only chunk is also the last.
+// The sender hears only the member's former process, and has all chunks on their way.
 func TestAMemberStoresNoFormThatItHasNotAskedFor(t *testing.T) {
-	l, isForged := newCompressedLag(t, false), false
+	l, first := newCompressedLag(t, false), uint64(0)
 	l.Network.Fault = func(e *node.PeerEnvelope) []*node.PeerEnvelope {
-		if e.Ack != nil && !isForged {
-			e.Ack.WantsCompressed, isForged = true, true
+		if e.Ack != nil {
+			first = cmp.Or(first, e.Ack.Transfer)
+			e.Ack.WantsCompressed = e.Ack.Transfer == first
 		}
 		return []*node.PeerEnvelope{e}
 	}
@@ -138,5 +143,29 @@ func TestARequestReplacesTheCompressedSnapshotOfAnIdleMemberWithoutTheOption(t *
 	again := actortest.Done[*raftpb.SnapshotTaken](l.Fixture, follower, &raftpb.TakeSnapshot{})
 	if again.Index != first.Index {
 		t.Errorf("got a snapshot at %d, want the plain one at %d", again.Index, first.Index)
+	}
+}
+
+func TestABackupWithoutAFileIsCompressedOnlyOnRequest(t *testing.T) {
+	for _, accepts := range []bool{false, true} {
+		reply := newCompressingMember(t).Ask(1, &raftpb.ReadSnapshot{
+			Index: stream.BackupIndex, Tag: 1, PartBytes: stream.FirstPartBytes,
+			AcceptsCompressed: accepts,
+		})
+		if part, ok := reply.(*raftpb.SnapshotPart); !ok || compress.HasMagic(part.Data) != accepts {
+			t.Errorf("got %v, want a part that is compressed: %v", reply, accepts)
+		}
+	}
+}
+
+// The work for a snapshot follows from its plain size.
+func TestCompressionMakesSnapshotsNoMoreFrequent(t *testing.T) {
+	f := actortest.NewFixture(t, 1)
+	f.Configure = func(c *config.Config) { c.Compress, c.SnapshotBytes = true, 1<<10 }
+	f.Spawn(1, &actortest.Journal{Padding: paddingBytes})
+	actortest.Done[*raftpb.SnapshotTaken](f, f.Elect(), &raftpb.TakeSnapshot{})
+	f.Apply(1, strings.Repeat("x", paddingBytes/2))
+	if got := len(actortest.Events[*event.SnapshotSaved](f)); got != 1 {
+		t.Errorf("got %d snapshots, want 1", got)
 	}
 }
