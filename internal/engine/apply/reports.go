@@ -20,12 +20,16 @@ type Progressed struct{}
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
 func (Progressed) IgnoreDeadLetterLogging() {}
 
+// Restoring: the applier has opened a snapshot, and [Restored] follows.
+type Restoring struct{ IsCompressed bool }
+
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
+func (Restoring) IgnoreDeadLetterLogging() {}
+
 // Restored: the machine has the state of a snapshot, or a later one.
 type Restored struct {
 	Index node.Index
 	Bytes int64 // the plain size of the snapshot
-	// IsCompressed reports that the snapshot is stored compressed.
-	IsCompressed bool
 	// IsKept reports that a durable machine has not needed the snapshot.
 	IsKept bool
 	// Err is the reason why the state was built from the log instead, or nil.

@@ -34,15 +34,13 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 	if err != nil {
 		return fmt.Errorf("raft: opening the snapshot at %d: %w", meta.Index, err)
 	}
+	ctx.Send(a.Member, Restoring{IsCompressed: compress.IsUnpacked(state)})
 	sessions, own, err := session.ReadHeader(state, state.Size())
 	if err != nil {
 		return fmt.Errorf("raft: restoring the snapshot at %d: %w", meta.Index, err)
 	}
 	a.sessions, sessions.DropsData = sessions, a.sessions.DropsData
-	restored := &Restored{
-		Index: meta.Index, Bytes: state.Size(), IsCompressed: compress.IsUnpacked(state),
-		IsKept: a.hasStateOf(m),
-	}
+	restored := &Restored{Index: meta.Index, Bytes: state.Size(), IsKept: a.hasStateOf(m)}
 	last := hooks.Position{Index: meta.Index, Term: meta.Term, Time: meta.Time}
 	if from := sessions.Suppressed.IdleFrom; from != 0 && from <= meta.Index {
 		a.gap, last.Index = subscribe.Gap{Lo: from, Hi: meta.Index + 1}, from-1

@@ -51,6 +51,8 @@ func (r *raftActor) handleControl(message any) {
 		r.waiting.holdOrReject(m.Request, m.Rejected)
 	case apply.Progressed:
 		r.stepApplied()
+	case apply.Restoring:
+		r.snapshots.restoring(m)
 	case *apply.Restored:
 		r.step(&node.Restored{Index: m.Index, Bytes: m.Bytes})
 		r.feed.work.Add(&subscribe.LogChunk{First: r.storage.Log().FirstIndex()})

@@ -22,7 +22,7 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 	case peerSilent, namesakeHeard:
 		return mailbox.Peer, envelopeBytes(&node.PeerEnvelope{})
 	case ticksPassed, compactionNeeded, peerUnreachable, *syncDone, *process.Failed,
-		*apply.Started, apply.Progressed, *apply.Restored, *apply.SnapshotEnded,
+		*apply.Started, apply.Progressed, apply.Restoring, *apply.Restored, *apply.SnapshotEnded,
 		*apply.SnapshotDeferred, *apply.Found, *apply.TrialFailed, snapshotDamaged, snapshotStalled,
 		*logread.Result, *subscribe.LogRequest, *request.Returned, connectivityChanged,
 		*transfer.Sent, *transfer.Received, *memberStatus, *node.ResultChecksum, *apply.EvictionDue:

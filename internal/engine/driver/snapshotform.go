@@ -15,15 +15,17 @@ import (
 // entries. The zero value is no snapshot.
 type unwantedSnapshot struct {
 	index node.Index
-	// isCompressed is false until the applier has read the snapshot.
+	// isCompressed is false until the applier has opened the snapshot.
 	isCompressed bool
 }
 
 func (u *unwantedSnapshot) is(index node.Index) bool { return index != 0 && index == u.index }
 
-func (u *unwantedSnapshot) onRestored(m *apply.Restored) {
-	if u.isCompressed = m.IsCompressed; !m.IsCompressed {
-		u.index = 0
+// restoring lets a plain snapshot answer the waiting requests, because its restore may take long.
+func (s *ownSnapshots) restoring(m apply.Restoring) {
+	if s.unwanted.isCompressed = m.IsCompressed; !m.IsCompressed {
+		s.unwanted.index = 0
+		s.serveSnapshotRequests()
 	}
 }
 

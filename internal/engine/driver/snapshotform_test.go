@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"example.com/raftactor/actor/event"
+	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/memory"
@@ -167,5 +168,27 @@ func TestCompressionMakesSnapshotsNoMoreFrequent(t *testing.T) {
 	f.Apply(1, strings.Repeat("x", paddingBytes/2))
 	if got := len(actortest.Events[*event.SnapshotSaved](f)); got != 1 {
 		t.Errorf("got %d snapshots, want 1", got)
+	}
+}
+
+// A large state takes minutes to restore.
+func TestAPlainSnapshotAnswersARequestWhileItIsRestored(t *testing.T) {
+	g := actortest.NewRealGroup(t, 2)
+	id := g.Leader()
+	g.Stop(3 - id) // so that no entry follows the snapshot
+	want := g.Ask(id, &raftpb.TakeSnapshot{}).(*raftpb.SnapshotTaken).Index
+	g.Stop(id)
+	cfg, release := actortest.LoneConfig(g.Stores[id]), make(chan struct{})
+	cfg.ID, cfg.Members = id, g.Members
+	defer close(release)
+	journal := &actortest.Journal{OnRestore: func() error { <-release; return nil }}
+	pid, err := actortest.Spawn(g.System.Root, cfg, func() machine.Machine { return journal })
+	if err != nil {
+		t.Fatal(err)
+	}
+	g.PIDs[id] = pid
+	reply := g.Ask(id, &raftpb.TakeSnapshot{})
+	if got, _ := reply.(*raftpb.SnapshotTaken); got.GetIndex() != want {
+		t.Errorf("got %v, want the snapshot at %d", reply, want)
 	}
 }

@@ -215,7 +215,6 @@ func (s *ownSnapshots) snapshotDeferred(m *apply.SnapshotDeferred) {
 
 // restored reports how the machine has got the state of a snapshot.
 func (s *ownSnapshots) restored(m *apply.Restored) {
-	s.unwanted.onRestored(m)
 	switch {
 	case m.Err != nil:
 		s.logger.Error("the snapshot does not restore; built its state from the log",
