@@ -153,7 +153,8 @@ func TestABackupWithoutAFileIsCompressedOnlyOnRequest(t *testing.T) {
 			Index: stream.BackupIndex, Tag: 1, PartBytes: stream.FirstPartBytes,
 			AcceptsCompressed: accepts,
 		})
-		if part, ok := reply.(*raftpb.SnapshotPart); !ok || compress.HasMagic(part.Data) != accepts {
+		part, ok := reply.(*raftpb.SnapshotPart)
+		if !ok || compress.HasMagic(part.Data) != accepts {
 			t.Errorf("got %v, want a part that is compressed: %v", reply, accepts)
 		}
 	}
