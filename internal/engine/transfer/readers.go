@@ -91,9 +91,20 @@ func (r *Readers) Read(
 	return s.meta, size, data, nil
 }
 
-// Close closes the snapshots without waiting for their timeouts. Later reads fail.
+// Close closes the snapshots without waiting for their timeouts. Later reads fail. The raft actor
+// calls it, so it leaves the work to a goroutine while a read is at the disk, which may hang.
 func (r *Readers) Close() {
-	r.mu.Lock()
+	if r.mu.TryLock() {
+		r.closeAndUnlock()
+		return
+	}
+	go func() {
+		r.mu.Lock()
+		r.closeAndUnlock()
+	}()
+}
+
+func (r *Readers) closeAndUnlock() {
 	defer r.mu.Unlock()
 	for _, s := range r.open {
 		s.expiry.Stop()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"testing"
+	"time"
 
 	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
@@ -77,5 +78,34 @@ func TestALateRequestOpensNoSnapshotOfAStoppedMember(t *testing.T) {
 	readers.Close()
 	if _, err := readWhole(readers, storage, false); err == nil || storage.readers != 0 {
 		t.Errorf("got %v and %d readers, want an error and none", err, storage.readers)
+	}
+}
+
+// A hangingStorage reports that a snapshot is being opened, and then waits until it is released.
+type hangingStorage struct {
+	node.Storage
+	entered, released chan struct{}
+}
+
+func (s hangingStorage) OpenSnapshot(node.SnapshotMeta) (node.SnapshotReader, error) {
+	close(s.entered)
+	<-s.released
+	return nil, io.ErrUnexpectedEOF
+}
+
+func TestCloseDoesNotWaitForAReadThatHangs(t *testing.T) {
+	s, readers := hangingStorage{nil, make(chan struct{}), make(chan struct{})}, &Readers{}
+	defer close(s.released)
+	go readers.Read(s, node.SnapshotMeta{Index: 1}, PartRequest{Index: 1})
+	<-s.entered
+	closed := make(chan struct{})
+	go func() {
+		readers.Close()
+		close(closed)
+	}()
+	select {
+	case <-closed:
+	case <-time.After(time.Minute):
+		t.Error("Close waits for the disk")
 	}
 }
