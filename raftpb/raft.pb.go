@@ -21,13 +21,12 @@
 package raftpb
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	actor "github.com/asynkron/protoactor-go/actor"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -4545,61 +4544,58 @@ func file_actor_raft_proto_rawDescGZIP() []byte {
 	return file_actor_raft_proto_rawDescData
 }
 
-var (
-	file_actor_raft_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-	file_actor_raft_proto_msgTypes  = make([]protoimpl.MessageInfo, 35)
-	file_actor_raft_proto_goTypes   = []any{
-		Consistency(0),                // 0: raftactor.v1.Consistency
-		Code(0),                       // 1: raftactor.v1.Code
-		Outcome(0),                    // 2: raftactor.v1.Outcome
-		SubscriptionEnded_Reason(0),   // 3: raftactor.v1.SubscriptionEnded.Reason
-		ChangeMembers_Change(0),       // 4: raftactor.v1.ChangeMembers.Change
-		TransferLeadership_Purpose(0), // 5: raftactor.v1.TransferLeadership.Purpose
-		Status_Role(0),                // 6: raftactor.v1.Status.Role
-		Problem_Kind(0),               // 7: raftactor.v1.Problem.Kind
-		MemberInfo_State(0),           // 8: raftactor.v1.MemberInfo.State
-		MemberInfo_Contact(0),         // 9: raftactor.v1.MemberInfo.Contact
-		Rejected_Reason(0),            // 10: raftactor.v1.Rejected.Reason
-		Failure_Kind(0),               // 11: raftactor.v1.Failure.Kind
-		(*Propose)(nil),               // 12: raftactor.v1.Propose
-		(*Proposed)(nil),              // 13: raftactor.v1.Proposed
-		(*OpenSession)(nil),           // 14: raftactor.v1.OpenSession
-		(*SessionOpened)(nil),         // 15: raftactor.v1.SessionOpened
-		(*Query)(nil),                 // 16: raftactor.v1.Query
-		(*Answer)(nil),                // 17: raftactor.v1.Answer
-		(*AwaitReady)(nil),            // 18: raftactor.v1.AwaitReady
-		(*IsReady)(nil),               // 19: raftactor.v1.IsReady
-		(*Subscribe)(nil),             // 20: raftactor.v1.Subscribe
-		(*GrantCredit)(nil),           // 21: raftactor.v1.GrantCredit
-		(*SubscriptionStarted)(nil),   // 22: raftactor.v1.SubscriptionStarted
-		(*Applied)(nil),               // 23: raftactor.v1.Applied
-		(*SubscriptionEnded)(nil),     // 24: raftactor.v1.SubscriptionEnded
-		(*Unsubscribe)(nil),           // 25: raftactor.v1.Unsubscribe
-		(*ChangeMembers)(nil),         // 26: raftactor.v1.ChangeMembers
-		(*MembersChanged)(nil),        // 27: raftactor.v1.MembersChanged
-		(*TransferLeadership)(nil),    // 28: raftactor.v1.TransferLeadership
-		(*LeadershipTransferred)(nil), // 29: raftactor.v1.LeadershipTransferred
-		(*TakeSnapshot)(nil),          // 30: raftactor.v1.TakeSnapshot
-		(*SnapshotTaken)(nil),         // 31: raftactor.v1.SnapshotTaken
-		(*ReadSnapshot)(nil),          // 32: raftactor.v1.ReadSnapshot
-		(*SnapshotPart)(nil),          // 33: raftactor.v1.SnapshotPart
-		(*GetStatus)(nil),             // 34: raftactor.v1.GetStatus
-		(*Status)(nil),                // 35: raftactor.v1.Status
-		(*Latency)(nil),               // 36: raftactor.v1.Latency
-		(*SavedSnapshot)(nil),         // 37: raftactor.v1.SavedSnapshot
-		(*Event)(nil),                 // 38: raftactor.v1.Event
-		(*Problem)(nil),               // 39: raftactor.v1.Problem
-		(*SnapshotTransfer)(nil),      // 40: raftactor.v1.SnapshotTransfer
-		(*MemberInfo)(nil),            // 41: raftactor.v1.MemberInfo
-		(*Queues)(nil),                // 42: raftactor.v1.Queues
-		(*Rejected)(nil),              // 43: raftactor.v1.Rejected
-		(*Failure)(nil),               // 44: raftactor.v1.Failure
-		(*Event_LeaderChange)(nil),    // 45: raftactor.v1.Event.LeaderChange
-		(*Problem_AwaitedImport)(nil), // 46: raftactor.v1.Problem.AwaitedImport
-		(*actor.PID)(nil),             // 47: actor.PID
-	}
-)
-
+var file_actor_raft_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
+var file_actor_raft_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_actor_raft_proto_goTypes = []any{
+	(Consistency)(0),                // 0: raftactor.v1.Consistency
+	(Code)(0),                       // 1: raftactor.v1.Code
+	(Outcome)(0),                    // 2: raftactor.v1.Outcome
+	(SubscriptionEnded_Reason)(0),   // 3: raftactor.v1.SubscriptionEnded.Reason
+	(ChangeMembers_Change)(0),       // 4: raftactor.v1.ChangeMembers.Change
+	(TransferLeadership_Purpose)(0), // 5: raftactor.v1.TransferLeadership.Purpose
+	(Status_Role)(0),                // 6: raftactor.v1.Status.Role
+	(Problem_Kind)(0),               // 7: raftactor.v1.Problem.Kind
+	(MemberInfo_State)(0),           // 8: raftactor.v1.MemberInfo.State
+	(MemberInfo_Contact)(0),         // 9: raftactor.v1.MemberInfo.Contact
+	(Rejected_Reason)(0),            // 10: raftactor.v1.Rejected.Reason
+	(Failure_Kind)(0),               // 11: raftactor.v1.Failure.Kind
+	(*Propose)(nil),                 // 12: raftactor.v1.Propose
+	(*Proposed)(nil),                // 13: raftactor.v1.Proposed
+	(*OpenSession)(nil),             // 14: raftactor.v1.OpenSession
+	(*SessionOpened)(nil),           // 15: raftactor.v1.SessionOpened
+	(*Query)(nil),                   // 16: raftactor.v1.Query
+	(*Answer)(nil),                  // 17: raftactor.v1.Answer
+	(*AwaitReady)(nil),              // 18: raftactor.v1.AwaitReady
+	(*IsReady)(nil),                 // 19: raftactor.v1.IsReady
+	(*Subscribe)(nil),               // 20: raftactor.v1.Subscribe
+	(*GrantCredit)(nil),             // 21: raftactor.v1.GrantCredit
+	(*SubscriptionStarted)(nil),     // 22: raftactor.v1.SubscriptionStarted
+	(*Applied)(nil),                 // 23: raftactor.v1.Applied
+	(*SubscriptionEnded)(nil),       // 24: raftactor.v1.SubscriptionEnded
+	(*Unsubscribe)(nil),             // 25: raftactor.v1.Unsubscribe
+	(*ChangeMembers)(nil),           // 26: raftactor.v1.ChangeMembers
+	(*MembersChanged)(nil),          // 27: raftactor.v1.MembersChanged
+	(*TransferLeadership)(nil),      // 28: raftactor.v1.TransferLeadership
+	(*LeadershipTransferred)(nil),   // 29: raftactor.v1.LeadershipTransferred
+	(*TakeSnapshot)(nil),            // 30: raftactor.v1.TakeSnapshot
+	(*SnapshotTaken)(nil),           // 31: raftactor.v1.SnapshotTaken
+	(*ReadSnapshot)(nil),            // 32: raftactor.v1.ReadSnapshot
+	(*SnapshotPart)(nil),            // 33: raftactor.v1.SnapshotPart
+	(*GetStatus)(nil),               // 34: raftactor.v1.GetStatus
+	(*Status)(nil),                  // 35: raftactor.v1.Status
+	(*Latency)(nil),                 // 36: raftactor.v1.Latency
+	(*SavedSnapshot)(nil),           // 37: raftactor.v1.SavedSnapshot
+	(*Event)(nil),                   // 38: raftactor.v1.Event
+	(*Problem)(nil),                 // 39: raftactor.v1.Problem
+	(*SnapshotTransfer)(nil),        // 40: raftactor.v1.SnapshotTransfer
+	(*MemberInfo)(nil),              // 41: raftactor.v1.MemberInfo
+	(*Queues)(nil),                  // 42: raftactor.v1.Queues
+	(*Rejected)(nil),                // 43: raftactor.v1.Rejected
+	(*Failure)(nil),                 // 44: raftactor.v1.Failure
+	(*Event_LeaderChange)(nil),      // 45: raftactor.v1.Event.LeaderChange
+	(*Problem_AwaitedImport)(nil),   // 46: raftactor.v1.Problem.AwaitedImport
+	(*actor.PID)(nil),               // 47: actor.PID
+}
 var file_actor_raft_proto_depIdxs = []int32{
 	0,  // 0: raftactor.v1.Query.consistency:type_name -> raftactor.v1.Consistency
 	47, // 1: raftactor.v1.Subscribe.subscriber:type_name -> actor.PID
