@@ -56,7 +56,8 @@ func (c *Client) askForDeletion(id uint64, members ...*actor.PID) {
 	}
 	for _, m := range members {
 		if !async.IsLocal(c.system, m) {
-			async.Post(c.system, actor.NewPID(m.Address, registry.AgentName), &actor.MessageEnvelope{
+			agent := actor.NewPID(m.Address, registry.AgentName)
+			async.Post(c.system, agent, &actor.MessageEnvelope{
 				Message: &raftpb.GetDeletion{Group: process.GroupOf(m), GroupId: id},
 				Sender:  d.sender,
 			})

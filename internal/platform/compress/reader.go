@@ -89,7 +89,8 @@ func (r *reader) readLengths() error {
 	}
 	declared := binary.LittleEndian.Uint64(size[:])
 	blocks := int64(declared/blockBytes + min(declared%blockBytes, 1))
-	if r.size, end = int64(declared), end-blocks*lengthBytes; r.size < 0 || end < int64(len(magic)) {
+	r.size, end = int64(declared), end-blocks*lengthBytes
+	if r.size < 0 || end < int64(len(magic)) {
 		return damaged("%d bytes cannot have the plain size %d", r.stored.Size(), declared)
 	}
 	offset := int64(len(magic))

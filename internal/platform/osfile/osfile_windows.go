@@ -66,7 +66,8 @@ func openShared(name string, access uint32) (*os.File, error) {
 	if err != nil {
 		return nil, &os.PathError{Op: "open", Path: name, Err: err}
 	}
-	handle, err := windows.CreateFile(path, access, shareAll, nil, windows.OPEN_EXISTING, alsoDirs, 0)
+	handle, err := windows.CreateFile(path, access, shareAll, nil, windows.OPEN_EXISTING,
+		alsoDirs, 0)
 	if err != nil {
 		return nil, &os.PathError{Op: "open", Path: name, Err: err}
 	}
