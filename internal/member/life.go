@@ -279,7 +279,6 @@ func (l *life) start(ctx context.Context) {
 
 // run takes steps until the member rests.
 func (l *life) run(ctx context.Context) {
-	async.GrowStack()
 	for attempts := 0; ctx.Err() == nil; {
 		select {
 		case <-l.woken:

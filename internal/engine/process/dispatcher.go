@@ -57,7 +57,6 @@ func (d *Dispatcher) Close() {
 }
 
 func (d *Dispatcher) run(f func()) {
-	async.GrowStack()
 	for ; f != nil; f = d.park() {
 		async.Resuming(f)
 	}

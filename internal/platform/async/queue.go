@@ -73,7 +73,6 @@ func (q *Queue[T]) add(message T, isForced bool) {
 
 // run delivers the first message, and further ones until none waits.
 func (q *Queue[T]) run(message T) {
-	GrowStack()
 	isWaiting := true
 	defer func() {
 		if !isWaiting {
