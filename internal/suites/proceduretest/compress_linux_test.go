@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -66,6 +67,25 @@ func TestMembersOfTwoReleasesShareAGroupWithCompression(t *testing.T) {
 		g.sell(k)
 		g.expectAgreement()
 	}
+}
+
+// compressAndGoBack gives each member a compressed snapshot before the block of the drill.
+func compressAndGoBack(d *drill) {
+	d.whileUpgraded("upgrade", func() {
+		d.shell("echo " + compress + " >>env && for h in db1 db2 db3; do scp env $h:/etc/app/; done")
+		d.Site.Run("restart")
+		for _, host := range d.Running() {
+			at := " --at " + host + ":7001"
+			d.shell("set -e; for group in $(raftctl groups list" + at + "); do " +
+				"raftctl snapshot --timeout 1m --group $group" + at + "; done")
+			files, _ := filepath.Glob(d.Path(host, "var/lib/app/data/snapshots/*.snap"))
+			isCompressed := func(file string) bool { return versionOf(file) == compressedVersion }
+			if !slices.ContainsFunc(files, isCompressed) {
+				d.Fatalf("%s has the snapshots %v, want compressed ones", host, files)
+			}
+		}
+		justRun(d)
+	})
 }
 
 func (g *tills) sell(k int) {

@@ -48,6 +48,7 @@ var procedures = map[string]procedure{
 	"restart":     {run: justRun, isSeamless: true, usualMode: grains},
 	"upgrade":     {run: upgradeAndGoBack, release: lastRelease, isSeamless: true},
 	"back-to-0.4": {run: upgradeAndGoBack, release: release04},
+	"uncompress":  {run: compressAndGoBack, release: lastRelease, isSeamless: true},
 	"add":         {run: add, isSeamless: true},
 	"remove":      {run: remove, isSeamless: true},
 	"replace":     {run: replace, usualMode: many},
@@ -223,7 +224,10 @@ func (d *drill) must(err error) {
 func justRun(d *drill) { d.Site.Run(d.block) }
 
 // upgradeAndGoBack takes the way back with the block of the drill.
-func upgradeAndGoBack(d *drill) {
+func upgradeAndGoBack(d *drill) { d.whileUpgraded(d.block, d.writeToAll) }
+
+// whileUpgraded upgrades all members, calls use, and returns to the old program with a block.
+func (d *drill) whileUpgraded(back string, use func()) {
 	app := d.Path(proceduretest.Operator, "app")
 	d.must(os.Symlink(d.programs.Path("app"), app))
 	releases := func() string {
@@ -236,10 +240,10 @@ func upgradeAndGoBack(d *drill) {
 	if after := releases(); after == before || !strings.Contains(after, "(1, 2, 3)") {
 		d.Errorf("got %q after %q, want a newer release on all members", after, before)
 	}
-	d.writeToAll()
+	use()
 	d.must(os.Remove(app))
 	d.must(os.Symlink(d.programs.Path("app-before-"+d.block), app))
-	justRun(d)
+	d.Site.Run(back)
 	if after := releases(); after != before {
 		d.Errorf("got %q after going back, want %q", after, before)
 	}
