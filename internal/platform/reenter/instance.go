@@ -64,7 +64,7 @@ func Of(ctx actor.Context) *Instance {
 		i.stopping, i.guard = private.Flag(reflect.ValueOf(process).Elem(), "dead"), installGuard(i)
 	}
 	if i.guard != nil && i.stopping != nil { // the turns of a wake-up must see a Stop
-		i.message = messageField(ctx)
+		i.message = messageField(ctx, i.guard.MessageInvoker)
 	}
 	all.add(i)
 	return i
@@ -125,10 +125,12 @@ func isReplaced(old, now actor.Actor) bool {
 }
 
 // messageField returns nil for a context that is not Proto.Actor's own, because a decorator may
-// have to see each call of ReenterAfter.
-func messageField(ctx actor.Context) *any {
+// have to see each call of ReenterAfter. It also does if the mailbox invokes something else than
+// the context: a grain's mailbox has to see each turn, to check the lease and to save the state.
+func messageField(ctx actor.Context, invoker actor.MessageInvoker) *any {
 	own := reflect.Indirect(reflect.ValueOf(ctx))
-	if own.Type().PkgPath() != standardMailbox.PkgPath() || !own.CanAddr() {
+	if own.Type().PkgPath() != standardMailbox.PkgPath() || !own.CanAddr() ||
+		any(invoker) != any(ctx) {
 		return nil
 	}
 	return private.Field[any](own, "messageOrEnvelope")
