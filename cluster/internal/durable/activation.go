@@ -360,13 +360,12 @@ func guard(f func() error) (err error) {
 // textBytesMax limits a cause or a name in a reply or a report.
 const textBytesMax = 400
 
-// textOf leaves out the middle of a long error, because its end has the remedy.
+// textOf adds the end of a long error to its beginning, because the end has the remedy.
 func textOf(err error) string {
-	const gap = " ... "
-	const half = (textBytesMax - len(gap)) / 2
+	const endBytes = textBytesMax / 2
 	text := err.Error()
-	if len(text) > textBytesMax {
-		text = text[:half] + gap + text[len(text)-half:]
+	if len(text) > textBytesMax+endBytes {
+		text = text[:textBytesMax] + " ... " + text[len(text)-endBytes:]
 	}
 	return strings.ToValidUTF8(text, "\uFFFD")
 }
