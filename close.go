@@ -38,7 +38,7 @@ func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) erro
 // Close first rejects new commands, and waits for the outcomes of the accepted ones, but not for
 // their callbacks. It gives them up after half of the time of ctx, or after 5 s without an applied
 // command or without a leader, and then logs their number. The values and clients of an actor
-// system spend such a wait only once.
+// system spend such a wait only once for the same processes.
 //
 // If ctx has a deadline and commands are being applied, Options.Limits.RequestTimeout does not end
 // the commands of Ask that have no callback, or whose actor has stopped.
@@ -47,15 +47,20 @@ func (h *handle) Close(ctx context.Context) error {
 	return h.self.Close(ctx)
 }
 
-// Shutdown is Close, with an error that matches [raft.ErrUnknown] if it has given commands up. Even
+// Shutdown is Close, with an error that matches [raft.ErrUnknown] if it has given commands up. It
+// also returns an error if a command has failed since Open, and no callback has got its error. Even
 // without a deadline, it keeps the commands that no caller awaits while the group applies them.
 func (h *handle) Shutdown(ctx context.Context) error {
-	var unfinished error
-	if left := h.self.FinishCommands(ctx, askqueue.WhileProgress); left > 0 {
-		unfinished = fmt.Errorf("raftactor: shutting %q down: %w: %d commands are unfinished",
-			h.Name(), raft.ErrUnknown, left)
+	left := h.self.FinishCommands(ctx, askqueue.WhileProgress)
+	closeErr := h.self.Close(ctx)
+	lost := h.group.Client().Queue().Failures().Err()
+	if left > 0 {
+		lost = fmt.Errorf("%w: %d commands are unfinished", raft.ErrUnknown, left)
 	}
-	return errors.Join(unfinished, h.self.Close(ctx))
+	if lost != nil {
+		lost = fmt.Errorf("raftactor: shutting %q down: %w", h.Name(), lost)
+	}
+	return errors.Join(lost, closeErr)
 }
 
 // patienceOf keeps a call without a deadline within the timeouts of the commands.

@@ -1,7 +1,8 @@
 package askqueue
 
 import (
-	"sync/atomic"
+	"maps"
+	"sync"
 	"time"
 
 	"example.com/raftactor/internal/platform/persystem"
@@ -9,8 +10,8 @@ import (
 
 // The last process of a cluster has no quorum, and closes its groups one after the other. If each
 // waited for its commands anew, the waits would add up. So when one client of an actor system has
-// waited in vain, the others count the time for which their own commands have been stalled already.
-// A group that works is not affected, because its commands are not stalled.
+// waited in vain, the others with a member in the same processes count the time for which their own
+// commands have been stalled already. The wait says nothing about the groups of other processes.
 
 const (
 	// stallTimeout is the time without an applied command after which Await gives up. It allows for
@@ -27,33 +28,51 @@ type vainWait struct {
 	stalled time.Duration
 }
 
-// An allowance has the last wait in vain of an actor system.
-type allowance struct{ last atomic.Pointer[vainWait] }
+func (w vainWait) isRecent() bool { return time.Since(w.endedAt) < stallTimeout }
+
+// An allowance has the waits in vain of an actor system. It is safe for concurrent use.
+type allowance struct {
+	mu sync.Mutex
+	// last has the last wait for each of [Client.Peers]. Guarded by mu.
+	last map[string]vainWait
+}
 
 var allowances = persystem.NewSlot[allowance](nil)
 
 // spend records a wait that has given commands up.
-func (a *allowance) spend(p Progress) {
+func (a *allowance) spend(peers []string, p Progress) {
 	if p.Stalled < rejectionMin { // the caller's time was up
 		return
 	}
 	stalled := min(p.Stalled, stallTimeout)
-	if last := a.recent(); last != nil {
+	if last, ok := a.recent(peers); ok {
 		stalled = last.stalled
 	}
-	a.last.Store(&vainWait{time.Now(), stalled})
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.last == nil {
+		a.last = map[string]vainWait{}
+	}
+	maps.DeleteFunc(a.last, func(_ string, w vainWait) bool { return !w.isRecent() })
+	for _, peer := range peers {
+		a.last[peer] = vainWait{time.Now(), stalled}
+	}
 }
 
 // isSpentFor reports whether commands have had as much time as those of a recent wait in vain.
-func (a *allowance) isSpentFor(p Progress) bool {
-	last := a.recent()
-	return last != nil && (p.Stalled >= max(last.stalled, silenceMin) ||
+func (a *allowance) isSpentFor(peers []string, p Progress) bool {
+	last, ok := a.recent(peers)
+	return ok && (p.Stalled >= max(last.stalled, silenceMin) ||
 		p.IsRejected && p.Stalled >= rejectionMin)
 }
 
-func (a *allowance) recent() *vainWait {
-	if last := a.last.Load(); last != nil && time.Since(last.endedAt) < stallTimeout {
-		return last
+func (a *allowance) recent(peers []string) (vainWait, bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, peer := range peers {
+		if last, ok := a.last[peer]; ok && last.isRecent() {
+			return last, true
+		}
 	}
-	return nil
+	return vainWait{}, false
 }

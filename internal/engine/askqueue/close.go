@@ -57,7 +57,7 @@ func (q *Queue) Finish(ctx context.Context, patience Patience) (left int) {
 // Await waits for the outcomes of the commands that are accepted so far. It gives up when ctx is
 // done or the commands make no progress, and returns how many have no outcome.
 func (q *Queue) Await(ctx context.Context, patience Patience) (left int) {
-	p, shared := q.progress(), allowances.Of(q.cfg.System)
+	p, shared, peers := q.progress(), allowances.Of(q.cfg.System), q.client.Peers()
 	goal, progressAt, isPatient := p.Applied+uint64(p.Pending), time.Now(), false
 	defer func() {
 		if isPatient && !q.isClosed.Load() { // otherwise the client ends the commands next
@@ -72,9 +72,9 @@ func (q *Queue) Await(ctx context.Context, patience Patience) (left int) {
 	}
 	for p.Pending > 0 && (line != nil || p.Applied < goal || q.isClosed.Load()) {
 		stalled := time.Since(progressAt)
-		if stalled >= stallTimeout || shared.isSpentFor(p) ||
+		if stalled >= stallTimeout || shared.isSpentFor(peers, p) ||
 			async.Sleep(ctx, time.Millisecond+stalled/16) != nil {
-			shared.spend(q.progress())
+			shared.spend(peers, q.progress())
 			break
 		}
 		before := p.Applied

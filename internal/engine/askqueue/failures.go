@@ -2,6 +2,7 @@ package askqueue
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"time"
 
@@ -29,16 +30,33 @@ type Failures struct {
 	count    int64
 	first    error
 	loggedAt time.Time
+	// total counts all failures, and earliest is the error of the first.
+	total    int64
+	earliest error
 }
 
 // Report records a failure, and does not block.
 func (f *Failures) Report(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.total++; f.total == 1 {
+		f.earliest = err
+	}
 	if f.count++; f.count == 1 {
 		f.first = err
 		time.AfterFunc(reportPause-min(reportPause, time.Since(f.loggedAt)), f.publish)
 	}
+}
+
+// Err returns an error about all failures so far, or nil.
+func (f *Failures) Err() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.total == 0 {
+		return nil
+	}
+	return fmt.Errorf("%d commands have failed without a callback, the first with: %w", f.total,
+		f.earliest)
 }
 
 func (f *Failures) publish() {

@@ -25,6 +25,9 @@ type Client interface {
 	// HasRoom reports whether Send would find room for a command.
 	HasRoom(command []byte) bool
 	Progress() Progress
+	// Peers returns the addresses of the members in other processes. If it knows of none, it
+	// returns that of its own actor system.
+	Peers() []string
 }
 
 // A Command is an encoded command on its way to the client.

@@ -15,6 +15,7 @@ func (c roomyClient) Send(command Command, _ time.Duration, _ bool) error {
 
 func (roomyClient) HasRoom([]byte) bool { return true }
 func (roomyClient) Progress() Progress  { return Progress{} }
+func (roomyClient) Peers() []string     { return nil }
 
 func TestACommandWithRoomDoesNotOvertakeTheLine(t *testing.T) {
 	sent, opened := make(roomyClient, 2), make(chan struct{})

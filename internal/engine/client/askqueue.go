@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
 )
 
@@ -95,6 +96,19 @@ func (s orderedSender) Progress() askqueue.Progress {
 		}
 	}
 	return p
+}
+
+func (s orderedSender) Peers() (addresses []string) {
+	system := s.client.system
+	for _, member := range s.client.table.members() {
+		if !async.IsLocal(system, member) {
+			addresses = append(addresses, member.Address)
+		}
+	}
+	if len(addresses) == 0 {
+		return []string{system.Address()}
+	}
+	return addresses
 }
 
 // reportFailure stands in for the callback of a command that has none.

@@ -2,9 +2,12 @@ package producttest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
 	"example.com/raftactor/internal/harness/simtest"
@@ -88,6 +91,44 @@ func TestTheValuesOfASystemShareOneWaitWithinADeadline(t *testing.T) {
 				_, err := last.Result()
 				must(t, err)
 			})
+		})
+	}
+}
+
+func TestAWaitInVainDoesNotShortenThatForOtherProcesses(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		system := w.System()
+		connect := func(p *simtest.Process) *sumValue {
+			closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
+			v := closing(t)(raftactor.Connect(system, "sum", p.Address,
+				raftactor.Options{Insecure: true}, addUp))
+			add(t, v, 1)
+			p.Silence()
+			return v
+		}
+		lost, returning := w.Processes(1)[0], w.Processes(1)[0]
+		first, second := connect(lost), connect(returning)
+		first.Submit(t.Context(), 1)
+		must(t, first.Close(timeout(t, time.Second)))
+		last := second.Submit(t.Context(), 1)
+		time.AfterFunc(1500*time.Millisecond, returning.Heal)
+		must(t, second.Close(patient(t)))
+		_, err := last.Result()
+		must(t, err)
+	})
+}
+
+func TestShutdownReportsCommandsThatHaveFailedWithoutACallback(t *testing.T) {
+	for _, pause := range []time.Duration{time.Second, time.Minute} { // the timeout is 5 s
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			g := newListGroup(t, w, nil)
+			v, p := g.values[3], g.processes[3]
+			p.Silence()
+			newProbe(p.System).do(func(ctx actor.Context) { v.Ask(ctx, numbered{}, nil) })
+			time.Sleep(pause)
+			if err := v.Shutdown(patient(t)); !errors.Is(err, context.DeadlineExceeded) {
+				t.Errorf("got %v after %v, want the command's timeout", err, pause)
+			}
 		})
 	}
 }
