@@ -110,7 +110,7 @@ func (all *mirrors) measure(owner *subscriber) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if m.owner == owner {
-		m.lingeringBytes = bytes
+		m.lingeringBytes = min(bytes, feed.CopyBytesMax)
 	}
 }
 

@@ -111,26 +111,33 @@ func TestEndedSubscriptionsShareTheirMemoryUnlessTheirActorsRestart(t *testing.T
 
 func TestTheUnusedCopiesOfClientsShareTheirMemory(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p, system := w.Processes(1)[0], w.System()
-		members := openBlobs(t, p)
-		var clients []*blobValue
-		var after []uint64
-		for _, member := range members {
-			o := raftactor.Options{Insecure: true, Codec: blobCodec{}}
-			v, err := raftactor.Connect(system, member.Name(), p.Address, o, resize)
-			must(t, err)
-			defer v.Close(t.Context())
-			subscriber := newProbe(system)
-			subscriber.do(func(ctx actor.Context) { v.Subscribe(ctx) })
-			time.Sleep(time.Second)
-			resizeAll(t, 33, member)
-			clients, after = append(clients, v), append(after, member.WriteIndex())
-			nextOf[any](t, subscriber.got)
-			system.Root.Stop(subscriber.pid)
-		}
-		time.Sleep(5 * time.Second)
-		resizeAll(t, 0, members...)
-		expectResumed(t, w, clients, after, 1)
-	})
+	for name, sizes := range map[string][]uint8{"two": {33, 33}, "a huge one": {65}} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) { expectOneCopyKept(t, w, sizes) })
+		})
+	}
+}
+
+// expectOneCopyKept stops the subscribers of clients whose states have the given sizes.
+func expectOneCopyKept(t *testing.T, w *simtest.World, mebibytes []uint8) {
+	p, system := w.Processes(1)[0], w.System()
+	members := openBlobs(t, p)[:len(mebibytes)]
+	var clients []*blobValue
+	var after []uint64
+	for k, member := range members {
+		o := raftactor.Options{Insecure: true, Codec: blobCodec{}}
+		v, err := raftactor.Connect(system, member.Name(), p.Address, o, resize)
+		must(t, err)
+		defer v.Close(t.Context())
+		subscriber := newProbe(system)
+		subscriber.do(func(ctx actor.Context) { v.Subscribe(ctx) })
+		time.Sleep(time.Second)
+		resizeAll(t, mebibytes[k], member)
+		clients, after = append(clients, v), append(after, member.WriteIndex())
+		nextOf[any](t, subscriber.got)
+		system.Root.Stop(subscriber.pid)
+	}
+	time.Sleep(5 * time.Second)
+	resizeAll(t, 0, members...)
+	expectResumed(t, w, clients, after, 1)
 }

@@ -5,6 +5,10 @@ import "sync"
 // lingeringBytesMax limits what the ended subscriptions of an actor system keep, together.
 const lingeringBytesMax = 64 << 20
 
+// CopyBytesMax is the most that one copy of a state counts. A copy cannot be kept in part, and a
+// subscriber of a large state could otherwise never resume.
+const CopyBytesMax = lingeringBytesMax * 3 / 4
+
 // A Holder keeps memory for ended subscriptions. Its methods must not call its budget.
 type Holder interface {
 	// LingeringBytes returns the size of what only ended subscriptions need.
