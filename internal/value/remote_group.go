@@ -2,8 +2,10 @@ package value
 
 import (
 	"context"
+	"errors"
 	"time"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/client"
 )
 
@@ -29,8 +31,8 @@ func (r *remote) identify(
 		timeout, cancel := context.WithTimeout(ctx, max(pageTimeoutMin, 2*time.Since(start)))
 		status, err := r.group.Client().BriefStatus(timeout, origin.Member)
 		cancel()
-		if err == nil {
-			return status.GroupId, nil
+		if err == nil || errors.Is(err, raft.ErrDenied) {
+			return status.GetGroupId(), nil
 		}
 	}
 	return 0, nil

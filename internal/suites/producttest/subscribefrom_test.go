@@ -1,9 +1,11 @@
 package producttest
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/simtest"
+	raftremote "example.com/raftactor/remote"
 )
 
 func subscribeFrom(system *actor.ActorSystem, v *sumValue, cursor string) *probe {
@@ -201,6 +204,38 @@ func TestTheCursorsOfAJoiningMemberNameItsGroup(t *testing.T) {
 		got := nextOf[*sumApplied](t, subscribeFrom(system, f.values[3], "").got)
 		if got.Cursor != want {
 			t.Errorf("got the cursor %s, want %s", got.Cursor, want)
+		}
+	})
+}
+
+func TestAClientThatMayNotAskForTheStatusFetchesTheStateOnce(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, system := w.Processes(1)[0], w.System()
+		var queries atomic.Int64
+		connections, err := raftremote.Start(p.System, raftremote.Config{
+			Listen: p.Address, Insecure: true,
+			Authorize: func(_ raftremote.Identity, r raftremote.Request) error {
+				switch r.Message.(type) {
+				case *raft.GetStatus:
+					return errors.New("the status is private")
+				case *raft.Query:
+					queries.Add(1)
+				}
+				return nil
+			},
+		})
+		must(t, err)
+		defer connections.Stop(context.Background())
+		o := raftactor.Options{Remote: connections}
+		add(t, closing(t)(raftactor.Open(p.System, "sum", o, addUp)), 1)
+		o = raftactor.Options{Insecure: true}
+		v := closing(t)(raftactor.Connect(system, "sum", p.Address, o, addUp))
+		reader := newProbe(system)
+		reader.do(func(ctx actor.Context) {
+			v.AskRead(ctx, func(total *int, err error) { reader.got <- fmt.Sprint(*total, err) })
+		})
+		if got := nextOf[string](t, reader.got); got != "1 <nil>" || queries.Load() != 1 {
+			t.Errorf("got %s after %d queries, want 1 after one", got, queries.Load())
 		}
 	})
 }
