@@ -59,3 +59,28 @@ func TestAMemberThatNeverHadADiskRestartsWithoutAProblem(t *testing.T) {
 			"--all", "--wait", "--insecure", "--at", hosts[0].options.Address, "--timeout", "30s")
 	})
 }
+
+func TestOnlyTheSameMemberMissesTheDiskAtAnAddress(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) { o.Insecure = true })
+		h := &tenantHost{t: t, options: raftactor.Options{
+			Address: freeAddress(t), Join: hosts[0].options.Address, Insecure: true,
+		}}
+		defer h.stop()
+		restart := func(dir string, want error) {
+			t.Helper()
+			h.stop()
+			h.options.Dir = dir
+			h.start("g0000")
+			time.Sleep(10 * time.Second)
+			if err := h.values["g0000"].Health(withDeadline(t)); !errors.Is(err, want) {
+				t.Errorf("got %v, want %v", err, want)
+			}
+		}
+		restart(t.TempDir(), nil)
+		restart("", raft.ErrNotReady)
+		restart("", raft.ErrNotReady)
+		must(t, h.values["g0000"].Leave(withDeadline(t)))
+		restart("", nil)
+	})
+}

@@ -1,15 +1,11 @@
 package link
 
-import (
-	"slices"
-
-	"example.com/raftactor/node"
-)
+import "example.com/raftactor/node"
 
 // A deployment that forgets the directory passes a rolling restart: each member returns empty, gets
 // the state from the others, and keeps it in memory. Such a member cannot know that it had a disk.
-// So members announce their disks to each other, remember the addresses while they run, and tell a
-// member at such an address that it had one.
+// So members announce their disks to each other, remember them while they run, and tell a member
+// that returns with the same ID and address that it had one.
 
 // A diskNotice is what a member knows about its own storage, and about that of the receiver.
 type diskNotice struct {
@@ -49,7 +45,8 @@ func (m *member) sendDiskNotice(p *peer, wantsReply bool) {
 	}
 	n := &diskNotice{group: m.group, hasDisk: receiver.HasDisk(), wantsReply: wantsReply}
 	m.mu.RLock()
-	n.hadDisk = m.disks[p.address]
+	id := m.configuredAt(p.address)
+	n.hadDisk = id != node.None && m.disks[p.address] == id
 	m.mu.RUnlock()
 	if n.hasDisk || n.hadDisk || n.wantsReply {
 		p.outbound[controlConn].send(item{disk: n, bytes: itemBytes}, false)
@@ -77,15 +74,25 @@ func (c *conn) receiveDiskNotice(n *diskNotice) {
 func (m *member) recordDisk(address string, hasDisk bool) (isMember bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	isThere := func(other node.Member) bool { return other.Address == address }
-	if !slices.ContainsFunc(m.configured.Members, isThere) {
+	id := m.configuredAt(address)
+	if id == node.None {
 		return false
 	}
 	if hasDisk && len(m.disks) < movedMax {
 		if m.disks == nil {
-			m.disks = map[string]bool{}
+			m.disks = map[string]node.ID{}
 		}
-		m.disks[address] = true
+		m.disks[address] = id
 	}
 	return true
+}
+
+// configuredAt returns the member at an address of the configuration, or none. The caller holds mu.
+func (m *member) configuredAt(address string) node.ID {
+	for _, other := range m.configured.Members {
+		if other.Address == address {
+			return other.ID
+		}
+	}
+	return node.None
 }

@@ -30,8 +30,8 @@ type member struct {
 	moved map[node.ID]string
 	// claimed has the systems that members have proven with a [claim]. Guarded by mu.
 	claimed map[node.ID]string
-	// disks has the addresses at which a member has had a disk. Guarded by mu.
-	disks map[string]bool
+	// disks has the last member that has had a disk at each address. Guarded by mu.
+	disks map[string]node.ID
 }
 
 // movedMax limits the known addresses of members that are not in the configuration.
