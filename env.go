@@ -90,7 +90,9 @@ func OptionsFromEnv() (o Options, err error) {
 			err = o.setLimit(strings.TrimPrefix(name, prefix), value)
 		}
 		if err != nil {
-			err = cmp.Or(checkFileSyntax(value), err)
+			if name != prefix+"DIR" { // checkDir has the better remedy
+				err = cmp.Or(checkFileSyntax(value), err)
+			}
 			faults = append(faults, fmt.Errorf("%s=%s: %w", name, printable.Line(value), err))
 			err = nil
 		}

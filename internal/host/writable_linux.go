@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"example.com/raftactor/internal/host/rescue"
@@ -18,7 +19,8 @@ func (h *Host) CheckWritable() error {
 	}
 	// These are AT_FDCWD, R_OK|W_OK and AT_EACCESS, which package syscall does not export.
 	const workingDir, readAndWrite, effectiveUser = -100, 6, 0x200
-	for _, pattern := range []string{"", "snapshots", lockName, "*.wal", "*.end"} {
+	number := strings.Repeat("[0-9a-f]", 16)
+	for _, pattern := range []string{"", "snapshots", lockName, number + ".wal", number + ".end"} {
 		paths, _ := filepath.Glob(filepath.Join(rescue.Escape(h.dir()), pattern)) // it is valid
 		for _, path := range paths {
 			err := syscall.Faccessat(workingDir, path, readAndWrite, effectiveUser)

@@ -30,8 +30,9 @@ func (e *ambiguityError) Error() string {
 // everyGroup is the name with which checkUnambiguous checks all groups.
 const everyGroup = ""
 
-// checkUnambiguous returns an error if two processes in --at list a group with different ids. It
-// also fails if all are silent, so that the command does not wait for them a second time.
+// checkUnambiguous returns an error if two processes in --at list a group with different ids, and
+// neither member is superseded. It also fails if all are silent, so that the command does not wait
+// for them a second time.
 func (p *processes) checkUnambiguous(name string) error {
 	if len(p.At) == 1 {
 		return nil
@@ -45,18 +46,41 @@ func (p *processes) checkUnambiguous(name string) error {
 		return err
 	}
 	for _, listed := range slices.Sorted(maps.Keys(found)) {
-		if name != everyGroup && name != listed {
-			continue
-		}
-		lacksID := func(address string) bool { return p.idAt(address, listed) == 0 }
-		at := slices.DeleteFunc(found[listed], lacksID)
-		for _, address := range at {
-			if p.idAt(address, listed) != p.idAt(at[0], listed) {
-				return &ambiguityError{listed, at[0], address}
+		if (name == everyGroup || name == listed) && p.compareIDs(listed, found[listed]) != nil {
+			at, _ := p.rivals(listed)
+			if err := p.compareIDs(listed, at); err != nil {
+				return err
 			}
 		}
 	}
 	return nil
+}
+
+// compareIDs returns an error if two of some processes list a group with different ids.
+func (p *processes) compareIDs(name string, at []string) error {
+	at = slices.DeleteFunc(slices.Clone(at), func(a string) bool { return p.idAt(a, name) == 0 })
+	for _, address := range at {
+		if p.idAt(address, name) != p.idAt(at[0], name) {
+			return &ambiguityError{name, at[0], address}
+		}
+	}
+	return nil
+}
+
+// rivals returns the addresses in --at without those whose member of a group is superseded, and
+// whether one of the others knows a leader.
+func (p *processes) rivals(name string) (at []string, hasLeader bool) {
+	at = slices.DeleteFunc(slices.Clone(p.At), func(a string) bool { return p.idAt(a, name) == 0 })
+	c, release := p.client(name, at)
+	defer release()
+	for _, r := range c.survey().Each(c.ctx, group.MembersAt(name, at...)) {
+		if raftstatus.Has(r.Status, raft.Problem_SUPERSEDED) {
+			at = slices.DeleteFunc(at, func(a string) bool { return a == r.Member.Address })
+		} else {
+			hasLeader = hasLeader || r.Status.GetLeader() != 0
+		}
+	}
+	return at, hasLeader
 }
 
 // idAt returns the id with which a process has listed a group, or zero.
@@ -69,25 +93,15 @@ func (p *processes) idAt(address, name string) uint64 {
 }
 
 // checkForcedDeletion is checkUnambiguous for the command that clears away what is left over. It
-// fails only if that might hit a group with a leader in the place of one that is not superseded.
+// fails only if that might hit a group with a leader in the place of another.
 func (p *processes) checkForcedDeletion(name string) error {
 	err := p.checkUnambiguous(name)
-	if _, isAmbiguous := errors.AsType[*ambiguityError](err); !isAmbiguous {
-		return err
-	}
-	c, release := p.client(name, p.At)
-	defer release()
-	ids, hasLeader := map[uint64]bool{}, false
-	for _, r := range c.survey().Each(c.ctx, group.MembersAt(name, p.At...)) {
-		id := p.idAt(r.Member.Address, name)
-		if id != 0 && !raftstatus.Has(r.Status, raft.Problem_SUPERSEDED) {
-			ids[id], hasLeader = true, hasLeader || r.Status.GetLeader() != 0
+	if _, isAmbiguous := errors.AsType[*ambiguityError](err); isAmbiguous {
+		if _, hasLeader := p.rivals(name); !hasLeader {
+			return nil
 		}
 	}
-	if hasLeader && len(ids) > 1 {
-		return err
-	}
-	return nil
+	return err
 }
 
 // change is use for a command that changes the group.

@@ -26,6 +26,8 @@ type pendingBackup struct {
 	// list.Groups and backups have one item for each of groups, in the same order.
 	list    *contents
 	backups []copied
+	// doubtful has the processes that are left out, but may belong to the cluster.
+	doubtful []string
 }
 
 // backUpAll makes a directory with a backup of each group, and a list of its contents. It gets its
@@ -83,7 +85,7 @@ func (p *processes) beginBackup(name string, groups []surveyed) (*pendingBackup,
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
 	backups := make([]copied, len(groups))
-	return &pendingBackup{dir: dir, groups: groups, list: list, backups: backups}, nil
+	return &pendingBackup{dir, groups, list, backups, p.doubtful(groups)}, nil
 }
 
 // fill backs up the groups, and completes the list. It removes the directory if ctx ends or all
@@ -126,6 +128,10 @@ func (b *pendingBackup) checkComplete(failures int, misfit error) error {
 	case len(b.list.Unreached) > 0:
 		return fmt.Errorf("the backup lacks the groups at %s: start the process, or take it out "+
 			"of --at; %s has the others", strings.Join(b.list.Unreached, ", "), b.dir)
+	case len(b.doubtful) > 0:
+		return fmt.Errorf("the backup lacks the groups at %s: if that process belongs to the "+
+			"cluster, add it to --at, and otherwise name a forwarded port for each member; %s has "+
+			"the others", strings.Join(b.doubtful, ", "), b.dir)
 	case misfit != nil:
 		return fmt.Errorf("%w; %s has the backups", misfit, b.dir)
 	}

@@ -214,3 +214,44 @@ func TestTheOldHostOfAMovedMemberIsNotTakenForIt(t *testing.T) {
 		}
 	})
 }
+
+func TestARemovalIgnoresNamesakesWithoutAMemberAtTheAddress(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) { o.Insecure = true })
+		var at []string
+		for _, h := range hosts[:2] {
+			h.openAlone("outbox")
+			at = append(at, h.options.Address)
+		}
+		hosts[2].stop()
+		timed(t, exitOK, "is removed from 3 groups", "process", "remove", hosts[2].options.Address,
+			"--insecure", "--at", strings.Join(at, ","))
+	})
+}
+
+func TestABackupFailsIfItLeavesOutAProcessThatMayBelongToTheCluster(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) { o.Insecure = true })
+		late := hosts[2]
+		late.stop()
+		late.start()
+		late.openAlone("tenant")
+		backUp := func(code int, want, at string) {
+			t.Helper()
+			dir := filepath.Join(t.TempDir(), "monday")
+			timed(t, code, want, "backup", "--all", dir, "--insecure", "--at", at)
+		}
+		backUp(exitFailed, "add it to --at", hosts[0].options.Address)
+		backUp(exitOK, "4 groups", hosts[0].options.Address+","+late.options.Address)
+	})
+}
+
+// openAlone opens a group whose only member is in this process.
+func (h *tenantHost) openAlone(name string) {
+	o := raftactor.Options{Address: h.options.Address, Insecure: true}
+	v, err := raftactor.Open(h.system, name, o, func(*int, int) (int, error) { return 0, nil })
+	must(h.t, err)
+	h.values[name] = v
+	_, err = v.Propose(withDeadline(h.t), 1)
+	must(h.t, err)
+}

@@ -33,6 +33,9 @@ func TestDrainFailsIfTheDirectoryHasBecomeUnwritable(t *testing.T) {
 		undo := makeReadOnly(t, filepath.Join(o.Dir, "snapshots"))
 		timed(t, exitFailed, "would not start again: it cannot write "+o.Dir, drain...)
 		undo()
+		own := filepath.Join(o.Dir, "export.wal")
+		must(t, os.Mkdir(own, 0o700))
+		defer makeReadOnly(t, own)()
 		timed(t, exitOK, "leads no group", drain...)
 	})
 }

@@ -3,6 +3,7 @@ package raftctl
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"example.com/raftactor/raftpb"
@@ -45,4 +46,19 @@ func (p *processes) excludeStrangers(groups []surveyed) {
 			p.strangers[address] = fmt.Errorf("listing the groups at %s: %w", address, errStranger)
 		}
 	}
+}
+
+// doubtful returns the excluded processes that may belong to the cluster all the same. Only a group
+// of a known name and with another id shows that a process does not.
+func (p *processes) doubtful(groups []surveyed) []string {
+	p.mu.Lock()
+	excluded, listings := slices.Sorted(maps.Keys(p.strangers)), maps.Clone(p.listings)
+	p.mu.Unlock()
+	return slices.DeleteFunc(excluded, func(address string) bool {
+		list, _ := listings[address]()
+		return slices.ContainsFunc(groups, func(g surveyed) bool {
+			k, isListed := slices.BinarySearch(list.GetNames(), g.name)
+			return isListed && list.Groups[k].GroupId != 0
+		})
+	})
 }

@@ -83,7 +83,7 @@ func TestASuccessorStopsTheOldGroupOnlyInThePlaceOfAMember(t *testing.T) {
 	}
 }
 
-func TestAForcedDeletionAllowsASupersededMemberAmongTheAddresses(t *testing.T) {
+func TestChangesAllowASupersededMemberAmongTheAddresses(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		members, options := openGroup(t)
 		propose(t, members[1], "a")
@@ -94,7 +94,8 @@ func TestAForcedDeletionAllowsASupersededMemberAmongTheAddresses(t *testing.T) {
 		propose(t, openList(t, options(1)), "b")
 		awaitSuperseded(t, members[2])
 		args := []string{"groups", "delete", "--group", "list", "--yes", "--insecure", "--at"}
-		timed(t, exitFailed, "different groups", append(args, stale+","+home)...)
+		timed(t, exitOK, "", "members", "add", "4", freeAddress(t), "--group", "list", "--insecure",
+			"--at", stale+","+home)
 		timed(t, exitOK, "is deleted", append(args, stale+","+home, "--force")...)
 		awaitSuperseded(t, members[2])
 		timed(t, exitOK, "is deleted", append(args, stale, "--force")...)

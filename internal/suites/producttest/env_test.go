@@ -129,6 +129,10 @@ func TestACommentThatLooksLikeANumberLeadsToNoEmptyDir(t *testing.T) {
 			t.Errorf("%s: got %q, %v, want valid: %t", value, got.Dir, err, isValid)
 		}
 	}
+	t.Setenv("RAFTACTOR_DIR", "data #2")
+	if _, err := raftactor.OptionsFromEnv(); !strings.Contains(fmt.Sprint(err), "quote the name") {
+		t.Errorf("got %v, want the remedy for a deliberate name", err)
+	}
 }
 
 func TestAHugeCommandBytesMaxCarriesLargeCommands(t *testing.T) {
