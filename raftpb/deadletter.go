@@ -26,3 +26,6 @@ func (*GetStatus) IgnoreDeadLetterLogging() {}
 
 // IgnoreDeadLetterLogging keeps late replies out of Proto.Actor's logs.
 func (*Status) IgnoreDeadLetterLogging() {}
+
+// IgnoreDeadLetterLogging keeps late replies out of Proto.Actor's logs.
+func (*Deletion) IgnoreDeadLetterLogging() {}

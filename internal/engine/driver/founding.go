@@ -23,10 +23,18 @@ type founding struct {
 	isContacted bool
 }
 
+// Founders have startTimeouts election timeouts to find each other. With Join, they first listen
+// for an existing group during listenTimeouts.
+const startTimeouts, listenTimeouts = 2, 4
+
 // tick reports missing founders whenever they change.
 func (f *founding) tick() {
-	if f.clock < int64(2*f.cfg.Ticks(f.cfg.ElectionTimeout)) {
-		return // the other founders may just be starting
+	timeouts := startTimeouts
+	if f.keeper != nil && f.keeper.DelaysFounding(true) && !f.hearsExistingGroup() {
+		timeouts += listenTimeouts
+	}
+	if f.clock < int64(timeouts*f.cfg.Ticks(f.cfg.ElectionTimeout)) {
+		return
 	}
 	missing := f.node.AppendMissingFounders(nil)
 	hasData := f.storage.Log().LastIndex() > 1
@@ -92,7 +100,7 @@ func memberNames(c config.Config, ids []node.ID) string {
 // isDelayed reports whether an empty founder does not campaign yet. Members of an existing group
 // campaign at least twice in four election timeouts, so they contact it.
 func (f *founding) isDelayed() bool {
-	isEarly := f.clock < int64(4*f.cfg.Ticks(f.cfg.ElectionTimeout))
+	isEarly := f.clock < int64(listenTimeouts*f.cfg.Ticks(f.cfg.ElectionTimeout))
 	return !f.hasData && f.keeper != nil && f.keeper.DelaysFounding(isEarly) &&
 		f.node.Status().LastIndex == 1
 }

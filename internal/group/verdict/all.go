@@ -42,7 +42,7 @@ func OfAll(groups []Verdict) Verdict {
 	}
 	part := fmt.Sprintf("%s of %s groups", number(len(peers)), number(len(groups)))
 	all := fmt.Sprintf("All %s groups work", number(len(groups)))
-	atRisk := number(withoutSpare(peers))
+	atRisk := number(withoutSpare(groups))
 	switch {
 	case len(groups) == 1:
 		v.Title, v.Reason = worst.Title, worst.Reason
@@ -52,7 +52,7 @@ func OfAll(groups []Verdict) Verdict {
 		v.Title = part + " do not work."
 	case !worst.Works:
 		v.Title = part + " may not work."
-	case withoutSpare(peers) == len(groups):
+	case withoutSpare(groups) == len(groups):
 		v.Title = fmt.Sprintf("%s, %s", all, tolerance(0, worst.Level == warning))
 	case worst.spare == 0 && worst.Level == warning:
 		v.Title = fmt.Sprintf("%s, but %s may lose no more members.", all, atRisk)

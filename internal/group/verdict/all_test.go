@@ -43,6 +43,8 @@ func TestOneVerdictForAllGroups(t *testing.T) {
 		"warning: All 2 groups work, but may lose no more members. In each of these 2: 3 is " +
 			"silent.": {atRisk, atRisk},
 
+		"warning: All 2 groups work, but may lose no more members. 3 is silent.": {alone, atRisk},
+
 		"warning: 1 of 2 groups may not work. No answer. 2 leads.": {atRisk, unclear},
 
 		"bad: 1 of 2 groups does not work. No leader.": {unclear, down},

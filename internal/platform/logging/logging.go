@@ -26,7 +26,10 @@ type loggerName string
 // Accept implements [hclog.SinkAdapter].
 func (s slogSink[Name]) Accept(name string, level hclog.Level, message string, args ...any) {
 	to := slog.Level(4 * (level - hclog.Info)) // slog's levels are 4 apart, and Info is 0
-	s.logger.Log(context.Background(), to, message, append([]any{"logger", Name(name)}, args...)...)
+	if name != "" {
+		args = append([]any{"logger", Name(name)}, args...)
+	}
+	s.logger.Log(context.Background(), to, message, args...)
 }
 
 // NewHandler returns a slog.Handler that logs to an hclog.Logger.

@@ -14,6 +14,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/simtest"
 	"example.com/raftactor/persist"
 )
 
@@ -262,6 +263,26 @@ func TestProposeNamesTheFoundersThatANewGroupWaitsFor(t *testing.T) {
 			if time.Since(start) > hangTimeout {
 				t.Fatalf("got %v, want ErrNotApplied with %q", err, want)
 			}
+		}
+	})
+}
+
+func TestFoundersWithJoinDoNotWarnOfEachOther(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		var logs warningLog
+		var v *sumValue
+		p := w.Processes(3)
+		opened := make(chan *sumValue)
+		for _, one := range p {
+			one.Options.Join, one.Options.Logger = p[0].Address+","+p[1].Address, logs.logger()
+			go func() { opened <- openSumIn(t, one, addUp) }()
+		}
+		for range p {
+			v = <-opened
+		}
+		add(t, v, 1)
+		if logs.has("waiting for founders") {
+			t.Errorf("got the log %s", logs.String())
 		}
 	})
 }
