@@ -81,7 +81,8 @@ func (h *handle) Snapshot(ctx context.Context) error {
 // Backup writes a copy of the group's state, with all commands that were acknowledged before. The
 // group continues meanwhile. "raftctl restore" founds a new group from the copy. If the member in
 // this process is not ready, is late or has no room, the copy comes from the soundest member. It
-// is compressed if that member and this process have Options.Compress.
+// is compressed if that member and this process have Options.Compress. With TLS, a client needs a
+// member's certificate.
 func (h *handle) Backup(ctx context.Context, w io.Writer) error {
 	return h.group.Backup(ctx, w)
 }

@@ -166,7 +166,8 @@ func (p *program) openLocal(
 // one of its members, or of several, separated by commas. The client finds the others. Read and
 // Watch fetch the whole state, and a [Query] only its answer. Of the options, only TLS, Insecure,
 // Version, Codec, Strict, TimeZones, Remote, PeerTimeout, QueueBytesMax, InFlightMax,
-// InFlightBytesMax, OrderPerActor, Limits and Logger apply, and this process needs no port.
+// InFlightBytesMax, NoPacing, OrderPerActor, Compress, Limits and Logger apply, and this process
+// needs no port.
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
@@ -185,7 +186,7 @@ func (p *program) connect(
 		o.Address != "" || o.Listen != "" || o.Learner {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
 			"Insecure, Version, Codec, Strict, TimeZones, Remote, PeerTimeout, QueueBytesMax, "+
-			"InFlightMax, InFlightBytesMax, OrderPerActor, Limits and Logger"))
+			"InFlightMax, InFlightBytesMax, NoPacing, OrderPerActor, Compress, Limits and Logger"))
 	}
 	var h *host.Host
 	if err == nil {

@@ -43,8 +43,8 @@ type Options struct {
 	// new member becomes a voter when it has caught up, and the group has fewer than five. With
 	// Founders, only the other processes join. Use the same options at every start.
 	Join string
-	// Import gives a new group existing data to begin with. Set it on all founders: the one with the
-	// lowest ID imports the data, once. See [NewImport].
+	// Import gives a new group existing data to begin with. Set it on all founders: the one with
+	// the lowest ID imports the data, once. See [NewImport].
 	Import *Import
 	// Learner keeps the member from voting. It receives all commands.
 	Learner bool
@@ -88,6 +88,10 @@ type Options struct {
 	// Codec encodes the state, the commands and their results. It is the same on all members.
 	// Default: protobuf for protobuf messages, and JSON for everything else.
 	Codec Codec
+	// DeterministicCodec promises that Codec gives equal states equal bytes in every process.
+	// Members then compare these bytes, and one whose state differs from the majority's stops
+	// serving.
+	DeterministicCodec bool
 	// Strict turns these warnings into errors: a command that its MarshalJSON or MarshalText
 	// changes is rejected, a snapshot fails if the methods of a type would restore another state, a
 	// member does not restore a snapshot of which UnmarshalJSON drops a part, and Open refuses a
@@ -110,6 +114,9 @@ type Options struct {
 	// that have no result yet: see [raft.ClientConfig]. Defaults 4,096 and 64 MiB. Further commands
 	// of Ask wait, up to InFlightBytesMax again. If InFlightMax is set, they fail at once instead.
 	InFlightMax, InFlightBytesMax int
+	// NoPacing sends the commands of Ask and Submit even if they may not finish in time: see
+	// [raft.ClientConfig].
+	NoPacing bool
 	// HistoryBytes is the size of the latest commands and results that the member of a value keeps
 	// in memory for [Value.SubscribeAfter], with 128 bytes more for each. Set it on all members:
 	// clients then subscribe without a copy of the state. A client ignores it. Default: a member

@@ -57,7 +57,9 @@ func (o Options) members() (members []raft.Member, err error) {
 }
 
 func (o Options) inFlight() group.InFlight {
-	return group.InFlight{CountMax: o.InFlightMax, BytesMax: o.InFlightBytesMax}
+	return group.InFlight{
+		CountMax: o.InFlightMax, BytesMax: o.InFlightBytesMax, NoPacing: o.NoPacing,
+	}
 }
 
 func (o Options) checkInFlight() (err error) {

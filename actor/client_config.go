@@ -31,6 +31,11 @@ type ClientConfig struct {
 	// requests. Further ones wait. A larger one is sent alone. The commands of [Client.Ask] that
 	// wait may take as much memory again. Default 64 MiB.
 	InFlightBytesMax int
+	// NoPacing sends each command of [Client.Ask] and [Client.ProposeAsync] as soon as there is
+	// room. A burst can then use all of its time, but if that is too short, the commands in flight
+	// fail with [ErrUnknown]. By default, those that may be too late fail with [ErrOverloaded]
+	// instead.
+	NoPacing bool
 	// Logger gets the client's log records. Default: the actor system's logger.
 	Logger hclog.Logger
 
@@ -45,6 +50,7 @@ func (c ClientConfig) Validate() error {
 func (c ClientConfig) internal() client.Config {
 	return client.Config{
 		Members: c.Members, NoSession: c.NoSession, Term: c.Term, Version: c.Version,
-		InFlightMax: c.InFlightMax, InFlightBytesMax: c.InFlightBytesMax, Logger: c.Logger,
+		InFlightMax: c.InFlightMax, InFlightBytesMax: c.InFlightBytesMax, NoPacing: c.NoPacing,
+		Logger: c.Logger,
 	}
 }

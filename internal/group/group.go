@@ -35,7 +35,10 @@ type Config struct {
 }
 
 // InFlight has valid limits for [client.Config].
-type InFlight struct{ CountMax, BytesMax int }
+type InFlight struct {
+	CountMax, BytesMax int
+	NoPacing           bool
+}
 
 // A Group is the way to the members of a group. It has what an [Outsider] and a member in this
 // process do alike. All methods are safe for concurrent use.
@@ -103,6 +106,7 @@ func (g *Group) NewClient(members ...*actor.PID) *client.Client {
 	cfg := client.Config{
 		Members: members, Version: &g.cfg.Version, Logger: g.cfg.Logger,
 		InFlightMax: g.cfg.InFlight.CountMax, InFlightBytesMax: g.cfg.InFlight.BytesMax,
+		NoPacing: g.cfg.InFlight.NoPacing,
 	}
 	c, _ := client.NewWithConfig(g.system, cfg) // the configuration is valid
 	return c

@@ -127,7 +127,7 @@ func (m *Machine) replace(s any, o codec.Origin, at hooks.Position) {
 func (m *Machine) SetHooks(h *hooks.Machine) {
 	h.SlowQuerier, h.Pager, h.LocalReader, h.History = m, m, m, m
 	h.SplitResult = m.encoding.split
-	if m.encoding.own != nil { // equal states may have different bytes
+	if m.encoding.own != nil && !m.cfg.IsDeterministic { // equal states may have different bytes
 		h.HasOwnCodec, h.Hasher = true, nil
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"hash/crc64"
 	"io"
 
 	raft "example.com/raftactor/actor"
@@ -37,7 +38,8 @@ func (m *Machine) Snapshot() (raft.View, error) {
 	return verifiedView{captured}, err
 }
 
-// ViewOfNew returns the snapshot of a new state that fill has filled. The state of m stays as it is.
+// ViewOfNew returns the snapshot of a new state that fill has filled. The state of m stays as it
+// is.
 func (m *Machine) ViewOfNew(fill func(state any) error) (raft.View, error) {
 	filled := m.cfg.Program.NewState()
 	if err := fill(filled); err != nil {
@@ -91,12 +93,20 @@ func (m *Machine) Restore(r io.Reader) error {
 }
 
 // HashState implements [raft.StateHasher]. A state with its own Codec may have parts that differ
-// between members for good reasons, and its encoding need not be canonical.
+// between members for good reasons, so only its encoding counts, if that is deterministic.
 func (m *Machine) HashState() (sum func() (uint64, error)) {
 	sum = func() (uint64, error) { return 0, errors.ErrUnsupported }
-	if m.encoding.own == nil {
+	switch {
+	case m.encoding.own == nil:
 		_ = m.state.Freeze(func(s any, attach func(codec.Collection)) {
 			sum = codec.Hash(s, attach)
+		})
+	case m.cfg.IsDeterministic:
+		_ = m.state.Freeze(func(s any, _ func(codec.Collection)) {
+			data, err := m.encoding.own.Marshal(s)
+			sum = func() (uint64, error) {
+				return crc64.Checksum(data, crc64.MakeTable(crc64.ECMA)), err
+			}
 		})
 	}
 	return sum

@@ -34,6 +34,8 @@ type Config struct {
 	Codec    Codec
 	Zones    codec.Zones
 	IsStrict bool
+	// IsDeterministic: Codec gives equal states equal bytes.
+	IsDeterministic bool
 	// Version is that of the apply function.
 	Version uint32
 	// HasSkip reports that Options.Skip has an index that may be of this group.

@@ -40,6 +40,8 @@ type Client struct {
 	stream uint64
 	// queue has the ordered commands that are not in flight yet.
 	queue *askqueue.Queue
+	// isPaced: ordered commands wait for the group's pace (pace.go).
+	isPaced bool
 	// asks keeps the callbacks of Ask in order.
 	asks reenter.Order
 	// route is the member that gets the requests: the leader, if it is known. Nil if there are no
@@ -97,6 +99,7 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 		members:  cfg.Members,
 		version:  cfg.Version,
 		term:     cfg.Term,
+		isPaced:  !cfg.NoPacing,
 		stream:   cmp.Or(cfg.Seed, rand.Uint64()),
 		unusable: cfg.Validate(),
 		logger: async.NewLogger(logging.NamedHandler(cfg.Logger, system, "raft.client"), system,

@@ -23,6 +23,7 @@ type Config struct {
 	Version          *uint32
 	InFlightMax      int
 	InFlightBytesMax int
+	NoPacing         bool
 	Logger           hclog.Logger
 
 	// Only tests set the remaining fields.

@@ -31,7 +31,7 @@ func (f *inflightRequests) judge(o *clientRequest) verdict {
 		return sendNow
 	}
 	ahead, waited := f.sentCount(), o.waited()
-	if !isJudged(ahead, waited) {
+	if !f.client.isPaced || !isJudged(ahead, waited) {
 		return sendNow
 	}
 	deadline, hasDeadline := o.limit().Deadline()

@@ -238,6 +238,19 @@ func TestACodecWithOtherBytesTakesNoMemberOutOfService(t *testing.T) {
 	})
 }
 
+func TestADeterministicCodecLetsMembersOutvoteAWrongState(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		for _, one := range p {
+			one.Options.Codec, one.Options.DeterministicCodec = paddedCodec{}, true
+		}
+		values := openWithWrong(t, p, 2)
+		drift(t, values[0])
+		expectReads(t, 1, values[:2]...)
+		expectNoService(t, values[2])
+	})
+}
+
 type paddedCodec struct{ padding string }
 
 func (c paddedCodec) Marshal(v any) ([]byte, error) {

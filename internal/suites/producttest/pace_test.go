@@ -27,7 +27,8 @@ func doChore(done *int, c chore) (int, error) {
 	return *done, nil
 }
 
-// A choreGroup has three members, of which the first leads, and a client. One of them is the sender.
+// A choreGroup has three members, of which the first leads, and a client. One of them is the
+// sender.
 type choreGroup struct {
 	t              *testing.T
 	sender         *choreValue
@@ -114,6 +115,24 @@ func TestABurstWithinItsTimeoutSucceeds(t *testing.T) {
 			t.Errorf("got %+v, want %d applied", got, count)
 		}
 		g.expectDone(count)
+	})
+}
+
+func TestWithNoPacingABurstCanUseAllOfItsTime(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		v, err := raftactor.Open(w.System(), "chores", raftactor.Options{NoPacing: true}, doChore)
+		must(t, err)
+		defer v.Close(t.Context())
+		must(t, v.Read(patient(t), func(*int) {}))
+		ctx := timeout(t, time.Second)
+		var proposals []*raftactor.Proposal[int]
+		for range 195 {
+			proposals = append(proposals, v.Submit(ctx, 5*time.Millisecond))
+		}
+		for _, p := range proposals {
+			_, err := p.Result()
+			must(t, err)
+		}
 	})
 }
 
