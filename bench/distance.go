@@ -30,25 +30,14 @@ func asRoundTripBytes(bytesPerSecond float64) string {
 	return significant(bytesPerSecond*0.3/(1<<20)) + " MiB"
 }
 
-// windowRelease is release 0.4, whose link has a window of its own.
-const windowRelease = "3265f50"
-
 func distanceContenders() []contender {
-	return []contender{
-		distanceContender("plain-tcp", "", "-tcp"),
-		distanceContender("raftactor-0.4", windowRelease),
-		distanceContender("raftactor-now", ""),
-	}
+	return []contender{distanceContender("plain-tcp", "-tcp"), distanceContender("raftactor-link")}
 }
 
-// distanceContender runs routeprobe as built against a release, or against this tree.
-func distanceContender(name, release string, flags ...string) contender {
-	build := func(ctx context.Context, _ options, dir string) (program string, err error) {
-		if release == "" {
-			program, err = goBuild(ctx, "routeprobe", filepath.Join(dir, "routeprobe"))
-		} else {
-			program, err = buildAtRelease(ctx, release, "routeprobe", dir)
-		}
+// distanceContender runs routeprobe with some flags.
+func distanceContender(name string, flags ...string) contender {
+	build := func(ctx context.Context, _ options, dir string) (string, error) {
+		program, err := goBuild(ctx, "routeprobe", filepath.Join(dir, "routeprobe"))
 		if err != nil {
 			return "", err
 		}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -42,7 +41,7 @@ func (d *driver) build(ctx context.Context) {
 }
 
 // goBuild builds the package in source, unless program exists. It returns the absolute path.
-func goBuild(ctx context.Context, source, program string, flags ...string) (string, error) {
+func goBuild(ctx context.Context, source, program string) (string, error) {
 	program, err := filepath.Abs(program)
 	if err != nil {
 		return "", err
@@ -54,27 +53,8 @@ func goBuild(ctx context.Context, source, program string, flags ...string) (stri
 		return "", fmt.Errorf("run bench in its own directory: %w", err)
 	}
 	build := []string{"-C", source, "build", "-buildvcs=false", "-o", program}
-	_, err = output(exec.CommandContext(ctx, "go", append(build, flags...)...))
+	_, err = output(exec.CommandContext(ctx, "go", build...))
 	return program, err
-}
-
-// buildAtRelease builds a program of bench in a copy of a release, with the tag "released".
-func buildAtRelease(ctx context.Context, commit, name, dir string) (string, error) {
-	archive, err := output(exec.CommandContext(ctx, "git", "-C", "..", "archive", commit))
-	if err != nil {
-		return "", absentError("git does not find that commit, so use a clone with the whole history")
-	}
-	release := filepath.Join(dir, name+"-at-"+commit)
-	source := filepath.Join(release, name)
-	if err := os.CopyFS(source, os.DirFS(name)); err != nil {
-		return "", fmt.Errorf("run bench in its own directory: %w", err)
-	}
-	extract := exec.CommandContext(ctx, "tar", "-x", "-f", "-", "-C", release)
-	extract.Stdin = bytes.NewReader(archive)
-	if _, err := output(extract); err != nil {
-		return "", err
-	}
-	return goBuild(ctx, source, filepath.Join(dir, name+"-released"), "-tags=released")
 }
 
 // output runs a command, and returns its standard output. An error has the end of its log.

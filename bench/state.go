@@ -27,20 +27,13 @@ var stateRows = []row{
 	{"connect ratio", "that time / the time with 100 keys", asRatio},
 }
 
-// firstRelease is the commit that the workload state compares with.
-const firstRelease = "22dacac"
-
 func stateContenders() []contender {
-	return []contender{
-		stateContender("go-map-"+firstRelease, "map", buildReleasedProbe),
-		stateContender("go-map", "map", buildProbe),
-		stateContender("raftactor.Map", "Map", buildProbe),
-	}
+	return []contender{stateContender("go-map", "map"), stateContender("raftactor.Map", "Map")}
 }
 
-func stateContender(name, state string, build builder) contender {
+func stateContender(name, state string) contender {
 	return contender{
-		name: name, kinds: []kind{inState}, build: build,
+		name: name, kinds: []kind{inState}, build: buildProbe,
 		measure: func(ctx context.Context, j job) (measurement, error) { return probe(ctx, j, state) },
 	}
 }
@@ -68,8 +61,4 @@ func probe(ctx context.Context, j job, state string) (measurement, error) {
 
 func buildProbe(ctx context.Context, _ options, dir string) (string, error) {
 	return goBuild(ctx, "stateprobe", filepath.Join(dir, "stateprobe"))
-}
-
-func buildReleasedProbe(ctx context.Context, _ options, dir string) (string, error) {
-	return buildAtRelease(ctx, firstRelease, "stateprobe", dir)
 }

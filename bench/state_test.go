@@ -56,13 +56,11 @@ func TestEachStoreHasAllRows(t *testing.T) {
 }
 
 func TestAContenderThatIsNotInstalledIsLeftOutWithTheRemedy(t *testing.T) {
-	t.Setenv("GIT_DIR", t.TempDir()) // has no history
-	all := measured(t, "-workloads state,kv -contenders go-map-22dacac,etcd -etcd ./absent")
+	all := measured(t, "-workloads kv -contenders etcd -etcd ./absent")
 	var page strings.Builder
 	renderMarkdown(&page, report{Series: all})
-	for _, want := range []string{"a clone with the whole history", "Install Debian's etcd-server"} {
-		if got := strings.Count(strings.ReplaceAll(page.String(), "\n", " "), want); got != 1 {
-			t.Errorf("got %q %d times, want once, in\n%s", want, got, &page)
-		}
+	const want = "Install Debian's etcd-server"
+	if got := strings.Count(strings.ReplaceAll(page.String(), "\n", " "), want); got != 1 {
+		t.Errorf("got %q %d times, want once, in\n%s", want, got, &page)
 	}
 }

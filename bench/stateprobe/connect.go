@@ -10,11 +10,7 @@ import (
 	"example.com/raftactor"
 )
 
-const (
-	smallKeys = 100
-	// wholeReadTime limits a read that fetches the whole state.
-	wholeReadTime = 5 * time.Second
-)
+const smallKeys = 100
 
 // measureConnect compares reads of one key through Connect with those in a group of 100 keys. The
 // two take turns. It is the last step, so its values end with the process.
@@ -44,10 +40,6 @@ func (p *probe[S]) measureConnect(ctx context.Context) error {
 		}
 		smallTimes = append(smallTimes, seconds)
 		seconds, err = p.timeRead(ctx, large, p.keys)
-		if err != nil && p.copies {
-			p.Missing["connect"], p.Missing["connect ratio"] = "fails", "fails"
-			return nil
-		}
 		if err != nil {
 			return fmt.Errorf("read one of %d keys: %w", p.keys, err)
 		}
@@ -59,11 +51,6 @@ func (p *probe[S]) measureConnect(ctx context.Context) error {
 }
 
 func (p *probe[S]) timeRead(ctx context.Context, v *value[S], keys int) (float64, error) {
-	if p.copies {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, wholeReadTime)
-		defer cancel()
-	}
 	begin := time.Now()
 	err := p.check(ctx, v, rand.N(keys))
 	return time.Since(begin).Seconds(), err

@@ -1,9 +1,7 @@
 // Command stateprobe measures one member with a large state, for the workload state of bench. It
 // writes its results to standard output as JSON.
 //
-// It is a program of its own, so that it has no other library in its memory, and so that it can be
-// built against the first release, with the tag "released". So all files but current.go use only
-// the API of that release.
+// It is a program of its own, so that it has no other library in its memory.
 package main
 
 import (
@@ -23,11 +21,9 @@ type settings struct {
 	restart      bool
 }
 
-// results has the figures by name, in seconds, bytes or as ratios, and the reasons for those that
-// are missing.
+// results has the figures by name, in seconds, bytes or as ratios.
 type results struct {
 	Figures map[string]float64 `json:"figures"`
-	Missing map[string]string  `json:"missing"`
 }
 
 func main() {
@@ -39,7 +35,7 @@ func main() {
 	flag.DurationVar(&s.duration, "duration", time.Second, "how long a rate is measured")
 	flag.BoolVar(&s.restart, "restart", false, "continue with the data of a run without this flag")
 	flag.Parse()
-	r := results{Figures: map[string]float64{}, Missing: map[string]string{}}
+	r := results{Figures: map[string]float64{}}
 	err := fmt.Errorf("unknown -state %q", *kind)
 	if measure, ok := subjects[*kind]; ok {
 		err = measure(s, r)

@@ -36,9 +36,6 @@ func (s subject[S]) measure(flags settings, r results) error {
 			return err
 		}
 	}
-	if p.restart {
-		return nil // a member of the first release may still be encoding for reads that have failed
-	}
 	return p.member.Close(ctx)
 }
 

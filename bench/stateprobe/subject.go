@@ -14,8 +14,6 @@ type subject[S any] struct {
 	get func(ctx context.Context, v *value[S], key string) (string, error)
 	// watchKey and watchPrefix call seen for each answer, until ctx is done.
 	watchKey, watchPrefix watch[S]
-	// copies is set if each watcher has a copy of the state.
-	copies bool
 }
 
 type (

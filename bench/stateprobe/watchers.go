@@ -33,12 +33,7 @@ func (p *probe[S]) measureWatchers(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		each := (liveBytes() - before) / float64(kind.count)
-		if p.copies { // each watcher is the same loop over the whole state
-			p.Figures["key watcher"], p.Figures["prefix watcher"] = each, each
-			return nil
-		}
-		p.Figures[kind.figure] = each
+		p.Figures[kind.figure] = (liveBytes() - before) / float64(kind.count)
 	}
 	return nil
 }
@@ -67,10 +62,6 @@ func (p *probe[S]) startWatchers(
 // measureIdleWatchers compares the rates of writes with and without watchers of other keys. They
 // take turns, because the speed of a machine varies.
 func (p *probe[S]) measureIdleWatchers(ctx context.Context) error {
-	if p.copies {
-		p.Missing["idle watchers"] = "too large"
-		return nil
-	}
 	const turns = 4
 	var with, without float64
 	for range turns {
