@@ -9,6 +9,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/node"
 )
 
 // The addresses in --at may lead to two groups of one name, and nothing shows which one the
@@ -30,9 +31,8 @@ func (e *ambiguityError) Error() string {
 // everyGroup is the name with which checkUnambiguous checks all groups.
 const everyGroup = ""
 
-// checkUnambiguous returns an error if two processes in --at list a group with different ids, and
-// neither member is superseded. It also fails if all are silent, so that the command does not wait
-// for them a second time.
+// checkUnambiguous returns an error if two processes in --at list a group with different ids. It
+// also fails if all are silent, so that the command does not wait for them a second time.
 func (p *processes) checkUnambiguous(name string) error {
 	if len(p.At) == 1 {
 		return nil
@@ -46,41 +46,18 @@ func (p *processes) checkUnambiguous(name string) error {
 		return err
 	}
 	for _, listed := range slices.Sorted(maps.Keys(found)) {
-		if (name == everyGroup || name == listed) && p.compareIDs(listed, found[listed]) != nil {
-			at, _ := p.rivals(listed)
-			if err := p.compareIDs(listed, at); err != nil {
-				return err
+		if name != everyGroup && name != listed {
+			continue
+		}
+		lacksID := func(address string) bool { return p.idAt(address, listed) == 0 }
+		at := slices.DeleteFunc(found[listed], lacksID)
+		for _, address := range at {
+			if p.idAt(address, listed) != p.idAt(at[0], listed) {
+				return &ambiguityError{listed, at[0], address}
 			}
 		}
 	}
 	return nil
-}
-
-// compareIDs returns an error if two of some processes list a group with different ids.
-func (p *processes) compareIDs(name string, at []string) error {
-	at = slices.DeleteFunc(slices.Clone(at), func(a string) bool { return p.idAt(a, name) == 0 })
-	for _, address := range at {
-		if p.idAt(address, name) != p.idAt(at[0], name) {
-			return &ambiguityError{name, at[0], address}
-		}
-	}
-	return nil
-}
-
-// rivals returns the addresses in --at without those whose member of a group is superseded, and
-// whether one of the others knows a leader.
-func (p *processes) rivals(name string) (at []string, hasLeader bool) {
-	at = slices.DeleteFunc(slices.Clone(p.At), func(a string) bool { return p.idAt(a, name) == 0 })
-	c, release := p.client(name, at)
-	defer release()
-	for _, r := range c.survey().Each(c.ctx, group.MembersAt(name, at...)) {
-		if raftstatus.Has(r.Status, raft.Problem_SUPERSEDED) {
-			at = slices.DeleteFunc(at, func(a string) bool { return a == r.Member.Address })
-		} else {
-			hasLeader = hasLeader || r.Status.GetLeader() != 0
-		}
-	}
-	return at, hasLeader
 }
 
 // idAt returns the id with which a process has listed a group, or zero.
@@ -92,22 +69,83 @@ func (p *processes) idAt(address, name string) uint64 {
 	return 0
 }
 
-// checkForcedDeletion is checkUnambiguous for the command that clears away what is left over. It
-// fails only if that might hit a group with a leader in the place of another.
+// ownStatuses returns the status of a group's member at each address in --at that has one.
+func (p *processes) ownStatuses(name string) map[string]*raft.Status {
+	at := slices.DeleteFunc(slices.Clone(p.At), func(a string) bool { return p.idAt(a, name) == 0 })
+	c, release := p.client(name, at)
+	defer release()
+	statuses := map[string]*raft.Status{}
+	for _, r := range c.survey().Each(c.ctx, group.MembersAt(name, at...)) {
+		statuses[r.Member.Address] = r.Status
+	}
+	return statuses
+}
+
+// chooseGroup is checkUnambiguous for a command that changes one group. It takes an address out of
+// --at if its member is superseded, and another address has the group that has taken its place.
+func (p *processes) chooseGroup(name string) error {
+	if err := p.checkUnambiguous(name); !isAmbiguity(err) {
+		return err
+	}
+	statuses, all := p.ownStatuses(name), p.At
+	p.At = slices.DeleteFunc(slices.Clone(all), func(address string) bool {
+		old := node.GroupID(p.idAt(address, name))
+		hasSuccessor := func(other string) bool {
+			id := node.GroupID(p.idAt(other, name))
+			return id == old.Successor(uint32(id>>32))
+		}
+		return raftstatus.Has(statuses[address], raft.Problem_SUPERSEDED) &&
+			slices.ContainsFunc(all, hasSuccessor)
+	})
+	return p.checkUnambiguous(name)
+}
+
+func isAmbiguity(err error) bool {
+	_, ok := errors.AsType[*ambiguityError](err)
+	return ok
+}
+
+// checkForcedDeletion is chooseGroup for the command that clears away what is left over. It accepts
+// two groups if neither has a leader.
 func (p *processes) checkForcedDeletion(name string) error {
-	err := p.checkUnambiguous(name)
-	if _, isAmbiguous := errors.AsType[*ambiguityError](err); isAmbiguous {
-		if _, hasLeader := p.rivals(name); !hasLeader {
-			return nil
+	err := p.chooseGroup(name)
+	if !isAmbiguity(err) {
+		return err
+	}
+	for _, s := range p.ownStatuses(name) {
+		if s.GetLeader() != 0 {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// checkRemoval is checkUnambiguous for the groups that a removal of a process may change. It allows
+// namesakes that all lack a member there, such as a group that each process has for itself.
+func (p *processes) checkRemoval(address string) error {
+	if err := p.checkUnambiguous(everyGroup); !isAmbiguity(err) {
+		return err
+	}
+	isThere := func(m *raft.MemberInfo) bool { return m.Address == address }
+	found, _ := p.groupsAt(p.At) // two processes have answered
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		err := p.checkUnambiguous(name)
+		if err == nil {
+			continue
+		}
+		for _, s := range p.ownStatuses(name) {
+			if s == nil || slices.ContainsFunc(s.Members, isThere) {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // change is use for a command that changes the group.
 func (c oneGroup) change(do func(*groupClient) error) error {
 	return c.connect(func(p *processes) error {
-		if err := p.checkUnambiguous(c.Group); err != nil {
+		if err := p.chooseGroup(c.Group); err != nil {
 			return err
 		}
 		client, release := p.client(c.Group, p.At)

@@ -89,7 +89,7 @@ func (*deleteCommand) Help() string {
 
 func (c *deleteCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
-		check := p.checkUnambiguous
+		check := p.chooseGroup
 		if c.Force {
 			check = p.checkForcedDeletion
 		}

@@ -66,7 +66,7 @@ type removeCommand struct {
 
 func (c *removeCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
-		if err := p.checkUnambiguous(c.Group); err != nil {
+		if err := p.chooseGroup(c.Group); err != nil {
 			return err
 		}
 		client, release := p.client(c.Group, p.At)

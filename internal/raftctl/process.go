@@ -142,6 +142,9 @@ type removeProcessCommand struct {
 
 func (c *removeProcessCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
+		if err := p.checkRemoval(c.Address); err != nil {
+			return err
+		}
 		groups, err := p.surveyWhile(out, surveyed.maySoonHaveLeader)
 		if err != nil {
 			return err
@@ -158,11 +161,6 @@ func (c *removeProcessCommand) Run(out *printer) error {
 			}
 			return isUnaffected
 		})
-		for _, g := range groups {
-			if err := p.checkUnambiguous(g.name); err != nil {
-				return err
-			}
-		}
 		if len(doubtful) > 0 {
 			out.note("%s is not in %s with a silent member, which may be that process at a former "+
 				"address: %s", c.Address, count(len(doubtful), "group"), firstNames(doubtful))

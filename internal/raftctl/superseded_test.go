@@ -94,8 +94,20 @@ func TestChangesAllowASupersededMemberAmongTheAddresses(t *testing.T) {
 		propose(t, openList(t, options(1)), "b")
 		awaitSuperseded(t, members[2])
 		args := []string{"groups", "delete", "--group", "list", "--yes", "--insecure", "--at"}
-		timed(t, exitOK, "", "members", "add", "4", freeAddress(t), "--group", "list", "--insecure",
-			"--at", stale+","+home)
+		other, _ := openGroup(t)
+		propose(t, other[1], "of another cluster")
+		for _, flag := range []string{"--yes", "--force"} {
+			at := stale + "," + other[1].PID().Address
+			timed(t, exitFailed, "different groups", append(args, at, flag)...)
+		}
+		atBoth := func(code int, want string, command ...string) {
+			t.Helper()
+			timed(t, code, want, append(command, "--insecure", "--at", stale+","+home)...)
+		}
+		added := freeAddress(t)
+		atBoth(exitOK, "member 1 has", "snapshot", "--group", "list")
+		atBoth(exitOK, "", "members", "add", "4", added, "--group", "list")
+		atBoth(exitFailed, "different groups", "process", "remove", added)
 		timed(t, exitOK, "is deleted", append(args, stale+","+home, "--force")...)
 		awaitSuperseded(t, members[2])
 		timed(t, exitOK, "is deleted", append(args, stale, "--force")...)
