@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/reenter"
 )
 
 // A gate stands between a grain's mailbox and its actor. It checks the lease before each message.
@@ -80,6 +81,14 @@ func (g *gate) InvokeUserMessage(message any) {
 	a.turnBegan.Store(int64(began))
 	g.invoker.InvokeUserMessage(message)
 	a.turnBegan.Store(0)
+}
+
+var _ reenter.Refuser = (*gate)(nil)
+
+// RefuseUserMessage implements [reenter.Refuser]. The caller turns to the next activation.
+func (g *gate) RefuseUserMessage(message any) {
+	g.backlog--
+	reject(g.activation.cluster.ActorSystem, g.ctx.Self(), message, g.activation.cause())
 }
 
 // checkUnqueued is receiver middleware for the messages that pass no mailbox: Proto.Actor delivers

@@ -2,6 +2,7 @@ package raftclustertest_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -110,5 +111,35 @@ func TestNoCallbackOfAValueStartsInAGrainWhoseLeaseHasEnded(t *testing.T) {
 			p.Cut()
 		}
 		time.Sleep(15 * time.Second)
+	})
+}
+
+func TestACallOfAPoisonedGrainReachesItsNextActivation(t *testing.T) {
+	t.Parallel()
+	program := besideAValue(nil, func(v *sum) actor.Actor {
+		return actor.ReceiveFunc(func(ctx actor.Context) {
+			switch m := ctx.Message().(type) {
+			case *wrapperspb.Int64Value:
+				ctx.Respond(ctx.Self())
+				time.Sleep(time.Second) // the pill and the next call arrive
+				v.Ask(ctx, m.Value, func(int64, error) {})
+			case *emptypb.Empty:
+				ctx.Respond(m)
+			}
+		})
+	})
+	raftactortest.Run(t, 1, program, func(t *testing.T, f *fleet) {
+		c := f.Process(1).App()
+		reply, err := c.Request("ann", "user", wrapperspb.Int64(1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		stopped := make(chan error)
+		go func() { stopped <- raftactor.Poison(t.Context(), c.ActorSystem, reply.(*actor.PID)) }()
+		time.Sleep(time.Millisecond)
+		_, err = c.Request("ann", "user", &emptypb.Empty{})
+		if err := errors.Join(err, <-stopped); err != nil {
+			t.Error(err)
+		}
 	})
 }

@@ -60,6 +60,12 @@ func (g *guard) InvokeSystemMessage(message any) {
 	g.MessageInvoker.InvokeSystemMessage(message)
 }
 
+// A Refuser is a mailbox's invoker that has a better end for a message than a dead letter.
+type Refuser interface {
+	// RefuseUserMessage takes the place of InvokeUserMessage if the actor must not get the message.
+	RefuseUserMessage(message any)
+}
+
 // InvokeUserMessage keeps the pill from the actor, and all messages after it.
 func (g *guard) InvokeUserMessage(message any) {
 	envelope, hasEnvelope := message.(*actor.MessageEnvelope)
@@ -68,7 +74,11 @@ func (g *guard) InvokeUserMessage(message any) {
 		g.isDraining = true
 		async.Post(i.system, envelope.Sender, &actor.Touched{Who: i.ctx.Self()})
 	case g.isDraining && !i.isStopping():
-		i.system.DeadLetter.SendUserMessage(i.ctx.Self(), message)
+		if r, ok := g.MessageInvoker.(Refuser); ok {
+			r.RefuseUserMessage(message)
+		} else {
+			i.system.DeadLetter.SendUserMessage(i.ctx.Self(), message)
+		}
 	default:
 		g.MessageInvoker.InvokeUserMessage(message)
 	}
