@@ -48,14 +48,16 @@ func (h *handle) Close(ctx context.Context) error {
 }
 
 // Shutdown is Close, with an error that matches [raft.ErrUnknown] if it has given commands up. It
-// also returns an error if a command has failed since Open, and no callback has got its error. Even
-// without a deadline, it keeps the commands that no caller awaits while the group applies them.
+// also returns an error if a command of Ask has failed since Open, and no callback has got the
+// error. Errors of the apply function and commands of a [Leadership] do not count. Even without a
+// deadline, it keeps the commands that no caller awaits while the group applies them.
 func (h *handle) Shutdown(ctx context.Context) error {
 	left := h.self.FinishCommands(ctx, askqueue.WhileProgress)
 	closeErr := h.self.Close(ctx)
 	lost := h.group.Client().Queue().Failures().Err()
 	if left > 0 {
-		lost = fmt.Errorf("%w: %d commands are unfinished", raft.ErrUnknown, left)
+		unfinished := fmt.Errorf("%w: %d commands are unfinished", raft.ErrUnknown, left)
+		lost = errors.Join(unfinished, lost)
 	}
 	if lost != nil {
 		lost = fmt.Errorf("raftactor: shutting %q down: %w", h.Name(), lost)

@@ -22,7 +22,7 @@ func TestEveryFieldOfAConfigReachesTheMember(t *testing.T) {
 func TestEveryFieldOfAConfigReachesTheClient(t *testing.T) {
 	cfg := ClientConfig{
 		Members: []*actor.PID{{Id: "member"}}, NoSession: true, Term: 1, Version: new(uint32(2)),
-		InFlightMax: 3, InFlightBytesMax: 4, Logger: hclog.NewNullLogger(),
+		InFlightMax: 3, InFlightBytesMax: 4, NoPacing: true, Logger: hclog.NewNullLogger(),
 	}
 	expectCopied(t, reflect.ValueOf(cfg), reflect.ValueOf(cfg.internal()))
 }

@@ -62,9 +62,13 @@ func (f *Fence) Ask(sender *actor.PID, c askqueue.Command) {
 
 func (f *Fence) reportFailure(_ raft.Result, err error) {
 	if err != nil {
-		f.member.Client().Queue().Failures().Report(err)
+		f.LogFailure(err)
 	}
 }
+
+// LogFailure takes an error that reaches no callback. That is no error of the member's shutdown:
+// each leadership ends with such commands, and the next one continues from the state.
+func (f *Fence) LogFailure(err error) { f.member.Client().Queue().Failures().Log(err) }
 
 // enter reports whether the leadership lasts. Then the caller must call leave.
 func (f *Fence) enter() bool {

@@ -45,7 +45,7 @@ func NewProposer(g *group.Group, askTimeout time.Duration) *Proposer {
 // the same subscriptions as those of p.
 func (p *Proposer) Fenced(f *member.Fence) *Proposer {
 	fenced := *p
-	fenced.route = f
+	fenced.route, fenced.asks.OnUnhandled = f, f.LogFailure
 	return &fenced
 }
 

@@ -38,24 +38,32 @@ type Failures struct {
 // Report records a failure, and does not block.
 func (f *Failures) Report(err error) {
 	f.mu.Lock()
-	defer f.mu.Unlock()
 	if f.total++; f.total == 1 {
 		f.earliest = err
 	}
+	f.mu.Unlock()
+	f.Log(err)
+}
+
+// Log is Report for a failure that Err leaves out.
+func (f *Failures) Log(err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	if f.count++; f.count == 1 {
 		f.first = err
 		time.AfterFunc(reportPause-min(reportPause, time.Since(f.loggedAt)), f.publish)
 	}
 }
 
-// Err returns an error about all failures so far, or nil.
+// Err returns an error about all reported failures, or nil. Their outcomes may differ, so it wraps
+// none of them.
 func (f *Failures) Err() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.total == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d commands have failed without a callback, the first with: %w", f.total,
+	return fmt.Errorf("%d commands have failed without a callback, the first with: %v", f.total,
 		f.earliest)
 }
 

@@ -2,8 +2,8 @@ package producttest
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -126,9 +126,25 @@ func TestShutdownReportsCommandsThatHaveFailedWithoutACallback(t *testing.T) {
 			p.Silence()
 			newProbe(p.System).do(func(ctx actor.Context) { v.Ask(ctx, numbered{}, nil) })
 			time.Sleep(pause)
-			if err := v.Shutdown(patient(t)); !errors.Is(err, context.DeadlineExceeded) {
+			if err := v.Shutdown(patient(t)); !strings.Contains(fmt.Sprint(err), "deadline") {
 				t.Errorf("got %v after %v, want the command's timeout", err, pause)
 			}
 		})
 	}
+}
+
+func TestTheEndOfALeadershipIsNoErrorOfShutdown(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		g := newListGroup(t, w, nil)
+		l := g.leadership()
+		must(t, g.values[0].TransferLeadership(patient(t), 2))
+		<-l.Context().Done()
+		newProbe(g.processes[0].System).do(func(ctx actor.Context) {
+			ctx.Stop(ctx.Self())
+			l.Ask(ctx, numbered{}, nil)
+			l.Ask(ctx, numbered{}, func(string, error) {})
+		})
+		time.Sleep(time.Minute)
+		must(t, g.values[0].Shutdown(patient(t)))
+	})
 }
