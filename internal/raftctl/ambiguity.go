@@ -9,7 +9,6 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/raftstatus"
-	"example.com/raftactor/node"
 )
 
 // The addresses in --at may lead to two groups of one name, and nothing shows which one the
@@ -82,20 +81,20 @@ func (p *processes) ownStatuses(name string) map[string]*raft.Status {
 }
 
 // chooseGroup is checkUnambiguous for a command that changes one group. It takes an address out of
-// --at if its member is superseded, and another address has the group that has taken its place.
+// --at if its member is superseded, and another group in --at runs in the place of a peer.
 func (p *processes) chooseGroup(name string) error {
 	if err := p.checkUnambiguous(name); !isAmbiguity(err) {
 		return err
 	}
-	statuses, all := p.ownStatuses(name), p.At
-	p.At = slices.DeleteFunc(slices.Clone(all), func(address string) bool {
-		old := node.GroupID(p.idAt(address, name))
-		hasSuccessor := func(other string) bool {
-			id := node.GroupID(p.idAt(other, name))
-			return id == old.Successor(uint32(id>>32))
+	statuses := p.ownStatuses(name)
+	p.At = slices.DeleteFunc(slices.Clone(p.At), func(address string) bool {
+		old := statuses[address]
+		isTaken := func(peer *raft.MemberInfo) bool {
+			id := statuses[peer.Address].GetGroupId()
+			return id != 0 && id != old.GroupId
 		}
-		return raftstatus.Has(statuses[address], raft.Problem_SUPERSEDED) &&
-			slices.ContainsFunc(all, hasSuccessor)
+		return raftstatus.Has(old, raft.Problem_SUPERSEDED) &&
+			slices.ContainsFunc(old.Members, isTaken)
 	})
 	return p.checkUnambiguous(name)
 }
