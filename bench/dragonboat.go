@@ -169,9 +169,21 @@ func (r *dragonboatReplica) lead(ctx context.Context) error {
 	}
 }
 
-// propose does what SyncPropose does, but needs no deadline in ctx. The
-// library has copied the command when Propose returns.
-func (r *dragonboatReplica) propose(ctx context.Context, command []byte) (err error) {
+// propose repeats a command that the library has dropped, as a follower does until it has heard of
+// its leader.
+func (r *dragonboatReplica) propose(ctx context.Context, command []byte) error {
+	err := r.proposeOnce(ctx, command)
+	for waited := time.Duration(0); errors.Is(err, dragonboat.ErrShardNotReady) &&
+		waited < dragonboatTimeout; waited += dragonboatTick {
+		time.Sleep(dragonboatTick)
+		err = r.proposeOnce(ctx, command)
+	}
+	return err
+}
+
+// proposeOnce does what SyncPropose does, but needs no deadline in ctx. The library has copied the
+// command when Propose returns.
+func (r *dragonboatReplica) proposeOnce(ctx context.Context, command []byte) (err error) {
 	if command, err = r.form.encode(command); err != nil {
 		return err
 	}
@@ -196,7 +208,7 @@ func (r *dragonboatReplica) write(ctx context.Context, command []byte) (uint64, 
 	case !known || leader != r.number:
 		return 0, errFollows
 	}
-	return term, r.propose(ctx, command)
+	return term, r.proposeOnce(ctx, command)
 }
 
 // read does what SyncRead does, but needs no deadline in ctx.
