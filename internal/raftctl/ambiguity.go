@@ -32,16 +32,18 @@ const everyGroup = ""
 
 // checkUnambiguous returns an error if two processes in --at list a group with different ids. It
 // also fails if all are silent, so that the command does not wait for them a second time.
-func (p *processes) checkUnambiguous(name string) error {
-	if len(p.At) == 1 {
+func (p *processes) checkUnambiguous(name string) error { return p.checkUnambiguousAt(name, p.At) }
+
+func (p *processes) checkUnambiguousAt(name string, addresses []string) error {
+	if len(addresses) == 1 {
 		return nil
 	}
-	found, err := p.groupsAt(p.At)
+	found, err := p.groupsAt(addresses)
 	hasAnswered := func(address string) bool {
 		_, err := p.list(address)
 		return !errors.Is(err, errSilent)
 	}
-	if !slices.ContainsFunc(p.At, hasAnswered) {
+	if !slices.ContainsFunc(addresses, hasAnswered) {
 		return err
 	}
 	for _, listed := range slices.Sorted(maps.Keys(found)) {
@@ -80,14 +82,14 @@ func (p *processes) ownStatuses(name string) map[string]*raft.Status {
 	return statuses
 }
 
-// chooseGroup is checkUnambiguous for a command that changes one group. It takes an address out of
-// --at if its member is superseded, and another group in --at runs in the place of a peer.
-func (p *processes) chooseGroup(name string) error {
+// chooseGroup is checkUnambiguous for a command that changes one group. It returns the addresses
+// in --at, without each superseded member in whose peer's place another group in --at runs.
+func (p *processes) chooseGroup(name string) (at []string, err error) {
 	if err := p.checkUnambiguous(name); !isAmbiguity(err) {
-		return err
+		return p.At, err
 	}
 	statuses := p.ownStatuses(name)
-	p.At = slices.DeleteFunc(slices.Clone(p.At), func(address string) bool {
+	at = slices.DeleteFunc(slices.Clone(p.At), func(address string) bool {
 		old := statuses[address]
 		isTaken := func(peer *raft.MemberInfo) bool {
 			id := statuses[peer.Address].GetGroupId()
@@ -96,7 +98,7 @@ func (p *processes) chooseGroup(name string) error {
 		return raftstatus.Has(old, raft.Problem_SUPERSEDED) &&
 			slices.ContainsFunc(old.Members, isTaken)
 	})
-	return p.checkUnambiguous(name)
+	return at, p.checkUnambiguousAt(name, at)
 }
 
 func isAmbiguity(err error) bool {
@@ -104,19 +106,18 @@ func isAmbiguity(err error) bool {
 	return ok
 }
 
-// checkForcedDeletion is chooseGroup for the command that clears away what is left over. It accepts
-// two groups if neither has a leader.
-func (p *processes) checkForcedDeletion(name string) error {
-	err := p.chooseGroup(name)
-	if !isAmbiguity(err) {
-		return err
+// chooseForcedDeletion is chooseGroup for the command that clears away what is left over. It
+// accepts two groups if neither has a leader.
+func (p *processes) chooseForcedDeletion(name string) (at []string, err error) {
+	if at, err = p.chooseGroup(name); !isAmbiguity(err) {
+		return at, err
 	}
 	for _, s := range p.ownStatuses(name) {
 		if s.GetLeader() != 0 {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return at, nil
 }
 
 // checkRemoval is checkUnambiguous for the groups that a removal of a process may change. It allows
@@ -144,10 +145,11 @@ func (p *processes) checkRemoval(address string) error {
 // change is use for a command that changes the group.
 func (c oneGroup) change(do func(*groupClient) error) error {
 	return c.connect(func(p *processes) error {
-		if err := p.chooseGroup(c.Group); err != nil {
+		at, err := p.chooseGroup(c.Group)
+		if err != nil {
 			return err
 		}
-		client, release := p.client(c.Group, p.At)
+		client, release := p.client(c.Group, at)
 		defer release()
 		return do(client)
 	})

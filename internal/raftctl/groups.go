@@ -89,16 +89,17 @@ func (*deleteCommand) Help() string {
 
 func (c *deleteCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
-		check := p.chooseGroup
+		choose := p.chooseGroup
 		if c.Force {
-			check = p.checkForcedDeletion
+			choose = p.chooseForcedDeletion
 		}
-		if err := check(c.Group); err != nil {
+		at, err := choose(c.Group)
+		if err != nil {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 		defer cancel()
-		member := p.connectTo(c.Group, p.At)
+		member := p.connectTo(c.Group, at)
 		defer member.Disconnect()
 		if !c.Yes {
 			return c.describe(ctx, out, member)

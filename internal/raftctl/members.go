@@ -66,22 +66,23 @@ type removeCommand struct {
 
 func (c *removeCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
-		if err := p.chooseGroup(c.Group); err != nil {
+		at, err := p.chooseGroup(c.Group)
+		if err != nil {
 			return err
 		}
-		client, release := p.client(c.Group, p.At)
+		client, release := p.client(c.Group, at)
 		defer release()
 		if c.Force {
 			return client.ForceRemoveMember(client.ctx, raft.ID(c.ID))
 		}
-		members := p.connectTo(c.Group, p.At)
+		members := p.connectTo(c.Group, at)
 		defer members.Disconnect()
 		// After its removal, the member at --at may stop. A silent member must not delay it.
 		var g *verdict.Group
 		var survey sync.WaitGroup
-		survey.Go(func() { g, _ = p.statuses(c.Group, p.At) })
+		survey.Go(func() { g, _ = p.statuses(c.Group, at) })
 		start := time.Now()
-		err := members.Remove(client.ctx, c.ID)
+		err = members.Remove(client.ctx, c.ID)
 		took := time.Since(start)
 		survey.Wait()
 		isRemoved := func(m *raft.MemberInfo) bool { return m.Id == c.ID }
