@@ -72,7 +72,8 @@ func TestMembersOfTwoReleasesShareAGroupWithCompression(t *testing.T) {
 // compressAndGoBack gives each member a compressed snapshot before the block of the drill.
 func compressAndGoBack(d *drill) {
 	d.whileUpgraded("upgrade", func() {
-		d.shell("echo " + compress + " >>env && for h in db1 db2 db3; do scp env $h:/etc/app/; done")
+		d.shell("echo " + compress + " >>env && " +
+			"for h in db1 db2 db3; do scp env $h:/etc/app/; done")
 		d.Site.Run("restart")
 		for _, host := range d.Running() {
 			at := " --at " + host + ":7001"
