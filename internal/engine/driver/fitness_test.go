@@ -1,8 +1,12 @@
 package driver
 
 import (
+	"bytes"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
@@ -29,6 +33,32 @@ func TestALeaderWhoseMachineHangsHandsOver(t *testing.T) {
 	f.Pass(int(5 * time.Second / actortest.Step))
 	if got := f.Status(leader).UnfitReason; got != "" {
 		t.Errorf("got the cause %q, want none", got)
+	}
+}
+
+func TestALeaderWarnsOfItsMachinesStallsOnceAMinute(t *testing.T) {
+	var out bytes.Buffer
+	f := actortest.NewFixture(t, 1)
+	logTo(f, &out, hclog.Warn)
+	f.SpawnFounders()
+	leader := f.Elect()
+	for k, c := range []struct {
+		pause    time.Duration
+		warnings int
+	}{{0, 1}, {10 * time.Second, 1}, {time.Minute, 2}} {
+		for range c.pause / time.Second {
+			f.Apply(leader, "a")
+			f.Pass(int(time.Second / actortest.Step))
+		}
+		f.Hold(leader, "/applier")
+		f.Propose(leader, "b")
+		f.Until("the machine is stalled", func() bool {
+			return f.Status(leader).UnfitReason == causeMachineStalled
+		})
+		clear(f.Held)
+		if got := strings.Count(out.String(), "machine stalled"); got != c.warnings {
+			t.Errorf("stall %d: got %d warnings, want %d", k+1, got, c.warnings)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package logging
 import (
 	"bufio"
 	"io"
+	"log/slog"
 	"strings"
 	"testing"
 
@@ -42,5 +43,17 @@ func TestTheSinksOfALoggerGetAllLevels(t *testing.T) {
 	})
 	if got, want := out.String(), "[DEBUG] part: detail: logger=own\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestOnlyANamedLoggerPassesItsNameToTheActorSystem(t *testing.T) {
+	var out strings.Builder
+	logger := newHCLogger(slogSink[string]{slog.New(slog.NewTextHandler(&out, nil))})
+	logger.Info("first")
+	logger.Named("part").Info("second")
+	for _, want := range []string{"msg=first\n", "msg=second logger=part\n"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%q is missing in:\n%s", want, out.String())
+		}
 	}
 }
