@@ -123,7 +123,8 @@ func (f *fleet) restart(k int) {
 	f.settle()
 }
 
-// settle waits until all processes lead partitions, and have equally many copies.
+// settle waits until the leaders are spread, and all processes have equally many copies. The
+// cluster's own group has a leader, too, so with under five partitions a process may lead none.
 func (f *fleet) settle() {
 	await("the copies", func() bool {
 		s, copies, leaders := f.provider.Status(context.Background()), f.copies(), map[string]bool{}
@@ -135,7 +136,7 @@ func (f *fleet) settle() {
 		isMoving := func(k raftcluster.KindStatus) bool { return k.Moving > 0 }
 		return len(s.Problems) == 0 && !slices.ContainsFunc(s.Kinds, isMoving) &&
 			len(copies) == len(f.processes) && slices.Max(copies)-slices.Min(copies) <= 1 &&
-			len(leaders) >= min(3, len(s.Partitions))
+			len(leaders) >= min(3, (len(s.Partitions)+1)/2)
 	})
 }
 
