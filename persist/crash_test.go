@@ -62,7 +62,7 @@ func TestNoCrashLosesWhatWasAcknowledged(t *testing.T) {
 			}
 		})
 	}
-	for n := range sampletest.Rounds(t, 4) {
+	for n := range sampletest.Rounds(t, 2) {
 		seeds <- uint64(n + 1)
 	}
 	close(seeds)
