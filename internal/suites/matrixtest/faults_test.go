@@ -37,6 +37,8 @@ type limits struct {
 	leaders int
 	// perTerm is what each term after the first adds to the gap, if votes wait for slow disks.
 	perTerm time.Duration
+	// overhang, if set, limits the time by which the slowest command exceeds the gap.
+	overhang time.Duration
 }
 
 var (
@@ -44,6 +46,8 @@ var (
 	unnoticed = limits{gap: 300 * ms, latency: 10 * ms, leaders: 1}
 	// failover: commands wait for one detection and one election, which may need further attempts.
 	failover = limits{gap: simtest.FailoverTime(4), latency: 400 * ms, leaders: 3}
+	// handover: also, the commands that wait at the former leader soon go to the new one.
+	handover = limits{gap: failover.gap, latency: 400 * ms, leaders: 3, overhang: 1500 * ms}
 )
 
 // oneFault has the ordinary conditions.
@@ -72,7 +76,7 @@ var oneFault = []row{
 
 	{
 		name: "the leader's apply function hangs", priorities: three, cause: slowApply(0, forever),
-		limits: failover,
+		limits: handover,
 	},
 	{
 		name: "the leader applies in 1.5 s", priorities: preferred, cause: slowApply(0, 1500*ms),
@@ -185,7 +189,7 @@ var besideAStop = []row{
 	},
 	{
 		name: "a follower is killed, the leader's apply function hangs", priorities: three,
-		cause: inTurn(kill(1), slowApply(0, forever)), limits: failover,
+		cause: inTurn(kill(1), slowApply(0, forever)), limits: handover,
 	},
 	{
 		name:       "a follower is killed, the leader's apply function stalls every 3 s, third site",

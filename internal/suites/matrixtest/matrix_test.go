@@ -37,6 +37,8 @@ type outcome struct {
 	gap, latency      time.Duration
 	failed, elections float64
 	leaders           int
+	// slowest is the longest latency of a command that has succeeded.
+	slowest time.Duration
 }
 
 func TestFaultMatrix(t *testing.T) {
@@ -111,7 +113,7 @@ func (g *group) measure(length time.Duration) (got outcome) {
 			got.failed, got.latency = got.failed+1, got.latency+patience
 			continue
 		}
-		got.latency += c.end - c.begin
+		got.latency, got.slowest = got.latency+c.end-c.begin, max(got.slowest, c.end-c.begin)
 		results = append(results, min(c.end, length))
 	}
 	got.latency /= time.Duration(len(calls))
@@ -145,6 +147,9 @@ func (l limits) check(t *testing.T, got outcome) {
 	}
 	if splits := int(got.elections) - got.leaders; splits > 0 && l.gap >= failover.gap {
 		l.gap = max(l.gap, simtest.FailoverTime(min(1+splits, usualTermsMax)))
+	}
+	if l.overhang > 0 && got.slowest > got.gap+l.overhang {
+		t.Errorf("a command has taken %v, although the gap was only %v", got.slowest, got.gap)
 	}
 	if got.gap > l.gap || got.latency > l.latency || got.leaders > l.leaders ||
 		got.failed > 0 && !mayFail {
