@@ -17,13 +17,14 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A farMember stands for a member in another system. The test answers its requests for a status.
+// A farMember stands for a member in another system. It opens sessions, and only counts queries and
+// commands. The test answers its requests for a status.
 type farMember struct {
 	pid *actor.PID
 
-	mu      sync.Mutex
-	askers  []*actor.PID // guarded by mu
-	queries int          // guarded by mu
+	mu                sync.Mutex
+	askers            []*actor.PID // guarded by mu
+	queries, commands int          // guarded by mu
 }
 
 func newFarMember(system *actor.ActorSystem, address string, id node.ID) *farMember {
@@ -36,6 +37,10 @@ func newFarMember(system *actor.ActorSystem, address string, id node.ID) *farMem
 			m.askers = append(m.askers, sender)
 		case *raftpb.Query:
 			m.queries++
+		case *raftpb.OpenSession:
+			async.Post(system, sender, &raftpb.SessionOpened{Session: 1})
+		case *raftpb.Propose:
+			m.commands++
 		}
 	})
 	system.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
@@ -60,6 +65,46 @@ func (m *farMember) queryCount() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.queries
+}
+
+func (m *farMember) commandCount() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.commands
+}
+
+func TestALateCommandStaysOnlyAtAWorkingFollower(t *testing.T) {
+	leader := &raftpb.Status{Group: "g", Id: 2, Term: 3, Leader: 2, Role: raftpb.Status_LEADER}
+	fit := &raftpb.Status{Group: "g", Id: 1, Term: 3, Leader: 2}
+	hanging := &raftpb.Status{Group: "g", Id: 1, Term: 3, Leader: 2, UnfitReason: "slow"}
+	outdated := &raftpb.Status{Group: "g", Id: 1, Term: 2, Leader: 3}
+	for name, c := range map[string]struct {
+		replies []*raftpb.Status // in this order
+		want    int              // commands at the leader
+	}{
+		"the member is fit":                {[]*raftpb.Status{fit, leader}, 0},
+		"the member hangs":                 {[]*raftpb.Status{hanging, leader}, 1},
+		"the member follows an old leader": {[]*raftpb.Status{outdated, leader}, 1},
+		"the member is silent":             {[]*raftpb.Status{leader}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := actortest.NewFixture(t)
+			members := []*farMember{
+				newFarMember(f.System, "a:1", 1), newFarMember(f.System, "b:1", 2),
+			}
+			f.PIDs[1], f.PIDs[2] = members[0].pid, members[1].pid
+			f.Proposes(t.Context(), awayClient(f, 1, 2), "a")
+			f.Until("the command", func() bool { return members[0].commandCount() == 1 })
+			f.Pass(4) // the command is late
+			for _, s := range c.replies {
+				members[s.Id-1].answer(f.System, s)
+				f.Pass(2)
+			}
+			if got := members[1].commandCount(); got != c.want {
+				t.Errorf("the leader got %d commands, want %d", got, c.want)
+			}
+		})
+	}
 }
 
 func TestALateReadLeavesOnlyAnUnwellMemberForAFitLeader(t *testing.T) {
