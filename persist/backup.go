@@ -63,8 +63,8 @@ func OpenBackup(name string) (*Backup, error) {
 			packer)
 	}
 	if d := (*DamageError)(nil); errors.As(err, &d) {
-		return nil, fmt.Errorf("%w: backup %s at offset %d: %s", ErrDamaged, name, d.Offset,
-			d.Detail)
+		return nil, fmt.Errorf("%w: backup %s at offset %d: %s; use another copy, or an earlier "+
+			"backup", ErrDamaged, name, d.Offset, d.Detail)
 	}
 	return nil, fmt.Errorf("persist: reading the backup %s: %w", name, err)
 }

@@ -68,6 +68,28 @@ func TestBackupsInPipesAndGzip(t *testing.T) {
 	}
 }
 
+func TestAnUnusableBackupNamesItsRemedy(t *testing.T) {
+	t.Chdir(t.TempDir())
+	plain, packed := smallBackup(t), &bytes.Buffer{}
+	packer := gzip.NewWriter(packed)
+	_, _ = packer.Write(plain)
+	must(t, packer.Close())
+	for name, content := range map[string][]byte{
+		"empty": nil, "cut": plain[:len(plain)/2], "cut.gz": packed.Bytes()[:packed.Len()/2],
+	} {
+		must(t, os.WriteFile(name, content, 0o600))
+		expectOutput(t, exitFailed, "use another copy, or an earlier backup", "verify", name)
+		expectOutput(t, exitFailed, "use another copy, or an earlier backup", "restore", name, "new")
+	}
+}
+
+func TestRestoringADirectoryNeedsAll(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(t, os.Mkdir("monday", 0o700))
+	must(t, os.WriteFile("monday/a.backup", smallBackup(t), 0o600))
+	expectOutput(t, exitFailed, "monday is a directory: add --all", "restore", "monday", "new")
+}
+
 func TestSalvageIntoANewVolume(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must(t, os.WriteFile("backup", smallBackup(t), 0o600))

@@ -2,6 +2,8 @@ package raftctl
 
 import (
 	"errors"
+	"fmt"
+	"os"
 
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/node"
@@ -39,6 +41,10 @@ func (c *restoreCommand) Run(out *printer) error {
 }
 
 func (c *restoreCommand) restore(out *printer) error {
+	if info, err := os.Stat(c.File); err == nil && info.IsDir() && c.File != "-" {
+		return fmt.Errorf("%s is a directory: add --all if it is from backup --all, or name the "+
+			"file of one backup", c.File)
+	}
 	backup, err := rescue.OpenBackup(c.File, c.Dir)
 	if err != nil {
 		return err

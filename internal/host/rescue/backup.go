@@ -70,7 +70,10 @@ func openCopy(in io.Reader, name, dir string) (*persist.Backup, error) {
 	}
 	defer os.Remove(file.Name()) // the open backup keeps the data
 	_, err = io.Copy(file, in)
-	if err = errors.Join(err, file.Close()); err != nil {
+	if err = errors.Join(err, file.Close()); errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil, fmt.Errorf("the backup %s is cut off: %w; use another copy, or an earlier "+
+			"backup", name, err)
+	} else if err != nil {
 		return nil, fmt.Errorf("reading the backup %s: %w", name, err)
 	}
 	backup, err := persist.OpenBackup(file.Name())
