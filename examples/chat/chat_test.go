@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -105,12 +106,19 @@ func TestMemberIsKilledAndReturns(t *testing.T) {
 }
 
 func TestFlagErrors(t *testing.T) {
+	busy, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer busy.Close()
+	taken := "1=" + busy.Addr().String()
 	for want, args := range map[string][]string{
 		"-nope":                  {"-nope"},
 		"needs an argument: -id": {"-founders", "1=localhost:7001", "-id"},
 		`argument "now"`:         {"now"},
 		"member 4 is not one of": {"-id", "4", "-founders", "1=localhost:7001"},
 		"needs an Address":       {"-join", "localhost:7001", "-insecure"},
+		"correct a copied ID":    {"-id", "1", "-founders", taken, "-insecure"},
 	} {
 		c := exec.Command(os.Args[0], args...)
 		c.Env = append(os.Environ(), "CHAT_PROCESS=1")

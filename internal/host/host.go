@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -17,6 +19,7 @@ import (
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/internal/platform/locks"
 	"example.com/raftactor/internal/platform/logging"
+	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -167,6 +170,10 @@ func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
 		CommandBytesMax: cfg.CommandBytesMax, Logger: cfg.Logger,
 		PeerTimeout: cfg.PeerTimeout, QueueBytesMax: cfg.QueueBytesMax,
 	})
+	if oserror.Is(err, syscall.EADDRINUSE) && !cfg.IsClient {
+		return fmt.Errorf("%w: correct a copied ID, stop the other process, or use another port",
+			err)
+	}
 	if err != nil {
 		return cmp.Or(unreadable, err)
 	}

@@ -8,6 +8,7 @@ import (
 
 // equivalents has the codes that Windows returns in place of those that this module looks for.
 var equivalents = map[syscall.Errno][]syscall.Errno{
+	syscall.EADDRINUSE:   {windows.WSAEADDRINUSE},
 	syscall.ECONNREFUSED: {windows.WSAECONNREFUSED, windows.ERROR_CONNECTION_REFUSED},
 	syscall.ECONNRESET:   {windows.WSAECONNRESET, windows.ERROR_NETNAME_DELETED},
 	syscall.EPIPE:        {windows.WSAECONNABORTED},
