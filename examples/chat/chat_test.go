@@ -105,6 +105,17 @@ func TestMemberIsKilledAndReturns(t *testing.T) {
 	}
 }
 
+// A script learns from the exit code that a line is not in the chat.
+func TestARejectedLineFailsTheScript(t *testing.T) {
+	p := start(t)
+	p.say(strings.Repeat("x", lineBytesMax))
+	p.say("hello")
+	p.in.Close()
+	if err := p.Wait(); p.ProcessState.ExitCode() != 1 {
+		t.Errorf("got %v, want the exit code 1", err)
+	}
+}
+
 func TestFlagErrors(t *testing.T) {
 	busy, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

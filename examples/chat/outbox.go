@@ -21,6 +21,7 @@ func (s *screen) acknowledge(o outcome) tea.Cmd {
 	s.outbox = s.outbox[1:]
 	s.acknowledged = max(s.acknowledged, o.number)
 	if o.err != nil {
+		s.hasFailedLine = true
 		s.notice(fmt.Sprintf("not sent: %v: %s", o.err, text))
 		if s.input.Value() == "" { // otherwise, the user finds it with the up key
 			s.input.SetValue(text)

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -34,6 +35,10 @@ func run(ctx context.Context, system *actor.ActorSystem, s *screen) error {
 	}
 	for _, text := range s.outbox {
 		fmt.Fprintf(os.Stderr, "not acknowledged: %q\n", text)
+	}
+	// In a terminal, the user has seen a failed line, and could send it again.
+	if s.err == nil && (len(s.outbox) > 0 || s.isPipe && s.hasFailedLine) {
+		return errors.New("some of your lines may be missing from the chat")
 	}
 	return s.err
 }

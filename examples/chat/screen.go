@@ -38,6 +38,8 @@ type screen struct {
 	// outbox has the texts that are not acknowledged. One is in flight at a time, so that they stay
 	// in order.
 	outbox []string
+	// hasFailedLine is true if a text was not sent.
+	hasFailedLine bool
 	// acknowledged and shown are numbers of lines. A screen that is leaving waits for its last
 	// line.
 	acknowledged, shown int
