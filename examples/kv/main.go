@@ -31,6 +31,7 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"fmt"
 	"log"
 	"log/slog"
 	"net/http"
@@ -45,7 +46,17 @@ import (
 	"example.com/raftactor"
 )
 
+const usage = `Usage: kv [-http ADDRESS]
+
+Without RAFTACTOR_DIR, the store is in memory, and without RAFTACTOR_FOUNDERS or RAFTACTOR_JOIN, it
+has one member. Run "go doc" in examples/kv to see how to start three members.
+`
+
 func main() {
+	flag.Usage = func() {
+		fmt.Fprint(flag.CommandLine.Output(), usage)
+		flag.PrintDefaults()
+	}
 	address := flag.String("http", ":8080", "the `address` of the HTTP API")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)

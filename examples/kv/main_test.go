@@ -38,6 +38,16 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// The flags alone give a store in memory, so the usage has to lead to the variables.
+func TestUsageNamesTheVariables(t *testing.T) {
+	command := exec.Command(os.Args[0], "-h")
+	command.Env = []string{runVariable + "=1"}
+	got, err := command.CombinedOutput()
+	if err != nil || !strings.Contains(string(got), "RAFTACTOR_DIR") {
+		t.Errorf("got %v and %s, want RAFTACTOR_DIR", err, got)
+	}
+}
+
 // Any member answers any request. The store survives the restart of a member, and watches continue.
 func TestAPI(t *testing.T) {
 	t.Parallel()
