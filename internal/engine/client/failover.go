@@ -44,10 +44,10 @@ func (o *clientRequest) OnStranded(attempt *request.Request) {
 	o.inflight.client.worker.post(attemptStranded{o, attempt})
 }
 
-// onStranded repeats a command that has more than patienceMin left to wait, such as a large one.
+// onStranded repeats a command at once. A slow member may still deliver the results of older ones,
+// so this one would never be late.
 func (w *clientWorker) onStranded(o *clientRequest, attempt *request.Request) {
-	if !o.hasEnded.Load() && o.attempt.Load() == attempt && o.isIdempotent() &&
-		o.overdueAt(attempt) > w.clock.Ticks()+int64(patienceMin/clientTick) {
+	if !o.hasEnded.Load() && o.attempt.Load() == attempt && o.isIdempotent() {
 		w.stopWaiting(o)
 	}
 }

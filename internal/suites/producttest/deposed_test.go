@@ -2,6 +2,7 @@ package producttest
 
 import (
 	"errors"
+	"sync"
 	"testing"
 	"time"
 
@@ -49,6 +50,37 @@ func TestCallsLeaveAHangingLeaderWhenItIsReplaced(t *testing.T) {
 				w.Errorf("got the sum %d and %v, want 3", got, err)
 			}
 		})
+	}
+}
+
+func TestABacklogLeavesItsOwnSlowLeaderWhenThatIsReplaced(t *testing.T) {
+	withTrio(t, [3]int{1, 0, raftactor.NeverLeads}, func(w *trio) {
+		w.expectBacklogToMove(w.values[0], 300*time.Millisecond)
+	})
+}
+
+// expectBacklogToMove gives a slow leader many seconds of work. Its results keep arriving after the
+// handover, but the callers must not wait for them.
+func (w *trio) expectBacklogToMove(v *sumValue, applyTime time.Duration) {
+	const commands = 200
+	add(w.T, v, 0)
+	w.setApplyTime(0, applyTime)
+	var callers sync.WaitGroup
+	for range commands {
+		callers.Go(func() {
+			if _, err := v.Propose(patient(w.T), 1); err != nil {
+				w.Error(err)
+			}
+		})
+	}
+	w.awaitLeader(1, 5*time.Second)
+	start := time.Now()
+	callers.Wait()
+	if got := time.Since(start); got > time.Second {
+		w.Errorf("got the last result %v after the handover", got)
+	}
+	if got := add(w.T, v, 0); got != commands {
+		w.Errorf("got the sum %d, want %d", got, commands)
 	}
 }
 
