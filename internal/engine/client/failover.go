@@ -59,8 +59,9 @@ func (o *clientRequest) isRepeatedCommand() bool {
 		o.first.Kind == request.Propose && o.isIdempotent() && o.inflight.client.term == 0)
 }
 
-// isLate reports whether another system is late with an attempt that can be repeated.
+// isLate reports whether another system is late with an attempt that can be repeated. The results
+// of older commands are no excuse here: they may come from a slow leader that has been replaced.
 func (w *clientWorker) isLate(o *clientRequest) bool {
 	return o.attempt.Load() != nil && !o.to.isLocal && o.isIdempotent() &&
-		w.clock.Ticks()-o.waitsSince() >= lateTicks
+		w.clock.Ticks()-o.time.Load() >= lateTicks
 }

@@ -59,6 +59,12 @@ func TestABacklogLeavesItsOwnSlowLeaderWhenThatIsReplaced(t *testing.T) {
 	})
 }
 
+func TestTheBacklogOfAClientLeavesASlowLeaderWhenThatIsReplaced(t *testing.T) {
+	withTrio(t, [3]int{1, 0, raftactor.NeverLeads}, func(w *trio) {
+		w.expectBacklogToMove(connectSum(w.T, simtest.Of(w.T), w.processes...), 50*time.Millisecond)
+	})
+}
+
 // expectBacklogToMove gives a slow leader many seconds of work. Its results keep arriving after the
 // handover, but the callers must not wait for them.
 func (w *trio) expectBacklogToMove(v *sumValue, applyTime time.Duration) {
