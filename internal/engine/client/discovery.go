@@ -89,6 +89,7 @@ func (w *clientWorker) onStatus(s *raftpb.Status) {
 	}
 	if s.Role == raftpb.Status_LEADER {
 		w.follow(from, gradeOf(s))
+		w.leaveStalledMembers(s)
 	}
 	if s.Leader != 0 {
 		c.leaders.record(node.Term(s.Term), node.ID(s.Leader), false)
@@ -116,7 +117,7 @@ func (w *clientWorker) follow(leader *actor.PID, g grade) {
 		var stuck []*clientRequest
 		route.isDetour = true
 		if !c.table.follows(route.pid, w.term) {
-			stuck = c.proposals.matching(w.isLate)
+			stuck = c.proposals.matching(w.isStuck)
 		}
 		w.moveTo(leader, stuck)
 	}

@@ -1,7 +1,12 @@
 package client
 
 import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
 )
 
 // A leader that falls silent or hangs rejects nothing. So a client whose command is late asks the
@@ -59,9 +64,29 @@ func (o *clientRequest) isRepeatedCommand() bool {
 		o.first.Kind == request.Propose && o.isIdempotent() && o.inflight.client.term == 0)
 }
 
-// isLate reports whether another system is late with an attempt that can be repeated. The results
-// of older commands are no excuse here: they may come from a slow leader that has been replaced.
+// isLate reports whether another system is late with an attempt that can be repeated.
 func (w *clientWorker) isLate(o *clientRequest) bool {
 	return o.attempt.Load() != nil && !o.to.isLocal && o.isIdempotent() &&
 		w.clock.Ticks()-o.time.Load() >= lateTicks
+}
+
+// isStuck reports whether an attempt is late, and does not merely wait for its turn.
+func (w *clientWorker) isStuck(o *clientRequest) bool {
+	return w.isLate(o) && w.clock.Ticks()-o.waitsSince() >= lateTicks
+}
+
+// leaveStalledMembers repeats the late commands at the members that a leader knows to be stalled.
+// Such a member may still deliver the results of older commands. Only a fit leader is faster.
+func (w *clientWorker) leaveStalledMembers(leader *raftpb.Status) {
+	for _, m := range leader.Members {
+		if !m.MachineStalled && !m.DiskStalled || gradeOf(leader) != gradeFit {
+			continue
+		}
+		stalled := actor.NewPID(m.Address, process.MemberName(leader.Group, node.ID(m.Id)))
+		for _, o := range w.client.proposals.matching(w.isLate) {
+			if isSameMember(o.to.pid, stalled) {
+				w.stopWaiting(o)
+			}
+		}
+	}
 }

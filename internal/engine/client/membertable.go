@@ -60,15 +60,14 @@ type memberReport struct {
 	firstIndex node.Index
 	// noLeader is the detail of the problem NO_LEADER, or empty.
 	noLeader string
-	// followedTerm is the term in which the member follows a leader, or zero. It is also zero for
-	// an unfit member, such as a former leader that hangs and still holds commands.
+	// followedTerm is the term in which the member follows a leader, or zero.
 	followedTerm uint64
 }
 
 // reportOf returns the report of a status, which is nil if the member has rejected the request.
 func reportOf(s *raftpb.Status) memberReport {
 	r := memberReport{grade: gradeOf(s), firstIndex: node.Index(s.GetFirstIndex())}
-	if r.grade == gradeFit && s.Leader != 0 && s.Leader != s.Id {
+	if s.GetLeader() != 0 && s.Leader != s.Id {
 		r.followedTerm = s.Term
 	}
 	for _, p := range s.GetProblems() {

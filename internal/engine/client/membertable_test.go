@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/process"
@@ -76,14 +77,20 @@ func (m *farMember) commandCount() int {
 func TestALateCommandStaysOnlyAtAWorkingFollower(t *testing.T) {
 	leader := &raftpb.Status{Group: "g", Id: 2, Term: 3, Leader: 2, Role: raftpb.Status_LEADER}
 	fit := &raftpb.Status{Group: "g", Id: 1, Term: 3, Leader: 2}
-	hanging := &raftpb.Status{Group: "g", Id: 1, Term: 3, Leader: 2, UnfitReason: "slow"}
+	drained := &raftpb.Status{Group: "g", Id: 1, Term: 3, Leader: 2, UnfitReason: "drained"}
+	knowsOfStall := proto.CloneOf(leader)
+	knowsOfStall.Members = []*raftpb.MemberInfo{{Id: 1, Address: "a:1", MachineStalled: true}}
+	noBetter := proto.CloneOf(knowsOfStall)
+	noBetter.UnfitReason = "stalled"
 	outdated := &raftpb.Status{Group: "g", Id: 1, Term: 2, Leader: 3}
 	for name, c := range map[string]struct {
 		replies []*raftpb.Status // in this order
 		want    int              // commands at the leader
 	}{
 		"the member is fit":                {[]*raftpb.Status{fit, leader}, 0},
-		"the member hangs":                 {[]*raftpb.Status{hanging, leader}, 1},
+		"the member is only unfit to lead": {[]*raftpb.Status{drained, leader}, 0},
+		"the leader knows of its stall":    {[]*raftpb.Status{fit, knowsOfStall}, 1},
+		"the leader is stalled, too":       {[]*raftpb.Status{fit, noBetter}, 0},
 		"the member follows an old leader": {[]*raftpb.Status{outdated, leader}, 1},
 		"the member is silent":             {[]*raftpb.Status{leader}, 1},
 	} {

@@ -100,7 +100,7 @@ func (w *clientWorker) returnIfReady(from *actor.PID, s *raftpb.Status) {
 	stuck := c.queries.matching(w.isLateRead)
 	// A command that waits at the leader is only slow, and a repetition would add an entry.
 	if raftstatus.AddressOf(s, s.Leader) != route.pid.Address {
-		stuck = append(stuck, c.proposals.matching(w.isLate)...)
+		stuck = append(stuck, c.proposals.matching(w.isStuck)...)
 	}
 	w.moveTo(from, stuck)
 }

@@ -47,7 +47,7 @@ var (
 	// failover: commands wait for one detection and one election, which may need further attempts.
 	failover = limits{gap: simtest.FailoverTime(4), latency: 400 * ms, leaders: 3}
 	// handover: also, the commands that wait at the former leader soon go to the new one.
-	handover = limits{gap: failover.gap, latency: 400 * ms, leaders: 3, overhang: 1500 * ms}
+	handover = limits{gap: failover.gap, latency: 400 * ms, leaders: 3, overhang: 500 * ms}
 )
 
 // oneFault has the ordinary conditions.

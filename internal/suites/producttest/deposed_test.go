@@ -65,6 +65,35 @@ func TestTheBacklogOfAClientLeavesASlowLeaderWhenThatIsReplaced(t *testing.T) {
 	})
 }
 
+// The former leader is no slower than the new one, so a repetition would only add entries.
+func TestATransferRepeatsNoCommandOfABacklog(t *testing.T) {
+	for _, commands := range []uint64{10, 50} { // with the second, all members count as stalled
+		withTrio(t, [3]int{}, func(w *trio) {
+			v := connectSum(w.T, simtest.Of(w.T), w.processes...)
+			add(w.T, v, 0)
+			for k := range w.values {
+				w.setApplyTime(k, 50*time.Millisecond)
+			}
+			before := w.status(1).LastIndex
+			var callers sync.WaitGroup
+			for range commands {
+				callers.Go(func() {
+					if _, err := v.Propose(patient(w.T), 1); err != nil {
+						w.Error(err)
+					}
+				})
+				time.Sleep(time.Millisecond) // so that the results come in the order of the calls
+			}
+			time.Sleep(200 * time.Millisecond)
+			must(w.T, w.values[0].TransferLeadership(patient(w.T), 2))
+			callers.Wait()
+			if got := w.status(1).LastIndex - before; got != commands+1 {
+				w.Errorf("got %d entries for %d commands and the new leader", got, commands)
+			}
+		})
+	}
+}
+
 // expectBacklogToMove gives a slow leader many seconds of work. Its results keep arriving after the
 // handover, but the callers must not wait for them.
 func (w *trio) expectBacklogToMove(v *sumValue, applyTime time.Duration) {
