@@ -63,6 +63,7 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 			if err != nil {
 				return UnservedError{g.Explain(err)}
 			}
+			defer state.Close()
 			return persist.WriteBackup(w, g.cfg.Name, meta, state)
 		}, func(BackupSource, error) {})
 		if !isAnyLate || ctx.Err() != nil || !errors.As(err, new(UnservedError)) {

@@ -170,6 +170,7 @@ func (c *groupClient) backUp(
 		return 0, group.UnservedError{Cause: cmp.Or(context.Cause(ctx), err)}
 	}
 	if err == nil {
+		defer state.Close()
 		err = persist.WriteBackup(w, c.group, meta, timedReader{state, silence, c.Timeout})
 	}
 	if err != nil {

@@ -3,6 +3,7 @@ package raftctl
 import (
 	"context"
 	"fmt"
+	"io"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -74,6 +75,42 @@ func TestABackupAsksTheNextAddressIfADiskIsFull(t *testing.T) {
 		}
 		time.Sleep(10 * time.Second)
 		expectBackupFromSecond(t, "list", "NO_SPACE", all[2], all[1])
+	})
+}
+
+// A slowPipe takes a kilobyte, and then breaks after a pause.
+type slowPipe struct {
+	pause   time.Duration
+	written int
+}
+
+func (p *slowPipe) Write(b []byte) (int, error) {
+	if p.written += len(b); p.written < 1<<10 {
+		return len(b), nil
+	}
+	time.Sleep(p.pause)
+	return 0, io.ErrClosedPipe
+}
+
+// Without room for a snapshot, a backup comes directly from the state, for one caller at a time.
+func TestAFailedBackupDoesNotHoldUpTheNext(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	simulate(t, func(t *testing.T) {
+		p := simtest.Of(t).Processes(1)[0]
+		member := openListIn(t, p)
+		for range 200 {
+			propose(t, member, strings.Repeat("x", 50<<10))
+		}
+		p.Disk.Fill(1 << 20)
+		flags := []string{"--group", "list", "--insecure", "--at", p.Address}
+		for _, pause := range []time.Duration{0, 20 * time.Second} { // also beyond --timeout
+			args, pipe := append([]string{"backup", "-"}, flags...), &slowPipe{pause: pause}
+			if code := Run(newSystem, args, pipe, io.Discard); code != exitFailed {
+				t.Fatalf("got the code %d with a broken pipe", code)
+			}
+			timed(t, exitOK, "has all commands",
+				append([]string{"backup", filepath.Join(t.TempDir(), "b")}, flags...)...)
+		}
 	})
 }
 

@@ -128,9 +128,11 @@ func (c connection) connect(do func(*processes) error) (err error) {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout)
-	defer cancel()
-	defer func() { _ = remote.Stop(ctx) }() // a long backup succeeds, although ctx has ended
+	defer func() { // sends the last messages, such as the end of a backup, also after a timeout
+		ctx, cancel := context.WithTimeout(context.Background(), min(c.Timeout, time.Second))
+		defer cancel()
+		_ = remote.Stop(ctx)
+	}()
 	return do(newProcesses(c, system))
 }
 

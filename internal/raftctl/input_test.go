@@ -78,8 +78,9 @@ func TestAnUnusableBackupNamesItsRemedy(t *testing.T) {
 		"empty": nil, "cut": plain[:len(plain)/2], "cut.gz": packed.Bytes()[:packed.Len()/2],
 	} {
 		must(t, os.WriteFile(name, content, 0o600))
-		expectOutput(t, exitFailed, "use another copy, or an earlier backup", "verify", name)
-		expectOutput(t, exitFailed, "use another copy, or an earlier backup", "restore", name, "new")
+		const remedy = "use another copy, or an earlier backup"
+		expectOutput(t, exitFailed, remedy, "verify", name)
+		expectOutput(t, exitFailed, remedy, "restore", name, "new")
 	}
 }
 

@@ -26,10 +26,11 @@ func (c *Client) TakeSnapshot(ctx context.Context, member *actor.PID) (node.Inde
 }
 
 // OpenSnapshot implements raft.Client.OpenSnapshot. With acceptsCompressed, the data has the form
-// in which the member stores it.
+// in which the member stores it. Closing the data tells the member at once, so a process that ends
+// does not hold up the next backup.
 func (c *Client) OpenSnapshot(
 	ctx context.Context, member *actor.PID, acceptsCompressed bool,
-) (meta node.SnapshotMeta, data io.Reader, err error) {
+) (meta node.SnapshotMeta, data io.ReadCloser, err error) {
 	if _, err := c.Ready(ctx, member); err != nil {
 		return meta, nil, err
 	}
@@ -39,7 +40,7 @@ func (c *Client) OpenSnapshot(
 		return meta, nil, err
 	}
 	configuration, err := node.DecodeConfiguration(first.Configuration)
-	if data = bytes.NewReader(first.Data); !isLastPart(first) {
+	if data = io.NopCloser(bytes.NewReader(first.Data)); !isLastPart(first) {
 		s.index, s.size, data = first.Index, first.Size, s
 		s.parts = stream.NewReader(ctx, s.streamConfig(first.Data))
 	}
@@ -141,6 +142,12 @@ func (s *snapshotDownload) Read(p []byte) (int, error) {
 		err = ErrClosed
 	}
 	return n, s.failure(err)
+}
+
+// Close implements [io.Closer]. It returns nil.
+func (s *snapshotDownload) Close() error {
+	s.parts.Close()
+	return nil
 }
 
 func (s *snapshotDownload) failure(err error) error {
