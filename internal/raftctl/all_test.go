@@ -122,6 +122,8 @@ func TestAllGroupsAreBackedUpRestoredAndRecovered(t *testing.T) {
 		restored := filepath.Join(t.TempDir(), "restored")
 		timed(t, exitOK, "has backups of "+groups, append([]string{"backup", backups}, all...)...)
 		timed(t, exitFailed, "exists", append([]string{"backup", backups}, all...)...)
+		timed(t, exitFailed, "create that directory",
+			append([]string{"backup", filepath.Join(restored, "b")}, all...)...)
 		timed(t, exitOK, "backups of "+groups+" are intact", "verify", backups)
 		for _, h := range hosts {
 			h.stop()

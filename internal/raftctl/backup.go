@@ -224,7 +224,7 @@ func createFile(
 	}
 	file, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*.tmp")
 	if err != nil {
-		return err
+		return explainMissingParent(name, err)
 	}
 	defer os.Remove(file.Name())
 	if err := errors.Join(write(ctx, file), file.Sync(), file.Close(), checkNew()); err != nil {
@@ -236,6 +236,15 @@ func createFile(
 	}
 	written.Close()
 	return rename(file.Name(), name)
+}
+
+// explainMissingParent replaces an error that names only a temporary file beside name.
+func explainMissingParent(name string, err error) error {
+	if !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return fmt.Errorf("writing %s: %s does not exist: create that directory first", name,
+		filepath.Dir(name))
 }
 
 // rename renames a file or a directory durably.

@@ -73,7 +73,7 @@ func checkNewDirectory(name string) error {
 func (p *processes) beginBackup(name string, groups []surveyed) (*pendingBackup, error) {
 	dir, err := os.MkdirTemp(filepath.Dir(name), filepath.Base(name)+incompleteInfix)
 	if err != nil {
-		return nil, err
+		return nil, explainMissingParent(name, err)
 	}
 	list := newContents(groups)
 	list.Unreached = p.unreached(groups)

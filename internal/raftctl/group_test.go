@@ -67,6 +67,7 @@ func TestRunningGroup(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "backup")
 		expect(exitOK, "has all commands up to index", "backup", file)
 		expect(exitFailed, "exists", "backup", file)
+		expect(exitFailed, "create that directory", "backup", filepath.Join(file+"s", "b"))
 		expect(exitOK, "raftsnp\n", "backup", "-")
 		expect(exitOK, `{"member":1,"index":`, "backup", file+"2", "-json")
 		_, err = members[0].Propose(ctx, 0)

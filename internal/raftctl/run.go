@@ -116,7 +116,7 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 	return exitOK
 }
 
-// explainUsage prints one line for a wrong flag or argument. Without a whole command, it also lists
+// explainUsage prints one line for a wrong flag or argument. Without a whole command, it first lists
 // the commands.
 func explainUsage(w io.Writer, wrong *kong.ParseError) {
 	reason := printable.Text(wrong.Error())
@@ -124,8 +124,8 @@ func explainUsage(w io.Writer, wrong *kong.ParseError) {
 		fmt.Fprintf(w, "raftctl: %s; see %s --help\n", reason, command.FullPath())
 		return
 	}
-	fmt.Fprintf(w, "raftctl: %s\n\n", reason)
 	_ = wrong.Context.PrintUsage(false)
+	fmt.Fprintf(w, "\nraftctl: %s\n", reason)
 }
 
 // A boolMapper parses a boolean flag. Unlike the parser's own mapper, it treats an empty variable

@@ -154,6 +154,13 @@ func TestWrongUsage(t *testing.T) {
 	}
 }
 
+// The list of commands is longer than a terminal.
+func TestAMisspeltCommandIsExplainedLast(t *testing.T) {
+	if _, _, errs := ctl("stauts"); !strings.HasSuffix(errs, `did you mean "status"?`+"\n") {
+		t.Errorf("got %s, want the suggestion in the last line", errs)
+	}
+}
+
 func TestHelp(t *testing.T) {
 	for _, args := range [][]string{
 		{"-h"}, {"--help"}, {"wal", "-h"}, {"wal", "ls", "-h"}, {"wal", "verify", "nowhere", "-help"},

@@ -79,8 +79,8 @@ func (c *conn) serverHandshake() (err error) {
 	return refusal
 }
 
-var errHandshakeTimeout = errors.New("the handshake took too long: check whether the other " +
-	"process hangs, and the MTU; on a slow network, raise PeerTimeout")
+var errHandshakeTimeout = errors.New("the handshake took too long: check the port, whether " +
+	"the other process hangs, and the MTU; on a slow network, raise PeerTimeout")
 
 func (t *Transport) checkRoom(c *conn) error {
 	t.mu.RLock()
