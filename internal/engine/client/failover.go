@@ -5,6 +5,7 @@ import (
 
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -76,10 +77,10 @@ func (w *clientWorker) isStuck(o *clientRequest) bool {
 }
 
 // leaveStalledMembers repeats the late commands at the members that a leader knows to be stalled.
-// Such a member may still deliver the results of older commands. Only a fit leader is faster.
+// Such a member may still deliver the results of older commands. A stalled leader is no faster.
 func (w *clientWorker) leaveStalledMembers(leader *raftpb.Status) {
 	for _, m := range leader.Members {
-		if !m.MachineStalled && !m.DiskStalled || gradeOf(leader) != gradeFit {
+		if !isStalled(m) || isStalled(raftstatus.Member(leader, leader.Id)) {
 			continue
 		}
 		stalled := actor.NewPID(m.Address, process.MemberName(leader.Group, node.ID(m.Id)))
@@ -90,3 +91,5 @@ func (w *clientWorker) leaveStalledMembers(leader *raftpb.Status) {
 		}
 	}
 }
+
+func isStalled(m *raftpb.MemberInfo) bool { return m.GetMachineStalled() || m.GetDiskStalled() }

@@ -81,7 +81,9 @@ func TestALateCommandStaysOnlyAtAWorkingFollower(t *testing.T) {
 	knowsOfStall := proto.CloneOf(leader)
 	knowsOfStall.Members = []*raftpb.MemberInfo{{Id: 1, Address: "a:1", MachineStalled: true}}
 	noBetter := proto.CloneOf(knowsOfStall)
-	noBetter.UnfitReason = "stalled"
+	noBetter.Members = append(noBetter.Members, &raftpb.MemberInfo{Id: 2, MachineStalled: true})
+	reluctant := proto.CloneOf(knowsOfStall)
+	reluctant.UnfitReason = "it has stepped down"
 	outdated := &raftpb.Status{Group: "g", Id: 1, Term: 2, Leader: 3}
 	for name, c := range map[string]struct {
 		replies []*raftpb.Status // in this order
@@ -90,6 +92,7 @@ func TestALateCommandStaysOnlyAtAWorkingFollower(t *testing.T) {
 		"the member is fit":                {[]*raftpb.Status{fit, leader}, 0},
 		"the member is only unfit to lead": {[]*raftpb.Status{drained, leader}, 0},
 		"the leader knows of its stall":    {[]*raftpb.Status{fit, knowsOfStall}, 1},
+		"the leader has stepped down once": {[]*raftpb.Status{fit, reluctant}, 1},
 		"the leader is stalled, too":       {[]*raftpb.Status{fit, noBetter}, 0},
 		"the member follows an old leader": {[]*raftpb.Status{outdated, leader}, 1},
 		"the member is silent":             {[]*raftpb.Status{leader}, 1},
