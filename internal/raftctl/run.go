@@ -116,8 +116,8 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 	return exitOK
 }
 
-// explainUsage prints one line for a wrong flag or argument. Without a whole command, it first lists
-// the commands.
+// explainUsage prints one line for a wrong flag or argument. Without a whole command, it first
+// lists the commands.
 func explainUsage(w io.Writer, wrong *kong.ParseError) {
 	reason := printable.Text(wrong.Error())
 	if command := wrong.Context.Selected(); command != nil && command.Leaf() {
