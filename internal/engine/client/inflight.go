@@ -194,7 +194,8 @@ func (f *inflightRequests) resolve(o *clientRequest) {
 	if o.older == nil && f.advancedAt.Load() != f.progressAt { // most callers only read
 		f.advancedAt.Store(f.progressAt)
 	}
-	if o.depth > 0 {
+	// The result of a repeated command may be that of any attempt, so it measures no latency.
+	if o.depth > 0 && o.inDoubt.Load() == 1 && o.attempt.Load() != nil {
 		f.pace.record(time.Duration(o.time.Load())*clientTick,
 			time.Duration(f.progressAt)*clientTick, int(o.depth))
 	}

@@ -3,6 +3,8 @@ package client
 import (
 	"testing"
 	"time"
+
+	"example.com/raftactor/internal/engine/request"
 )
 
 // A paceModel is a group with paced senders, in steps of a millisecond. Commands cross a link, share
@@ -148,6 +150,29 @@ func TestThePaceLeavesNoOutcomeUnknownAndRejectsOnlyWhatIsTooLate(t *testing.T) 
 		if m.run(); m.timedOut > 0 || m.applied < c.appliedMin {
 			t.Errorf("%s: got %d applied, %d rejected and %d unknown, want %d applied and none unknown",
 				name, m.applied, m.rejected, m.timedOut, c.appliedMin)
+		}
+	}
+}
+
+func TestOnlyTheResultOfASingleAttemptMeasuresThePace(t *testing.T) {
+	for name, c := range map[string]struct {
+		attempts int32
+		inFlight *request.Request
+		want     int
+	}{
+		"one attempt":           {1, &request.Request{}, 5},
+		"before its repetition": {1, nil, 0},
+		"after its repetition":  {2, &request.Request{}, 0},
+	} {
+		f := newInflightRequests(idleClient(t), 10, 1000, true)
+		o := &clientRequest{inflight: &f, ctx: t.Context(), depth: 5}
+		if err := f.acquire(o, false); err != nil {
+			t.Fatal(err)
+		}
+		o.inDoubt.Store(c.attempts)
+		o.attempt.Store(c.inFlight)
+		if f.resolveEarly(o); f.pace.depth != c.want {
+			t.Errorf("%s: got the measured depth %d, want %d", name, f.pace.depth, c.want)
 		}
 	}
 }
