@@ -116,7 +116,7 @@ func (w *clientWorker) follow(leader *actor.PID, g grade) {
 	if isFree && !leader.Equal(route.pid) && (async.IsLocal(c.system, leader) || !route.isLocal) {
 		var stuck []*clientRequest
 		route.isDetour = true
-		if !c.table.follows(route.pid, w.term) {
+		if !c.table.serves(route.pid, w.term) {
 			stuck = c.proposals.matching(w.isStuck)
 		}
 		w.moveTo(leader, stuck)

@@ -60,15 +60,15 @@ type memberReport struct {
 	firstIndex node.Index
 	// noLeader is the detail of the problem NO_LEADER, or empty.
 	noLeader string
-	// followedTerm is the term in which the member follows a leader, or zero.
-	followedTerm uint64
+	// servedTerm is the term in which the member is ready and knows the leader, or zero.
+	servedTerm uint64
 }
 
 // reportOf returns the report of a status, which is nil if the member has rejected the request.
 func reportOf(s *raftpb.Status) memberReport {
 	r := memberReport{grade: gradeOf(s), firstIndex: node.Index(s.GetFirstIndex())}
-	if s.GetLeader() != 0 && s.Leader != s.Id {
-		r.followedTerm = s.Term
+	if r.grade != gradeNotReady && s.Leader != 0 {
+		r.servedTerm = s.Term
 	}
 	for _, p := range s.GetProblems() {
 		if p.Kind == raftpb.Problem_NO_LEADER {
@@ -179,9 +179,9 @@ func (t *memberTable) isMissing(member *actor.PID) bool {
 		r.answered != nil && time.Since(r.openedAt) > memberCheckInterval
 }
 
-// follows reports whether a member answers, and passes commands on to the leader of a term.
-func (t *memberTable) follows(member *actor.PID, term uint64) bool {
-	return t.row(member).report.followedTerm == term && !t.isMissing(member)
+// serves reports whether a member answers, and leads a term or passes commands on to its leader.
+func (t *memberTable) serves(member *actor.PID, term uint64) bool {
+	return t.row(member).report.servedTerm == term && !t.isMissing(member)
 }
 
 // row returns a copy of a member's row, which is empty if the client has not asked the member.

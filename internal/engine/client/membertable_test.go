@@ -84,6 +84,8 @@ func TestALateCommandStaysOnlyAtAWorkingFollower(t *testing.T) {
 	noBetter.Members = append(noBetter.Members, &raftpb.MemberInfo{Id: 2, MachineStalled: true})
 	reluctant := proto.CloneOf(knowsOfStall)
 	reluctant.UnfitReason = "it has stepped down"
+	hanging := proto.CloneOf(fit)
+	hanging.Problems = []*raftpb.Problem{{Kind: raftpb.Problem_STORAGE_STALLED}}
 	outdated := &raftpb.Status{Group: "g", Id: 1, Term: 2, Leader: 3}
 	for name, c := range map[string]struct {
 		replies []*raftpb.Status // in this order
@@ -95,6 +97,7 @@ func TestALateCommandStaysOnlyAtAWorkingFollower(t *testing.T) {
 		"the leader has stepped down once": {[]*raftpb.Status{fit, reluctant}, 1},
 		"the leader is stalled, too":       {[]*raftpb.Status{fit, noBetter}, 0},
 		"the member follows an old leader": {[]*raftpb.Status{outdated, leader}, 1},
+		"the member's disk hangs":          {[]*raftpb.Status{hanging, leader}, 1},
 		"the member is silent":             {[]*raftpb.Status{leader}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {

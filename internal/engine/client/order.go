@@ -112,7 +112,7 @@ func (f *inflightRequests) takeBack(o *clientRequest, code raftpb.Code) (hasPred
 
 // isLeftBehind reports whether an ordered command is late at a member that the client has left. The
 // later commands cannot pass it, so it does not wait there for all of its patience. At a
-// follower that works, it is likely to be only slow, and waits longer.
+// member that works, it is likely to be only slow, and waits longer.
 func (w *clientWorker) isLeftBehind(o *clientRequest, now int64) bool {
 	route := w.client.route.Load()
 	if !o.isOrdered || !o.isIdempotent() || o.attempt.Load() == nil || o.to == route {
@@ -124,5 +124,5 @@ func (w *clientWorker) isLeftBehind(o *clientRequest, now int64) bool {
 		return false
 	}
 	return waited >= int64(progressTime/clientTick) ||
-		!o.to.isDetour || !w.client.table.follows(o.to.pid, w.term)
+		!o.to.isDetour || !w.client.table.serves(o.to.pid, w.term)
 }

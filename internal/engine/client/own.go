@@ -99,7 +99,8 @@ func (w *clientWorker) returnIfReady(from *actor.PID, s *raftpb.Status) {
 	}
 	stuck := c.queries.matching(w.isLateRead)
 	// A command that waits at the leader is only slow, and a repetition would add an entry.
-	if raftstatus.AddressOf(s, s.Leader) != route.pid.Address {
+	route.isDetour = raftstatus.AddressOf(s, s.Leader) == route.pid.Address
+	if !route.isDetour {
 		stuck = append(stuck, c.proposals.matching(w.isStuck)...)
 	}
 	w.moveTo(from, stuck)

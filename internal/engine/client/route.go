@@ -17,7 +17,7 @@ type destination struct {
 	pid     *actor.PID
 	process actor.Process // nil if there is no such actor
 	isLocal bool          // in the client's actor system
-	// isDetour: the client has left the member only for its leader. Owned by the worker.
+	// isDetour: the client has left the member only for a closer one. Owned by the worker.
 	isDetour bool
 }
 

@@ -138,6 +138,30 @@ func TestAClientReturnsToItsOwnMember(t *testing.T) {
 	}
 }
 
+func TestAReturnToTheOwnMemberRepeatsNoCommand(t *testing.T) {
+	withTrio(t, [3]int{1, 0, raftactor.NeverLeads}, func(w *trio) {
+		const commands = 30
+		v := w.values[1]
+		add(w.T, v, 0)
+		w.processes[1].Cut(w.processes[0])
+		add(w.T, v, 0) // at another member
+		w.processes[1].Heal()
+		w.write(1, 1500*time.Millisecond) // the client finds the leader
+		for k := range w.values {
+			w.setApplyTime(k, 150*time.Millisecond)
+		}
+		before := w.status(0).LastIndex
+		var last *raftactor.Proposal[int]
+		for range commands {
+			last = v.Submit(patient(w.T), 1)
+		}
+		_, err := last.Result()
+		if got := w.status(0).LastIndex - before; got != commands || err != nil {
+			w.Errorf("got %d entries and %v for %d commands", got, err, commands)
+		}
+	})
+}
+
 func TestAMemberWithoutAMajorityReportsThatAndNoDeletion(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		g := &namedGroup{T: t, p: w.Processes(3)}
