@@ -195,7 +195,7 @@ func (f *inflightRequests) resolve(o *clientRequest) {
 		f.advancedAt.Store(f.progressAt)
 	}
 	// The result of a repeated command may be that of any attempt, so it measures no latency.
-	if o.depth > 0 && o.inDoubt.Load() == 1 && o.attempt.Load() != nil {
+	if o.depth > 0 && o.attempt.Load() != nil && o.inDoubt.Load() == 1 {
 		f.pace.record(time.Duration(o.time.Load())*clientTick,
 			time.Duration(f.progressAt)*clientTick, int(o.depth))
 	}

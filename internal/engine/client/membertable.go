@@ -60,14 +60,15 @@ type memberReport struct {
 	firstIndex node.Index
 	// noLeader is the detail of the problem NO_LEADER, or empty.
 	noLeader string
-	// servedTerm is the term in which the member is ready and knows the leader, or zero.
+	// servedTerm is the term in which the member knows the leader, or zero if it hangs.
 	servedTerm uint64
 }
 
 // reportOf returns the report of a status, which is nil if the member has rejected the request.
 func reportOf(s *raftpb.Status) memberReport {
 	r := memberReport{grade: gradeOf(s), firstIndex: node.Index(s.GetFirstIndex())}
-	if r.grade != gradeNotReady && s.Leader != 0 {
+	if s.GetLeader() != 0 && raftstatus.IsLive(s) &&
+		!raftstatus.Has(s, raftpb.Problem_STORAGE_STALLED, raftpb.Problem_MACHINE_STALLED) {
 		r.servedTerm = s.Term
 	}
 	for _, p := range s.GetProblems() {

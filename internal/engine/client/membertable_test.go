@@ -86,6 +86,8 @@ func TestALateCommandStaysOnlyAtAWorkingFollower(t *testing.T) {
 	reluctant.UnfitReason = "it has stepped down"
 	hanging := proto.CloneOf(fit)
 	hanging.Problems = []*raftpb.Problem{{Kind: raftpb.Problem_STORAGE_STALLED}}
+	backlogged := proto.CloneOf(fit)
+	backlogged.Problems = []*raftpb.Problem{{Kind: raftpb.Problem_MACHINE_BEHIND}}
 	outdated := &raftpb.Status{Group: "g", Id: 1, Term: 2, Leader: 3}
 	for name, c := range map[string]struct {
 		replies []*raftpb.Status // in this order
@@ -98,6 +100,7 @@ func TestALateCommandStaysOnlyAtAWorkingFollower(t *testing.T) {
 		"the leader is stalled, too":       {[]*raftpb.Status{fit, noBetter}, 0},
 		"the member follows an old leader": {[]*raftpb.Status{outdated, leader}, 1},
 		"the member's disk hangs":          {[]*raftpb.Status{hanging, leader}, 1},
+		"the member has a backlog":         {[]*raftpb.Status{backlogged, leader}, 0},
 		"the member is silent":             {[]*raftpb.Status{leader}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
