@@ -13,14 +13,14 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
-	"example.com/raftactor/cluster/internal/loopback"
+	"example.com/raftactor/remote/proxytest"
 )
 
 // BenchmarkDurable counts the allocations of a call, in its caller and in its grain's host. The
 // cluster has one member and one partition, so that 64 callers share the cost of a commit.
 // cluster/bench/durable measures the time.
 func BenchmarkDurable(b *testing.B) {
-	list := "1=" + loopback.Address()
+	list := "1=" + proxytest.FreeAddress(b)
 	member := newCounterCluster(b, Options{
 		Durable: []string{"counter"}, Partitions: 1,
 		Raft: raftactor.Options{ID: 1, Founders: list, Dir: b.TempDir(), Insecure: true},

@@ -22,9 +22,9 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
-	"example.com/raftactor/cluster/internal/loopback"
 	"example.com/raftactor/internal/harness/simtest"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/remote/proxytest"
 )
 
 // patience is far above what anything takes on a busy machine.
@@ -125,7 +125,7 @@ func freeAddress(t *testing.T) string {
 	if w := simtest.Of(t); w != nil {
 		return w.Address()
 	}
-	return loopback.Address()
+	return proxytest.FreeAddress(t)
 }
 
 // founders returns the options of a new cluster, as docs/grains/cluster.md has them.

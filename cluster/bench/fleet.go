@@ -14,7 +14,7 @@ import (
 
 	raftcluster "example.com/raftactor/cluster"
 	"example.com/raftactor/cluster/bench/internal/child"
-	"example.com/raftactor/cluster/internal/loopback"
+	"example.com/raftactor/internal/platform/loopback"
 )
 
 // A fleet is a cluster. Its first member is in this process, and makes all calls.
@@ -54,7 +54,8 @@ func (f *fleet) start() {
 
 func (f *fleet) next() settings {
 	s := f.template
-	s.Port, s.Address = int(netip.MustParseAddrPort(loopback.Address()).Port()), loopback.Address()
+	s.Port = int(netip.MustParseAddrPort(must(loopback.Address())).Port())
+	s.Address = must(loopback.Address())
 	s.Dir = filepath.Join(s.Dir, memberID(s.Port))
 	return s
 }

@@ -21,7 +21,7 @@ import (
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
 	"example.com/raftactor/cluster/bench/internal/child"
-	"example.com/raftactor/cluster/internal/loopback"
+	"example.com/raftactor/internal/platform/loopback"
 )
 
 // settings are those of one process. A client has only Founders.
@@ -77,7 +77,9 @@ type fleet struct {
 // startFleet founds a cluster of three processes.
 func startFleet(template settings) *fleet {
 	f := &fleet{template: template}
-	addresses := []string{loopback.Address(), loopback.Address(), loopback.Address()}
+	addresses := []string{
+		must(loopback.Address()), must(loopback.Address()), must(loopback.Address()),
+	}
 	founders := fmt.Sprintf("1=%s,2=%s,3=%s", addresses[0], addresses[1], addresses[2])
 	for _, address := range addresses {
 		f.add(address, founders, "")
@@ -112,7 +114,7 @@ func (f *fleet) stop() {
 // grow adds processes, and waits until the copies have moved.
 func (f *fleet) grow(count int) {
 	for range count {
-		f.add(loopback.Address(), "", f.template.Join)
+		f.add(must(loopback.Address()), "", f.template.Join)
 	}
 	f.settle()
 }

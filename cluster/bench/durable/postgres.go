@@ -14,7 +14,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"example.com/raftactor/cluster/internal/loopback"
+	"example.com/raftactor/internal/platform/loopback"
 )
 
 var errNoPostgres = errors.New("PostgreSQL is missing: install Debian's package postgresql")
@@ -69,7 +69,7 @@ func (p *postgres) command(name, args string) *exec.Cmd {
 }
 
 func (p *postgres) serve(data string) (port string) {
-	_, port, _ = strings.Cut(loopback.Address(), ":")
+	_, port, _ = strings.Cut(must(loopback.Address()), ":")
 	server := p.command("postgres", fmt.Sprintf("-D %s -h 127.0.0.1 -k . -p %s", data, port))
 	check(server.Start())
 	p.servers = append(p.servers, server)

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/cluster/internal/loopback"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/remote/proxytest"
 )
 
 // patience is far above what a recovery takes on a busy machine.
@@ -64,7 +64,8 @@ func (f *fleet) check(err error) {
 }
 
 func (f *fleet) listen() net.Listener {
-	l := loopback.Listen()
+	l, err := net.Listen("tcp", proxytest.FreeAddress(f))
+	f.check(err)
 	f.Cleanup(func() { _ = l.Close() })
 	return l
 }
@@ -73,8 +74,8 @@ func (f *fleet) listen() net.Listener {
 func (f *fleet) add() *member {
 	proxy := f.listen()
 	m := &member{Settings: Settings{
-		Dir: f.TempDir(), Address: proxy.Addr().String(), Listen: loopback.Address(),
-		Remoting: loopback.Address(), Database: f.address,
+		Dir: f.TempDir(), Address: proxy.Addr().String(), Listen: proxytest.FreeAddress(f),
+		Remoting: proxytest.FreeAddress(f), Database: f.address,
 	}}
 	go f.network.proxy(proxy, m.Listen)
 	f.members = append(f.members, m)

@@ -1,0 +1,78 @@
+// Package loopback finds free addresses for the servers of tests and benchmarks.
+package loopback
+
+import (
+	"errors"
+	"math/rand/v2"
+	"net"
+	"sync"
+)
+
+const (
+	// The ports are below those that the system gives to connections, which could take a port
+	// before its server listens.
+	firstPort, ports = 10_000, 20_000
+	// markOffset is the distance from a port to the one that marks it as reserved.
+	markOffset = 30_000
+)
+
+// tried has the ports that Address has tried, because a test may outlast a reservation.
+var tried sync.Map
+
+// Address returns a free address, and another one at each call. On Linux, no other process gets it
+// from Address in the next minute.
+func Address() (string, error) {
+	for range 1000 {
+		port := firstPort + rand.IntN(ports)
+		if _, isOld := tried.LoadOrStore(port, true); !isOld && reserve(port) && isFree(port) {
+			return at(port).String(), nil
+		}
+	}
+	return "", errors.New("none of 1,000 random ports is free")
+}
+
+func at(port int) *net.TCPAddr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port} }
+
+// reserve reports whether it has reserved a port. It connects from the port's mark, and closes that
+// side first. The mark then stays in TIME_WAIT, where no process can connect from it. So a
+// reservation needs neither a file nor a descriptor, and ends by itself.
+func reserve(port int) bool {
+	l, err := net.ListenTCP("tcp", at(0))
+	if err != nil {
+		return false
+	}
+	defer l.Close()
+	mark, err := net.DialTCP("tcp", at(port+markOffset), l.Addr().(*net.TCPAddr))
+	if err != nil {
+		return false
+	}
+	defer mark.Close()
+	if mark.CloseWrite() != nil {
+		return false
+	}
+	accepted, err := l.Accept() // otherwise the listener would reset the connection
+	return err == nil && accepted.Close() == nil
+}
+
+func isFree(port int) bool {
+	l, err := net.ListenTCP("tcp", at(port))
+	if err != nil {
+		return false
+	}
+	shutDown(l)
+	return l.Close() == nil
+}
+
+// shutDown ends the listening for all copies of a socket, where the system allows that. A child
+// process that is just starting has such a copy, which would occupy the port after Close.
+func shutDown(l *net.TCPListener) {
+	file, err := l.File()
+	if err != nil {
+		return
+	}
+	defer file.Close()
+	if conn, err := net.FileConn(file); err == nil {
+		_ = conn.(*net.TCPConn).CloseRead()
+		conn.Close()
+	}
+}
