@@ -34,11 +34,11 @@ func startMember(ctx context.Context, id int, dir, founders string) (kill func()
 
 // freeAddresses returns addresses below the ports that the system gives to connections.
 func freeAddresses(count int) (addresses []string, err error) {
-	for port := 10_000 + rand.N(19_000); len(addresses) < count; port++ {
+	for port := 30_000 + rand.N(1_000); len(addresses) < count; port++ {
 		l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 		if err == nil && l.Close() == nil {
 			addresses = append(addresses, l.Addr().String())
-		} else if port >= 30_000 {
+		} else if port >= 31_300 {
 			return nil, fmt.Errorf("finding a free port: %w", err)
 		}
 	}

@@ -21,11 +21,11 @@ type processes struct {
 // newProcesses finds addresses below the ports that the system gives to connections.
 func newProcesses(count int) (p *processes, err error) {
 	p = &processes{}
-	for port := 10_000 + rand.N(19_000); len(p.addresses) < count; port++ {
+	for port := 31_400 + rand.N(1_000); len(p.addresses) < count; port++ {
 		l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 		if err == nil && l.Close() == nil {
 			p.addresses = append(p.addresses, l.Addr().String())
-		} else if port >= 30_000 {
+		} else if port >= 32_700 {
 			return nil, fmt.Errorf("finding a free port: %w", err)
 		}
 	}

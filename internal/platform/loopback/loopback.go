@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"sync"
 )
 
@@ -12,7 +13,8 @@ const (
 	// The ports are below those that the system gives to connections, which could take a port
 	// before its server listens.
 	firstPort, ports = 10_000, 20_000
-	// markOffset is the distance from a port to the one that marks it as reserved.
+	// markOffset keeps the mark of a port from blocking a server that listens there on all
+	// interfaces.
 	markOffset = 30_000
 )
 
@@ -33,16 +35,25 @@ func Address() (string, error) {
 
 func at(port int) *net.TCPAddr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port} }
 
-// reserve reports whether it has reserved a port. It connects from the port's mark, and closes that
-// side first. The mark then stays in TIME_WAIT, where no process can connect from it. So a
+// markOf returns the address that marks a port as reserved. It has another IP address than the
+// servers of tests, which may use any port.
+func markOf(port int) *net.TCPAddr {
+	return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2), Port: port + markOffset}
+}
+
+// reserve reports whether the caller may use a port. It connects from the port's mark, and closes
+// that side first. The mark then stays in TIME_WAIT, where no process can connect from it. So a
 // reservation needs neither a file nor a descriptor, and ends by itself.
 func reserve(port int) bool {
+	if runtime.GOOS != "linux" { // others may lack the mark's address
+		return true
+	}
 	l, err := net.ListenTCP("tcp", at(0))
 	if err != nil {
 		return false
 	}
 	defer l.Close()
-	mark, err := net.DialTCP("tcp", at(port+markOffset), l.Addr().(*net.TCPAddr))
+	mark, err := net.DialTCP("tcp", markOf(port), l.Addr().(*net.TCPAddr))
 	if err != nil {
 		return false
 	}
