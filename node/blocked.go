@@ -57,7 +57,9 @@ func (n *Node) awaitedVoter() ID {
 			return true
 		}
 		isBehind := p.snapshot != 0 || p.match+1 < next
-		if !isBehind || !n.progressedWithin(p, commitStallTimeouts) {
+		// A voter that has caught up during this wait still needs time for the next entry.
+		wasBehind := n.clock-p.progressAt < l.uncommittedTicks
+		if !isBehind && !wasBehind || !n.progressedWithin(p, commitStallTimeouts) {
 			return false
 		}
 		awaited = id

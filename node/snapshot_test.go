@@ -400,6 +400,16 @@ func TestASnapshotThatMakesProgressIsNoStall(t *testing.T) {
 	equal(t, "stalled without progress", s.Status().ReplicationStalled, true)
 }
 
+func TestTheRoundTripAfterALongSnapshotIsNoStall(t *testing.T) {
+	s := behind(t, Config{})
+	s.waitsForEntries(func() { s.does(&SnapshotProgressed{Peer: 2}) })
+	s.gets(s.ack(2, s.commit))
+	equal(t, "stalled", s.Status().ReplicationStalled, false)
+	equal(t, "awaited", s.Status().AwaitedVoter, 2)
+	s.waitsForEntries(func() {})
+	equal(t, "stalled without the next entry", s.Status().ReplicationStalled, true)
+}
+
 func TestRestartTellsTheMachineToRestoreFirst(t *testing.T) {
 	s := start(t, given{terms: []Term{1, 1, 1}, snapshot: 3, released: 1, commit: 4})
 	want(t, s.ticks(1),

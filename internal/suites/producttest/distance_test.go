@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -248,7 +249,13 @@ func TestOnlyTheFirstPageOfAReadWaitsForTheApplyFunction(t *testing.T) {
 func TestALongImportShowsItsProgressAndNoStall(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	const size = 2 << 20
+	showsProgress := regexp.MustCompile("of a snapshot|it lacks 1 entr") // the leader's first one
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		w.OnLogRecord(func(record string) {
+			if strings.Contains(record, "level=ERROR") {
+				t.Error(record)
+			}
+		})
 		var values []*sizedValue
 		for _, p := range slices.Backward(w.Processes(3)) { // the first one waits for the others
 			p.SetLink(simtest.Link{BytesPerSecond: size / 12})
@@ -269,7 +276,7 @@ func TestALongImportShowsItsProgressAndNoStall(t *testing.T) {
 					t.Fatalf("member %d reports %v", s.Id, s.Problems)
 				}
 				if shown := raftstatus.Causes(s.Problems); raftstatus.AwaitsVoter(s) &&
-					!strings.Contains(fmt.Sprint(shown), "of a snapshot") {
+					!showsProgress.MatchString(fmt.Sprint(shown)) {
 					t.Fatalf("a report on the leader shows %v, want the progress", shown)
 				}
 				if to := raftstatus.TransferTo(s, 2); to != nil {
