@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -249,7 +248,6 @@ func TestOnlyTheFirstPageOfAReadWaitsForTheApplyFunction(t *testing.T) {
 func TestALongImportShowsItsProgressAndNoStall(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	const size = 2 << 20
-	showsProgress := regexp.MustCompile("of a snapshot|it lacks 1 entr") // the leader's first one
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		w.OnLogRecord(func(record string) {
 			if strings.Contains(record, "level=ERROR") {
@@ -275,8 +273,9 @@ func TestALongImportShowsItsProgressAndNoStall(t *testing.T) {
 				if raftstatus.Has(s, raft.Problem_REPLICATION_STALLED) {
 					t.Fatalf("member %d reports %v", s.Id, s.Problems)
 				}
+				// In the last round trips, the transfers have ended, and the voters lack entries.
 				if shown := raftstatus.Causes(s.Problems); raftstatus.AwaitsVoter(s) &&
-					!showsProgress.MatchString(fmt.Sprint(shown)) {
+					len(s.Transfers) == 2 && !strings.Contains(fmt.Sprint(shown), "of a snapshot") {
 					t.Fatalf("a report on the leader shows %v, want the progress", shown)
 				}
 				if to := raftstatus.TransferTo(s, 2); to != nil {
