@@ -410,6 +410,19 @@ func TestTheRoundTripAfterALongSnapshotIsNoStall(t *testing.T) {
 	equal(t, "stalled without the next entry", s.Status().ReplicationStalled, true)
 }
 
+func TestAVoterThatHadAllEntriesIsNotAwaited(t *testing.T) {
+	s := behind(t, Config{})
+	s.gets(s.ack(2, s.commit))
+	s.proposes("a")
+	s.syncs()
+	for range 2 * s.cfg.ElectionTicks {
+		s.gets(s.pulse(2))
+		s.ticks(1)
+	}
+	equal(t, "role", s.role, Leader)
+	equal(t, "awaited", s.Status().AwaitedVoter, None)
+}
+
 func TestRestartTellsTheMachineToRestoreFirst(t *testing.T) {
 	s := start(t, given{terms: []Term{1, 1, 1}, snapshot: 3, released: 1, commit: 4})
 	want(t, s.ticks(1),
