@@ -23,8 +23,8 @@ import (
 
 var every = flag.Bool("every", false, "run each procedure with each program that it applies to")
 
-// The commits of the release from which the upgrade begins, and of 0.4.
-const lastRelease, release04 = "bbe0dff", "3265f50"
+// The commits of the release from which the upgrade begins, of 0.6 and of 0.4.
+const lastRelease, release06, release04 = "f1aad5a", "bbe0dff", "3265f50"
 
 // The modes of the program.
 const one, many, grains = "one", "many", "grains"
@@ -48,7 +48,7 @@ var procedures = map[string]procedure{
 	"restart":     {run: justRun, isSeamless: true, usualMode: grains},
 	"upgrade":     {run: upgradeAndGoBack, release: lastRelease, isSeamless: true},
 	"back-to-0.4": {run: upgradeAndGoBack, release: release04},
-	"uncompress":  {run: compressAndGoBack, release: lastRelease, isSeamless: true},
+	"uncompress":  {run: compressAndGoBack, release: release06, isSeamless: true},
 	"add":         {run: add, isSeamless: true},
 	"remove":      {run: remove, isSeamless: true},
 	"replace":     {run: replace, usualMode: many},
