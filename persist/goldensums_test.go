@@ -35,6 +35,7 @@ d579d9026ec3d9792010dcf826a725ac testdata/4b782e1/version1.snap
 77bbd7ce52f53b29503ed4d1995c6f8e testdata/bfb7623/evicted.zip
 0f8a39cb4b4311966f777b2ab96a7945 testdata/bfb7623/periodic.zip
 98692edf5020b290b4c660a485dfc473 testdata/compressed.zip
+d5a0e1536c6838e2ac2a728dcf93c3cc testdata/f1aad5a/cursors.zip
 28604d8d4f9dd1a6afb8801aa2fb3361 testdata/golden-v1.txt
 7e0415e99fa8f549baa65e6145a077a8 testdata/golden-v1/0000000000000001.wal
 84f92683164f9a24bc0424a9aa6a236b testdata/golden-v1/0000000000000002.wal
