@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"regexp"
@@ -44,10 +45,11 @@ type Scenario[A any] struct {
 }
 
 // Explore runs a scenario under random faults, in a subtest for each seed from 1 to seeds, until
-// one fails. Processes are killed, stopped, cut off and wiped, their disks and links become slow,
-// and they fall so far behind that they get snapshots. Requests with a timeout of up to a minute
-// fail with each outcome that the API allows, and turns of durable grains are discarded and
-// repeated. Try at least three seeds, because each of three in a row has another emphasis.
+// one fails. At the first start, one founder's network or disk is slow. Then processes are killed,
+// stopped, cut off and wiped, their disks and links become slow, and they fall so far behind that
+// they get snapshots. Requests with a timeout of up to a minute fail with each outcome that the API
+// allows, and turns of durable grains are discarded and repeated. Try at least three seeds, because
+// each of three in a row has another emphasis.
 //
 // Explore calls scenario for each seed, in fake time, so that each run has its own variables and
 // fakes. A run logs what the program has met. It fails as one of [Run] does, and then prints its
@@ -113,7 +115,8 @@ func (s Scenario[A]) run(t placedT, w *simtest.World, j *journal, seed uint64) {
 	if s.Canary && (s.Upgrade == nil || s.Processes == 1) {
 		t.Fatal("raftactortest: Scenario.Canary needs Upgrade, and at least two processes")
 	}
-	f := startFleet(t, w, j, cmp.Or(s.Processes, 3), s.Program)
+	f := newFleet(t, w, j, cmp.Or(s.Processes, 3), s.Program)
+	f.startUnevenly(seed)
 	load := newWorkload(t, f, s.Work, seed)
 	defer load.finish()
 	d := &disturber[A]{
@@ -134,4 +137,22 @@ func (s Scenario[A]) run(t placedT, w *simtest.World, j *journal, seed uint64) {
 		f.call(t.TB, func() { s.Check(f) })
 		j.noticeFailure("in Check, so any earlier fault or request may be the cause")
 	}
+}
+
+// startUnevenly starts the founders with one slow network, one slow disk, or both. Equal
+// founders would pass through all steps of the founding before their programs could notice one.
+func (f *Fleet[A]) startUnevenly(seed uint64) {
+	random := rand.New(rand.NewPCG(seed, math.MaxUint64)) // the faults of a seed stay the same
+	pick := func() *Process[A] { return f.processes[random.IntN(len(f.processes))] }
+	if p := pick(); seed%3 != 0 {
+		f.journal.add("start %v with a slow network", p)
+		p.machine.SetLink(simtest.Link{Delay: slowLinkDelay})
+		defer p.machine.SetLink(simtest.Link{})
+	}
+	if p := pick(); seed%3 != 1 {
+		f.journal.add("start %v with a slow disk", p)
+		p.machine.Disk.SetSyncTime(slowSyncTime)
+		defer p.machine.Disk.SetSyncTime(0)
+	}
+	f.start()
 }

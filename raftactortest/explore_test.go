@@ -6,7 +6,11 @@ import (
 	"math/rand/v2"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/raftactortest"
@@ -55,4 +59,49 @@ func TestACorrectProgramPassesUnderFaults(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A program that relies on the group's ID once there is a leader has the fault of an early cursor.
+func TestOnlyExploreShowsAProgramTheStepsOfTheFounding(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	watching := func(hasSeen *atomic.Bool) raftactortest.Program[value] {
+		return func(ctx context.Context, system *actor.ActorSystem, o raftactor.Options) (value, error) {
+			v, err := openTotal(ctx, system, o)
+			if err != nil {
+				return nil, err
+			}
+			go func() {
+				for leaderSeen := 0; ; time.Sleep(10 * time.Millisecond) {
+					s, err := v.Status(ctx)
+					if err != nil || s.GroupId != 0 {
+						return
+					}
+					if s.Leader != 0 {
+						leaderSeen++
+					}
+					hasSeen.CompareAndSwap(false, leaderSeen > 5 && s.LastIndex <= 3)
+				}
+			}()
+			return v, nil
+		}
+	}
+	var inRun atomic.Bool
+	raftactortest.Run(t, 3, watching(&inRun), func(t *testing.T, _ *fleet) {
+		if inRun.Load() {
+			t.Error("Run has had a leader without an ID for 50 ms")
+		}
+	})
+	raftactortest.Explore(t, 3, func(t *testing.T) raftactortest.Scenario[value] {
+		var hasSeen atomic.Bool
+		s := counting(t)
+		s.Program = watching(&hasSeen)
+		work := s.Work
+		s.Work = func(ctx context.Context, v value, random *rand.Rand) error {
+			if !hasSeen.Load() {
+				t.Error("the founding has had no leader without an ID")
+			}
+			return work(ctx, v, random)
+		}
+		return s
+	})
 }

@@ -68,12 +68,13 @@ func Run[A any](
 	t.Helper()
 	at := callersPlace()
 	simulate(t, at, "", func(t *testing.T, w *simtest.World, j *journal) {
-		f := startFleet(placedT{t, at}, w, j, processes, program)
+		f := newFleet(placedT{t, at}, w, j, processes, program)
+		f.start()
 		f.call(t, func() { test(t, f) })
 	})
 }
 
-func startFleet[A any](
+func newFleet[A any](
 	t placedT, w *simtest.World, j *journal, count int, program Program[A],
 ) *Fleet[A] {
 	if count < 1 {
@@ -84,12 +85,16 @@ func startFleet[A any](
 	for _, machine := range w.Processes(count) {
 		f.add(machine, program)
 	}
+	return f
+}
+
+// start starts the founders, and waits until they are ready.
+func (f *Fleet[A]) start() {
 	for _, p := range f.processes {
 		p.launch()
 	}
 	f.AwaitReady()
 	f.checkFounding()
-	return f
 }
 
 func (f *Fleet[A]) add(machine *simtest.Process, program Program[A]) *Process[A] {
