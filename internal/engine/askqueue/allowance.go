@@ -11,7 +11,8 @@ import (
 // The last process of a cluster has no quorum, and closes its groups one after the other. If each
 // waited for its commands anew, the waits would add up. So when one client of an actor system has
 // waited in vain, the others with a member in the same processes count the time for which their own
-// commands have been stalled already. The wait says nothing about the groups of other processes.
+// commands have been stalled already. The wait says nothing about the groups of other processes, nor
+// to a caller that allows more time: a short wait also ends in vain at a slow command.
 
 const (
 	// stallTimeout is the time without an applied command after which Await gives up. It allows for
@@ -46,7 +47,7 @@ func (a *allowance) spend(peers []string, p Progress) {
 	}
 	stalled := min(p.Stalled, stallTimeout)
 	if last, ok := a.recent(peers); ok {
-		stalled = last.stalled
+		stalled = max(stalled, last.stalled)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -59,11 +60,14 @@ func (a *allowance) spend(peers []string, p Progress) {
 	}
 }
 
-// isSpentFor reports whether commands have had as much time as those of a recent wait in vain.
-func (a *allowance) isSpentFor(peers []string, p Progress) bool {
+// isSpentFor reports whether commands have had as much time as those of a recent wait in vain,
+// which was about as long as the allowed time, or longer.
+func (a *allowance) isSpentFor(peers []string, p Progress, allowed time.Duration) bool {
 	last, ok := a.recent(peers)
-	return ok && (p.Stalled >= max(last.stalled, silenceMin) ||
-		p.IsRejected && p.Stalled >= rejectionMin)
+	if !ok || allowed > last.stalled+rejectionMin {
+		return false
+	}
+	return p.Stalled >= max(last.stalled, silenceMin) || p.IsRejected && p.Stalled >= rejectionMin
 }
 
 func (a *allowance) recent(peers []string) (vainWait, bool) {

@@ -24,6 +24,9 @@ func AskerOf(instance *reenter.Instance) Asker {
 	return Asker{instance}
 }
 
+// IsActor reports whether the command is one of Ask.
+func (a Asker) IsActor() bool { return a.instance != nil }
+
 func (a Asker) isGone() bool {
 	return a.instance == noCallback || a.instance != nil && a.instance.Life().Err() != nil
 }

@@ -58,6 +58,10 @@ func (q *Queue) Finish(ctx context.Context, patience Patience) (left int) {
 // done or the commands make no progress, and returns how many have no outcome.
 func (q *Queue) Await(ctx context.Context, patience Patience) (left int) {
 	p, shared, peers := q.progress(), allowances.Of(q.cfg.System), q.client.Peers()
+	allowed := stallTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		allowed = min(allowed, time.Until(deadline))
+	}
 	goal, progressAt, isPatient := p.Applied+uint64(p.Pending), time.Now(), false
 	defer func() {
 		if isPatient && !q.isClosed.Load() { // otherwise the client ends the commands next
@@ -72,7 +76,7 @@ func (q *Queue) Await(ctx context.Context, patience Patience) (left int) {
 	}
 	for p.Pending > 0 && (line != nil || p.Applied < goal || q.isClosed.Load()) {
 		stalled := time.Since(progressAt)
-		if stalled >= stallTimeout || shared.isSpentFor(peers, p) ||
+		if stalled >= stallTimeout || shared.isSpentFor(peers, p, allowed) ||
 			async.Sleep(ctx, time.Millisecond+stalled/16) != nil {
 			shared.spend(peers, q.progress())
 			break

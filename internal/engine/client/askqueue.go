@@ -48,6 +48,7 @@ func (s orderedSender) Send(
 	o := &clientRequest{
 		first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: command.Context,
 		asker: command.Asker, callback: done, isOrdered: true,
+		mayReport: done == nil || command.Asker.IsActor(),
 	}
 	o.time.Store(c.worker.clock.Ticks() - int64(waited/clientTick))
 	t := c.beginTrace(o)
@@ -86,10 +87,12 @@ func (s orderedSender) Progress() askqueue.Progress {
 	p := askqueue.Progress{Applied: f.applied, Stalled: f.stalled(), IsRejected: f.obstacle != nil}
 	for o := f.oldest; o != nil; o = o.newer {
 		// Results count before the worker has handled them, because a callback may be the caller.
-		if !o.hasReply.Load() && !o.hasEnded.Load() {
+		// A failure counts until it is reported, because Shutdown then looks at the reports.
+		if !o.hasReply.Load() && (!o.hasEnded.Load() || o.mayReport) {
 			p.Pending++
 		}
 	}
+	p.Pending += int(f.reporting.Load())
 	for _, a := range f.waiting {
 		if !a.request.isOrdered { // the queue counts the others
 			p.Pending++

@@ -90,6 +90,10 @@ func (w *clientWorker) callEarlyOnes() {
 }
 
 func (w *clientWorker) call(o *clientRequest) {
+	if o.mayReport && o.err != nil {
+		o.inflight.reporting.Add(1)
+		defer o.inflight.reporting.Add(-1)
+	}
 	o.inflight.release(o) // first: the callback may propose
 	hasReturned := false
 	defer func() {

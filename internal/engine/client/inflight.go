@@ -24,6 +24,8 @@ type inflightRequests struct {
 	replyTicks atomic.Int64
 	// advancedAt is the time at which the oldest request has last got its result.
 	advancedAt atomic.Int64
+	// reporting counts the released commands whose failure is on its way to askqueue.Failures.
+	reporting atomic.Int32
 
 	mu sync.Mutex
 	// Guarded by mu.

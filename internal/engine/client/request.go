@@ -80,6 +80,9 @@ type clientRequest struct {
 	// constant after the admission.
 	callbackNumber        uint32
 	isOrdered, skipsQueue bool
+	// mayReport: the command has no callback of the program, or one that ends with its actor. So
+	// its failure may go to askqueue.Failures. Constant.
+	mayReport bool
 	// depth counts the commands in flight at the last attempt of an ordered one, itself included.
 	// Guarded by inflight.mu.
 	depth uint16

@@ -73,7 +73,11 @@ type callback[T any] struct {
 func (c *callback[T]) finish(result T, err error) {
 	c.result, c.err = result, err
 	if err != nil && c.order != nil && c.order.OnUnhandled != nil {
-		c.handle = context.AfterFunc(c.instance.life, func() { c.order.OnUnhandled(c.err) })
+		if c.instance.life.Err() != nil {
+			c.order.OnUnhandled(err) // at once, because a closing client waits only for this call
+		} else {
+			c.handle = context.AfterFunc(c.instance.life, func() { c.order.OnUnhandled(c.err) })
+		}
 	}
 	if i := c.instance; c.release() && i.life.Err() == nil {
 		async.AfterSent(i.system, i.watcher, c.wakeUp.process, c.wakeUp.complete)
