@@ -3,6 +3,7 @@ package link
 import (
 	"errors"
 	"fmt"
+	"os"
 	"time"
 )
 
@@ -56,11 +57,50 @@ func (p *peer) setUnreachable(reason error) {
 	p.mu.Lock()
 	before := p.contact
 	p.contact = contactUnreachable
+	isNew := before != contactUnreachable
+	// A process that ends closes its connections, and only a lost host or route falls silent.
+	isSilent := before == contactReachable &&
+		(os.IsTimeout(reason) || errors.Is(reason, errHandshakeTimeout))
+	isWarning := p.absence.record(isNew, isSilent)
 	p.mu.Unlock()
-	if before != contactUnreachable {
+	if isWarning {
 		p.t.cfg.Logger.Warn("peer is unreachable", "address", p.address, "error", reason)
+	} else if isNew {
+		p.t.cfg.Logger.Info("peer is unreachable", "address", p.address, "error", reason)
+	}
+	if isNew {
 		p.t.cfg.Publish(PeerUnreachable{Address: p.address})
 	}
+}
+
+// Each deployment stops and starts all processes, so an absence deserves a warning only if it lasts
+// for absenceMax, or is the last of absencesMax that have each followed the one before within
+// twice that time. A release and its rollback, each with a canary, stay below that number.
+const (
+	absenceMax  = 30 * time.Second
+	absencesMax = 5
+)
+
+// An absence is the latest time in which a peer was unreachable.
+type absence struct {
+	since time.Time
+	// count includes the absences shortly before.
+	count     int
+	hasWarned bool
+}
+
+// record records a failed attempt to connect, and reports whether it is the one to warn of.
+func (a *absence) record(isNew, isFault bool) (isWarning bool) {
+	if isNew {
+		if time.Since(a.since) > 2*absenceMax {
+			a.count = 0
+		}
+		*a = absence{since: time.Now(), count: a.count + 1}
+	}
+	isWarning = !a.hasWarned &&
+		(isFault || a.count >= absencesMax || time.Since(a.since) >= absenceMax)
+	a.hasWarned = a.hasWarned || isWarning
+	return isWarning
 }
 
 // reportRefusal reports that this system or the peer refuses something, once for each reason.
