@@ -6,8 +6,14 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/askqueue"
+	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/parallel"
 )
 
 var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w", raft.ErrStopped)
@@ -39,16 +45,24 @@ func (m *Member) FinishCommands(ctx context.Context, patience askqueue.Patience)
 	return m.Group.FinishCommands(ctx, patience)
 }
 
-// Close stops this member.
+// Close stops this member, after it has answered the commands of other senders than its client.
 func (m *Member) Close(ctx context.Context) error {
 	m.End(nil)
 	m.report(dropped, nil)
 	m.Disconnect()
+	half, cancel := group.WithHalfTheTime(ctx)
+	defer cancel()
+	answering, cancel := context.WithTimeout(half, m.closeTimeout)
+	defer cancel()
+	if finish := m.finishCommands.Load(); finish != nil {
+		(*finish)(answering)
+	}
 	if m.process != nil {
 		m.process.Stop(m.pid)
 	}
 	select {
 	case <-m.stopped:
+		m.awaitFollowers(answering)
 		return m.host.Close(ctx)
 	case <-ctx.Done():
 		go func() {
@@ -57,4 +71,31 @@ func (m *Member) Close(ctx context.Context) error {
 		}()
 		return ctx.Err()
 	}
+}
+
+// awaitFollowers keeps the connections of a stopped member open until its peers know of its end, if
+// they have forwarded plain commands. They go on doing so until then. The transport declines those
+// commands, and the followers keep them for the next leader.
+func (m *Member) awaitFollowers(ctx context.Context) {
+	if !m.hasHalted() || !m.last.HasPlainForwards || m.last.Failure != nil {
+		return
+	}
+	c := client.New(m.system)
+	defer c.Close()
+	peers := m.last.Status.Members
+	parallel.Each(len(peers), len(peers), func(k int) {
+		p := peers[k]
+		if raft.ID(p.Id) == m.id || p.Address == "" || p.Contact == raft.MemberInfo_UNREACHABLE {
+			return
+		}
+		pid := actor.NewPID(p.Address, raft.Name(m.Name(), raft.ID(p.Id)))
+		for range async.Attempts(ctx, time.Millisecond, group.PauseMin) {
+			if s, err := c.BriefStatus(ctx, pid); err != nil {
+				return
+			} else if raft.ID(s.Leader) != m.id {
+				break
+			}
+		}
+		_, _ = c.BriefStatus(ctx, pid) // meanwhile, the peer gets the last replies
+	})
 }

@@ -72,6 +72,7 @@ func (l *life) OnEvent(event any) {
 	case keeper.Started:
 		l.member.status.Store(&e.Status)
 		l.member.wake.Store(&e.Wake)
+		l.member.finishCommands.Store(&e.FinishCommands)
 	case *raft.IncarnationRejected:
 		l.onNews(e.Address)
 	case keeper.LeaderFound:
@@ -223,6 +224,11 @@ func (l *life) HasJoinedBefore(leader *raft.Status) bool {
 	return l.member.admission.precedes(leader)
 }
 
+// MayJoin implements [keeper.Keeper].
+func (l *life) MayJoin() bool {
+	return !l.member.admission.isOver.Load() && !l.hasJoined.Load() && !l.staysOutside()
+}
+
 // Present implements [keeper.Keeper].
 func (l *life) Present() context.Context { return l.member.Present() }
 
@@ -255,8 +261,8 @@ func (l *life) observe(own *raft.Status) situation {
 	if s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP) {
 		l.votedAs.Store(own.Incarnation)
 	}
+	s.mayJoin = l.MayJoin()
 	if a := &l.member.admission; !a.isOver.Load() {
-		s.mayJoin = !l.hasJoined.Load() && !l.staysOutside()
 		s.joinBase = a.asked.Load().GetMembersIndex()
 	}
 	s.wantsVote = !l.cfg.Learner && l.votedAs.Load() != own.Incarnation

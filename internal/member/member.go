@@ -2,8 +2,10 @@ package member
 
 import (
 	"cmp"
+	"context"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
@@ -32,9 +34,12 @@ type Member struct {
 	choice    *choice
 	// storedFounders are those that the store had at the start.
 	storedFounders []node.Member
-	// status and wake are those of [keeper.Started].
-	status atomic.Pointer[func() *raft.Status]
-	wake   atomic.Pointer[func()]
+	// status, wake and finishCommands are those of [keeper.Started].
+	finishCommands atomic.Pointer[func(context.Context)]
+	status         atomic.Pointer[func() *raft.Status]
+	wake           atomic.Pointer[func()]
+	// closeTimeout limits the time for which Close waits for the commands of other senders.
+	closeTimeout time.Duration
 	lifecycle
 	// entry lists the member in its actor system.
 	entry registry.Member

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -60,9 +61,10 @@ func Start(
 func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
 	m := &Member{
 		Group: group.New(system, cfg.group()), system: system, host: h,
-		shared:    processes.Of(system),
-		lifecycle: lifecycle{halted: make(chan struct{}), stopped: make(chan struct{})},
-		admission: admission{turn: make(chan struct{}, 1)},
+		shared:       processes.Of(system),
+		closeTimeout: cmp.Or(cfg.Limits.ElectionTimeout, electionTimeout),
+		lifecycle:    lifecycle{halted: make(chan struct{}), stopped: make(chan struct{})},
+		admission:    admission{turn: make(chan struct{}, 1)},
 	}
 	m.reads.Send = m.sendReady
 	return m

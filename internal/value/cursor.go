@@ -52,13 +52,21 @@ func (c cursor) appendTo(text []byte) []byte {
 // isOf reports whether a subscription can resume at the cursor in the group with this id.
 func (c cursor) isOf(group uint64) bool { return c.isOfAnyGroup || c.group == group }
 
-// checkGroup returns an error unless the cursor is of the group with this id.
-func (c cursor) checkGroup(group uint64) error {
-	if c.isOf(group) {
+// checkGroup returns an error unless the cursor is of a subscriber's group.
+//
+// Release 0.7 gave the id zero to subscribers that started with their group. No earlier history can
+// have led to a group that has begun empty, unless it was deleted, so it accepts such a cursor.
+func (c cursor) checkGroup(to *subscriber) error {
+	switch {
+	case c.isOf(to.groupID), c.group == 0 && to.groupID == to.bootstrappedID:
 		return nil
+	case c.group == 0:
+		return startError(fmt.Sprintf("the cursor names no group, and this one may have been "+
+			"restored, recovered or imported since (if not, SubscribeAfter continues at index %d)",
+			c.index))
 	}
 	return startError(fmt.Sprintf("the cursor is of another group (ID %016x, not %016x), perhaps "+
-		"from before this one was restored, recovered or bootstrapped again", c.group, group))
+		"from before this one was restored, recovered or bootstrapped again", c.group, to.groupID))
 }
 
 // cursorTexts makes the texts of many cursors with one allocation. The zero value is ready.

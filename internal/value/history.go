@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/value/codec"
@@ -18,12 +19,20 @@ type historyStatus struct {
 	Origin               codec.Origin
 	// IsKept reports that the member has Options.HistoryBytes.
 	IsKept bool
+	// HasBegunEmpty is that of hooks.History. Releases up to 0.7 omit and ignore it.
+	HasBegunEmpty bool
+}
+
+func (m *Machine) hasBegunEmpty() bool {
+	h := m.history.Load()
+	return h != nil && (*h).HasBegunEmpty()
 }
 
 // startHistoryStatus is StartQuery for a requestHistory.
 func (m *Machine) startHistoryStatus(applied raft.Index) func(context.Context) ([]byte, error) {
 	s := historyStatus{Applied: applied, Origin: m.loadOrigin(), IsKept: m.cfg.HistoryBytes > 0}
 	_, s.LastCommand = m.ring.Bounds()
+	s.HasBegunEmpty = m.hasBegunEmpty()
 	return func(context.Context) ([]byte, error) {
 		answer, err := binary.Append(nil, binary.BigEndian, s)
 		if err != nil {
@@ -40,7 +49,8 @@ func decodeHistoryStatus(reply raft.Result, err error) (s historyStatus, _ error
 	} else if err != nil {
 		return s, err
 	}
-	_, err = binary.Decode(paging.DataOf(reply.Data), binary.BigEndian, &s)
+	padded := append(slices.Clip(paging.DataOf(reply.Data)), 0) // for HasBegunEmpty
+	_, err = binary.Decode(padded, binary.BigEndian, &s)
 	return s, err
 }
 

@@ -94,8 +94,8 @@ func (s *localSubscription) findGroup(ctx context.Context) error {
 			return err
 		}
 	}
-	s.to.groupID = s.source.groupID()
-	return s.after.checkGroup(s.to.groupID)
+	s.to.setGroup(s.source.groupID(), s.source.machine.hasBegunEmpty())
+	return s.after.checkGroup(s.to)
 }
 
 // findStart waits until the member has caught up, if the start of the subscription depends on that.

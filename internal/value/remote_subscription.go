@@ -104,7 +104,7 @@ func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscriptio
 		// The read may have been a local one, in a group without a leader.
 		status, err := r.askForHistory(ctx, to, client.Query{IsLocal: true})
 		if err == nil {
-			err = after.checkGroup(to.groupID)
+			err = after.checkGroup(to)
 		}
 		switch {
 		case err != nil:
@@ -148,7 +148,7 @@ func (r *remote) subscribeAfter(to *subscriber, after cursor, starts *starts) su
 func (r *remote) resume(ctx context.Context, to *subscriber, after cursor, release func()) error {
 	status, err := r.askForHistory(ctx, to, client.Query{})
 	if err == nil {
-		err = after.checkGroup(to.groupID)
+		err = after.checkGroup(to)
 	}
 	if err != nil {
 		return err
@@ -165,7 +165,7 @@ func (r *remote) resume(ctx context.Context, to *subscriber, after cursor, relea
 		return err
 	}
 	to.groupID = cmp.Or(start.from.Group, to.groupID)
-	err = cmp.Or(after.checkGroup(to.groupID), checkReached(after.index, start.Index))
+	err = cmp.Or(after.checkGroup(to), checkReached(after.index, start.Index))
 	if err != nil {
 		return err
 	}
@@ -184,12 +184,13 @@ func (r *remote) followCopy(
 func (r *remote) askForHistory(
 	ctx context.Context, to *subscriber, q client.Query,
 ) (status historyStatus, err error) {
-	to.groupID, err = r.identify(ctx, func() (client.Origin, error) {
+	id, err := r.identify(ctx, func() (client.Origin, error) {
 		q.Payload = []byte(requestHistory)
 		answer, err := r.group.Client().SendQuery(ctx, q)
 		status, err = decodeHistoryStatus(answer.Result, err)
 		return answer.Origin, err
 	})
+	to.setGroup(id, status.HasBegunEmpty)
 	if err == nil {
 		r.hasHistory.Store(status.IsKept)
 	}

@@ -43,7 +43,16 @@ type subscriber struct {
 	mayRestart func() bool
 	// groupID is that of the commands. The subscription sets it before it sends one.
 	groupID uint64
-	cursors cursorTexts
+	// bootstrappedID is the id of a group that is known to have begun empty, or zero.
+	bootstrappedID uint64
+	cursors        cursorTexts
+}
+
+func (s *subscriber) setGroup(id uint64, hasBegunEmpty bool) {
+	s.groupID = id
+	if hasBegunEmpty {
+		s.bootstrappedID = id
+	}
 }
 
 // Subscribe sends the actor a message for each command from now on, and maybe a last one with the

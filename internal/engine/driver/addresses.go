@@ -18,6 +18,8 @@ type addressBook struct {
 
 	// unreachable are the members to which the transport has no connection.
 	unreachable []node.ID
+	// stopped are the members whose last envelope was their goodbye.
+	stopped []node.ID
 	// disconnected is node.Fitness.Disconnected. Unlike unreachable, it also follows
 	// the members from which no message comes.
 	disconnected uint64
@@ -91,7 +93,9 @@ func (b *addressBook) addressOf(id node.ID) string {
 
 // setReachable records that a member was heard from.
 func (b *addressBook) setReachable(peer node.ID) {
-	b.unreachable = slices.DeleteFunc(b.unreachable, func(id node.ID) bool { return id == peer })
+	isPeer := func(id node.ID) bool { return id == peer }
+	b.unreachable = slices.DeleteFunc(b.unreachable, isPeer)
+	b.stopped = slices.DeleteFunc(b.stopped, isPeer)
 }
 
 // setUnreachable records that the transport has lost the connection to a member.
@@ -100,6 +104,18 @@ func (b *addressBook) setUnreachable(peer node.ID) {
 	if isMember && !slices.Contains(b.unreachable, peer) {
 		b.unreachable = append(b.unreachable, peer)
 	}
+}
+
+// setStopped records that a member has said goodbye.
+func (b *addressBook) setStopped(peer node.ID) {
+	if _, isMember := b.node.Configuration().Member(peer); isMember {
+		b.stopped = append(b.stopped, peer)
+	}
+}
+
+// isAbsent reports whether a member has stopped, or cannot be reached.
+func (b *addressBook) isAbsent(peer node.ID) bool {
+	return slices.Contains(b.unreachable, peer) || slices.Contains(b.stopped, peer)
 }
 
 // membershipChanged drops the moves that the configuration has recorded.

@@ -75,6 +75,8 @@ func (r *raftActor) handleControl(message any) {
 			return
 		}
 		r.step(&m.Event)
+	case closeRequested:
+		r.onCloseRequested(m)
 	case connectivityChanged:
 		r.addresses.updateConnectivity()
 	case peerUnreachable:

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -25,6 +26,7 @@ type dispatcher struct {
 	standing        *standing
 	outbox          *outbox
 	localReads      *localReads
+	catchUp         *catchUp
 	pages           *pages
 	removalDetector *removalDetector
 
@@ -138,8 +140,10 @@ func (d *dispatcher) mustWait(c *request.Request) bool {
 		return true
 	case needsLeader && !d.addresses.reachesLeader():
 		return d.clock < d.waiting.until || c.IsPatient && !d.removalDetector.reported
+	case needsLeader && !c.IsWrite():
+		return d.catchUp.awaitsGroupID()
 	default:
-		return c.IsOrdered() && len(d.waiting.returned) > 0
+		return c.IsOrdered() && (len(d.waiting.returned) > 0 || d.waiting.awaitsFormerLeader())
 	}
 }
 
@@ -165,8 +169,8 @@ func (d *dispatcher) dispatchWaiting() {
 	mayReturn := func(c *request.Request) bool {
 		return c.IsOrdered() && c.ForwardedTo == state.leader && !c.Answered.Load()
 	}
-	if state.leader != node.None && (d.clock-w.returnedAt >= returnTicksMax ||
-		!slices.ContainsFunc(d.admitted.open, mayReturn)) {
+	if state.leader != node.None && !w.awaitsFormerLeader() &&
+		(d.clock-w.returnedAt >= returnTicksMax || !slices.ContainsFunc(d.admitted.open, mayReturn)) {
 		w.requeue()
 	}
 	held := w.held
@@ -191,6 +195,8 @@ func (d *dispatcher) waitCause() string {
 		return "earlier commands are not committed yet"
 	case len(d.waiting.returned) > 0:
 		return d.waiting.returned[0].Rejected.Detail
+	case d.catchUp.awaitsGroupID():
+		return cmp.Or(d.rejecter.founding.waitReason(), "this member has no group ID yet")
 	default:
 		return fmt.Sprintf("member %d leads, and has not accepted the request", d.node.Leader())
 	}

@@ -18,10 +18,11 @@ import (
 // An applierFeed supplies the applier with work.
 type applierFeed struct {
 	*core
-	streams *backupStreams
-	fail    func(error)
-	hub     *subscribe.Hub
-	history *history
+	streams         *backupStreams
+	fail            func(error)
+	hub             *subscribe.Hub
+	history         *history
+	publishedStatus *publishedStatus
 	// runner has the applier's goroutine.
 	runner *process.Dispatcher
 
@@ -70,7 +71,7 @@ func (f *applierFeed) start(children *children, newMachine func() machine.Machin
 			},
 			IsSnapshotAwaited: &f.isSnapshotAwaited, FinishedCount: &f.finishedCount,
 			IsOutvoted: &f.isOutvoted, IsHalted: &f.isHalted, OnApplied: f.witness(),
-			History: machineHistory{f.history, f.hub},
+			History: machineHistory{f.history, f.hub, f.publishedStatus},
 		})
 	}, actor.WithDispatcher(f.runner))
 	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)

@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/node"
@@ -28,9 +27,6 @@ const (
 	causeLeaderless     = "it has no leader to confirm that it is up to date"
 	causeDiverged       = "its state differs from that of a majority"
 )
-
-// stallWarningPause limits the warnings of a machine whose backlog stays near the limit.
-const stallWarningPause = time.Minute
 
 // fitness judges whether the member is fit to lead. The node compares the result with that of the
 // others, in elections and transfers. The balancer of the process reads it from the status.
@@ -59,8 +55,7 @@ type fitness struct {
 	reported  node.Fitness
 	// notified is the last event for the keeper.
 	notified keeper.FitnessChanged
-	// quietUntil is the earliest time for the next warning of a stalled machine.
-	quietUntil int64
+	stallLog stallLog
 	// cause is nil for a fit member. Any goroutine reads it.
 	cause atomic.Pointer[string]
 }
@@ -103,6 +98,7 @@ func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
 		f.reported = now
 		hasActions = len(f.step(&f.reported)) > 0 || hasActions
 	}
+	f.logStall(cause, applied, finished)
 	f.publishCause(cause)
 	news := keeper.FitnessChanged{IsFit: cause == "", DoubtsProcess: f.probation.doubtsProcess()}
 	if news != f.notified {
@@ -199,10 +195,6 @@ func (f *fitness) publishCause(cause string) {
 		f.cause.Store(nil)
 	} else {
 		f.cause.Store(new(cause))
-	}
-	if cause == causeMachineStalled && f.node.Role() == node.Leader && f.now >= f.quietUntil {
-		f.quietUntil = f.now + int64(f.cfg.Ticks(stallWarningPause))
-		f.logger.Warn("machine stalled; a voter that is much faster would take over")
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/rafterr"
@@ -21,7 +22,12 @@ type founding struct {
 	hasData bool
 	// isContacted: an existing group was contacting the member at the last report.
 	isContacted bool
+	// hasWarned: the missing founders have been logged as a warning.
+	hasWarned bool
 }
+
+// founderDelayMax is the time in which the processes of a new group usually start.
+const founderDelayMax = 30 * time.Second
 
 // Founders have startTimeouts election timeouts to find each other. With Join, they first listen
 // for an existing group during listenTimeouts.
@@ -39,16 +45,22 @@ func (f *founding) tick() {
 	missing := f.node.AppendMissingFounders(nil)
 	hasData := f.storage.Log().LastIndex() > 1
 	isContacted := len(missing) > 0 && f.hearsExistingGroup()
-	if slices.Equal(missing, f.missing) && hasData == f.hasData && isContacted == f.isContacted {
+	isLate := len(missing) > 0 && f.clock >= int64(f.cfg.Ticks(founderDelayMax))
+	if slices.Equal(missing, f.missing) && hasData == f.hasData && isContacted == f.isContacted &&
+		isLate == f.hasWarned {
 		return
 	}
-	f.missing, f.hasData, f.isContacted = missing, hasData, isContacted
+	f.missing, f.hasData, f.isContacted, f.hasWarned = missing, hasData, isContacted, isLate
 	if len(missing) == 0 {
 		f.problems.resolve(raftpb.Problem_FOUNDING)
 		return
 	}
 	names := memberNames(f.cfg, missing)
-	f.logger.Warn("waiting for founders: a new group accepts commands when all of them are up",
+	log := f.logger.Info
+	if isLate {
+		log = f.logger.Warn
+	}
+	log("waiting for founders: a new group accepts commands when all of them are up",
 		"missing", names)
 	remedy := " and no member has data, bootstrap the group again, with empty stores. If they " +
 		"all run, keep their stores, and see their own status: another group may list them"

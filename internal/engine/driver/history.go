@@ -56,7 +56,8 @@ func (h *history) update() {
 // A machineHistory is the [hooks.History] of a machine.
 type machineHistory struct {
 	*history
-	hub *subscribe.Hub
+	hub    *subscribe.Hub
+	status *publishedStatus
 }
 
 // ShareResults implements [hooks.History].
@@ -64,6 +65,13 @@ func (h machineHistory) ShareResults(results hooks.Results) { h.hub.SetResults(r
 
 // GroupID implements [hooks.History].
 func (h machineHistory) GroupID() uint64 { return h.hub.GroupID() }
+
+// HasBegunEmpty implements [hooks.History].
+func (h machineHistory) HasBegunEmpty() bool {
+	h.status.mu.Lock()
+	defer h.status.mu.Unlock()
+	return h.status.hasBegunEmpty
+}
 
 // Start implements [hooks.History].
 func (h *history) Start() hooks.Moment { return &moment{history: h, end: h.atStart} }

@@ -41,9 +41,12 @@ func (i *identity) incarnationMismatch(a *node.IncarnationMismatch) {
 	if i.outdated {
 		return // storageOutdated has reported it, with the reason
 	}
-	i.logger.Warn("the group expects the former storage of this member", "by", uint64(a.By))
-	// otherwise the leader's information is newer than the sender's
-	if i.node.Leader() == node.None {
+	const record = "the group expects the former storage of this member"
+	// The leader has accepted this storage, and its information is newer than the sender's.
+	if i.node.Leader() != node.None {
+		i.logger.Info(record, "by", uint64(a.By))
+	} else {
+		i.logger.Warn(record, "by", uint64(a.By))
 		i.rejected = true
 		i.problems.report(raftpb.Problem_INCARNATION_REJECTED, uint64(a.By),
 			"the group expects the former storage of this member, which was lost or replaced; "+

@@ -20,6 +20,10 @@ type intake struct {
 
 	// unprocessed are the remaining requests of the turn.
 	unprocessed []any
+	// isClosing: the member accepts no further commands (closing.go).
+	isClosing bool
+	// hasPlainForwards is that of [keeper.Halted].
+	hasPlainForwards bool
 }
 
 func (in *intake) handleRequests() {
@@ -45,6 +49,13 @@ func (in *intake) handleRequest(posted any) {
 	}
 	if in.isStopped() {
 		c.Reject(in.system, reject.Stopped(c.Outcome()))
+		return
+	}
+	if c.Kind == request.Propose && c.IsForwarded() && !c.IsIdempotent() {
+		in.hasPlainForwards = true
+	}
+	if in.isClosing && c.Class() == request.Proposals {
+		c.Reject(in.system, closingRejection(c))
 		return
 	}
 	if m, ok := message.(*raftpb.ChangeMembers); ok {

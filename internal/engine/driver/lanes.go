@@ -25,7 +25,8 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 		*apply.Started, apply.Progressed, apply.Restoring, *apply.Restored, *apply.SnapshotEnded,
 		*apply.SnapshotDeferred, *apply.Found, *apply.TrialFailed, snapshotDamaged, snapshotStalled,
 		*logread.Result, *subscribe.LogRequest, *request.Returned, connectivityChanged,
-		*transfer.Sent, *transfer.Received, *memberStatus, *node.ResultChecksum, *apply.EvictionDue:
+		*transfer.Sent, *transfer.Received, *memberStatus, *node.ResultChecksum, *apply.EvictionDue,
+		closeRequested:
 		return mailbox.Control, 0
 	case *request.Request:
 		return mailbox.Request, m.Bytes()

@@ -88,6 +88,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.notices.started()
 	r.notify(keeper.Started{
 		Status: r.reporter.status, Wake: func() { r.mailbox.PostUserMessage(ticksPassed{}) },
+		FinishCommands: r.finishCommands,
 	})
 	r.step(&node.Tick{Time: r.time.now()}) // restores the snapshot, and syncs the founding entry
 	// The first campaign needs the priority.
@@ -175,7 +176,7 @@ func (r *raftActor) halt() {
 		_, group, _ := r.publishedStatus.belonging()
 		r.notify(keeper.Halted{
 			Failure: r.failure, Status: last, Group: group,
-			MeterFailure: r.children.meterLateFailure,
+			MeterFailure: r.children.meterLateFailure, HasPlainForwards: r.intake.hasPlainForwards,
 		})
 	}
 }

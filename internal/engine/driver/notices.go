@@ -119,13 +119,20 @@ func (n *notices) logMembers(a *node.MembershipChanged) {
 	if members := memberList(a.Configuration); a.Committed && a.Index > n.startIndex {
 		switch {
 		case !n.isIn(a.Configuration) && !n.isIn(n.logged): // from before this member has joined
-		case n.logged.Group == 0 && a.Configuration.Group != 0 && n.isIn(n.logged):
+		case n.logged.Group == 0 && a.Configuration.Group != 0 && n.hasVotedIn(n.logged):
 			n.logger.Info("group bootstrapped", "members", members)
 		case members != memberList(n.logged):
 			n.logger.Info("members changed", "members", members, "index", uint64(a.Index))
 		}
 		n.logged = a.Configuration
 	}
+}
+
+// hasVotedIn reports whether the founders of a configuration have elected their leader with this
+// storage. An empty founder that joins an existing group has only written the founding entry.
+func (n *notices) hasVotedIn(c node.Configuration) bool {
+	m, _ := c.Member(n.cfg.ID)
+	return m.Incarnation == n.node.Status().Incarnation
 }
 
 // publishMembers publishes a configuration.

@@ -23,7 +23,10 @@ type admittedRequests struct {
 	// deadline is not after that of any open request. leader is the one of the last expire.
 	deadline int64
 	leader   node.ID
-	usage    [request.Classes]request.Usage
+	// stoppedPeer is a member that has stopped and owes replies until repliesDueAt, or None.
+	stoppedPeer  node.ID
+	repliesDueAt int64
+	usage        [request.Classes]request.Usage
 	// hasAbandoned: the applier has answered requests that it has not dropped.
 	hasAbandoned bool
 	// isOverloaded: the problem is reported.
@@ -62,6 +65,12 @@ func (cs *admittedRequests) expire(isLeaderless, isStalled bool) {
 	leader := cs.node.Leader()
 	isReplaced := isStalled && leader != 0 && leader != cs.cfg.ID
 	cs.deadline, cs.leader = math.MaxInt64, leader
+	if cs.stoppedPeer != node.None && cs.clock >= cs.repliesDueAt {
+		if cs.stoppedPeer != leader { // it may have started again
+			cs.failForwarded(cs.stoppedPeer)
+		}
+		cs.stoppedPeer = node.None
+	}
 	for _, c := range cs.open {
 		cs.deadline = min(cs.deadline, c.Deadline)
 		switch {
@@ -84,7 +93,7 @@ func (cs *admittedRequests) ticksUntilDue() int64 {
 	switch {
 	case len(cs.open) == 0:
 		return math.MaxInt64
-	case cs.leader != cs.node.Leader():
+	case cs.leader != cs.node.Leader(), cs.stoppedPeer != node.None:
 		return 1
 	}
 	return min(cs.deadline-cs.clock, int64(cs.cfg.Ticks(time.Second)))
@@ -108,6 +117,23 @@ func (cs *admittedRequests) failForwarded(leader node.ID) {
 	for _, c := range cs.open {
 		if c.ForwardedTo == leader {
 			c.Reject(cs.system, reject.Unreachable())
+		}
+	}
+}
+
+// onPeerStopped rejects the requests that were forwarded to a member, if it is safe to send them
+// again. The others wait: their replies travel on another connection than the member's goodbye, and
+// its transport still declines those that have come too late. If its process has ended, the
+// transport reports it as unreachable.
+func (cs *admittedRequests) onPeerStopped(peer node.ID) {
+	for _, c := range cs.open {
+		switch {
+		case c.ForwardedTo != peer:
+		case c.IsIdempotent():
+			c.Reject(cs.system, reject.Unreachable())
+		default:
+			cs.stoppedPeer = peer
+			cs.repliesDueAt = cs.clock + int64(cs.cfg.Ticks(cs.cfg.ElectionTimeout))
 		}
 	}
 }

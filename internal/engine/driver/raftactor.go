@@ -102,7 +102,7 @@ func (r *raftActor) wire() {
 		core: c, validator: &r.validator, admitted: &r.admitted, waiting: &r.waiting,
 		executor: &r.executor, rejecter: &r.rejecter, addresses: &r.addresses, outbox: &r.outbox,
 		removalDetector: &r.removalDetector, yielding: &r.yielding, localReads: &r.localReads,
-		pages: &r.pages,
+		pages: &r.pages, catchUp: &r.catchUp,
 	}
 	r.pages = pages{core: c, feed: &r.feed}
 	r.localReads = localReads{core: c, catchUp: &r.catchUp, feed: &r.feed, standing: &r.standing}
@@ -122,7 +122,7 @@ func (r *raftActor) wire() {
 	r.children = children{core: c}
 	r.feed = applierFeed{
 		core: c, fail: r.fail, hub: &r.hub, history: &r.history, runner: process.NewDispatcher(),
-		streams: &r.streams, work: apply.NewWork(),
+		streams: &r.streams, work: apply.NewWork(), publishedStatus: &r.publishedStatus,
 	}
 	r.snapshots = ownSnapshots{
 		core: c, step: r.step, publishedStatus: &r.publishedStatus, skips: &r.feed.skips,

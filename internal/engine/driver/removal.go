@@ -85,13 +85,17 @@ func (d *removalDetector) removed(by node.ID) {
 	}
 	d.reported = true
 	detail := "the group has removed this member: stop it, or add it again"
-	if d.node.Status().LastIndex <= 1 && !d.hasJoined { // it has only the founding entry
+	isEmptyFounder := d.node.Status().LastIndex <= 1 && !d.hasJoined
+	if isEmptyFounder {
 		detail = "the group exists without this member, and its founders cannot change: to add " +
 			"the member, start it with Options.Join, or without Config.Members"
 	}
-	if persystem.IsManaged(d.system, d.cfg.Group) {
+	switch {
+	case persystem.IsManaged(d.system, d.cfg.Group):
 		d.logger.Info("the group has removed this member", "by", uint64(by))
-	} else {
+	case isEmptyFounder && d.keeper != nil && d.keeper.MayJoin(): // as after a restore
+		d.logger.Debug("removed: "+detail, "by", uint64(by))
+	default:
 		d.logger.Warn("removed: "+detail, "by", uint64(by))
 	}
 	d.problems.report(raftpb.Problem_REMOVED, 0, "%s", detail)

@@ -108,6 +108,10 @@ func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 		Classify: classify, Copy: request.Copy,
 		Overloaded: func(m any) any { return request.RejectUnqueued(&r.stats, m) },
 		DeadLetter: func(system *actor.ActorSystem, self *actor.PID, message any) {
+			if f, ok := message.(*request.Forward); ok {
+				f.Drop() // its follower keeps it for the next leader
+				return
+			}
 			async.SendDeadLetter(system, actor.NewPID(async.Address(system), self.Id), message)
 		},
 		Reply:         async.Send,

@@ -43,6 +43,8 @@ type publishedStatus struct {
 	hasEnded               bool
 	// groupHash is a hash of the group's id. The id itself would let a stranger speak as a leader.
 	groupHash uint64
+	// hasBegunEmpty is what the log has proved when the member learned that id.
+	hasBegunEmpty bool
 	// snapshot is the latest one in the log.
 	snapshot node.SnapshotMeta
 	// leaderSince is the Unix time in milliseconds of the last change of leader, or zero.
@@ -94,6 +96,7 @@ func (p *publishedStatus) update() {
 	}
 	if now.Group != p.now.Group {
 		p.groupHash = raftstatus.PublicGroupID(now.Group)
+		p.hasBegunEmpty = hasBegunEmpty(p.storage.Log(), now.Group)
 	}
 	if now.Leader != p.now.Leader {
 		if p.leaderSince = 0; now.Leader != node.None {

@@ -146,8 +146,9 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 		r.orderSupport.onMessage(m)
 	}
 	if e.Stopped {
+		r.addresses.setStopped(e.From)
 		r.step(&node.PeerStopped{Peer: e.From})
-		r.admitted.failForwarded(e.From)
+		r.admitted.onPeerStopped(e.From)
 	}
 }
 

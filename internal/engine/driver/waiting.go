@@ -30,11 +30,14 @@ type waitingRequests struct {
 	returnedAt int64
 	// tickets counts the actors' commands that were sent.
 	tickets uint32
+	// lastSent is the last of those, or nil.
+	lastSent *request.Request
 	// until is the time, in ticks, from which on only patient requests wait: an election timeout
 	// after the member last reached a leader.
 	until int64
-	// settledAt is the time from which on the leader no longer counts as new.
-	settledAt int64
+	// changedAt is the time of the last change of the leader, and settledAt the time from which on
+	// the leader no longer counts as new.
+	changedAt, settledAt int64
 	// seen is the state in which the requests were last examined.
 	seen waitState
 }
@@ -65,6 +68,9 @@ func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Reje
 		c.Reject(w.system, rejected)
 		return
 	}
+	if w.isAtFormerLeader(c) { // the present one may accept it at once
+		w.seen = waitState{}
+	}
 	c.Submitted, c.ForwardedTo = false, node.None
 	if c.IsOrdered() {
 		w.returned = append(w.returned, request.Returned{Request: c, Rejected: rejected})
@@ -72,6 +78,17 @@ func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Reje
 	} else {
 		w.held = append(w.held, c)
 	}
+}
+
+func (w *waitingRequests) isAtFormerLeader(c *request.Request) bool {
+	return c.ForwardedTo != node.None && c.ForwardedTo != w.node.Leader() && !c.Answered.Load()
+}
+
+// awaitsFormerLeader reports whether the last command of an actor may still return from a leader
+// that has just been replaced. A later command would overtake it, and so make it fail.
+func (w *waitingRequests) awaitsFormerLeader() bool {
+	return w.clock-w.changedAt <= returnTicksMax && w.lastSent != nil &&
+		w.isAtFormerLeader(w.lastSent)
 }
 
 // isVersionDue reports whether a command needs a version that all voters have. The leader raises
@@ -134,7 +151,7 @@ func (w *waitingRequests) tick(reachesLeader bool) {
 func (w *waitingRequests) number(c *request.Request) {
 	if c.IsOrdered() {
 		w.tickets++
-		c.Ticket = w.tickets
+		c.Ticket, w.lastSent = w.tickets, c
 	}
 }
 
@@ -145,5 +162,5 @@ func (w *waitingRequests) hold(requests ...*request.Request) {
 
 // unsettle lets the leader count as new for an election timeout.
 func (w *waitingRequests) unsettle() {
-	w.settledAt = w.clock + int64(w.cfg.Ticks(w.cfg.ElectionTimeout))
+	w.changedAt, w.settledAt = w.clock, w.clock+int64(w.cfg.Ticks(w.cfg.ElectionTimeout))
 }

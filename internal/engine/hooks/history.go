@@ -29,6 +29,9 @@ type History interface {
 	// GroupID returns Status.GroupId, which is zero until the member has founded or joined its
 	// group.
 	GroupID() uint64
+	// HasBegunEmpty reports whether the member knows that the group with that ID was bootstrapped,
+	// and neither restored, recovered nor imported.
+	HasBegunEmpty() bool
 }
 
 // A Moment is a point in the life of a member.

@@ -28,6 +28,8 @@ type Keeper interface {
 	// HasJoinedBefore reports whether the group has added the member before a status of its leader,
 	// although the member's log may not show that yet.
 	HasJoinedBefore(leader *raftpb.Status) bool
+	// MayJoin reports whether the keeper adds the member to a group that lacks it.
+	MayJoin() bool
 	// Screen decides about an envelope before the transport trusts its address. Any goroutine calls
 	// it.
 	Screen(Arrival) Admission
@@ -43,6 +45,9 @@ type Keeper interface {
 type Started struct {
 	Status func() *raftpb.Status
 	Wake   func()
+	// FinishCommands has the member reject all further commands, and waits until the accepted ones
+	// have their results. It does not wait without a quorum.
+	FinishCommands func(context.Context)
 }
 
 // FitnessChanged reports that the member has become fit to lead, or unfit, or has changed its
@@ -85,6 +90,9 @@ type Halted struct {
 	// MeterFailure shows the member as failed in the metrics. The keeper calls it for a failure
 	// after a normal stop. It does not wait.
 	MeterFailure func()
+	// HasPlainForwards reports that followers have sent the member commands without a session. If
+	// the connection ends while such a command is under way, its outcome is unknown.
+	HasPlainForwards bool
 }
 
 // Excluded reports that the member gets no more commands, or must not show its state, because of a

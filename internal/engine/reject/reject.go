@@ -98,7 +98,7 @@ func WithTag(rejected *raftpb.Rejected, tag uint64) *raftpb.Rejected {
 func IsTransient(rejected *raftpb.Rejected) bool {
 	switch rejected.GetCode() {
 	case raftpb.Code_NOT_LEADER, raftpb.Code_UNREACHABLE, raftpb.Code_TRANSFERRING,
-		raftpb.Code_CHANGE_IN_PROGRESS:
+		raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Code_STOPPED:
 		return rejected.Outcome == raftpb.Outcome_NOT_APPLIED
 	}
 	return false

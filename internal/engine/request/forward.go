@@ -58,6 +58,12 @@ func (c *Request) Forward(system *actor.ActorSystem, follower actor.Mailbox) *Fo
 	return f
 }
 
+// IsForwarded reports whether a follower has passed the request on to this member.
+func (c *Request) IsForwarded() bool {
+	_, isForwarded := c.Responder.(*Forward)
+	return isForwarded
+}
+
 // DecodeForward returns a request from a follower in another process.
 func DecodeForward(encoded []byte, reply func([]byte)) (node.ForwardedRequest, error) {
 	request, err := DecodeForwarded(encoded)

@@ -10,10 +10,11 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/simtest"
 )
 
 // A calm run has no fault, but all that users do. So it demands success: each error, unknown
-// outcome, gap, repeated entry, problem and warning fails it, except those that this file lists.
+// outcome, gap, repeated entry, problem and warning fails it, except the errors of isExpected.
 func TestACalmDayHasNoError(t *testing.T) {
 	runSeeds(t, *seedCount, func(s *scenario) {
 		s.beCalm()
@@ -22,14 +23,28 @@ func TestACalmDayHasNoError(t *testing.T) {
 			s.playRollingRestart, s.playNight,
 		}
 		s.random.Shuffle(len(steps), func(i, k int) { steps[i], steps[k] = steps[k], steps[i] })
-		s.run(s.withExports(func() {
-			s.world.OnLogRecord(s.checkRecord)
-			defer s.world.OnLogRecord(nil)
+		s.world.OnLogRecord(s.checkRecord)
+		exports, stop := s.startExports() // they report their own gaps
+		defer stop()
+		s.run(func() {
+			for _, p := range s.members {
+				p.SetLink(simtest.Link{}) // see delayFirstStart
+			}
+			s.awaitExports(exports)
 			for _, step := range steps {
 				s.playCalmly(step)
 			}
-		}, true)) // the exports report their own gaps
+			s.awaitExports(exports)
+		})
 	})
+}
+
+// delayFirstStart puts one founder of a calm run far away, so that the others can elect a leader
+// well before the group has its ID.
+func (p *program) delayFirstStart() {
+	if s := p.scenario; s.isCalm && p.startCount == 0 && p.id == 1+s.seed%founderCount {
+		p.SetLink(simtest.Link{Delay: 50 * time.Millisecond})
+	}
 }
 
 // beCalm gives the programs the configuration of the guides.
@@ -64,14 +79,7 @@ func (r *replica) isExpected(ctx context.Context, err error, took time.Duration)
 
 // checkRecord reports a log record that a program should not have.
 func (s *scenario) checkRecord(record string) {
-	has := func(text string) bool { return strings.Contains(record, text) }
-	switch {
-	case !has(" level=WARN ") && !has(" level=ERROR "):
-	case s.isRestarting.Load() && has(`msg="peer is unreachable"`):
-		// The group has a member less, and cannot know that the member will return.
-	case s.isOverloaded.Load() && has(`msg="machine stalled;`):
-		// The state machine is seconds behind, and a faster one could help.
-	default:
+	if strings.Contains(record, " level=WARN ") || strings.Contains(record, " level=ERROR ") {
 		s.report("calm: a program logs %s", record)
 	}
 }
@@ -220,19 +228,20 @@ func (s *scenario) playRollingRestart() {
 		r := s.all[k].replicaOf(s.groups[0])
 		s.startPipelines()
 		s.must(r.startService(20).stop())
-		// A member that stops cannot answer the commands of other processes that it has in flight.
+		// After a change of the leader, followers repeat the commands that they have passed on.
 		s.repeatsAllowed += 2 * pipelineLength
+		stopSenders := s.startPlainSenders(r.program)
 		s.restartGracefully(r.program)
+		stopSenders()
 	}
 	time.Sleep(answerTime) // the last export resumes
 }
 
-// restartGracefully follows docs/operating/restarts.md.
+// restartGracefully follows docs/operating/restarts.md. Half of the programs only get SIGTERM, as
+// in a rollout of Kubernetes.
 func (s *scenario) restartGracefully(p *program) {
 	s.logf("  %v restarts", p)
-	s.isRestarting.Store(true)
-	defer s.isRestarting.Store(false)
-	if p.id != 0 {
+	if p.id != 0 && s.random.IntN(2) == 0 {
 		ctx, cancel := context.WithTimeout(context.Background(), recoveryTime)
 		defer cancel()
 		s.must(raftactor.Drain(ctx, p.running().system))

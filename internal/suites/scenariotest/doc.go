@@ -29,8 +29,8 @@
 // load. A witness outside gets each command once and in order, or a reported gap.
 //
 // TestACalmDayHasNoError has no faults, but bursts, short deadlines, graceful stops, rolling
-// restarts, backups, idle nights and plain messages. It accepts no error that calm_test.go does not
-// list with its reason.
+// restarts, backups, idle nights and plain messages. Its subscribers begin with the groups. It
+// accepts no warning, and no error that calm_test.go does not list with its reason.
 //
 // Now and then a crowd reads at the client, whose calls then share requests. In
 // TestSharedReadsAreLinearizable, the client is so far away that commands overtake the replies.

@@ -39,25 +39,38 @@ func TestActorsLoseNothing(t *testing.T) {
 // withExports returns an episode during which all programs export the first group.
 func (s *scenario) withExports(play func(), mayHaveGaps bool) func() {
 	return func() {
-		var running sync.WaitGroup
-		defer running.Wait()
-		ctx, cancel := context.WithCancel(context.Background())
-		defer cancel()
-		g, exports := s.groups[0], []*export{}
-		for _, p := range s.all {
-			e := &export{program: p, group: g}
-			exports = append(exports, e)
-			running.Go(func() { e.run(ctx) })
-			s.require(e.checkComplete)
-		}
+		exports, stop := s.startExports()
+		defer stop()
+		s.awaitExports(exports)
 		play()
+		s.awaitExports(exports)
 		for _, e := range exports {
-			if !g.isDoomed.Load() {
-				s.require(e.checkComplete)
-			}
 			if !mayHaveGaps && e.gaps.Load() > 0 {
 				s.report("events: %v has a gap in a healthy group", e)
 			}
+		}
+	}
+}
+
+// startExports has all programs export the first group, whenever they run.
+func (s *scenario) startExports() (exports []*export, stop func()) {
+	var running sync.WaitGroup
+	ctx, cancel := context.WithCancel(context.Background())
+	for _, p := range s.all {
+		e := &export{program: p, group: s.groups[0]}
+		exports = append(exports, e)
+		running.Go(func() { e.run(ctx) })
+	}
+	return exports, func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+func (s *scenario) awaitExports(exports []*export) {
+	for _, e := range exports {
+		if !e.group.isDoomed.Load() {
+			s.require(e.checkComplete)
 		}
 	}
 }

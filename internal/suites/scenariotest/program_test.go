@@ -111,6 +111,7 @@ func (r *replica) hasEnded() bool {
 
 // start gives the program a new actor system, and opens its groups.
 func (p *program) start(groups []*group) {
+	p.delayFirstStart()
 	p.toggleCompression()
 	r := &run{release: p.release, metrics: metric.NewManualReader()}
 	p.Restart(actor.WithMetricProviders(metric.NewMeterProvider(metric.WithReader(r.metrics))))

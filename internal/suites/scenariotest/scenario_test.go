@@ -46,9 +46,9 @@ type scenario struct {
 	canary       *program
 	releaseCount uint32
 	// isCalm: the run has no faults. The other fields say what its present step allows.
-	isCalm                                  bool
-	isOverloaded, isRestarting, mayHaveGaps atomic.Bool
-	repeatsAllowed                          int
+	isCalm                    bool
+	isOverloaded, mayHaveGaps atomic.Bool
+	repeatsAllowed            int
 
 	mu       sync.Mutex
 	schedule []string // guarded by mu

@@ -3,6 +3,7 @@ package scenariotest
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -43,7 +44,7 @@ func (r *replica) startService(requestCount int) *service {
 	return s
 }
 
-// stop stops the service as docs/programming/proposing.md does. It must answer all requests.
+// stop stops the service, which has no children. It must answer all requests.
 func (s *service) stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), recoveryTime)
 	defer cancel()
@@ -93,4 +94,47 @@ func (s *scenario) playPlainMessages() {
 		}
 		return nil
 	})
+}
+
+// plainCommandCount plain commands leave each sender, plainPause apart, so that they outlast a
+// handover.
+const plainCommandCount, plainPause = 40, 500 * time.Microsecond
+
+// startPlainSenders has an actor at each other member send plain commands while a program stops.
+// No sender repeats a command, so each needs its result at once. wait waits for those.
+func (s *scenario) startPlainSenders(stopping *program) (wait func()) {
+	undo := s.slowDown(100 * time.Microsecond)
+	var senders sync.WaitGroup
+	for _, r := range replicasOf(s.groups[0], s.members) {
+		if r.program != stopping {
+			senders.Go(r.sendPlainCommands)
+		}
+	}
+	time.Sleep(s.between(plainPause, plainCommandCount*plainPause/2))
+	return func() {
+		senders.Wait()
+		undo()
+	}
+}
+
+func (r *replica) sendPlainCommands() {
+	s, root := r.program.scenario, r.run.system.Root
+	var unanswered sync.WaitGroup
+	sender := root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *raft.Proposed:
+			unanswered.Done()
+		case *raft.Rejected:
+			s.report("calm: a plain sender at %v gets %v", r, m)
+			unanswered.Done()
+		}
+	}))
+	defer root.Stop(sender)
+	for _, value := range r.group.recordBlindly("a plain Propose", plainCommandCount) {
+		request, _ := raftactor.Messages[command, receipt]{}.Propose(command{Value: value})
+		unanswered.Add(1)
+		root.RequestWithCustomSender(r.PID(), request, sender)
+		time.Sleep(plainPause)
+	}
+	unanswered.Wait()
 }
