@@ -14,14 +14,17 @@ import (
 
 // Poison stops an actor gracefully, and waits for its end. It ends the actor's subscriptions, and
 // stops it after the messages in its mailbox and after its callbacks, also those that callbacks
-// have asked for. Later messages become dead letters. To shut a program down, call Poison for its
-// actors, and then [Value.Close].
+// have asked for. Later messages become dead letters, and a mailbox that drops messages can drop
+// the request to stop.
+//
+// Poison serves an actor without children. It waits neither for children, which stop with the actor
+// and lose their callbacks, nor for continuations of ReenterAfter, and it rejects a router. To shut
+// a program down, stop accepting requests, wait for the open ones, and then call [Value.Shutdown].
 //
 // When ctx ends, Poison stops the actor at once, and returns an error. It also returns one if the
 // actor fails or stops itself before its last callback. It returns nil if there is no such actor.
 //
-// Poison blocks, so an actor calls it on another goroutine. The actor's children stop with it,
-// without their callbacks.
+// Poison blocks, so an actor calls it on another goroutine.
 func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) error {
 	if system == nil || pid == nil {
 		return errors.New("raftactor: stopping an actor: the actor system or the PID is nil")
@@ -42,6 +45,9 @@ func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) erro
 //
 // If ctx has a deadline and commands are being applied, Options.Limits.RequestTimeout does not end
 // the commands of Ask that have no callback, or whose actor has stopped.
+//
+// A member then rejects the new commands of other senders, too, and answers the accepted ones. That
+// takes at most one election timeout, and no time if the member knows that it has no quorum.
 func (h *handle) Close(ctx context.Context) error {
 	h.self.FinishCommands(ctx, patienceOf(ctx))
 	return h.self.Close(ctx)
