@@ -39,7 +39,7 @@ func (m *Member) WhileLeading(
 	props func(*Leadership[[]byte, raft.Result]) *actor.Props,
 ) (stop func(), err error) {
 	return whileLeading(&m.handle, proposer[[]byte, raft.Result]{
-		to:     value.NewProposer(m.group, m.askTimeout),
+		to:     value.NewProposer(m.group, m.askTimeout, m.hasDefaultTimeout),
 		encode: func(command []byte) ([]byte, error) { return command, nil },
 		decode: func(reply raft.Result, err error) (raft.Result, error) { return reply, err },
 	}, props)

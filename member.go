@@ -13,7 +13,8 @@ import (
 // as that of a [Value] is. All methods are safe for concurrent use.
 type Member struct {
 	handle
-	askTimeout time.Duration
+	askTimeout        time.Duration
+	hasDefaultTimeout bool
 }
 
 // OpenMachine starts a member of the group called name. newMachine returns a machine in its initial
@@ -32,7 +33,7 @@ func OpenMachine(
 	if err != nil {
 		return nil, err
 	}
-	return &Member{memberHandle(m), o.askTimeout()}, nil
+	return &Member{memberHandle(m), o.askTimeout(), o.Limits.RequestTimeout == 0}, nil
 }
 
 // Client returns the client for commands, queries and subscriptions. It ends with the member, so do

@@ -34,7 +34,7 @@ type ClientConfig struct {
 	// NoPacing sends each command of [Client.Ask] and [Client.ProposeAsync] as soon as there is
 	// room. A burst can then use all of its time, but if that is too short, the commands in flight
 	// fail with [ErrUnknown]. By default, those that may be too late fail with [ErrOverloaded]
-	// instead.
+	// instead, if they have a callback.
 	NoPacing bool
 	// Logger gets the client's log records. Default: the actor system's logger.
 	Logger hclog.Logger

@@ -227,6 +227,7 @@ func TestAMigratedGroupContinuesAfterTheRemovalOfALostVoter(t *testing.T) {
 	g := newEarlyGroup(t, "settled")
 	delete(g.Voters, 3)
 	g.start()
+	g.read(1) // a read does not wait for the group id, which needs that voter
 	g.retry(func() error { return g.client.RemoveMember(g.ctx, 3) })
 	g.expectToContinue()
 }

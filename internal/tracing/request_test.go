@@ -16,6 +16,7 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
+	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 )
 
@@ -231,6 +232,36 @@ func TestASpanComesFromTheProviderOfItsParent(t *testing.T) {
 		f.must(err)
 		if got, global := len(own.GetSpans()), len(f.exporter.GetSpans()); got != 1 || global != 0 {
 			f.Errorf("got %d spans, and %d of the global provider, want 1 and 0", got, global)
+		}
+	})
+}
+
+// A slowProcessor takes its time at the end of each span, as a synchronous exporter does.
+type slowProcessor struct{ sdk.SpanProcessor }
+
+func (slowProcessor) OnEnd(sdk.ReadOnlySpan) { time.Sleep(time.Second) }
+
+// The span of a command ends between its failure and the report of that.
+func TestShutdownReportsTheFailureOfALastTracedCommand(t *testing.T) {
+	simulate(t, func(f *fixture) {
+		otel.SetTracerProvider(sdk.NewTracerProvider(
+			sdk.WithSpanProcessor(slowProcessor{tracetest.NewSpanRecorder()})))
+		p := f.world.Process()
+		p.Options.Limits.CommandBytesMax = 16
+		v := f.closing(raftactor.Open(p.System, "notes", p.Options, addNote))
+		headers := propagation.MapCarrier{}
+		otel.GetTextMapPropagator().Inject(f.traced, headers)
+		job := p.System.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			if note, ok := ctx.Message().(string); ok {
+				v.Ask(ctx, note, nil)
+			}
+		}))
+		p.System.Root.Send(job, &actor.MessageEnvelope{
+			Header: map[string]string(headers), Message: "a note that the member finds too large",
+		})
+		f.must(p.System.Root.PoisonFuture(job).Wait())
+		if err := v.Shutdown(f.Context()); err == nil {
+			f.Error("Shutdown has succeeded, although the last command has failed")
 		}
 	})
 }

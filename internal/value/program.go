@@ -46,8 +46,9 @@ type Config struct {
 	HistoryBytes int
 	// Lingering limits what the ended subscriptions of the actor system keep.
 	Lingering *feed.Budget
-	// AskTimeout limits the requests of actors.
-	AskTimeout time.Duration
+	// AskTimeout limits the requests of actors. HasDefaultTimeout: the program has not set it.
+	AskTimeout        time.Duration
+	HasDefaultTimeout bool
 	// Logger returns a logger that never blocks. Most values never need one.
 	Logger func() hclog.Logger
 }

@@ -20,6 +20,8 @@ type Proposer struct {
 	groupName  string
 	route      route
 	askTimeout *async.SharedTimeout
+	// hasDefaultTimeout: the program has not set askTimeout.
+	hasDefaultTimeout bool
 	// starts are the subscriptions that must not miss the next commands.
 	starts *starts
 	asks   reenter.Order
@@ -33,11 +35,11 @@ type route interface {
 }
 
 // NewProposer returns a proposer whose commands go to any leader of a group.
-func NewProposer(g *group.Group, askTimeout time.Duration) *Proposer {
+func NewProposer(g *group.Group, askTimeout time.Duration, isDefault bool) *Proposer {
 	return &Proposer{
 		groupName: g.Name(), route: groupRoute{g}, starts: new(starts),
-		askTimeout: async.NewSharedTimeout(askTimeout),
-		asks:       reenter.Order{OnUnhandled: g.Client().Queue().Failures().Report},
+		askTimeout: async.NewSharedTimeout(askTimeout), hasDefaultTimeout: isDefault,
+		asks: reenter.Order{OnUnhandled: g.Client().Queue().Failures().Report},
 	}
 }
 
@@ -78,7 +80,7 @@ func (p *Proposer) Ask(
 	case failure == nil:
 		p.route.Ask(ctx.Self(), askqueue.Command{
 			Context: timeout, Data: command, Done: p.tracked(finish), After: p.starts.opened(),
-			Asker: askqueue.AskerOf(caller),
+			Asker: askqueue.AskerOf(caller), HasDefaultTimeout: p.hasDefaultTimeout,
 		})
 	case finish == nil:
 		p.asks.OnUnhandled(p.TraceFailure(timeout, failure))

@@ -27,13 +27,14 @@ func AskerOf(instance *reenter.Instance) Asker {
 // IsActor reports whether the command is one of Ask.
 func (a Asker) IsActor() bool { return a.instance != nil }
 
-func (a Asker) isGone() bool {
+// IsGone reports whether the command is one of Ask, and no callback will get its outcome.
+func (a Asker) IsGone() bool {
 	return a.instance == noCallback || a.instance != nil && a.instance.Life().Err() != nil
 }
 
 // Limit returns the context that ends a command: its own, or one that is never done.
 func (q *Queue) Limit(own context.Context, a Asker) context.Context {
-	if q.patient.Load() > 0 && a.isGone() {
+	if q.patient.Load() > 0 && a.IsGone() {
 		return context.Background()
 	}
 	return own

@@ -41,6 +41,8 @@ type Command struct {
 	After <-chan struct{}
 	// Asker is zero unless an actor sends the command.
 	Asker Asker
+	// HasDefaultTimeout reports that the program has not chosen the deadline, which may give way.
+	HasDefaultTimeout bool
 
 	waitsForRoom bool
 }

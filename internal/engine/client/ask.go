@@ -19,6 +19,6 @@ func (c *Client) Ask(ctx actor.Context, command []byte, done func(machine.Result
 	finish, caller := reenter.OrderedCallback(ctx, &c.asks, done)
 	c.queue.Ask(ctx.Self(), askqueue.Command{
 		Context: tracing.WithMessage(c.askTimeout.Context(), ctx), Data: command,
-		Done: finish, Asker: askqueue.AskerOf(caller),
+		Done: finish, Asker: askqueue.AskerOf(caller), HasDefaultTimeout: true,
 	})
 }

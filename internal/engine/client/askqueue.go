@@ -48,7 +48,10 @@ func (s orderedSender) Send(
 	o := &clientRequest{
 		first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: command.Context,
 		asker: command.Asker, callback: done, isOrdered: true,
-		mayReport: done == nil || command.Asker.IsActor(),
+		hasNoCallback: done == nil,
+	}
+	if command.HasDefaultTimeout && c.isPaced {
+		o.grace = gracePossible
 	}
 	o.time.Store(c.worker.clock.Ticks() - int64(waited/clientTick))
 	t := c.beginTrace(o)
@@ -88,7 +91,7 @@ func (s orderedSender) Progress() askqueue.Progress {
 	for o := f.oldest; o != nil; o = o.newer {
 		// Results count before the worker has handled them, because a callback may be the caller.
 		// A failure counts until it is reported, because Shutdown then looks at the reports.
-		if !o.hasReply.Load() && (!o.hasEnded.Load() || o.mayReport) {
+		if !o.hasReply.Load() && (!o.hasEnded.Load() || o.mayReport()) {
 			p.Pending++
 		}
 	}
@@ -113,6 +116,9 @@ func (s orderedSender) Peers() (addresses []string) {
 	}
 	return addresses
 }
+
+// mayReport reports whether the failure of a command may go to [askqueue.Failures].
+func (o *clientRequest) mayReport() bool { return o.hasNoCallback || o.asker.IsActor() }
 
 // reportFailure stands in for the callback of a command that has none.
 func (c *Client) reportFailure(_ machine.Result, err error) {

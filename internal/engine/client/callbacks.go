@@ -37,7 +37,9 @@ func (w *clientWorker) endAll(cause error) {
 }
 
 // isCanceled reports whether the context of a request is done, and no goroutine waits for that.
-func (o *clientRequest) isCanceled() bool { return o.done == nil && o.limit().Err() != nil }
+func (o *clientRequest) isCanceled() bool {
+	return o.done == nil && o.limit().Err() != nil && !o.isInGrace()
+}
 
 // endCanceled ends canceled requests. Their callbacks do not wait for commands that go on.
 func (w *clientWorker) endCanceled(f *inflightRequests, canceled []*clientRequest) {
@@ -90,7 +92,7 @@ func (w *clientWorker) callEarlyOnes() {
 }
 
 func (w *clientWorker) call(o *clientRequest) {
-	if o.mayReport && o.err != nil {
+	if o.mayReport() && o.err != nil {
 		o.inflight.reporting.Add(1)
 		defer o.inflight.reporting.Add(-1)
 	}

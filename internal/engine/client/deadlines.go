@@ -25,18 +25,32 @@ func isJudged(ahead int, waited time.Duration) bool {
 }
 
 // judge applies the pace to the first ordered command in the queue. It is called with mu held, as
-// are the three methods below.
+// are the four methods below.
 func (f *inflightRequests) judge(o *clientRequest) verdict {
-	if o.to != nil { // the outcome may be unknown already
-		return sendNow
-	}
 	ahead, waited := f.sentCount(), o.waited()
-	if !f.client.isPaced || !isJudged(ahead, waited) {
+	switch {
+	case !f.client.isPaced, !isJudged(ahead, waited):
+		return sendNow
+	case o.to != nil: // the outcome may be unknown already
+		return sendNow
+	case o.isUnawaited(), o.id.Sequence < f.queue.lastExpiring: // see timeouts.go
 		return sendNow
 	}
+	v := f.predict(o, ahead, waited)
+	if v == holdBack && f.hasProgress() {
+		f.isHolding.Store(true)
+	}
+	return v
+}
+
+// predict returns the verdict for a command whose caller learns of a refusal.
+func (f *inflightRequests) predict(o *clientRequest, ahead int, waited time.Duration) verdict {
 	deadline, hasDeadline := o.limit().Deadline()
 	closing := f.client.queue.Closing()
 	if closing != nil && (!hasDeadline || closing.Deadline.Before(deadline)) {
+		if o.id.Sequence < f.queue.lastUnawaited { // it would end together with this command
+			return sendNow
+		}
 		// A closing client ends the command, and counts it.
 		waited = min(waited, time.Since(closing.Began))
 		return min(f.pace.judge(ahead, f.stalled(), waited, time.Until(closing.Deadline)), holdBack)
@@ -44,7 +58,11 @@ func (f *inflightRequests) judge(o *clientRequest) verdict {
 	if !hasDeadline {
 		return sendNow
 	}
-	v := f.pace.judge(ahead, f.stalled(), waited, time.Until(deadline))
+	left := time.Until(deadline)
+	if o.grace == gracePossible && f.hasProgress() {
+		return f.pace.judgeWithGrace(ahead, f.stalled(), waited, left)
+	}
+	v := f.pace.judge(ahead, f.stalled(), waited, left)
 	switch {
 	case v == sendNow || f.hasProgress():
 		return v

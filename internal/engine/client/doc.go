@@ -18,7 +18,7 @@
 //   - The order of commands: order.go, sendqueue.go, callbacks.go, upgrade.go. The comment of
 //     package driver explains the leader's part.
 //   - Concurrent queries in one request: sharedqueries.go.
-//   - Commands that cannot finish in time: pace.go, deadlines.go.
+//   - Commands that cannot finish in time: pace.go, deadlines.go, timeouts.go.
 //   - [Client.Applied]: applied.go; its choice of a member: choice.go; loops that share a
 //     subscription: taps.go.
 //   - What raftactortest may do to a request: kit.go.

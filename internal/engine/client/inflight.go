@@ -24,6 +24,8 @@ type inflightRequests struct {
 	replyTicks atomic.Int64
 	// advancedAt is the time at which the oldest request has last got its result.
 	advancedAt atomic.Int64
+	// isHolding: the pace has held a command back, and the group has applied commands ever since.
+	isHolding atomic.Bool
 	// reporting counts the released commands whose failure is on its way to askqueue.Failures.
 	reporting atomic.Int32
 
@@ -81,7 +83,7 @@ func (f *inflightRequests) acquire(o *clientRequest, wait bool) error {
 	a := &admission{request: o, admitted: make(chan struct{})}
 	f.waiting = append(f.waiting, a)
 	f.mu.Unlock()
-	for o.limit().Err() == nil { // a closing client may have lifted it
+	for o.limit().Err() == nil { // it may have been lifted meanwhile
 		select {
 		case <-a.admitted:
 			return a.err
@@ -134,6 +136,7 @@ func (f *inflightRequests) admit(o *clientRequest) {
 	}
 	if o.isOrdered {
 		f.queue.order.add(o)
+		f.queue.recordUnawaited(o)
 	} else {
 		o.skipsQueue = f.queue.isIdle() && f.sessionAllows(o)
 	}
@@ -277,6 +280,7 @@ func (f *inflightRequests) isEmpty() bool {
 // worker's clock may now stand still.
 func (f *inflightRequests) onIdle() {
 	f.replyTicks.Store(0)
+	f.isHolding.Store(false)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.hasResult, f.pace = false, pace{}

@@ -105,6 +105,18 @@ func (p *pace) judge(ahead int, stalled, waited, left time.Duration) verdict {
 	return holdBack
 }
 
+// judgeWithGrace is judge for a command that only its timeout may refuse, and that can await its
+// result for askGrace longer.
+func (p *pace) judgeWithGrace(ahead int, stalled, waited, left time.Duration) verdict {
+	switch {
+	case left <= 0:
+		return holdBack
+	case ahead == 0, p.judge(ahead, stalled, waited, left+askGrace) == sendNow:
+		return sendNow
+	}
+	return holdBack
+}
+
 func (p *pace) allowedDepth() int {
 	switch {
 	case p.depth < backlogMin/2:

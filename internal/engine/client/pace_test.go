@@ -14,6 +14,8 @@ type paceModel struct {
 	// cost returns the time for the command with a number.
 	cost    func(number int) time.Duration
 	timeout time.Duration
+	// grace is askGrace for commands of Ask with the default timeout, and otherwise zero.
+	grace time.Duration
 	// Each of so many senders has bursts of burstLength commands. They begin after pauses.
 	senders, burstLength, bursts int
 	pause, offset                time.Duration
@@ -55,7 +57,7 @@ func (m *paceModel) run() {
 func (m *paceModel) step(s *modelSender) {
 	ticks := func(d time.Duration) time.Duration { return d.Truncate(clientTick) }
 	for ; len(s.inflight) > 0 && s.inflight[0].resultAt <= m.now; s.inflight = s.inflight[1:] {
-		if c := s.inflight[0]; c.resultAt > c.calledAt+m.timeout {
+		if c := s.inflight[0]; c.resultAt > c.calledAt+m.timeout+m.grace {
 			m.timedOut++
 		} else {
 			m.applied++
@@ -70,7 +72,11 @@ func (m *paceModel) step(s *modelSender) {
 		}
 		v := sendNow
 		if isJudged(ahead, waited) {
-			v = s.judge(ahead, ticks(m.now-s.progressAt), ticks(waited), m.timeout-waited)
+			judge := s.judge
+			if m.grace > 0 && s.depth > 0 {
+				judge = s.judgeWithGrace
+			}
+			v = judge(ahead, ticks(m.now-s.progressAt), ticks(waited), m.timeout-waited)
 		}
 		switch {
 		case waited >= m.timeout || v == tooLate:
@@ -135,6 +141,11 @@ func TestThePaceLeavesNoOutcomeUnknownAndRejectsOnlyWhatIsTooLate(t *testing.T) 
 			paceModel{cost: each(5 * ms), senders: 4, burstLength: 1000, offset: 700 * ms}, 1100,
 		},
 		"lasting": {paceModel{cost: each(10 * ms), burstLength: 20, bursts: 150, pause: 100 * ms}, 1800},
+		"lasting and distant": {
+			paceModel{roundTrip: 80 * ms, cost: each(10 * ms), burstLength: 20, bursts: 150, pause: 100 * ms},
+			1500,
+		},
+		"lasting and slow": {paceModel{cost: each(300 * ms), burstLength: 1, bursts: 300, pause: 100 * ms}, 110},
 		"lasting, two senders": {
 			paceModel{cost: each(10 * ms), senders: 2, burstLength: 10, bursts: 150, pause: 100 * ms}, 1700,
 		},
@@ -147,9 +158,17 @@ func TestThePaceLeavesNoOutcomeUnknownAndRejectsOnlyWhatIsTooLate(t *testing.T) 
 		if m.cost == nil {
 			m.cost = each(0)
 		}
-		if m.run(); m.timedOut > 0 || m.applied < c.appliedMin {
-			t.Errorf("%s: got %d applied, %d rejected and %d unknown, want %d applied and none unknown",
-				name, m.applied, m.rejected, m.timedOut, c.appliedMin)
+		models := []paceModel{m}
+		if m.timeout == askTimeout {
+			m.grace = askGrace
+			models = append(models, m)
+		}
+		for _, m := range models {
+			if m.run(); m.timedOut > 0 || m.applied < c.appliedMin {
+				t.Errorf("%s, with a grace of %v: got %d applied, %d rejected and %d unknown, want %d "+
+					"applied and none unknown", name, m.grace, m.applied, m.rejected, m.timedOut,
+					c.appliedMin)
+			}
 		}
 	}
 }

@@ -56,7 +56,12 @@ func (o *clientRequest) timeout(isLocal bool) time.Duration {
 	case !o.first.IsWrite(), o.first.Kind == request.Snapshot:
 		limit = request.TimeoutMax
 	}
-	if deadline, ok := o.limit().Deadline(); ok {
+	// The timeout of a command that no actor awaits may yet be lifted. If its member gave it up, the
+	// client would only repeat it.
+	if limit != 0 && o.asker.IsGone() {
+		return limit
+	}
+	if deadline, ok := o.deadline(); ok {
 		if left := max(time.Until(deadline), time.Millisecond); limit == 0 || left < limit {
 			return left
 		}

@@ -80,9 +80,10 @@ type clientRequest struct {
 	// constant after the admission.
 	callbackNumber        uint32
 	isOrdered, skipsQueue bool
-	// mayReport: the command has no callback of the program, or one that ends with its actor. So
-	// its failure may go to askqueue.Failures. Constant.
-	mayReport bool
+	// hasNoCallback: the program has passed none with an ordered command. Constant.
+	hasNoCallback bool
+	// grace changes only at the first attempt, with inflight.mu held, and before ctx is done.
+	grace graceState
 	// depth counts the commands in flight at the last attempt of an ordered one, itself included.
 	// Guarded by inflight.mu.
 	depth uint16
@@ -131,11 +132,6 @@ func (o *clientRequest) onlyMember() *actor.PID {
 		return nil
 	}
 	return o.target.only
-}
-
-// limit returns the context that ends the request.
-func (o *clientRequest) limit() context.Context {
-	return o.inflight.client.queue.Limit(o.ctx, o.asker)
 }
 
 // encode sets the payload of a proposal. The sendQueue encodes the command again for another id.

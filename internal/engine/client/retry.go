@@ -119,7 +119,7 @@ const lastMoment = 5 * clientTick
 
 // isAboutToExpire reports whether the context of a request ends within a moment.
 func (o *clientRequest) isAboutToExpire() bool {
-	deadline, ok := o.limit().Deadline()
+	deadline, ok := o.deadline()
 	return ok && o.ctx.Done() != nil && time.Until(deadline) <= lastMoment
 }
 

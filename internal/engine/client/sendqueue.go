@@ -26,12 +26,24 @@ type sendQueue struct {
 	session uint64
 	results resultWindow
 	order   commandOrder
+	// lastUnawaited is the sequence of the newest ordered command without a callback, and
+	// lastExpiring that of the newest one that ends with its caller's context.
+	lastUnawaited, lastExpiring uint64
 }
 
 // commandsWait has the worker send the queued commands, or open a session for them.
 type commandsWait struct{}
 
 func (q *sendQueue) isIdle() bool { return len(q.ordered)+len(q.unordered) == 0 && !q.isSending }
+
+func (q *sendQueue) recordUnawaited(o *clientRequest) {
+	if o.isUnawaited() {
+		q.lastUnawaited = o.id.Sequence
+		if !o.asker.IsActor() {
+			q.lastExpiring = o.id.Sequence
+		}
+	}
+}
 
 // find returns the line of a command, and its position there.
 func (q *sendQueue) find(o *clientRequest) (line *[]*clientRequest, position int) {
@@ -136,6 +148,8 @@ func (f *inflightRequests) send(o *clientRequest) {
 	attempt := &o.first
 	if o.to != nil {
 		attempt = o.newAttempt()
+	} else if f.grantsGrace(o) {
+		o.grace = graceGranted
 	}
 	if o.isOrdered {
 		attempt.Order = request.Order{

@@ -30,36 +30,44 @@ func doChore(done *int, c chore) (int, error) {
 // A choreGroup has three members, of which the first leads, and a client. One of them is the
 // sender.
 type choreGroup struct {
-	t              *testing.T
-	sender         *choreValue
-	system         *actor.ActorSystem
-	witness        *choreValue
-	witnessProcess *simtest.Process
+	t                             *testing.T
+	sender                        *choreValue
+	system                        *actor.ActorSystem
+	witness                       *choreValue
+	senderProcess, witnessProcess *simtest.Process
 }
 
 func withChores(t *testing.T, test func(*testing.T, choreGroup)) {
 	for name, position := range senderPositions {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				processes, values := append(w.Processes(3), w.Process()), []*choreValue(nil)
-				keep := func(v *choreValue, err error) {
-					must(t, err)
-					t.Cleanup(func() { v.Close(context.Background()) })
-					values = append(values, v)
-				}
-				for _, p := range processes[:3] {
-					keep(raftactor.Open(p.System, "chores", p.Options, doChore))
-				}
-				keep(raftactor.Connect(processes[3].System, "chores", processes[1].Address,
-					raftactor.Options{Insecure: true}, doChore))
-				must(t, values[0].Read(patient(t), func(*int) {}))
-				must(t, values[0].TransferLeadership(patient(t), 1))
-				test(t, choreGroup{
-					t, values[position], processes[position].System, values[2], processes[2],
-				})
+				test(t, newChoreGroup(t, w, position, func(*raftactor.Options) {}, doChore))
 			})
 		})
 	}
+}
+
+func newChoreGroup(
+	t *testing.T, w *simtest.World, position int, configure func(*raftactor.Options),
+	apply func(*int, chore) (int, error),
+) choreGroup {
+	processes, values := append(w.Processes(3), w.Process()), []*choreValue(nil)
+	keep := func(v *choreValue, err error) {
+		must(t, err)
+		t.Cleanup(func() { v.Close(context.Background()) })
+		values = append(values, v)
+	}
+	for _, p := range processes[:3] {
+		configure(&p.Options)
+		keep(raftactor.Open(p.System, "chores", p.Options, apply))
+	}
+	o := raftactor.Options{Insecure: true}
+	configure(&o)
+	keep(raftactor.Connect(processes[3].System, "chores", processes[1].Address, o, apply))
+	must(t, values[0].Read(patient(t), func(*int) {}))
+	must(t, values[0].TransferLeadership(patient(t), 1))
+	sender := processes[position]
+	return choreGroup{t, values[position], sender.System, values[2], sender, processes[2]}
 }
 
 // expectDone wants so many commands applied, each with one entry.
@@ -99,7 +107,7 @@ func TestABurstThatOutlastsItsTimeoutHasOnlyKnownOutcomes(t *testing.T) {
 				start := time.Now()
 				got := g.ask(count, each)()
 				took, fitting := time.Since(start), int(5*time.Second/each)
-				if got.others > 0 || got.applied < fitting*85/100 || took > 5100*time.Millisecond {
+				if got.others > 0 || got.applied < fitting*85/100 || took > 5600*time.Millisecond {
 					t.Errorf("got %+v after %v, and %d commands fit into 5 s", got, took, fitting)
 				}
 				g.expectDone(1 + got.applied)
@@ -218,7 +226,9 @@ func TestAShutdownWithoutEnoughTimeNamesWhatItHasGivenUp(t *testing.T) {
 		if !errors.Is(err, raft.ErrUnknown) || left == 0 {
 			t.Fatalf("got %v, want the number of unfinished commands", err)
 		}
-		g.expectDone(count - left) // none of them was sent
+		if got, err := g.witness.Propose(patient(t), 0); got-1 != count { // all have been sent
+			t.Errorf("got %d commands and %v, want %d", got-1, err, count)
+		}
 	})
 }
 
