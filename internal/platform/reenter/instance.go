@@ -15,6 +15,7 @@ import (
 // Subscribing are safe for concurrent use: call the other methods in the actor's turns.
 type Instance struct {
 	ctx    actor.Context
+	inner  innerContext
 	system *actor.ActorSystem
 	// actor is the value that the producer has returned.
 	actor actor.Actor
@@ -57,7 +58,7 @@ func Of(ctx actor.Context) *Instance {
 		return i
 	}
 	i := &Instance{ctx: ctx, system: system, actor: ctx.Actor(), process: process}
-	i.lastTurns = map[*Order]*turn{}
+	i.inner, i.lastTurns = innerContextOf(ctx), map[*Order]*turn{}
 	i.life, i.end = context.WithCancel(context.Background())
 	i.subscribing, i.unsubscribe = context.WithCancel(i.life)
 	if process != nil {

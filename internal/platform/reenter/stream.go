@@ -6,8 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"example.com/raftactor/internal/platform/async"
 )
 
@@ -129,12 +127,7 @@ func (s *Stream) deliver() {
 	s.next++
 	defer s.proceed()
 	i.hasPanicked = true // for a mailbox without a guard
-	// A decorated context does not lead to the middleware and the receive timeout.
-	if invoker, ok := i.ctx.(actor.MessageInvoker); ok {
-		invoker.InvokeUserMessage(message)
-	} else {
-		i.ctx.Receive(actor.WrapEnvelope(message))
-	}
+	i.receive(message)
 	i.hasPanicked = false
 }
 

@@ -1,0 +1,53 @@
+package reenter
+
+import (
+	"reflect"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// An innerContext is Proto.Actor's own context of an actor, without the wrappers of decorators and
+// generated grains. If a wrapper conceals that context, it is the outermost wrapper.
+type innerContext struct {
+	actor.Context
+	// fields is the struct of Proto.Actor's context, or the zero value.
+	fields reflect.Value
+}
+
+func innerContextOf(ctx actor.Context) innerContext {
+	const wrappersMax = 8
+	holder := structIn(reflect.ValueOf(ctx))
+	for range wrappersMax {
+		if !holder.IsValid() {
+			break
+		}
+		if holder.Type().PkgPath() == standardMailbox.PkgPath() && holder.CanAddr() {
+			// A value from an unexported field has no method Interface.
+			own := reflect.NewAt(holder.Type(), holder.Addr().UnsafePointer())
+			return innerContext{own.Interface().(actor.Context), holder}
+		}
+		holder = contextIn(holder)
+	}
+	return innerContext{Context: ctx}
+}
+
+// contextIn returns the first context among the fields of a struct, or the zero value.
+func contextIn(holder reflect.Value) reflect.Value {
+	for k := range holder.NumField() {
+		if field := holder.Field(k); field.Type().Implements(reflect.TypeFor[actor.Context]()) {
+			return structIn(field)
+		}
+	}
+	return reflect.Value{}
+}
+
+// structIn returns the struct to which interfaces and pointers lead, or the zero value.
+func structIn(v reflect.Value) reflect.Value {
+	for v.Kind() == reflect.Interface || v.Kind() == reflect.Pointer {
+		v = v.Elem()
+	}
+	if v.Kind() != reflect.Struct {
+		return reflect.Value{}
+	}
+	return v
+}
