@@ -4,6 +4,8 @@ import (
 	"reflect"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/platform/private"
 )
 
 // An innerContext is Proto.Actor's own context of an actor, without the wrappers of decorators and
@@ -29,6 +31,22 @@ func innerContextOf(ctx actor.Context) innerContext {
 		holder = contextIn(holder)
 	}
 	return innerContext{Context: ctx}
+}
+
+// hasBegunToStop reports whether the actor has got Stopping. It needs the private state, because
+// middleware and continuations do not see the present message.
+func (c innerContext) hasBegunToStop() bool {
+	const stateStopping = 2 // only stateStopped is higher
+	if c.fields.IsValid() {
+		if state := private.Flag(c.fields, "state"); state != nil {
+			return state.Load() >= stateStopping
+		}
+	}
+	switch c.Message().(type) {
+	case *actor.Stopping, *actor.Stopped:
+		return true
+	}
+	return false
 }
 
 // contextIn returns the first context among the fields of a struct, or the zero value.

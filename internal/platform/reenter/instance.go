@@ -17,9 +17,11 @@ type Instance struct {
 	ctx    actor.Context
 	inner  innerContext
 	system *actor.ActorSystem
+	// self distinguishes, by its address, the actor from others that have had its name.
+	self *actor.PID
 	// actor is the value that the producer has returned.
 	actor actor.Actor
-	// process is nil if the actor had stopped already.
+	// process is nil if the actor had begun to stop already.
 	process *actor.ActorProcess
 	// stopping is the process's flag for a call of Stop. It and guard may be nil.
 	stopping *atomic.Int32
@@ -52,13 +54,23 @@ type Instance struct {
 
 // Of returns the instance whose turn it is.
 func Of(ctx actor.Context) *Instance {
-	system := ctx.ActorSystem()
-	all, process := sharedInstances.Of(system), processOf(system, ctx.Self())
-	if i := all.get(process); i != nil && i.isAlive() {
-		return i
+	system, self := ctx.ActorSystem(), ctx.Self()
+	all, process := sharedInstances.Of(system), processOf(system, self)
+	known := all.get(process)
+	if known != nil && known.self == self && known.isAlive() {
+		return known
 	}
-	i := &Instance{ctx: ctx, system: system, actor: ctx.Actor(), process: process}
-	i.inner, i.lastTurns = innerContextOf(ctx), map[*Order]*turn{}
+	// Proto.Actor frees a name before it delivers Stopped, so the process may be the next actor's.
+	inner := innerContextOf(ctx)
+	if inner.hasBegunToStop() {
+		process = nil
+	} else if known != nil && known.isAlive() { // a decorator has copied the PID
+		return known
+	}
+	i := &Instance{
+		ctx: ctx, inner: inner, system: system, self: self, actor: ctx.Actor(), process: process,
+		lastTurns: map[*Order]*turn{},
+	}
 	i.life, i.end = context.WithCancel(context.Background())
 	i.subscribing, i.unsubscribe = context.WithCancel(i.life)
 	if process != nil {
