@@ -18,12 +18,17 @@ type instances struct {
 
 	mu        sync.Mutex
 	byProcess map[*actor.ActorProcess]*Instance // guarded by mu
+	// poisonings are the calls of Poison that run, by the IDs of their actors. Guarded by mu.
+	poisonings map[string][]*poisoning
 }
 
 var sharedInstances = persystem.NewSlot(newInstances)
 
 func newInstances(system *actor.ActorSystem) *instances {
-	all := &instances{system: system, byProcess: map[*actor.ActorProcess]*Instance{}}
+	all := &instances{
+		system: system, byProcess: map[*actor.ActorProcess]*Instance{},
+		poisonings: map[string][]*poisoning{},
+	}
 	system.EventStream.Subscribe(all.onEvent)
 	async.Start(system)
 	return all
@@ -53,6 +58,10 @@ func (all *instances) add(i *Instance) {
 	all.mu.Lock()
 	earlier := all.byProcess[i.process]
 	all.byProcess[i.process] = i
+	if earlier != nil {
+		all.reportStop(earlier)
+	}
+	all.reportStart(i)
 	all.mu.Unlock()
 	if earlier != nil {
 		i.watcher = earlier.watcher
@@ -81,6 +90,7 @@ func (w watcher) SendSystemMessage(self *actor.PID, message any) {
 	w.all.mu.Lock()
 	defer w.all.mu.Unlock()
 	if i := w.all.byProcess[w.watched]; i != nil {
+		w.all.reportStop(i)
 		i.end()
 		delete(w.all.byProcess, w.watched)
 	}

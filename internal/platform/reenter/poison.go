@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -14,6 +15,9 @@ import (
 // pill stops an actor that has no guard, and so has never asked for a callback. A guard answers it
 // instead, as an actor answers a Touch.
 var pill = new(actor.PoisonPill)
+
+// shutdownGuide has the recipe for the programs that Poison does not serve.
+const shutdownGuide = "docs/programming/proposing.md#graceful-shutdown"
 
 // Poison implements raftactor.Poison.
 func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) error {
@@ -26,7 +30,8 @@ func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) erro
 	case !exists:
 		return nil
 	case !isActor:
-		return errors.New("the PID is that of no actor: for a router, call Poison for each routee")
+		return errors.New("the PID is that of no actor: for a router, stop the intake, wait for " +
+			"the open requests, and then call Shutdown: see " + shutdownGuide)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -45,18 +50,19 @@ type poisoning struct {
 	process *actor.ActorProcess
 	// self gets the actor's answer to the pill, and its Terminated, both in the actor's turns.
 	self *actor.PID
-	// instances are the one at the start, and those that have reached the pill. The actor's turns
-	// own it from then on.
+	// instances are the one at the start, and all later ones. The mu of all guards it, and the next
+	// field.
 	instances []*Instance
+	// lostByDescendants counts the callbacks that the actor's descendants have not run. Poison does
+	// not wait for them: a child may ask again and again, and a parent may replace its children.
+	lostByDescendants int
 	// terminated gets the number of callbacks that have not run.
 	terminated chan int
 }
 
 func (p *poisoning) run() error {
-	if i := p.all.get(p.process); i != nil && i.life.Err() == nil {
-		i.unsubscribe()
-		p.instances = append(p.instances, i)
-	}
+	p.begin()
+	defer p.end()
 	var remove func()
 	p.self, remove = async.Callback(p.receive).Register(p.all.system, "poison")
 	defer remove()
@@ -72,6 +78,35 @@ func (p *poisoning) run() error {
 		p.process.Stop(p.pid)
 		return fmt.Errorf("the actor is stopped before the end of its messages and callbacks: %w",
 			p.ctx.Err())
+	}
+}
+
+// begin ends the actor's subscriptions, and has the poisoning learn of its further instances.
+func (p *poisoning) begin() {
+	all := p.all
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.poisonings[p.pid.Id] = append(all.poisonings[p.pid.Id], p)
+	if i := all.byProcess[p.process]; i != nil && i.life.Err() == nil {
+		i.unsubscribe()
+		p.instances = append(p.instances, i)
+	}
+}
+
+func (p *poisoning) end() {
+	all, id := p.all, p.pid.Id
+	all.mu.Lock()
+	all.poisonings[id] = slices.DeleteFunc(all.poisonings[id], func(other *poisoning) bool {
+		return other == p
+	})
+	if len(all.poisonings[id]) == 0 {
+		delete(all.poisonings, id)
+	}
+	lost := p.lostByDescendants
+	all.mu.Unlock()
+	if lost > 0 {
+		all.system.Logger().Warn("the descendants of a poisoned actor have lost callbacks",
+			"actor", id, "callbacks", lost, "see", shutdownGuide)
 	}
 }
 
@@ -92,12 +127,18 @@ func (p *poisoning) receive(message any, _ *actor.PID) {
 			p.drain()
 		}
 	case *actor.Terminated:
-		lost := 0
-		for _, i := range p.instances {
-			lost += i.pending
-		}
-		p.terminated <- lost
+		p.terminated <- p.countLost()
 	}
+}
+
+// countLost follows the actor's last turn.
+func (p *poisoning) countLost() (lost int) {
+	p.all.mu.Lock()
+	defer p.all.mu.Unlock()
+	for _, i := range p.instances {
+		lost += i.pending
+	}
+	return lost
 }
 
 // drain has the actor stop after its callbacks.
@@ -108,12 +149,32 @@ func (p *poisoning) drain() {
 		return
 	}
 	i.isDraining = true
-	if !slices.Contains(p.instances, i) {
-		p.instances = append(p.instances, i)
-	}
 	context.AfterFunc(i.life, p.sendPill) // to the next instance, after a restart
 	i.unsubscribe()
 	i.stopIfDrained()
+}
+
+// reportStart passes a new instance to the poisonings of its actor. The caller holds mu.
+func (all *instances) reportStart(i *Instance) {
+	for _, p := range all.poisonings[i.self.Id] {
+		if p.process == i.process {
+			p.instances = append(p.instances, i)
+		}
+	}
+}
+
+// reportStop passes the callbacks that a stop costs an instance to the poisonings of its ancestors.
+// The ID of a child begins with the ID of its parent. The caller holds mu, in the actor's turn.
+func (all *instances) reportStop(i *Instance) {
+	if hasEndedBefore := i.life.Err() != nil && !i.isStopping(); hasEndedBefore {
+		return
+	}
+	id := i.self.Id
+	for end := strings.LastIndex(id, "/"); end > 0; end = strings.LastIndex(id[:end], "/") {
+		for _, p := range all.poisonings[id[:end]] {
+			p.lostByDescendants += i.pending
+		}
+	}
 }
 
 // stopIfDrained follows each callback. A Stop must not overtake the supervisor's Restart, which

@@ -3,6 +3,8 @@ package reenter
 import (
 	"context"
 	"errors"
+	"log/slog"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -168,12 +170,112 @@ func TestPoisonReportsTheCallbacksThatAnEarlierMessageHasCost(t *testing.T) {
 	})
 }
 
+func TestPoisonReportsTheCallbacksOfInstancesThatBeginAfterIt(t *testing.T) {
+	type turns = []func(*subject, actor.Context)
+	ask := func(a *subject, ctx actor.Context) { a.askLater(ctx, "callback", nil) }
+	fail := func(*subject, actor.Context) { panic("on purpose") }
+	stop := func(_ *subject, ctx actor.Context) { ctx.Stop(ctx.Self()) }
+	stopAndAsk := func(a *subject, ctx actor.Context) { stop(a, ctx); ask(a, ctx) }
+	for name, c := range map[string]struct {
+		turns turns
+		want  string
+	}{
+		"a restart":                  {turns{ask, fail}, "before 1 of"},
+		"two restarts":               {turns{ask, fail, ask, fail, ask}, "before 2 of"},
+		"a stop":                     {turns{ask, stop}, "before 1 of"},
+		"a stop before the question": {turns{stopAndAsk}, "before 1 of"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubbletest.Run(t, func(t *testing.T) {
+				a := newSubject(t, actor.DefaultSupervisorStrategy())
+				a.do(func(actor.Context) { time.Sleep(time.Second) })
+				for _, turn := range c.turns {
+					a.do(func(ctx actor.Context) { turn(a, ctx) })
+				}
+				err := a.poison(t, time.Minute)
+				if err == nil || !strings.Contains(err.Error(), c.want) {
+					t.Errorf("got %v, want %q", err, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestPoisonIgnoresTheCallbacksOfAnEarlierFailureAndOfTheStop(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		system := newSilentSystem(t)
+		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			switch ctx.Message().(type) {
+			case string:
+				Callback(ctx, func(int, error) {})
+				panic("on purpose")
+			case *actor.Stopping, *actor.Stopped:
+				Callback(ctx, func(int, error) {})
+			}
+		}))
+		system.Root.Send(pid, "fail")
+		time.Sleep(time.Second)
+		if err := Poison(t.Context(), system, pid); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestPoisonWarnsOnceIfDescendantsLoseCallbacks(t *testing.T) {
+	for name, c := range map[string]struct {
+		outcomeAfter time.Duration
+		want         []string
+	}{
+		"lost":   {time.Hour, []string{"callbacks=4"}},
+		"called": {time.Millisecond, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubbletest.Run(t, func(t *testing.T) {
+				var log strings.Builder
+				system := newSilentSystem(t)
+				*system.Logger() = *slog.New(slog.NewTextHandler(&log,
+					&slog.HandlerOptions{Level: slog.LevelWarn}))
+				worker := actor.PropsFromFunc(func(ctx actor.Context) {
+					if _, ok := ctx.Message().(*actor.Started); ok {
+						finish := Callback(ctx, func(int, error) {})
+						time.AfterFunc(c.outcomeAfter, func() { finish(0, nil) })
+					}
+				})
+				pid, _ := system.Root.SpawnNamed(parentOf(worker, worker, parentOf(worker, worker)),
+					"front")
+				stranger, _ := system.Root.SpawnNamed(worker, "frontier")
+				time.Sleep(time.Second)
+				began := time.Now()
+				if err := Poison(t.Context(), system, pid); err != nil || time.Since(began) > 0 {
+					t.Errorf("got %v after %v, want nil at once", err, time.Since(began))
+				}
+				_ = system.Root.StopFuture(stranger).Wait()
+				got := regexp.MustCompile(`callbacks=\d+`).FindAllString(log.String(), -1)
+				if !slices.Equal(got, c.want) {
+					t.Errorf("got the records %q, want %q", log.String(), c.want)
+				}
+			})
+		})
+	}
+}
+
+func parentOf(children ...*actor.Props) *actor.Props {
+	return actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*actor.Started); ok {
+			for _, child := range children {
+				ctx.Spawn(child)
+			}
+		}
+	})
+}
+
 func TestPoisonRefusesWhatItCannotStop(t *testing.T) {
 	bubbletest.Run(t, func(t *testing.T) {
 		system := newSilentSystem(t)
 		for want, pid := range map[string]*actor.PID{
 			"another actor system": actor.NewPID("db2:7001", "service"),
 			"no actor":             system.NewLocalPID("eventstream"),
+			"#graceful-shutdown":   system.NewLocalPID("eventstream"),
 		} {
 			if err := Poison(t.Context(), system, pid); err == nil ||
 				!strings.Contains(err.Error(), want) {
