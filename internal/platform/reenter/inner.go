@@ -25,8 +25,12 @@ func innerContextOf(ctx actor.Context) innerContext {
 		}
 		if holder.Type().PkgPath() == standardMailbox.PkgPath() && holder.CanAddr() {
 			// A value from an unexported field has no method Interface.
-			own := reflect.NewAt(holder.Type(), holder.Addr().UnsafePointer())
-			return innerContext{own.Interface().(actor.Context), holder}
+			pointer := reflect.NewAt(holder.Type(), holder.Addr().UnsafePointer())
+			own := pointer.Interface().(actor.Context)
+			if own.Self().GetId() != ctx.Self().GetId() { // the wrapper also holds its parent's
+				break
+			}
+			return innerContext{own, holder}
 		}
 		holder = contextIn(holder)
 	}
