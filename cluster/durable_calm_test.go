@@ -21,11 +21,13 @@ import (
 
 // A calmAudit is an audit without faults. So every call must succeed, no side effect may repeat,
 // and no step may log a warning or leave a problem. Besides the transfers, it opens and cancels
-// subscriptions, which bill a witness outside the cluster in each period.
+// subscriptions, which bill a witness outside the cluster in each period. And it keeps workers busy
+// with timers, callbacks and the events of a value.
 type calmAudit struct {
 	*audit
 	old, next release
 	warnings  *warningLog
+	workshop  *workshop
 	// canceled has the subscriptions whose deletion was acknowledged. Guarded by the audit's mu.
 	canceled map[string]bool
 }
@@ -64,10 +66,12 @@ func TestACalmRunHasNoErrorNoRepetitionAndNoWarning(t *testing.T) {
 }
 
 func (a *calmAudit) run() {
+	a.workshop = a.newWorkshop(400 * time.Millisecond)
+	defer a.workshop.close()
 	a.old, a.next = a.releases()
 	for _, r := range []*release{&a.old, &a.next} {
-		r.durable = []string{"account", "counter", "subscription"}
-		r.kinds = []*cluster.Kind{r.kinds[0], counters(Keep), a.subscriptions()}
+		r.durable = []string{"account", "counter", "subscription", "worker"}
+		r.kinds = []*cluster.Kind{r.kinds[0], counters(Keep), a.subscriptions(), a.workshop.kind()}
 	}
 	a.awaitHealth()
 	a.warnings = a.recordWarnings()
@@ -77,11 +81,13 @@ func (a *calmAudit) run() {
 
 	stopTransfers := a.startCallers()
 	stopSubscribing := a.startSubscribing()
+	stopWorkers := a.startWorkers()
 	for range 4 {
 		a.takeStep()
 	}
 	a.deploy(a.next, a.up()...)
 	time.Sleep(2 * time.Second)
+	stopWorkers()
 	stopSubscribing()
 	stopTransfers()
 	a.check(true, 15*time.Second)
@@ -182,6 +188,39 @@ func (a *calmAudit) startSubscribing() (stop func()) {
 	}
 	a.Cleanup(stop)
 	return stop
+}
+
+// startWorkers calls the workers again and again, because a grain that has moved starts only with
+// its next call. stop checks that no callback is lost, and that no mail is repeated.
+func (a *calmAudit) startWorkers() (stop func()) {
+	call := func(identity, text string) workerState {
+		state, err := a.caller.callWorker(identity, text)
+		if err != nil {
+			a.report("a call of the worker %s: %v", identity, err)
+		}
+		return state
+	}
+	asked := 0
+	stops := []func(){a.repeatUntilStop(500*time.Millisecond, func() {
+		call("clerk", "ask")
+		asked++
+	})}
+	for _, job := range append([]string{"timer", "timer", "timer", "event"}, jobs...) {
+		identity := fmt.Sprint(job, "-", len(stops))
+		stops = append(stops, a.repeatUntilStop(time.Second, func() { call(identity, "") }))
+	}
+	return func() {
+		for _, stop := range stops {
+			stop()
+		}
+		time.Sleep(time.Second)
+		if got := call("clerk", "").Answers; got != asked {
+			a.report("%d callbacks have run, want %d", got, asked)
+		}
+		if repeated := a.workshop.repeatedMails(); len(repeated) > 0 {
+			a.report("the mails %q were repeated", repeated)
+		}
+	}
 }
 
 func (a *calmAudit) checkQuiet(step string) {

@@ -37,6 +37,8 @@ type estate struct {
 	authority *simtest.Authority
 	// account is the code of the durable kind, if the template has that.
 	account accountCode
+	// afterShutdown, unless it is nil, follows the graceful stop of a machine's cluster.
+	afterShutdown func(*machine)
 
 	mu sync.Mutex // guards the nodes of the machines, and the fields below
 	// watched is the shard that must not have two owners.
@@ -231,7 +233,9 @@ func (e *estate) stop(machines ...*machine) {
 	var stopping sync.WaitGroup
 	for _, m := range machines {
 		stopping.Go(func() {
-			m.node.shutdown()
+			if m.node.shutdown(); e.afterShutdown != nil {
+				e.afterShutdown(m)
+			}
 			e.setNode(m, nil)
 		})
 	}

@@ -35,6 +35,7 @@ type activation struct {
 	kind    *cluster.ActivatedKind
 	// turn is the one that runs. The first one begins before the actor exists.
 	turn *turn
+	own  ownMessages
 	// hasWorked: the activation has looked for a call or a letter. An end before that is a failed
 	// start.
 	hasWorked, isStopping, hasStopped bool
@@ -125,14 +126,16 @@ func (a *activation) InvokeUserMessage(message any) {
 	case a.isStopping:
 		a.ctx.ActorSystem().DeadLetter.SendUserMessage(a.ctx.Self(), message)
 	default:
-		a.runOwnTurn(func() { a.invoker.InvokeUserMessage(message) })
+		a.onOwnUserMessage(message)
 	}
 }
 
 // InvokeSystemMessage implements [actor.MessageInvoker].
 func (a *activation) InvokeSystemMessage(message any) {
 	invoke := func() { a.invoker.InvokeSystemMessage(message) }
-	switch message.(type) {
+	switch m := message.(type) {
+	case heldSignal:
+		a.onHeldSignal(m)
 	case *actor.Started:
 		a.run(func() error { invoke(); return nil })
 	case *actor.Stop, *actor.Restart: // the next work starts a new activation
@@ -143,11 +146,11 @@ func (a *activation) InvokeSystemMessage(message any) {
 		if a.isStopping {
 			a.runInStop(invoke)
 		} else {
-			a.runOwnTurn(invoke)
+			a.onOwnSystemMessage(message)
 		}
 	default:
 		if !a.isStopping {
-			a.runOwnTurn(invoke)
+			a.onOwnSystemMessage(message)
 		}
 	}
 }
@@ -189,26 +192,6 @@ func (a *activation) work() {
 			runtime.Gosched()
 		}
 	}
-}
-
-// runOwnTurn is for a message that was sent to the actor's PID, and for a continuation.
-func (a *activation) runOwnTurn(invoke func()) {
-	a.host.mu.Lock()
-	if a.isCurrent() {
-		a.turn = a.host.beginTurn(a.grain)
-	}
-	a.host.mu.Unlock()
-	if a.turn == nil {
-		a.stop()
-		return
-	}
-	a.run(func() error {
-		err := a.awaitCommittedState()
-		if err == nil {
-			invoke()
-		}
-		return err
-	})
 }
 
 // awaitCommittedState keeps a turn from acting on a state that may still be lost. It returns an
@@ -271,6 +254,9 @@ func (a *activation) endTurn(err error) bool {
 		h.commitTurn(t)
 		h.endSpanAtCommit(t)
 		a.hasStarted, a.isIdle = true, false
+		if !t.isForPID {
+			a.markFollowUps()
+		}
 	case err == hooks.ErrTurnRepeated:
 		t.putBack()
 		a.grain.activation = nil
@@ -311,6 +297,7 @@ func (a *activation) stop() {
 	}
 	a.host.mu.Unlock()
 	a.runInStop(func() { a.invoker.InvokeSystemMessage(&actor.Stop{}) })
+	a.flushOwnMessages()
 }
 
 // runInStop runs a step of the actor's stop, whose effects are not saved.

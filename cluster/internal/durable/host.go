@@ -37,6 +37,8 @@ type host struct {
 	// turns are those that run, by their numbers.
 	turns    map[uint32]*turn
 	lastTurn uint32
+	// callbacks counts the pending callbacks of values, by the turns that have asked for them.
+	callbacks map[*turn]int
 	// calls wait for their turn, or have it, by their keys.
 	calls    map[string]*call
 	queue    queue
@@ -66,7 +68,7 @@ func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadersh
 		leadership: l, client: client, running: ctx, draft: newDraft(t),
 		grains: map[name]*grain{}, turns: map[uint32]*turn{}, calls: map[string]*call{},
 		lanes: lanes{byKind: map[string]*lane{}}, memories: map[string]memory{},
-		failedStarts: map[name]failedStart{},
+		failedStarts: map[name]failedStart{}, callbacks: map[*turn]int{},
 	}
 	h.clock.setAfter(numberIn(string(begun.Data[numberBytes:])), sent)
 	registry := s.system.ProcessRegistry

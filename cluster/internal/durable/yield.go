@@ -13,13 +13,15 @@ import (
 // A turn that is running when its host ends runs again in the next host, and repeats its calls to
 // the outside. So before a planned handover, the host brings its turns to an end, in three steps:
 //
-//  1. It begins no turn for a letter, and waits for the turns that were running. Calls go on, so a
-//     grain that hangs holds up no caller.
-//  2. It holds the calls, too, and waits for the turns that have begun meanwhile.
-//  3. It waits for the commit of all turns.
+//  1. It begins no turn for a letter, a timer or an event, and waits for the turns that were
+//     running and for the callbacks that were pending. Calls go on, so a grain that hangs holds up
+//     no caller.
+//  2. It holds the calls, too, and waits for the turns that have begun meanwhile. Callbacks and
+//     other follow-ups (own.go) may ask for further ones for ever, so they get followUpTime.
+//  3. It begins no turn at all, and waits for the commit of all turns.
 //
-// The callers repeat the held calls at the next host. A turn that has lasted for Config.Patience is
-// not waited for.
+// The callers repeat the held calls at the next host. A turn that has begun Config.Patience ago is
+// not waited for, and neither are its callbacks.
 //
 // A running turn may itself wait for a held call. If it has made the call on its own goroutine, the
 // call is not held. But it may use another goroutine, or an ordinary grain. So the host now and
@@ -31,14 +33,22 @@ const (
 	stopPause = 5 * time.Millisecond
 	// firstRelease is the time after which held calls are first released.
 	firstRelease = 100 * time.Millisecond
+	// followUpTime is the time for which follow-ups go on after the last call of the first step.
+	// Callers wait meanwhile, so it is far below their usual timeout.
+	followUpTime = time.Second
 )
 
 // yielding is the progress of a host towards a handover. The host's lock guards it.
 type yielding struct {
-	// lastTurn is the last one that has begun before.
+	// lasting ends with the preparation: when the host resumes its work, or ends.
+	lasting context.Context
+	end     context.CancelFunc
+	// lastTurn is the last one that has begun before the first step, and later before the second.
 	lastTurn uint32
 	// heldSince and quietSince are the beginnings of the second and the third step, or zero.
 	heldSince, quietSince time.Time
+	// followUpsUntil is the time from which follow-ups are held, or zero in the first step.
+	followUpsUntil time.Time
 	// releasedAfter is the time from heldSince to the last release.
 	releasedAfter time.Duration
 	isCommitted   bool
@@ -48,6 +58,12 @@ type yielding struct {
 func (y *yielding) allows(c *call) bool {
 	return y == nil || y.heldSince.IsZero() ||
 		y.quietSince.IsZero() && (c.isReleased || c.Origin == wire.Call_TURN)
+}
+
+// allowsFollowUps reports whether a follow-up may have its turn. y may be nil.
+func (y *yielding) allowsFollowUps() bool {
+	return y == nil || y.heldSince.IsZero() ||
+		y.quietSince.IsZero() && time.Now().Before(y.followUpsUntil)
 }
 
 // A machine is the table of a partition, and a [hooks.Yielder] for its host.
@@ -120,20 +136,24 @@ func (h *host) continueYielding() bool {
 		return true
 	}
 	if h.yielding == nil {
-		h.yielding = &yielding{lastTurn: h.lastTurn}
+		lasting, end := context.WithCancel(context.Background())
+		h.yielding = &yielding{lasting: lasting, end: end, lastTurn: h.lastTurn}
 		h.service.yieldingHosts.Add(1)
 		h.clearSuspicion()
 	}
 	y := h.yielding
 	if y.heldSince.IsZero() {
-		if h.hasTurnThrough(y.lastTurn) {
+		if h.hasWorkThrough(y.lastTurn) {
 			return false
 		}
-		y.heldSince = time.Now()
+		y.heldSince, y.lastTurn = time.Now(), h.lastTurn
 	}
 	if y.quietSince.IsZero() {
+		if y.followUpsUntil.IsZero() || h.hasCallThrough(y.lastTurn) {
+			y.followUpsUntil = time.Now().Add(min(followUpTime, h.service.Patience/2))
+		}
 		// Nested calls of other partitions could keep this one busy for ever.
-		if h.hasTurnThrough(h.lastTurn) && time.Since(y.heldSince) < 3*h.service.Patience/2 {
+		if h.hasWorkThrough(h.lastTurn) && time.Since(y.heldSince) < 3*h.service.Patience/2 {
 			h.releaseCalls()
 			return false
 		}
@@ -166,19 +186,42 @@ func (h *host) releaseCalls() {
 	}
 }
 
-// hasTurnThrough reports whether a turn up to a number runs, and is not stuck.
-func (h *host) hasTurnThrough(last uint32) bool {
+// hasWorkThrough reports whether an awaited turn runs, or has a callback that may still run.
+func (h *host) hasWorkThrough(last uint32) bool {
 	for _, t := range h.turns {
-		if int32(t.number-last) <= 0 && time.Since(t.began) < h.service.Patience {
+		if h.isAwaited(t, last) {
+			return true
+		}
+	}
+	if h.yielding.allowsFollowUps() {
+		for t := range h.callbacks {
+			if h.isAwaited(t, last) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// hasCallThrough reports whether the awaited turn of a call runs.
+func (h *host) hasCallThrough(last uint32) bool {
+	for _, t := range h.turns {
+		if t.call != nil && h.isAwaited(t, last) {
 			return true
 		}
 	}
 	return false
 }
 
+// isAwaited reports whether a turn is among those up to a number, and is not stuck.
+func (h *host) isAwaited(t *turn, last uint32) bool {
+	return int32(t.number-last) <= 0 && time.Since(t.began) < h.service.Patience
+}
+
 // endYielding is called with mu held.
 func (h *host) endYielding() {
 	if h.yielding != nil {
+		h.yielding.end()
 		h.yielding = nil
 		h.service.yieldingHosts.Add(-1)
 	}

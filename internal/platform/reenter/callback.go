@@ -43,6 +43,9 @@ func OrderedCallback[T any](
 		return nil, nil
 	}
 	i := Of(ctx)
+	if i.mover != nil {
+		done = announce(i, done)
+	}
 	c := &callback[T]{turn: turn{instance: i, order: order}, done: done}
 	c.awaited.Store(1)
 	i.pending++

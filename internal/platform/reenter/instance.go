@@ -26,6 +26,8 @@ type Instance struct {
 	// stopping is the process's flag for a call of Stop. It and guard may be nil.
 	stopping *atomic.Int32
 	guard    *guard
+	// mover is nil unless the actor is a durable grain.
+	mover Mover
 	// message is the context's field for the present message. If it is nil, each wake-up needs a
 	// future.
 	message *any
@@ -75,6 +77,9 @@ func Of(ctx actor.Context) *Instance {
 	i.subscribing, i.unsubscribe = context.WithCancel(i.life)
 	if process != nil {
 		i.stopping, i.guard = private.Flag(reflect.ValueOf(process).Elem(), "dead"), installGuard(i)
+	}
+	if i.guard != nil {
+		i.mover, _ = i.guard.MessageInvoker.(Mover)
 	}
 	if i.guard != nil && i.stopping != nil { // the turns of a wake-up must see a Stop
 		i.message = messageField(ctx, i.guard.MessageInvoker)

@@ -121,6 +121,8 @@ func (s *Stream) deliver() {
 	case i.run.isPaused:
 		i.run.paused = append(i.run.paused, s)
 		return
+	case s.waitsForHandover():
+		return
 	}
 	message := s.batch[s.next].Value
 	s.batch[s.next].Value = nil

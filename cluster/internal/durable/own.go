@@ -1,0 +1,188 @@
+package durable
+
+import (
+	"context"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/platform/reenter"
+)
+
+// Besides its calls and letters, a grain has turns of its own: for the messages to its PID, for
+// continuations, and for the callbacks and events of values. They come from the actor's mailbox,
+// and are neither stored nor forwarded. A handover (yield.go) distinguishes two classes:
+//
+//   - New work begins no turn. That is an event, or a message to the PID, such as a timer's.
+//   - A follow-up finishes earlier work, and begins its turn as long as the handover allows. That
+//     is a system message, such as a continuation or a callback. It is also a request to the PID,
+//     for which a running turn may be waiting, and a message that the grain has sent to itself.
+//
+// The mailbox does not show who has sent a message. So each message counts as a follow-up that is
+// waiting at the end of a turn, unless that turn was itself for a message to the PID. A follow-up
+// takes the earlier messages to the PID along, which keeps their order.
+//
+// The held messages continue if the handover fails. Otherwise they end with the activation.
+
+// ownMessages are those that an activation has taken from its mailbox, and that have not had their
+// turn. The mailbox's goroutine owns them.
+type ownMessages struct {
+	system, user []any
+	// followUps counts the first messages of user, and then of the mailbox, that are follow-ups.
+	followUps int
+	// isAwaitingResume: the end of the present handover leads to a heldSignal.
+	isAwaitingResume bool
+}
+
+// A heldSignal has an activation look at its ownMessages again. It is a system message, so the
+// held messages come before those in the mailbox, but after a Stop.
+type heldSignal struct{ isResumed bool }
+
+func (a *activation) onOwnUserMessage(message any) {
+	a.own.user = append(a.own.user, message)
+	if sender := actor.UnwrapEnvelopeSender(message); sender != nil && !sender.Equal(a.ctx.Self()) {
+		a.own.followUps = max(a.own.followUps, len(a.own.user))
+	}
+	a.runOwnTurn()
+}
+
+func (a *activation) onOwnSystemMessage(message any) {
+	a.own.system = append(a.own.system, message)
+	a.runOwnTurn()
+}
+
+func (a *activation) onHeldSignal(signal heldSignal) {
+	if signal.isResumed {
+		a.own.isAwaitingResume = false
+	}
+	if !a.own.isEmpty() {
+		a.runOwnTurn()
+	}
+}
+
+// runOwnTurn runs the first of the ownMessages that may have its turn.
+func (a *activation) runOwnTurn() {
+	h := a.host
+	h.mu.Lock()
+	if !a.isCurrent() {
+		h.mu.Unlock()
+		a.stop()
+		return
+	}
+	message, isSystem, ok := a.own.take(h.yielding)
+	if !ok {
+		a.awaitResume()
+		h.mu.Unlock()
+		return
+	}
+	a.turn = h.beginTurn(a.grain)
+	a.turn.isForPID = !isSystem
+	h.mu.Unlock()
+	a.run(func() error {
+		switch err := a.awaitCommittedState(); {
+		case err != nil && isSystem: // the stop may need it
+			a.own.system = append(a.own.system, message)
+			return err
+		case err != nil:
+			return err
+		case isSystem:
+			a.invoker.InvokeSystemMessage(message)
+		default:
+			a.invoker.InvokeUserMessage(message)
+		}
+		return nil
+	})
+	if !a.own.isEmpty() {
+		a.mailbox.PostSystemMessage(heldSignal{})
+	}
+}
+
+// awaitResume is called during a handover, with the host's lock held.
+func (a *activation) awaitResume() {
+	if !a.own.isAwaitingResume {
+		a.own.isAwaitingResume = true
+		context.AfterFunc(a.host.yielding.lasting, func() {
+			a.mailbox.PostSystemMessage(heldSignal{isResumed: true})
+		})
+	}
+}
+
+// markFollowUps is called at the end of a turn, with the host's lock held.
+func (a *activation) markFollowUps() {
+	waiting := a.mailbox.UserMessageCount()
+	if a.isSignaled {
+		waiting--
+	}
+	if waiting > 0 {
+		a.own.followUps = len(a.own.user) + waiting
+	}
+}
+
+// flushOwnMessages passes the held messages to an actor that stops. It still waits for the
+// Terminated of each child, and the messages to its PID become dead letters.
+func (a *activation) flushOwnMessages() {
+	held := a.own
+	a.own = ownMessages{}
+	for _, message := range held.system {
+		a.InvokeSystemMessage(message)
+	}
+	for _, message := range held.user {
+		a.InvokeUserMessage(message)
+	}
+}
+
+func (m *ownMessages) isEmpty() bool { return len(m.system)+len(m.user) == 0 }
+
+// take removes the first message that may have its turn. y is nil without a handover.
+func (m *ownMessages) take(y *yielding) (message any, isSystem, ok bool) {
+	switch {
+	case !y.allowsFollowUps():
+	case len(m.system) > 0:
+		return removeFirst(&m.system), true, true
+	case len(m.user) > 0 && (y == nil || m.followUps > 0):
+		m.followUps = max(m.followUps-1, 0)
+		return removeFirst(&m.user), false, true
+	}
+	return nil, false, false
+}
+
+func removeFirst(queue *[]any) any {
+	first := (*queue)[0]
+	(*queue)[0] = nil
+	if len(*queue) == 1 { // the next message uses the room again
+		*queue = (*queue)[:0]
+	} else {
+		*queue = (*queue)[1:]
+	}
+	return first
+}
+
+var _ reenter.Mover = (*activation)(nil)
+
+// Handover implements [reenter.Mover].
+func (a *activation) Handover() context.Context {
+	h := a.host
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.yielding == nil {
+		return nil
+	}
+	return h.yielding.lasting
+}
+
+// ExpectCallback implements [reenter.Mover].
+func (a *activation) ExpectCallback() (done func()) {
+	h, t := a.host, a.turn
+	if t == nil { // the actor stops
+		return func() {}
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.callbacks[t]++
+	return func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		if h.callbacks[t]--; h.callbacks[t] == 0 {
+			delete(h.callbacks, t)
+		}
+	}
+}
