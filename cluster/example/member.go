@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"io"
 	"log/slog"
 	"os"
@@ -33,13 +35,15 @@ func serve() error {
 		return err
 	}
 	c.StartMember() // first, because remoting changes the system's address without a lock
-	defer c.Shutdown(true)
 	if ledger, err = raftactor.Open(system, "ledger", options, apply); err != nil {
+		c.Shutdown(true)
 		return err
 	}
 	close(opened)
 	_, err = io.Copy(io.Discard, os.Stdin)
-	return err
+	c.Shutdown(true) // first, because the grains use the ledger until they have stopped
+	// A process that will not return calls Leave instead. Otherwise it remains a voter.
+	return errors.Join(err, ledger.Close(context.Background()))
 }
 
 func newCluster(

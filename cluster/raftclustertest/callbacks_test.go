@@ -24,6 +24,15 @@ type sum = raftactor.Value[int64, int64, int64]
 func besideAValue(
 	durable []string, grain func(*sum) actor.Actor,
 ) raftactortest.Program[*cluster.Cluster] {
+	return withKindBesideAValue(durable, func(v *sum) *cluster.Kind {
+		users := actor.PropsFromProducer(func() actor.Actor { return grain(v) })
+		return cluster.NewKind("user", users)
+	})
+}
+
+func withKindBesideAValue(
+	durable []string, kind func(*sum) *cluster.Kind,
+) raftactortest.Program[*cluster.Cluster] {
 	return func(
 		_ context.Context, system *actor.ActorSystem, o raftactor.Options,
 	) (*cluster.Cluster, error) {
@@ -39,9 +48,8 @@ func besideAValue(
 		if err != nil {
 			return nil, err
 		}
-		users := actor.PropsFromProducer(func() actor.Actor { return grain(v) })
 		c := cluster.New(system, cluster.Configure("shop", nil, nil, remote.Configure("", 0),
-			cluster.WithKinds(cluster.NewKind("user", users)), provider.Configure))
+			cluster.WithKinds(kind(v)), provider.Configure))
 		return c, raftclustertest.Start(c)
 	}
 }

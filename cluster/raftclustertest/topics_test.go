@@ -1,0 +1,202 @@
+package raftclustertest_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor"
+	raftcluster "example.com/raftactor/cluster"
+	"example.com/raftactor/cluster/raftclustertest"
+	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/raftactortest"
+)
+
+type (
+	Topics      = raftactor.Map[string, []byte]
+	TopicChange struct {
+		Topic       string
+		Subscribers []byte
+	}
+	TopicStore struct {
+		value *raftactor.Value[Topics, TopicChange, bool]
+	}
+)
+
+func changeTopic(topics *Topics, c TopicChange) (bool, error) {
+	if len(c.Subscribers) == 0 {
+		topics.Delete(c.Topic)
+	} else {
+		topics.Set(c.Topic, c.Subscribers)
+	}
+	return true, nil
+}
+
+func (s TopicStore) Set(ctx context.Context, topic string, all *cluster.Subscribers) error {
+	data, err := proto.Marshal(all)
+	if err == nil {
+		_, err = s.value.Propose(ctx, TopicChange{topic, data})
+	}
+	return err
+}
+
+func (s TopicStore) Get(ctx context.Context, topic string) (*cluster.Subscribers, error) {
+	var data []byte
+	if err := s.value.Read(ctx, func(topics *Topics) { data, _ = topics.Get(topic) }); err != nil {
+		return nil, err
+	}
+	all := &cluster.Subscribers{}
+	return all, proto.Unmarshal(data, all)
+}
+
+func (s TopicStore) Clear(ctx context.Context, topic string) error { return s.Set(ctx, topic, nil) }
+
+func (s TopicStore) Kind(logger *slog.Logger) *cluster.Kind {
+	return cluster.NewKind(cluster.TopicActorKind, actor.PropsFromProducer(func() actor.Actor {
+		return cluster.NewTopicActor(s, logger)
+	}))
+}
+
+// news counts the published messages that the subscribers of each sort have got.
+type news struct{ ordinary, durable, forwarded, client atomic.Int64 }
+
+func countIn(count *atomic.Int64) actor.ReceiveFunc {
+	return func(ctx actor.Context) {
+		if m, ok := ctx.Message().(*wrapperspb.StringValue); ok {
+			if count.Add(1); ctx.Sender() != nil {
+				ctx.Respond(m)
+			}
+		}
+	}
+}
+
+// member returns a program whose topics have a store.
+func (n *news) member(t *testing.T) raftactortest.Program[*cluster.Cluster] {
+	forward := func(ctx actor.Context) {
+		if m, ok := ctx.Message().(*wrapperspb.StringValue); ok {
+			c := cluster.GetCluster(ctx.ActorSystem())
+			if _, err := c.Request("ann", "behind a relay", m); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+	return func(
+		_ context.Context, system *actor.ActorSystem, o raftactor.Options,
+	) (*cluster.Cluster, error) {
+		value, err := raftactor.Open(system, "topics", o, changeTopic)
+		if err != nil {
+			return nil, err
+		}
+		provider, err := raftcluster.New(raftcluster.Options{
+			Raft: o, Durable: []string{"durable", "behind a relay"}, Partitions: 1,
+		})
+		if err != nil {
+			return nil, err
+		}
+		kinds := cluster.WithKinds(TopicStore{value}.Kind(system.Logger()),
+			cluster.NewKind("ordinary", actor.PropsFromFunc(countIn(&n.ordinary))),
+			cluster.NewKind("durable", actor.PropsFromFunc(countIn(&n.durable))),
+			cluster.NewKind("relay", actor.PropsFromFunc(forward)),
+			cluster.NewKind("behind a relay", actor.PropsFromFunc(countIn(&n.forwarded))))
+		c := cluster.New(system, cluster.Configure("shop", nil, nil, remote.Configure("", 0),
+			kinds, provider.Configure))
+		return c, raftclustertest.Start(c)
+	}
+}
+
+func TestATopicWithAStoreKeepsAnActorInAMember(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	const topics = 10
+	raftactortest.Run(t, 3, new(news).member(t), func(t *testing.T, f *fleet) {
+		var got atomic.Int64
+		c := f.Process(1).App()
+		for k := range topics {
+			if _, err := c.SubscribeWithReceive(fmt.Sprint(k), countIn(&got)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		publish := func() {
+			for k := range topics {
+				topic, text := fmt.Sprint(k), wrapperspb.String("news")
+				if _, err := c.Publisher().Publish(t.Context(), topic, text); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if time.Sleep(time.Second); got.Swap(0) != topics {
+				t.Error("a topic has forgotten the subscriber")
+			}
+		}
+		for _, p := range f.Processes()[1:] {
+			p.Stop()
+			publish()
+			p.Start()
+			f.AwaitReady()
+			publish()
+		}
+	})
+}
+
+func TestWhichSubscribersATopicWithAStoreKeeps(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	const topics = 5
+	var got news
+	raftactortest.Run(t, 3, got.member(t), func(t *testing.T, f *fleet) {
+		client := f.Add(ordinary(raftcluster.Options{}, raftclustertest.StartClient)).App()
+		pid := client.ActorSystem.Root.Spawn(actor.PropsFromFunc(countIn(&got.client)))
+		inEachTopic := func(call func(topic string) (any, error)) {
+			t.Helper()
+			for k := range topics {
+				if _, err := call(fmt.Sprint(k)); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		subscribeClient := func(topic string) (any, error) {
+			return client.SubscribeByPid(topic, pid)
+		}
+		expectNews := func(when string, inClient int64) {
+			t.Helper()
+			inEachTopic(func(topic string) (any, error) {
+				return client.Publisher().Publish(t.Context(), topic, wrapperspb.String("news"))
+			})
+			time.Sleep(time.Second)
+			counts := [...]int64{
+				got.ordinary.Swap(0), got.durable.Swap(0), got.forwarded.Swap(0),
+				got.client.Swap(0),
+			}
+			if want := [...]int64{topics, 0, topics, inClient}; counts != want {
+				t.Errorf("%s: got %v for an ordinary grain, a durable one, one behind a relay "+
+					"and a client, want %v", when, counts, want)
+			}
+		}
+		for _, kind := range []string{"ordinary", "durable", "relay"} {
+			grain := cluster.NewClusterIdentity("ann", kind)
+			inEachTopic(func(topic string) (any, error) {
+				return client.SubscribeByClusterIdentity(topic, grain)
+			})
+		}
+		inEachTopic(subscribeClient)
+		expectNews("at first", topics)
+		for _, p := range f.Processes()[:3] {
+			p.Stop()
+			p.Start()
+			f.AwaitReady()
+		}
+		time.Sleep(10 * time.Second) // the shards spread
+		expectNews("after a rolling restart", 0)
+		inEachTopic(subscribeClient)
+		inEachTopic(subscribeClient)
+		expectNews("after the client has subscribed again", topics)
+	})
+}
