@@ -38,8 +38,6 @@ const billingPeriod = 500 * time.Millisecond
 var expectedWarnings = []string{
 	// With three processes, the copies have nowhere to go, and the operator must know that.
 	"this process stops with copies of durable grains",
-	// A process that has stopped on purpose refuses the connections of its peers.
-	"connection refused",
 }
 
 func TestACalmRunHasNoErrorNoRepetitionAndNoWarning(t *testing.T) {
