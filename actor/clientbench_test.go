@@ -43,6 +43,34 @@ func BenchmarkClientPropose(b *testing.B) {
 	}
 }
 
+// BenchmarkClientQuery is what goroutines pay that query the leader, one query after the other.
+func BenchmarkClientQuery(b *testing.B) {
+	for _, goroutines := range []int{1, 8, 64, 1024} {
+		b.Run(fmt.Sprintf("goroutines=%d", goroutines), func(b *testing.B) {
+			c := benchClient(b)
+			query := func(count int) {
+				var all sync.WaitGroup
+				for g := range goroutines {
+					all.Go(func() {
+						for range (count + goroutines - 1 - g) / goroutines {
+							if _, err := c.Query(b.Context(), nil); err != nil {
+								b.Error(err)
+								return
+							}
+						}
+					})
+				}
+				all.Wait()
+			}
+			query(4 * goroutines)
+			b.ReportAllocs()
+			b.ResetTimer()
+			query(b.N)
+			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "queries/s")
+		})
+	}
+}
+
 // BenchmarkProposeAsync keeps 1,024 proposals in flight from one goroutine.
 func BenchmarkProposeAsync(b *testing.B) {
 	c := benchClient(b)

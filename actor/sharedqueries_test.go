@@ -5,9 +5,11 @@ import (
 	"errors"
 	"io"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -91,7 +93,7 @@ func TestConcurrentQueriesEachGetTheirOwnFreshAnswerOnce(t *testing.T) {
 	const callers, rounds = 200, 5
 	withQueriedMember(t, raft.Limits{}, 0, func(t *testing.T, m queriedMember) {
 		m.machine.before = func(payload string) error {
-			time.Sleep(100 * time.Microsecond) // so a batch runs out of time
+			time.Sleep(100 * time.Microsecond) // so queries wait, and share requests
 			switch payload {
 			case "fail":
 				return errors.New("as asked")
@@ -214,6 +216,121 @@ func TestASlowQueryLeavesItsBatch(t *testing.T) {
 		time.Sleep(500 * time.Millisecond)
 		if got, err := m.client.Query(t.Context(), []byte("slow")); string(got.Data) != "late" {
 			t.Errorf("got %q and %v, want the answer of StartQuery", got.Data, err)
+		}
+	})
+}
+
+// A queryCrowd starts queries in a known order. Each payload begins with the query's duration.
+type queryCrowd struct {
+	sync.WaitGroup
+	client *raft.Client
+}
+
+func newQueryCrowd(m queriedMember) *queryCrowd {
+	m.machine.before = func(payload string) error {
+		work, err := time.ParseDuration(strings.TrimSpace(payload))
+		time.Sleep(work)
+		return err
+	}
+	return &queryCrowd{client: m.client}
+}
+
+// start starts a query, and passes its duration and its error to check.
+func (c *queryCrowd) start(ctx context.Context, payload string, check func(time.Duration, error)) {
+	c.Go(func() {
+		begin := time.Now()
+		_, err := c.client.Query(ctx, []byte(payload))
+		check(time.Since(begin), err)
+	})
+	synctest.Wait()
+}
+
+func succeedsWithin(t *testing.T, limit time.Duration) func(time.Duration, error) {
+	return func(took time.Duration, err error) {
+		if took > limit || err != nil {
+			t.Errorf("got %v after %v, want an answer within %v", err, took, limit)
+		}
+	}
+}
+
+func TestNoQueryWaitsForALaterOne(t *testing.T) {
+	for name, c := range map[string]struct {
+		lookup time.Duration
+		scan   string
+	}{
+		"instant lookups":        {0, "300ms"},
+		"lookups that take time": {4 * time.Millisecond, "300ms"},
+		"a scan that goes alone": {0, "300ms" + strings.Repeat(" ", 2000)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withQueriedMember(t, raft.Limits{}, 0, func(t *testing.T, m queriedMember) {
+				crowd := newQueryCrowd(m)
+				defer crowd.Wait()
+				const first = 2 * time.Millisecond // so the others are concurrent
+				crowd.start(t.Context(), first.String(), succeedsWithin(t, first))
+				for k := range time.Duration(20) {
+					crowd.start(t.Context(), c.lookup.String(),
+						succeedsWithin(t, first+(k+1)*c.lookup))
+				}
+				crowd.start(t.Context(), c.scan, succeedsWithin(t, time.Second))
+			})
+		})
+	}
+}
+
+func TestASharedQueryDoesNotRunAfterItsCallerHasLeft(t *testing.T) {
+	withQueriedMember(t, raft.Limits{}, 0, func(t *testing.T, m queriedMember) {
+		crowd := newQueryCrowd(m)
+		defer crowd.Wait()
+		for range 10 {
+			crowd.start(t.Context(), "10ms", succeedsWithin(t, 100*time.Millisecond))
+		}
+		impatient, cancel := context.WithTimeout(t.Context(), 5*time.Millisecond)
+		defer cancel()
+		crowd.start(impatient, "1s", func(time.Duration, error) {})
+		crowd.start(t.Context(), "0s", succeedsWithin(t, 100*time.Millisecond))
+		crowd.Wait()
+	})
+}
+
+func TestALongBatchCountsAsItsRemainingQueriesAndIsNoStall(t *testing.T) {
+	withQueriedMember(t, raft.Limits{}, 0, func(t *testing.T, m queriedMember) {
+		const callers, work = 100, 100 * time.Millisecond
+		crowd := newQueryCrowd(m)
+		for range callers {
+			crowd.start(t.Context(), work.String(), succeedsWithin(t, callers*work))
+		}
+		time.Sleep(work / 2)
+		for _, want := range []uint64{60, 20, 0} {
+			time.Sleep(40 * work)
+			s, err := m.client.Status(t.Context(), m.pid)
+			if got := s.GetQueues().GetPending(); err != nil || got != want ||
+				s.MachineStalledMs > 1000 {
+				t.Errorf("got %d pending queries, a stall of %d ms and %v, want %d and no stall",
+					got, s.GetMachineStalledMs(), err, want)
+			}
+		}
+		crowd.Wait()
+	})
+}
+
+func TestTheRestOfABatchEndsWithItsClient(t *testing.T) {
+	withQueriedMember(t, raft.Limits{}, 0, func(t *testing.T, m queriedMember) {
+		const work, answered = 10 * time.Millisecond, 12
+		crowd := newQueryCrowd(m)
+		for k := range 20 {
+			crowd.start(t.Context(), work.String(), func(_ time.Duration, err error) {
+				if k < answered && err != nil || k >= answered && !errors.Is(err, raft.ErrClosed) {
+					t.Errorf("query %d: got %v, want %d answers, then ErrClosed", k, err, answered)
+				}
+			})
+		}
+		time.Sleep(answered*work + work/2)
+		m.client.Close()
+		crowd.Wait()
+		time.Sleep(time.Second)
+		if got := m.machine.queries.Load(); got != answered+1 {
+			t.Errorf("the state machine has had %d queries, want %d", got, answered+1)
 		}
 	})
 }

@@ -53,7 +53,7 @@ type Config struct {
 	IsOutvoted *atomic.Bool
 	// IsSnapshotAwaited reports whether a request waits for a snapshot. Written by the raft actor.
 	IsSnapshotAwaited *atomic.Bool
-	// FinishedCount counts the items of [Work] that the applier has done.
+	// FinishedCount counts the [Work.Steps] that the applier has done.
 	FinishedCount *atomic.Uint64
 	// LastIndex is the last index of the log at the member's start.
 	LastIndex node.Index
@@ -96,6 +96,8 @@ type applier struct {
 	versionFrom node.Index
 	batch       batch
 	hashes      stateHashes
+	// batchedLeft counts the queries of the current item that are not in FinishedCount yet.
+	batchedLeft int
 	// failures are those in machine.Trial.Failures.
 	failures []hooks.Position
 	// skipQuestions are the indices of a Compare of SubjectSkipped that are not applied yet.
@@ -131,12 +133,14 @@ func (a *applier) Receive(ctx actor.Context) {
 			if a.hasFailed {
 				return
 			}
+			a.batchedLeft = batchedIn(item)
 			a.check(a.process(ctx, item))
-			a.FinishedCount.Add(1)
+			a.FinishedCount.Add(uint64(1 + a.batchedLeft))
+			a.batchedLeft = 0
 		}
 		clear(m.Items)
 		clear(m.applyRuns)
-		m.Items, m.applyRuns, m.early = m.Items[:0], m.applyRuns[:0], 0
+		m.Items, m.applyRuns, m.early, m.batched = m.Items[:0], m.applyRuns[:0], 0, 0
 		applierWorks.Put(m)
 	case applyCollected:
 		if a.batch.isScheduled = false; !a.hasFailed {

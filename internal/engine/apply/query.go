@@ -3,11 +3,9 @@ package apply
 import (
 	"errors"
 	"slices"
-	"time"
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
-	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
 )
@@ -41,7 +39,7 @@ func (a *applier) serve(c *request.Request) {
 		a.headStart.recordReady()
 	case c.Answered.Load(): // it has timed out just now
 	case c.Batch() != nil:
-		a.serveBatch(c.Batch())
+		a.serveBatch(c)
 	case a.startSlowQuery(c):
 		return
 	default:
@@ -50,22 +48,25 @@ func (a *applier) serve(c *request.Request) {
 	a.complete(c, r)
 }
 
-// batchWorkMax is the time after which the applier leaves the rest of a batch unanswered, so that
-// the first callers get their results. The others then ask alone.
-const batchWorkMax = 10 * time.Millisecond
-
-// serveBatch answers the queries of a batch, up to one that needs more than a call of the machine.
-func (a *applier) serveBatch(b *request.Batch) {
+// serveBatch answers the queries of a batch in order, each as soon as it has run. It passes over a
+// query that needs more than a call of the machine, whose caller then asks alone.
+func (a *applier) serveBatch(c *request.Request) {
 	querier, pager := a.machine.SlowQuerier, a.machine.Pager
-	b.Replies = make([]request.Reply, 0, len(b.Payloads))
-	start := stats.Now()
-	for _, payload := range b.Payloads {
-		needsMore := querier != nil && querier.IsSlow(payload) ||
-			pager != nil && pager.IsPageRequest(payload)
-		if needsMore || stats.Now()-start > batchWorkMax {
+	for q := c.Batch().Next(); q != nil && !c.Answered.Load(); q = c.Batch().Next() {
+		needsMore := querier != nil && querier.IsSlow(q.Payload) ||
+			pager != nil && pager.IsPageRequest(q.Payload)
+		runs := !needsMore && !q.IsAbandoned.Load()
+		if runs {
+			q.Reply = a.answerQuery(q.Payload)
+		}
+		if a.IsOutvoted.Load() { // complete rejects the rest, with this query
 			return
 		}
-		b.Replies = append(b.Replies, a.answerQuery(payload))
+		c.FinishNext(runs)
+		if a.batchedLeft > 0 { // otherwise the batch has waited for its index, and is counted
+			a.batchedLeft--
+			a.FinishedCount.Add(1)
+		}
 	}
 }
 

@@ -11,7 +11,9 @@ import (
 type Work struct {
 	Items []any
 	// early counts the items that can wait for others.
-	early     int
+	early int
+	// batched counts the queries in the batches among the items.
+	batched   int
 	applyRuns []Run // the ones in items; their memory is reused, too
 }
 
@@ -26,7 +28,21 @@ func NewWork() *Work { return applierWorks.Get().(*Work) }
 
 // Add adds a pointer to a request.Request, a logread.Request, a subscribe.LogChunk, a
 // [TakeSnapshot], a [RestoreSnapshot] or a [Compare], or the value [DropAnswered].
-func (w *Work) Add(item any) { w.Items = append(w.Items, item) }
+func (w *Work) Add(item any) {
+	w.Items = append(w.Items, item)
+	w.batched += batchedIn(item)
+}
+
+// Steps counts the items, and the queries of their batches. The applier reports each step, because
+// a long batch would otherwise look like one query that hangs.
+func (w *Work) Steps() int { return len(w.Items) + w.batched }
+
+func batchedIn(item any) int {
+	if c, ok := item.(*request.Request); ok && c.Batch() != nil {
+		return c.Batch().Len()
+	}
+	return 0
+}
 
 // AddEarly adds a command's request, which the applier needs only before the command's entry.
 func (w *Work) AddEarly(c *request.Request) {

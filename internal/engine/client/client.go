@@ -108,7 +108,7 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 		donePool: sync.Pool{New: func() any { return make(chan struct{}, 1) }},
 	}
 	c.leaders.last.Store(new(knownLeader))
-	c.shared.Send, c.shared.CallsMax = c.sendShared, sharedQueriesMax
+	c.shared.init(c)
 	c.askTimeout = async.NewSharedTimeout(askTimeout)
 	c.proposals = newInflightRequests(c, countMax, bytesMax, !cfg.NoSession && cfg.Term == 0)
 	c.queries = newInflightRequests(c, countMax, bytesMax, false)
@@ -177,7 +177,7 @@ func (c *Client) await(o *clientRequest) (machine.Result, error) {
 func (c *Client) admit(o *clientRequest, command []byte, wait bool) error {
 	o.bytes = int32(min(len(command)+len(o.payload), math.MaxInt32))
 	if b := o.first.Batch(); b != nil {
-		o.bytes = int32(b.PayloadBytes)
+		o.bytes = int32(b.PayloadBytes())
 	}
 	var err error
 	switch {

@@ -49,6 +49,8 @@ func (c *Client) Query(ctx context.Context, payload []byte) (machine.Result, err
 		if r, isDone, err := c.queryShared(ctx, payload); isDone {
 			return r, err
 		}
+	} else {
+		c.shared.Flush(ctx)
 	}
 	return c.run(c.newQuery(ctx, Query{Payload: payload}), nil)
 }
@@ -108,7 +110,7 @@ func (o *clientRequest) calls() int {
 		return 1
 	}
 	if b := o.first.Batch(); b != nil {
-		return len(b.Payloads)
+		return b.Len()
 	}
 	return max(querybatch.Len(o.payload), 1)
 }

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"sync"
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/request"
@@ -11,15 +12,26 @@ import (
 
 // A request costs the client and the raft actor more than most queries cost the state machine. So
 // concurrent queries to a member in this actor system share one, as package share describes. The
-// state machine still gets each query by itself.
+// state machine still gets each query by itself, in the order of the calls, and each caller returns
+// as soon as its query has run. So a lookup does not wait for a later scan.
 //
-// A shared request has one attempt. After any rejection, its callers make requests of their own,
-// with all retries, and with the causes in their errors.
+// A shared request has one attempt. After any rejection, the callers without an answer make
+// requests of their own, with all retries, and with the causes in their errors.
 
 // sharedQueriesMax limits the queries of a request, and sharedBytesMax the payload of each.
 const sharedQueriesMax, sharedBytesMax = 256, 1 << 10
 
-type sharedQueries = share.Queue[[]byte, []request.Reply]
+// sharedQueries collects the concurrent queries of a client. It is safe for concurrent use.
+type sharedQueries struct {
+	share.Queue[*request.BatchedQuery, struct{}]
+	// unused has queries whose turn is over.
+	unused sync.Pool
+}
+
+func (s *sharedQueries) init(c *Client) {
+	s.Start, s.CallsMax = c.startShared, sharedQueriesMax
+	s.unused.New = func() any { return &request.BatchedQuery{Done: make(chan bool, 1)} }
+}
 
 // mayShare reports whether a query may share a request. All concurrent queries must fit into the
 // client's limits, so that none passes another that waits for room.
@@ -35,11 +47,15 @@ func (c *Client) mayShare(payload []byte) bool {
 func (c *Client) queryShared(
 	ctx context.Context, payload []byte,
 ) (r machine.Result, isDone bool, err error) {
-	replies, position, err := c.shared.Share(ctx, payload)
-	if position >= len(replies) {
+	q := c.shared.unused.Get().(*request.BatchedQuery)
+	q.Payload = payload
+	if isAnswered, err := c.shared.ShareUntil(ctx, q, q.Done); !isAnswered {
+		q.IsAbandoned.Store(true) // the applier may still have it, so it is not reused
 		return machine.Result{}, err != nil, err
 	}
-	reply := &replies[position]
+	reply := q.Reply
+	q.Payload, q.Reply = nil, request.Reply{}
+	c.shared.unused.Put(q)
 	if reply.Rejected != nil {
 		o := &clientRequest{first: request.Request{Kind: request.Query}}
 		o.lastRejection.Store(reply.Rejected)
@@ -48,18 +64,19 @@ func (c *Client) queryShared(
 	return machine.Result{Index: reply.Index, Data: reply.Result}, true, nil
 }
 
-// sendShared returns the replies to the first queries, or to none.
-func (c *Client) sendShared(
-	ctx context.Context, payloads [][]byte, e *share.Explainer,
-) []request.Reply {
+// startShared sends a request for some queries. It drops any error, because their callers then ask
+// alone.
+func (c *Client) startShared(
+	ctx context.Context, queries []*request.BatchedQuery, e *share.Explainer,
+) (await func()) {
 	o := c.newQuery(ctx, Query{Shared: e})
-	batch := &request.Batch{Responder: o, Payloads: payloads}
-	for _, payload := range payloads {
-		batch.PayloadBytes += len(payload)
+	batch := request.NewBatch(o, queries)
+	o.first.Responder, o.done = batch, make(chan struct{}, 1)
+	if c.start(o, nil, true) != nil {
+		return batch.End
 	}
-	o.first.Responder = batch
-	if _, err := c.run(o, nil); err != nil {
-		return nil
+	return func() {
+		_, _ = c.await(o)
+		batch.End()
 	}
-	return batch.Replies
 }

@@ -16,7 +16,11 @@ type ignoredReply struct{}
 func (ignoredReply) OnReply(*request.Request, request.Reply) {}
 
 func sendBatch(f *actortest.Fixture, id node.ID, queries int) {
-	batch := &request.Batch{Responder: ignoredReply{}, Payloads: make([][]byte, queries)}
+	var all []*request.BatchedQuery
+	for range queries {
+		all = append(all, &request.BatchedQuery{Done: make(chan bool, 1)})
+	}
+	batch := request.NewBatch(ignoredReply{}, all)
 	f.System.Root.Send(f.PIDs[id], &request.Request{Kind: request.Query, Responder: batch})
 	f.Settle()
 }

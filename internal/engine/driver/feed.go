@@ -30,7 +30,7 @@ type applierFeed struct {
 	skips apply.Skips
 	// work is that of the current turn.
 	work *apply.Work
-	// sentCount counts the items of earlier turns, and finishedCount those that the applier has
+	// sentCount counts the steps of earlier turns, and finishedCount those that the applier has
 	// done.
 	sentCount     uint64
 	finishedCount atomic.Uint64
@@ -120,17 +120,17 @@ func (f *applierFeed) flush(syncs *heldMessages) {
 	}
 	f.isLeader.Store(f.node.Role() == node.Leader)
 	f.work = apply.NewWork()
-	f.sentCount += uint64(len(w.Items))
+	f.sentCount += uint64(w.Steps())
 	f.applier.SendUserMessage(nil, w)
 }
 
-// finished returns the number of items that the applier has done. It is safe for concurrent use.
+// finished returns the number of steps that the applier has done. It is safe for concurrent use.
 func (f *applierFeed) finished() node.Index { return node.Index(f.finishedCount.Load()) }
 
-// due returns the number of items that the applier has got, or gets at the end of this turn.
+// due returns the number of steps that the applier has got, or gets at the end of this turn.
 func (f *applierFeed) due() node.Index {
 	if f.work.IsDue() {
-		return node.Index(f.sentCount + uint64(len(f.work.Items)))
+		return node.Index(f.sentCount + uint64(f.work.Steps()))
 	}
 	return node.Index(f.sentCount)
 }

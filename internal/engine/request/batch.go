@@ -1,20 +1,88 @@
 package request
 
+import "sync/atomic"
+
 // A Batch is the [Responder] of a query that carries the concurrent queries of a client, to a
-// member in its own actor system. It counts as all of them in the limits.
+// member in its own actor system. It counts in the limits as those that have not had their turn.
 type Batch struct {
-	// Responder gets the reply to the request. It may read Replies if that is no rejection.
+	// Responder gets the reply to the request, which has no result.
 	Responder
-	// Payloads do not change. PayloadBytes is their total size.
-	Payloads     [][]byte
-	PayloadBytes int
-	// Replies are in the order of Payloads. The applier leaves out the last ones if the queries are
-	// slow.
-	Replies []Reply
+
+	queries []*BatchedQuery
+	// payloadBytes is the total size of the payloads.
+	payloadBytes int
+	// finished counts the queries that have had their turn, and finishedBytes is their size in the
+	// limits. Written by the applier.
+	finished, finishedBytes atomic.Int64
+	// notified counts the queries whose Done has its value. The request may end, for example with
+	// its member, while the applier is at a query.
+	notified atomic.Int64
+}
+
+// A BatchedQuery is one query of a [Batch].
+type BatchedQuery struct {
+	Payload []byte
+	// IsAbandoned: the caller has left, so the query need not run.
+	IsAbandoned atomic.Bool
+	// Done has room for one value, and gets exactly one. After true, Reply is set, and the caller
+	// may reuse the query. After false, the query needs a request of its own.
+	Done  chan bool
+	Reply Reply
+}
+
+// NewBatch returns a batch that keeps the slice.
+func NewBatch(r Responder, queries []*BatchedQuery) *Batch {
+	b := &Batch{Responder: r, queries: queries}
+	for _, q := range queries {
+		b.payloadBytes += len(q.Payload)
+	}
+	return b
+}
+
+// Len returns the number of all queries.
+func (b *Batch) Len() int { return len(b.queries) }
+
+// PayloadBytes returns the size of all payloads.
+func (b *Batch) PayloadBytes() int { return b.payloadBytes }
+
+// Next returns the query whose turn it is, or nil.
+func (b *Batch) Next() *BatchedQuery {
+	if k := int(b.finished.Load()); k < len(b.queries) {
+		return b.queries[k]
+	}
+	return nil
+}
+
+// End notifies the queries that have not had their turn. The client calls it once, when the request
+// has ended.
+func (b *Batch) End() {
+	for _, q := range b.queries[b.notified.Swap(int64(len(b.queries))):] {
+		q.Done <- false
+	}
 }
 
 // Batch returns the queries that the request carries, or nil.
 func (c *Request) Batch() *Batch {
 	b, _ := c.Responder.(*Batch)
 	return b
+}
+
+// FinishNext ends the turn of the next query in the request's batch. The applier calls it.
+func (c *Request) FinishNext(hasReply bool) {
+	b := c.Batch()
+	q := b.Next()
+	bytes := int64(BytesMin + len(q.Payload))
+	finished := b.finished.Add(1)
+	b.finishedBytes.Add(bytes)
+	if u := c.usage.Load(); u != nil { // the caller may ask again at once
+		u.Requests.Add(-1)
+		u.Bytes.Add(-bytes)
+	}
+	if !b.notified.CompareAndSwap(finished-1, finished) {
+		return
+	}
+	if q.Reply.Rejected != nil && c.member != nil {
+		c.member.RecordRejected(q.Reply.Rejected.Code)
+	}
+	q.Done <- hasReply
 }

@@ -14,15 +14,9 @@ func (c *Request) RecordReceived(member *stats.Member) {
 
 // RecordAnswered records the reply at the member that has received the request.
 func (c *Request) RecordAnswered(r Reply) {
-	switch b := c.Batch(); {
-	case b != nil && r.Rejected != nil && r.Rejected.Code != raftpb.Code_DEADLINE:
+	switch {
+	case c.Batch() != nil && r.Rejected != nil && r.Rejected.Code != raftpb.Code_DEADLINE:
 		// Each query comes again, and counts then.
-	case b != nil && r.Rejected == nil:
-		for _, each := range b.Replies {
-			if each.Rejected != nil {
-				c.member.RecordRejected(each.Rejected.Code)
-			}
-		}
 	case r.Rejected != nil:
 		for range c.calls() {
 			c.member.RecordRejected(r.Rejected.Code)

@@ -222,7 +222,7 @@ func (c *Request) IsOrdered() bool { return c.IsPatient && c.Kind == Propose }
 // Bytes returns the size of the request in memory.
 func (c *Request) Bytes() int {
 	if b := c.Batch(); b != nil {
-		return len(b.Payloads)*BytesMin + b.PayloadBytes
+		return b.Len()*BytesMin + b.payloadBytes - int(b.finishedBytes.Load())
 	}
 	return BytesMin + len(c.Payload)
 }

@@ -67,7 +67,7 @@ func (c *Request) calls() int64 {
 		return 1
 	}
 	if b := c.Batch(); b != nil {
-		return int64(len(b.Payloads))
+		return int64(b.Len()) - b.finished.Load()
 	}
 	return int64(max(querybatch.Len(c.Payload), 1))
 }

@@ -10,6 +10,10 @@
 //
 // A shared request belongs to no caller. It lasts for as long as one of its callers waits, and each
 // caller leaves at the end of its own context.
+//
+// Known gaps: while a request waits for the one before, for at most a millisecond, the queries of
+// other clients can overtake it. A reply from another process has all answers of its request, so
+// each of its callers waits for the slowest.
 package share
 
 import (
@@ -36,6 +40,9 @@ const (
 type Queue[Call, Reply any] struct {
 	// Send makes the request for some calls, on a goroutine of its own.
 	Send func(context.Context, []Call, *Explainer) Reply
+	// Start replaces Send in a queue whose calls get their own answers. It returns as soon as the
+	// member has the request, and await at the end of the request.
+	Start func(context.Context, []Call, *Explainer) (await func())
 	// CallsMax limits the calls of a request, unless it is zero.
 	CallsMax int
 
@@ -43,9 +50,10 @@ type Queue[Call, Reply any] struct {
 	callers atomic.Int64
 
 	mu sync.Mutex
-	// open takes further calls, or is nil. lastLeft is that of the newest request. Guarded by mu.
-	open     *request[Call, Reply]
-	lastLeft chan struct{}
+	// open takes further calls, or is nil. lastLeft and lastStarted are those of the newest
+	// request. Guarded by mu.
+	open                  *request[Call, Reply]
+	lastLeft, lastStarted chan struct{}
 }
 
 type request[Call, Reply any] struct {
@@ -55,10 +63,12 @@ type request[Call, Reply any] struct {
 	deadline time.Time
 
 	// waiting counts the callers. left is closed after the last one.
-	waiting          atomic.Int64
-	explainer        Explainer
-	cancel           context.CancelFunc
-	full, done, left chan struct{}
+	waiting    atomic.Int64
+	explainer  Explainer
+	cancel     context.CancelFunc
+	done, left chan struct{}
+	// due ends the wait for the request before. started is nil unless the queue has Start.
+	due, started chan struct{}
 	// reply is set before done is closed.
 	reply Reply
 }
@@ -105,17 +115,60 @@ func (q *Queue[Call, Reply]) Share(
 	r, position := q.join(ctx, call)
 	select {
 	case <-r.done:
-		if r.waiting.Add(-1) == 0 {
-			close(r.left)
-		}
+		r.finishCall()
 		return r.reply, position, nil
 	case <-ctx.Done():
+		return reply, 0, q.abandon(r, ctx.Err())
 	}
+}
+
+// ShareUntil is Share for a queue with Start, which must give each call's channel a value. It
+// returns that value, even if the request goes on.
+func (q *Queue[Call, Reply]) ShareUntil(
+	ctx context.Context, call Call, done <-chan bool,
+) (isAnswered bool, err error) {
+	r, _ := q.join(ctx, call)
+	select {
+	case isAnswered = <-done:
+		r.finishCall()
+		return isAnswered, nil
+	case <-ctx.Done():
+		return false, q.abandon(r, ctx.Err())
+	}
+}
+
+// Flush returns when the member has the newest request, or when ctx is done. A call that does not
+// share could otherwise overtake earlier ones, which would then wait for it. The queue needs Start.
+func (q *Queue[Call, Reply]) Flush(ctx context.Context) {
+	q.mu.Lock()
+	if r := q.open; r != nil {
+		q.seal(r)
+		close(r.due)
+	}
+	started := q.lastStarted
+	q.mu.Unlock()
+	if started != nil {
+		select {
+		case <-started:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// finishCall ends the wait of a caller whose request was sent.
+func (r *request[Call, Reply]) finishCall() {
+	if r.waiting.Add(-1) == 0 {
+		close(r.left)
+	}
+}
+
+// abandon ends the wait of a caller without a reply, and returns its error.
+func (q *Queue[Call, Reply]) abandon(r *request[Call, Reply], cause error) error {
 	defer q.leave(r)
 	if explain := r.explainer.explain.Load(); explain != nil {
-		return reply, 0, (*explain)(ctx.Err())
+		return (*explain)(cause)
 	}
-	return reply, 0, fmt.Errorf("raft: querying: %w: %w", raftpb.ErrNotApplied, ctx.Err())
+	return fmt.Errorf("raft: querying: %w: %w", raftpb.ErrNotApplied, cause)
 }
 
 func (q *Queue[Call, Reply]) join(
@@ -137,7 +190,7 @@ func (q *Queue[Call, Reply]) join(
 	}
 	if len(r.calls) == q.CallsMax {
 		q.seal(r)
-		close(r.full)
+		close(r.due)
 	}
 	return r, len(r.calls) - 1
 }
@@ -157,10 +210,13 @@ func (q *Queue[Call, Reply]) begin(deadline time.Time) {
 	ctx, cancel := context.WithCancel(context.Background())
 	q.open = &request[Call, Reply]{
 		deadline: deadline, cancel: cancel,
-		full: make(chan struct{}), done: make(chan struct{}), left: make(chan struct{}),
+		due: make(chan struct{}), done: make(chan struct{}), left: make(chan struct{}),
+	}
+	if q.Start != nil {
+		q.open.started = make(chan struct{})
 	}
 	go q.send(ctx, q.open, q.lastLeft)
-	q.lastLeft = q.open.left
+	q.lastLeft, q.lastStarted = q.open.left, q.open.started
 }
 
 // seal lets no further call join a request. The caller holds mu.
@@ -179,12 +235,19 @@ func (q *Queue[Call, Reply]) send(
 		select {
 		case <-earlier:
 			runtime.Gosched() // its last caller can join, too
-		case <-r.full:
+		case <-r.due:
 		case <-time.After(holdMax):
 		}
 	}
 	q.mu.Lock()
 	q.seal(r)
 	q.mu.Unlock()
-	r.reply = q.Send(requestContext{ctx, r.deadline}, r.calls, &r.explainer)
+	ctx = requestContext{ctx, r.deadline}
+	if q.Start == nil {
+		r.reply = q.Send(ctx, r.calls, &r.explainer)
+		return
+	}
+	await := q.Start(ctx, r.calls, &r.explainer)
+	close(r.started)
+	await()
 }
