@@ -1549,7 +1549,8 @@ type Subscribe struct {
 	Subscriber *actor.PID `protobuf:"bytes,1,opt,name=subscriber,proto3" json:"subscriber,omitempty"`
 	// The first index. 0: the commands from now on. A member that has just started passes the old
 	// commands first, so SubscriptionStarted may wait until it has caught up. Without a leader, or
-	// if the sender is not the subscriber, it waits at most three election timeouts.
+	// if the sender is not the subscriber, it waits at most three election timeouts. Without a
+	// leader, such a sender gets its reply at once, and the subscriber may begin at a later index.
 	FromIndex uint64 `protobuf:"varint,2,opt,name=from_index,json=fromIndex,proto3" json:"from_index,omitempty"`
 	// The number of Applied messages that the member may send before the next GrantCredit. 0 means
 	// 1,024. A subscriber with a bounded mailbox must not grant more than its size.

@@ -46,10 +46,11 @@ func (r *raftActor) catchUpOfHub() subscribe.CatchUp {
 	// A founder with only the founding entry does not wait for its first leader.
 	isFounding := r.history.atStart.Index == 1
 	c := subscribe.CatchUp{
-		Commit:   r.publishedStatus.now.Commit,
-		Snapshot: hooks.Position{Index: last.Index, Term: last.Term, Time: last.Time},
-		IsLate:   r.clock >= leaderWaitTimeouts*int64(r.cfg.Ticks(r.cfg.ElectionTimeout)),
-		IsDone:   r.catchUp.wasDone || isFounding,
+		Commit:    r.publishedStatus.now.Commit,
+		Snapshot:  hooks.Position{Index: last.Index, Term: last.Term, Time: last.Time},
+		HasLeader: r.publishedStatus.now.Leader != node.None,
+		IsLate:    r.clock >= leaderWaitTimeouts*int64(r.cfg.Ticks(r.cfg.ElectionTimeout)),
+		IsDone:    r.catchUp.wasDone || isFounding,
 	}
 	if r.history.isTimed {
 		c.Target = node.Index(r.catchUp.target.Load())

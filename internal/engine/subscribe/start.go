@@ -6,6 +6,7 @@ import (
 
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
 )
 
 // A subscription "from now on" begins after the applied index. But a member that has just started
@@ -22,6 +23,8 @@ type CatchUp struct {
 	// Target is a commit index of the leader. It is zero until the member knows one, and the
 	// leader's time.
 	Target node.Index
+	// HasLeader reports whether the member knows a leader now.
+	HasLeader bool
 	// IsLate reports that a group with a majority would have elected a leader by now.
 	IsLate bool
 	// IsDone reports that the machine has no old commands left to apply.
@@ -77,6 +80,12 @@ func (h *Hub) seek(s *subscription) {
 	isFound := !h.awaitsLeader(s) && s.next > c.Target
 	if isFound || c.IsLate && (h.awaitsLeader(s) || s.requester != nil) {
 		h.endSeeking(s)
+	} else if !c.HasLeader && s.requester != nil {
+		// The requester may be the start of a program, which cannot wait for the other members. The
+		// subscriber goes on seeking, so its own SubscriptionStarted may have a higher index.
+		s.reply(&raftpb.SubscriptionStarted{
+			PreviousIndex: uint64(s.next - 1), GroupId: new(h.groupID()),
+		})
 	}
 }
 

@@ -109,6 +109,59 @@ func TestAPlainSubscriptionStartsWithoutALeader(t *testing.T) {
 	})
 }
 
+// subscribeAnother returns a subscriber, and the sender of its Subscribe.
+func subscribeAnother(system *actor.ActorSystem, v *sumValue) (subscriber, sender *probe) {
+	subscriber = newProbe(system)
+	return subscriber, subscribePlainly(system, v, &raft.Subscribe{Subscriber: subscriber.pid})
+}
+
+func TestTheSenderOfASubscribeWaitsForNoLeader(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := w.Processes(2)
+		members := openSum(t, processes...)
+		addAll(t, members[0], 1, 1)
+		closeSums(t, members...)
+		reopen := func(p *simtest.Process) *sumValue {
+			p.Restart()
+			return closing(t)(raftactor.Open(p.System, "sum", p.Options, slowly))
+		}
+		v, start := reopen(processes[0]), time.Now()
+		subscriber, sender := subscribeAnother(processes[0].System, v)
+		nextOf[*raft.SubscriptionStarted](t, sender.got)
+		if took := time.Since(start); took > 100*time.Millisecond {
+			t.Errorf("got the reply after %v, want it at once", took)
+		}
+		add(t, reopen(processes[1]), 10)
+		subscriber.expectPlainStart(t, 10)
+		if len(sender.got) > 0 {
+			t.Errorf("got %v, want no second reply", <-sender.got)
+		}
+	})
+}
+
+func TestTheSenderOfASubscribeGetsTheSubscribersIndexIfThereIsALeader(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := w.Processes(3)
+		members, p := openSum(t, processes...), processes[2]
+		must(t, members[2].Close(patient(t)))
+		for range 50 {
+			add(t, members[0], 1)
+		}
+		time.Sleep(10 * time.Second)
+		p.Restart()
+		v := closing(t)(raftactor.Open(p.System, "sum", p.Options, slowly))
+		for statusOf(t, v).Leader == 0 {
+			time.Sleep(100 * time.Microsecond)
+		}
+		subscriber, sender := subscribeAnother(p.System, v)
+		reply := nextOf[*raft.SubscriptionStarted](t, sender.got)
+		add(t, members[0], 10)
+		if got := subscriber.expectPlainStart(t, 10); got.PreviousIndex != reply.PreviousIndex {
+			t.Errorf("got the reply %v, want the index %d", reply, got.PreviousIndex)
+		}
+	})
+}
+
 func TestAStreamFromNowOnGetsNoCommandFromBeforeARestart(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(1)[0]
