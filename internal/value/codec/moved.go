@@ -3,6 +3,7 @@ package codec
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -53,10 +54,20 @@ func (k *KeptFields) checkMoves(s Settings, data []byte, state reflect.Type) err
 func (all *gaps) match(fields *unknownFields, names []string, isOptional bool) error {
 	for _, name := range names {
 		if g, ok := all.byName[strings.ToLower(name)]; ok && g.isOptional == isOptional {
-			return fields.replacedErrorf("may have moved to %s, which lacks %q", g.path, name)
+			return fields.movedError(g.path, name)
 		}
 	}
 	return nil
+}
+
+// movedError names both causes with their remedies. A removed field and an unrelated new one of the
+// same name leave the same data as a move, and a copy would then put a wrong value into the state.
+func (f *unknownFields) movedError(to, name string) error {
+	return fmt.Errorf("%w %s in %s may have moved to %s, which lacks %q, or may be an old field "+
+		"that only has the same name: deploy a program that declares %[2]s in %[3]s, even if it "+
+		"is unused, and copies its value to any field that replaces it; if the fields are "+
+		"unrelated, declare the old one and copy nothing, or give the new one a different name",
+		ErrUnknownField, f.quotedNames(), f.path, to, name)
 }
 
 // noteGaps records the fields that the data of a struct lacks, or has as nil.

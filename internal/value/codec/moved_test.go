@@ -2,6 +2,7 @@ package codec
 
 import (
 	"errors"
+	"strings"
 	"testing"
 )
 
@@ -86,6 +87,32 @@ func TestANameWithinAnUnknownFieldIsNoProofOfAMove(t *testing.T) {
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
+		}
+	}
+}
+
+func TestTheErrorForAnUnrelatedFieldOfTheSameNameHasRemediesThatWork(t *testing.T) {
+	type with[A any] struct{ Address A }
+	type beside[A any] struct {
+		Note    string
+		Address A
+	}
+	type noted struct{ Note string }
+	stored := beside[struct{}]{Note: "of a removed feature"}
+	_, _, err := doubtsThroughOlder(&stored, func(*with[noted]) {})
+	for _, want := range []string{
+		"may have moved", "only has the same name", "copy nothing", "a different name",
+	} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	for remedy, got := range map[string]string{
+		"declaring the old field": outcomeOfLoading[beside[noted]](stored),
+		"renaming the new field":  outcomeOfLoading[with[struct{ Remark string }]](stored),
+	} {
+		if got != "accepted" {
+			t.Errorf("%s: got %s, want accepted", remedy, got)
 		}
 	}
 }
