@@ -2,6 +2,7 @@ package raftctl
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/platform/persystem"
 )
 
@@ -243,6 +245,52 @@ func TestABackupFailsIfItLeavesOutAProcessThatMayBelongToTheCluster(t *testing.T
 		}
 		backUp(exitFailed, "add it to --at", hosts[0].options.Address)
 		backUp(exitOK, "4 groups", hosts[0].options.Address+","+late.options.Address)
+	})
+}
+
+func TestTheStatusOfAllGroupsNamesEachProcessThatItLeavesOut(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) { o.Insecure = true })
+		first, late := hosts[0].options.Address, hosts[2]
+		expectNotes := func(at string, want int, advice string) {
+			t.Helper()
+			time.Sleep(10 * time.Second)
+			args := []string{"status", "--all", "--insecure", "--at", at}
+			text := timed(t, exitOK, "", args...)
+			lines := strings.Split(timed(t, exitOK, "", append(args, "--json")...), "\n")
+			var all struct {
+				Groups  int
+				Verdict verdict.Verdict
+			}
+			must(t, json.Unmarshal([]byte(lines[0]), &all))
+			if got := all.Verdict.Notes; len(got) != want || len(lines) != all.Groups+2 {
+				t.Fatalf("got %q in\n%s\nwant %d notes, and a line for each group", lines[0], text,
+					want)
+			}
+			for _, n := range all.Verdict.Notes {
+				if !strings.Contains(n.Detail, late.options.Address) ||
+					!strings.Contains(n.Detail, advice) || !strings.Contains(text, n.Detail) {
+					t.Errorf("got %q and\n%s\nwant the process and %q in both", n.Detail, text,
+						advice)
+				}
+			}
+		}
+		expectNotes(first, 0, "")
+		late.stop()
+		late.start()
+		late.openAlone("tenant")
+		expectNotes(first, 1, "add it to --at")
+		expectNotes(first+","+late.options.Address, 0, "")
+	})
+}
+
+func TestTheStatusOfAllGroupsHasANoteForAProcessThatIsDown(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) { o.Insecure = true })
+		hosts[2].stop()
+		time.Sleep(10 * time.Second)
+		timed(t, exitOK, "leaves out the groups that run only at "+hosts[2].options.Address,
+			"status", "--all", "--json", "--insecure", "--at", hosts[0].options.Address)
 	})
 }
 

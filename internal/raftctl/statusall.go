@@ -63,11 +63,16 @@ func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveye
 		return verdict.Compare(a.verdict, b.verdict)
 	})
 	overall := verdict.OfAll(verdicts)
+	overall.Notes = p.notesOfUnlisted()
 	if c.JSON {
 		p.warnOfUnlisted(out)
 		out.groupsAsJSON(overall, all)
 	} else {
-		out.line("%s %s\n", overall.Title, overall.Reason)
+		out.line("%s %s", overall.Title, overall.Reason)
+		for _, n := range overall.Notes {
+			out.line("note: %s", n.Detail)
+		}
+		out.line("")
 		out.table(processTable(p, groups))
 		out.line("")
 		out.table(groupTable(all))
@@ -78,6 +83,24 @@ func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveye
 		return errReported
 	}
 	return p.checkReached(groups)
+}
+
+// notesOfUnlisted returns a note for each process whose groups the verdict does not cover. Such a
+// note concerns no member, and so has the id 0.
+func (p *processes) notesOfUnlisted() (notes []verdict.Note) {
+	for _, address := range p.asked() {
+		_, err := p.list(address)
+		if err == nil {
+			continue
+		}
+		detail := fmt.Sprintf("the status leaves out the groups that run only at %s: %v", address,
+			errors.Unwrap(err)) // without the address
+		if errors.Is(err, errStranger) {
+			detail += "; if it belongs to this one, add it to --at"
+		}
+		notes = append(notes, verdict.Note{Detail: detail})
+	}
+	return notes
 }
 
 // checkReached returns an error if all groups of a process in --at may be missing.
