@@ -34,6 +34,7 @@ func (r *raftActor) handleControl(message any) {
 		r.results.shareResults(m)
 	case *apply.Started:
 		r.machine = m.Machine
+		r.hasOwnCodec.Store(r.machine.HasOwnCodec)
 		r.comparisons.reviewVerdict()
 		// After a crash, a durable machine must not be ahead of the log.
 		if r.machine.Durable == nil {

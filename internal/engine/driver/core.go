@@ -48,6 +48,8 @@ type core struct {
 	stopped bool
 	// isOutvoted: a majority of the voters has another state (outvoted.go). Any goroutine reads it.
 	isOutvoted atomic.Bool
+	// hasOwnCodec is the machine's HasOwnCodec, for the status. Any goroutine reads it.
+	hasOwnCodec atomic.Bool
 	// isHalted: the member has failed or begun to stop. The applier reads it.
 	isHalted atomic.Bool
 

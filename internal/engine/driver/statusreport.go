@@ -9,6 +9,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
+// ownCodecNote is no problem, because a codec may have no deterministic encoding.
+const ownCodecNote = "with Options.Codec, this member compares no states, and would keep serving " +
+	"a wrong one: set Options.DeterministicCodec if the codec gives equal states equal bytes"
+
 // A statusReporter completes the published status with current measurements.
 type statusReporter struct {
 	*core
@@ -52,6 +56,9 @@ func (r *statusReporter) status() *raftpb.Status {
 	}
 	if s.InMemory = r.disk.IsInMemory; s.InMemory && s.Address != "" {
 		s.Notes = append(s.Notes, "this member keeps its data in memory only")
+	}
+	if r.hasOwnCodec.Load() {
+		s.Notes = append(s.Notes, ownCodecNote)
 	}
 	s.Problems = slices.Concat(s.Problems, statusProblems(r.cfg, r.transport, s),
 		configProblems(r.cfg, s), skipProblems(s, r.skips.All()), r.transportReports.problems(s),

@@ -251,6 +251,38 @@ func TestADeterministicCodecLetsMembersOutvoteAWrongState(t *testing.T) {
 	})
 }
 
+func TestACodecThatPreventsTheComparisonOfStatesGetsANote(t *testing.T) {
+	for name, c := range map[string]struct {
+		codec           raftactor.Codec
+		isDeterministic bool
+		notes           int
+	}{
+		"the default":   {nil, false, 0},
+		"its own":       {paddedCodec{}, false, 1},
+		"deterministic": {paddedCodec{}, true, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(3)
+				for _, one := range p {
+					one.Options.Codec, one.Options.DeterministicCodec = c.codec, c.isDeterministic
+				}
+				values := openSum(t, p...)
+				add(t, values[0], 1)
+				time.Sleep(10 * time.Second)
+				for _, v := range values {
+					s := statusOf(t, v)
+					got := strings.Count(fmt.Sprint(s.Notes), "Options.DeterministicCodec")
+					if got != c.notes || len(s.Problems) > 0 {
+						t.Errorf("got the notes %q and the problems %v, want %d and none", s.Notes,
+							s.Problems, c.notes)
+					}
+				}
+			})
+		})
+	}
+}
+
 type paddedCodec struct{ padding string }
 
 func (c paddedCodec) Marshal(v any) ([]byte, error) {
