@@ -30,7 +30,7 @@ type directWrites struct {
 	writer vfs.DirectWriter
 	// series counts the small batches since the last read or large one.
 	series int
-	// isUnsupported: the file system has no direct I/O for these batches.
+	// isUnsupported: the file system has no tested direct I/O for these batches.
 	isUnsupported bool
 }
 

@@ -11,7 +11,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-var mounts = flag.Bool("mounts", false, "try direct writes on ext4, XFS and tmpfs; it needs root")
+var mounts = flag.Bool("mounts", false, "try the log on ext4, XFS and tmpfs; it needs root")
 
 func execute(t *testing.T, command ...string) {
 	t.Helper()

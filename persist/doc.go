@@ -45,7 +45,7 @@
 // A sync costs the same for the writes of one group as for those of a thousand. All groups
 // therefore share one log and one stream of syncs (writer.go).
 //
-// On Linux, small batches bypass the page cache if the file system allows it (direct.go).
+// On Linux with ext4 or XFS, small batches bypass the page cache (direct.go).
 //
 // After a failed sync, the content of the disk is unknown, and a second sync that succeeds proves
 // nothing about the earlier data. A failed write or sync of the log is therefore final. Only the

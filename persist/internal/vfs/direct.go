@@ -14,7 +14,7 @@ type DirectFile interface {
 	// OpenDirect drops the file from the page cache, and returns its direct writer. The file must
 	// be synced. Until the writer is closed, the file must not be read, written or closed by other
 	// means, because open(2) advises against mixing the two kinds of I/O. OpenDirect fails if the
-	// file system has no direct I/O.
+	// file system has no direct I/O, or is not one on which it is tested.
 	OpenDirect() (DirectWriter, error)
 }
 
