@@ -70,9 +70,9 @@ func OptionsFromEnv() (o Options, err error) {
 		case "TLS_CA":
 			o.TLSCA = value
 		case "TLS_MEMBERS":
-			o.TLSMembers = withoutComments(value)
+			o.TLSMembers = host.WithoutComments(value)
 		case "TLS_CLIENTS":
-			o.TLSClients = withoutComments(value)
+			o.TLSClients = host.WithoutComments(value)
 		case "TLS_CLUSTER":
 			o.TLSCluster = value
 		case "TLS_SHARED":
@@ -102,9 +102,6 @@ func OptionsFromEnv() (o Options, err error) {
 	}
 	return o, nil
 }
-
-// comment matches what a shell would drop as a comment, also at the start of a trimmed value.
-var comment = regexp.MustCompile(`(?m)(^|[ \t])#.*`)
 
 // deliberateName matches a path in which no # begins a comment: it is within quotes, or it marks a
 // number, as in "shard #2".
@@ -144,10 +141,6 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// withoutComments returns a list of patterns without its comments. Spaces separate the patterns, so
-// each word of a comment would otherwise admit certificates.
-func withoutComments(list string) string { return host.Trim(comment.ReplaceAllString(list, "")) }
-
 // checkFileSyntax returns an error if a value has more of a file of variables than it should.
 // Docker's --env-file, for example, takes all of a line up to its line feed.
 func checkFileSyntax(value string) error {
@@ -155,7 +148,7 @@ func checkFileSyntax(value string) error {
 	case strings.Contains(value, "\r"):
 		return errors.New("the value has a carriage return: save the file of variables with line " +
 			"feeds")
-	case comment.MatchString(value):
+	case host.HasComment(value):
 		return errors.New("the value has a comment: put that on a line of its own in the file of " +
 			"variables")
 	}

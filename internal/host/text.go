@@ -1,6 +1,7 @@
 package host
 
 import (
+	"regexp"
 	"strings"
 	"unicode"
 )
@@ -13,6 +14,16 @@ func Trim(value string) string {
 			strings.ContainsRune("\"'`“”„‘’", r)
 	})
 }
+
+// comment matches what a shell would drop as a comment, also at the start of a trimmed value.
+var comment = regexp.MustCompile(`(?m)(^|[ \t])#.*`)
+
+// HasComment reports whether a value has text that a shell would drop as a comment.
+func HasComment(value string) bool { return comment.MatchString(value) }
+
+// WithoutComments returns a list of patterns without its comments. Spaces separate the patterns, so
+// each word of a comment would otherwise admit certificates.
+func WithoutComments(list string) string { return Trim(comment.ReplaceAllString(list, "")) }
 
 // SplitList returns the items of lists in which commas or white space separate them.
 func SplitList(lists ...string) []string {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"reflect"
 	"runtime/debug"
 	"strings"
 
@@ -90,8 +89,8 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 	isHelp := false
 	parser := kong.Must(&commands{}, kong.Name("raftctl"), kong.Description(description),
 		kong.Vars{"version": version()}, kong.Bind(newSystem),
-		kong.KindMapper(reflect.Bool, newBoolMapper()),
 		kong.Writers(stdout, stderr), kong.Exit(func(int) { isHelp = true }))
+	readVariablesAsMembersDo(parser)
 	kongplete.Complete(parser)
 	command, err := parser.Parse(withLongFlags(args))
 	if isHelp {
@@ -126,28 +125,6 @@ func explainUsage(w io.Writer, wrong *kong.ParseError) {
 	}
 	_ = wrong.Context.PrintUsage(false)
 	fmt.Fprintf(w, "\nraftctl: %s\n", reason)
-}
-
-// A boolMapper parses a boolean flag. Unlike the parser's own mapper, it treats an empty variable
-// as unset, as members do. The other flags with a variable are strings, whose default is empty.
-type boolMapper struct{ kong.Mapper }
-
-func newBoolMapper() boolMapper {
-	return boolMapper{kong.NewRegistry().RegisterDefaults().ForType(reflect.TypeFor[bool]())}
-}
-
-// IsBool implements [kong.BoolMapper].
-func (boolMapper) IsBool() bool { return true }
-
-// Decode implements [kong.Mapper].
-func (m boolMapper) Decode(ctx *kong.DecodeContext, target reflect.Value) error {
-	next := ctx.Scan.Peek()
-	if len(ctx.Value.Tag.Envs) > 0 && next.Type == kong.FlagValueToken && next.Value == "" {
-		ctx.Scan.Pop()
-		target.SetBool(false)
-		return nil
-	}
-	return m.Mapper.Decode(ctx, target)
 }
 
 // version returns the release, and the versions of the module and of Go.

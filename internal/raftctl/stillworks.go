@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
@@ -64,7 +63,7 @@ func (c *recoverCommand) askGroups(out *printer, plans ...recoveryPlan) map[stri
 // checkTLSFlags returns an error if the command line names unusable certificate files. Those in the
 // environment may be meant for other commands, so they prevent no recovery.
 func (c *recoverCommand) checkTLSFlags() error {
-	if c.TLS == os.Getenv("RAFTACTOR_TLS") && c.TLSCert == os.Getenv("RAFTACTOR_TLS_CERT") {
+	if c.TLS == variable("RAFTACTOR_TLS") && c.TLSCert == variable("RAFTACTOR_TLS_CERT") {
 		return nil
 	}
 	if _, err := c.tls().Load(); err != nil {

@@ -125,7 +125,7 @@ func TestASuccessorRefusesThePlaceOfAMemberOfAWorkingGroup(t *testing.T) {
 }
 
 func TestUnusableTLSFilesInTheEnvironmentPreventNoRecovery(t *testing.T) {
-	t.Setenv("RAFTACTOR_TLS", "elsewhere")
+	t.Setenv("RAFTACTOR_TLS", `"elsewhere"`)
 	simulate(t, func(t *testing.T) {
 		p, lists := securedLists(t)
 		for _, l := range lists {

@@ -235,3 +235,53 @@ func TestAnEmptyVariableCountsAsUnset(t *testing.T) {
 	t.Setenv("RAFTACTOR_INSECURE", "maybe")
 	timed(t, exitUsage, "RAFTACTOR_INSECURE", args...)
 }
+
+func TestRaftctlIgnoresWhatMembersIgnoreInAVariable(t *testing.T) {
+	for _, form := range []string{`"%s"`, "'%s'", " %s ", "%s\r", "\"%s\"\r\n", "\ufeff%s"} {
+		t.Run(form, func(t *testing.T) {
+			set := func(name, value string) { t.Setenv(name, fmt.Sprintf(form, value)) }
+			set("RAFTCTL_AT", "db1:1,db2:1")
+			set("RAFTACTOR_INSECURE", "")
+			for _, name := range strings.Fields("TLS TLS_CERT TLS_KEY TLS_CA TLS_CLUSTER") {
+				set("RAFTACTOR_"+name, name)
+			}
+			set("RAFTACTOR_TLS_MEMBERS", "db* # and no others")
+			set("RAFTACTOR_TLS_CLIENTS", "web* # and no others")
+			o, err := raftactor.OptionsFromEnv()
+			must(t, err)
+			var all commands
+			parser := newParser(&all)
+			readVariablesAsMembersDo(parser)
+			_, err = parser.Parse([]string{"status", "--group", "g"})
+			must(t, err)
+			want := credentials{
+				TLS: o.TLS, TLSCert: o.TLSCert, TLSKey: o.TLSKey, TLSCA: o.TLSCA,
+				TLSMembers: o.TLSMembers, TLSClients: o.TLSClients, TLSCluster: o.TLSCluster,
+			}
+			if got := all.Status.credentials; got != want {
+				t.Errorf("got %#v, want %#v", got, want)
+			}
+			if got := strings.Join(all.Status.At, " "); got != "db1:1 db2:1" {
+				t.Errorf("got the addresses %q, want db1:1 and db2:1", got)
+			}
+			_, err = parser.Parse([]string{"status", "--group", "g", "--tls-ca='ca' "})
+			if got := all.Status.TLSCA; err != nil || got != "'ca' " {
+				t.Errorf("got %q and %v, want the flag's exact value", got, err)
+			}
+		})
+	}
+}
+
+func TestRaftctlAcceptsTheBooleansOfMembers(t *testing.T) {
+	args := strings.Fields("status --at db1:1 --group g --timeout 0s")
+	t.Setenv("RAFTACTOR_TLS", "\r")
+	for _, value := range []string{`"true"`, "true\r", " 1 ", "t", "T", "TRUE", "yes"} {
+		t.Setenv("RAFTACTOR_INSECURE", value)
+		timed(t, exitFailed, "--timeout is 0s", args...)
+	}
+	for _, value := range []string{`"false"`, "f", "no", `""`, "\r"} {
+		t.Setenv("RAFTACTOR_INSECURE", value)
+		timed(t, exitUsage, "use either --tls", args...)
+		timed(t, exitFailed, "--timeout is 0s", append(args, "--insecure")...)
+	}
+}
