@@ -115,15 +115,3 @@ func (r *uvarintReader) next() uint64 {
 	r.data = r.data[n:]
 	return v
 }
-
-// bytes reads a length, and that many bytes.
-func (r *uvarintReader) bytes() []byte {
-	n := r.next()
-	if r.isInvalid || n > uint64(len(r.data)) {
-		r.isInvalid = true
-		return nil
-	}
-	b := r.data[:n:n]
-	r.data = r.data[n:]
-	return b
-}

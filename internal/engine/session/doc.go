@@ -25,4 +25,7 @@
 // A member with a durable machine may lack a result, and one that applies batches gets the results
 // late. With these machines, the data of results counts under neither rule: the table drops it
 // instead ([Table.DropsData]).
+//
+// Known gaps: a well-formed table in a snapshot takes the memory of its results, however small the
+// compressed file is. A limit would refuse the data of some program.
 package session

@@ -42,12 +42,7 @@ func ReadHeader(snapshot io.ReaderAt, size int64) (*Table, io.Reader, error) {
 	if string(header[:len(headerMagic)]) != headerMagic || n > uint64(rest) {
 		return nil, nil, errHeader
 	}
-	encoded := make([]byte, n)
-	if _, err := io.ReadFull(io.NewSectionReader(snapshot, int64(headerBytes), int64(n)),
-		encoded); err != nil {
-		return nil, nil, fmt.Errorf("raft: reading the sessions of a snapshot: %w", err)
-	}
-	table, err := decodeTable(encoded)
+	table, err := readTable(io.NewSectionReader(snapshot, int64(headerBytes), int64(n)))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -20,9 +20,9 @@ func appendLength(b []byte, r *Result) []byte {
 	return b
 }
 
-// peekDetail returns the detail that the next number, a length, stands for. It reads nothing.
-func (r *uvarintReader) peekDetail() []byte {
-	if _, n := binary.Uvarint(r.data); n > 1 && r.data[n-1] == 0 {
+// detailOf returns the detail that the needless bytes of a length stand for.
+func detailOf(padding int) []byte {
+	if padding > 0 {
 		return []byte(hooks.NilDetail)
 	}
 	return nil

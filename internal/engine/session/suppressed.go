@@ -78,19 +78,19 @@ func (s *SuppressedIndices) canMarkIdle() bool {
 		uvarintBytes(uint64(s.IdleFrom))+idleSuppressedPadding <= binary.MaxVarintLen64
 }
 
-func (s *SuppressedIndices) decode(r *uvarintReader) {
+func (s *SuppressedIndices) decode(r *tableReader) {
 	*s = SuppressedIndices{From: node.Index(r.next())}
-	last := node.Index(0)
-	for n := r.next(); n > 0 && !r.isInvalid; n-- {
-		before := len(r.data)
-		step := r.next()
-		r.isInvalid = r.isInvalid || step == 0
+	count, last := r.next(), node.Index(0)
+	// The list ends the table, so a wrong count shows before billions of numbers are read.
+	r.require(count <= uint64(r.left) && uint64(r.left)/binary.MaxVarintLen64 <= count)
+	for ; count > 0 && r.err == nil; count-- {
+		step, padding := r.nextPadded()
+		r.require(step != 0)
 		last += node.Index(step)
-		padding := before - len(r.data) - uvarintBytes(step)
 		if padding > 0 {
 			s.IdleFrom = last
 		}
-		if padding != idlePadding {
+		if padding != idlePadding && r.keeps {
 			s.indices = append(s.indices, last)
 		}
 	}

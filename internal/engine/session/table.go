@@ -263,28 +263,34 @@ func (t *Table) encode(b []byte) []byte {
 
 var errTable = errors.New("raft: reading a snapshot: invalid sessions")
 
-// decodeTable decodes a table. It keeps parts of b.
-func decodeTable(b []byte) (*Table, error) {
-	r := uvarintReader{data: b}
+// decodeTable decodes a table. It is incomplete if the reader only checks.
+func decodeTable(r *tableReader) (*Table, error) {
 	t := &Table{sessionsMax: r.next(), bytesMax: r.next()}
-	for n := r.next(); n > 0 && !r.isInvalid; n-- {
-		s := &session{id: r.next(), firstSequence: r.next(), bytes: sessionBytes}
-		for n := r.next(); n > 0 && !r.isInvalid; n-- {
-			result := Result{
-				Index: node.Index(r.next()), Term: node.Term(r.next()),
-				Detail: r.peekDetail(), Data: r.bytes(),
-			}
-			s.results = append(s.results, result)
-			s.bytes += ResultBytes + uint64(len(result.Data))
-		}
-		if s.firstSequence == 0 || t.sessions[s.id] != nil {
-			return nil, errTable
-		}
+	for n := r.next(); n > 0 && r.err == nil; n-- {
+		s := decodeSession(r)
+		r.require(t.sessions[s.id] == nil)
 		t.add(s)
 	}
-	t.Suppressed.decode(&r)
-	if r.isInvalid || len(r.data) > 0 {
-		return nil, errTable
+	t.Suppressed.decode(r)
+	if r.require(r.left == 0); r.err != nil {
+		return nil, r.err
 	}
 	return t, nil
+}
+
+func decodeSession(r *tableReader) *session {
+	s := &session{id: r.next(), firstSequence: r.next(), bytes: sessionBytes}
+	count := r.next()
+	// Decode accepts no command that would give a session more results.
+	r.require(s.firstSequence != 0 && count <= SequencesMax)
+	for ; count > 0 && r.err == nil; count-- {
+		result := Result{Index: node.Index(r.next()), Term: node.Term(r.next())}
+		length, padding := r.nextPadded()
+		if result.Data = r.bytes(length); r.keeps {
+			result.Detail = detailOf(padding)
+			s.results = append(s.results, result)
+			s.bytes += ResultBytes + length
+		}
+	}
+	return s
 }

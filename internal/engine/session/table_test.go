@@ -3,6 +3,7 @@ package session
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"math"
 	"reflect"
 	"slices"
@@ -105,9 +106,13 @@ func TestTheTableOfSessionsIsWhatAModelSays(t *testing.T) {
 	})
 }
 
+func sectionOf(b []byte) *io.SectionReader {
+	return io.NewSectionReader(bytes.NewReader(b), 0, int64(len(b)))
+}
+
 func recode(t *rapid.T, table *Table) *Table {
 	encoded := table.encode(nil)
-	decoded, err := decodeTable(encoded)
+	decoded, err := readTable(sectionOf(encoded))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,8 +129,9 @@ func FuzzDecodeTable(f *testing.F) {
 	table.Suppressed.Add(7)
 	f.Add(table.encode(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if table, err := decodeTable(b); err == nil {
-			if again, err := decodeTable(table.encode(nil)); err != nil || again.bytes != table.bytes {
+		if table, err := readTable(sectionOf(b)); err == nil {
+			again, err := readTable(sectionOf(table.encode(nil)))
+			if err != nil || again.bytes != table.bytes {
 				t.Errorf("encoded again: %v", err)
 			}
 		}
@@ -266,7 +272,7 @@ func TestASnapshotNamesItsLastEntriesWithoutCommands(t *testing.T) {
 	} {
 		list := SuppressedIndices{From: 2, indices: []node.Index{3, 7}, IdleFrom: c.idleFrom}
 		var got SuppressedIndices
-		got.decode(&uvarintReader{data: list.encode(nil)})
+		got.decode(newTableReader(sectionOf(list.encode(nil)), true))
 		if got.IdleFrom != c.want || got.From != 2 || !slices.Equal(got.indices, list.indices) {
 			t.Errorf("%s: got %+v, want %+v", name, got, list)
 		}
