@@ -26,6 +26,8 @@
 //     /internal/member/belonging.go, /internal/group/verdict/outvoted.go.
 //   - A full disk: diskroom.go, /node/fullfollowers.go, /persist/logroom.go,
 //     /persist/snapshotroom.go; a backup from it: backupstream.go.
+//   - Reads that wait for the group's ID: groupid.go.
+//   - A graceful stop: closing.go, /internal/member/close.go.
 //   - Local reads: localreads.go, /internal/value/localread.go.
 //   - A field of the configuration: /actor/config.go; its default and its check: package config.
 //   - The end of streams at a removed member: standing.go.
@@ -54,7 +56,8 @@
 //
 // A leader may return a forwarded command without having appended it, and the member then sends the
 // command again. But an actor's commands must keep their order. If a later command has overtaken
-// the returned one, the member rejects the returned command instead.
+// the returned one, the member rejects the returned command instead. So after a change of the
+// leader, new commands wait a moment for those that the former leader may still return.
 //
 // # Order
 //
@@ -116,4 +119,11 @@
 // command from these entries, and fail at it. A snapshot that was requested with TakeSnapshot
 // therefore also compacts the log beyond each skipped command (snapshots.go). Such a request also
 // replaces a compressed snapshot if the member has lost Config.Compress (snapshotform.go).
+//
+// # Known gaps
+//
+// The first plain command that a follower forwards to a leader can get an unknown outcome if that
+// leader closes within the same round trip, because only a leader that has had such commands waits
+// for its followers. A plain subscription gets the group ID zero, which stands for an unknown one,
+// in its start from an index at a new group, and in the old commands at a new member.
 package driver
