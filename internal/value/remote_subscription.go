@@ -95,29 +95,37 @@ func (r *remote) fetchStart(
 func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscription {
 	index, origin := seen.Index, seen.origin
 	after := cursor{group: seen.from.Group, index: index, isOfAnyGroup: seen.from.Group == 0}
-	var start stateCopy
+	var m *mirror
 	var failure error
 	if !r.hasHistory.Load() {
-		start, failure = seen.copied(r.encoding)
+		// The mirror exists from now on, because the actor may restart before a member has answered.
+		var start stateCopy
+		if start, failure = seen.copied(r.encoding); failure == nil && start.state != nil {
+			to.groupID = after.group
+			m = r.mirrors.add(r.reader, start, index, to)
+		}
 	}
 	return func(ctx context.Context) error {
 		// The read may have been a local one, in a group without a leader.
 		status, err := r.askForHistory(ctx, to, client.Query{IsLocal: true})
-		if err == nil {
-			err = after.checkGroup(to)
+		if err != nil {
+			r.mirrors.linger(to)
+			return err
 		}
+		if err = after.checkGroup(to); err == nil && m != nil && !status.IsKept {
+			return m.follow(ctx, to, index)
+		}
+		r.mirrors.drop(to)
+		m = nil // for the garbage collector
 		switch {
 		case err != nil:
 			return err
 		case status.IsKept:
-			start = stateCopy{} // for the garbage collector
 			return r.followHistory(ctx, to, index, origin)
 		case failure != nil:
 			return failure
-		case start.state == nil:
-			return r.resume(ctx, to, after, func() {})
 		}
-		return r.followCopy(ctx, to, index, start)
+		return r.resume(ctx, to, after, func() {})
 	}
 }
 

@@ -108,6 +108,23 @@ func TestASubscriberThatBeginsWithAStateResumesBeforeItsFirstCommand(t *testing.
 	})
 }
 
+func TestASubscriberResumesAtAStateEvenIfItHasStoppedAtOnce(t *testing.T) {
+	forHistories(t, []int{0}, func(t *testing.T, w *simtest.World, v *sumValue) {
+		p := newProbe(w.System())
+		p.do(func(ctx actor.Context) {
+			v.AskRead(ctx, func(*int, error) {
+				cursor, _ := v.Cursor(ctx)
+				v.Subscribe(ctx)
+				ctx.Stop(ctx.Self())
+				p.got <- cursor
+			})
+		})
+		cursor := nextOf[string](t, p.got)
+		addAll(t, v, 1, 1)
+		subscribeFrom(w.System(), v, cursor).expectTotals(t, 1, 2)
+	})
+}
+
 func TestOnlyAnActorThatReadsHasTheCursorOfAState(t *testing.T) {
 	forMemberAndClient(t, func(t *testing.T, system *actor.ActorSystem, v *sumValue) {
 		var err error
