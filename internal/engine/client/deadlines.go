@@ -36,11 +36,7 @@ func (f *inflightRequests) judge(o *clientRequest) verdict {
 	case o.isUnawaited(), o.id.Sequence < f.queue.lastExpiring: // see timeouts.go
 		return sendNow
 	}
-	v := f.predict(o, ahead, waited)
-	if v == holdBack && f.hasProgress() {
-		f.isHolding.Store(true)
-	}
-	return v
+	return f.predict(o, ahead, waited)
 }
 
 // predict returns the verdict for a command whose caller learns of a refusal.

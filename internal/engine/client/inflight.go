@@ -24,8 +24,6 @@ type inflightRequests struct {
 	replyTicks atomic.Int64
 	// advancedAt is the time at which the oldest request has last got its result.
 	advancedAt atomic.Int64
-	// isHolding: the pace has held a command back, and the group has applied commands ever since.
-	isHolding atomic.Bool
 	// reporting counts the released commands whose failure is on its way to askqueue.Failures.
 	reporting atomic.Int32
 
@@ -83,7 +81,7 @@ func (f *inflightRequests) acquire(o *clientRequest, wait bool) error {
 	a := &admission{request: o, admitted: make(chan struct{})}
 	f.waiting = append(f.waiting, a)
 	f.mu.Unlock()
-	for o.limit().Err() == nil { // it may have been lifted meanwhile
+	for o.limit().Err() == nil { // a closing client may have lifted it
 		select {
 		case <-a.admitted:
 			return a.err
@@ -280,7 +278,6 @@ func (f *inflightRequests) isEmpty() bool {
 // worker's clock may now stand still.
 func (f *inflightRequests) onIdle() {
 	f.replyTicks.Store(0)
-	f.isHolding.Store(false)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.hasResult, f.pace = false, pace{}

@@ -62,7 +62,11 @@ func (o *clientRequest) timeout(isLocal bool) time.Duration {
 		return limit
 	}
 	if deadline, ok := o.deadline(); ok {
-		if left := max(time.Until(deadline), time.Millisecond); limit == 0 || left < limit {
+		left := max(time.Until(deadline), time.Millisecond)
+		if o.mayLeaveLate() {
+			left = max(left, askGrace)
+		}
+		if limit == 0 || left < limit {
 			return left
 		}
 	}

@@ -120,7 +120,7 @@ const lastMoment = 5 * clientTick
 // isAboutToExpire reports whether the context of a request ends within a moment.
 func (o *clientRequest) isAboutToExpire() bool {
 	deadline, ok := o.deadline()
-	return ok && o.ctx.Done() != nil && time.Until(deadline) <= lastMoment
+	return ok && o.ctx.Done() != nil && !o.mayLeaveLate() && time.Until(deadline) <= lastMoment
 }
 
 // noteRejection records a rejection for the request's error. That of a missing member does not

@@ -10,7 +10,6 @@ import (
 // onTick ends requests whose context is done, and handles the attempts that are overdue.
 func (w *clientWorker) onTick(now int64) {
 	w.alarmAt, w.overdueAt = 0, 0
-	w.client.proposals.restoreTimeoutsIfStalled()
 	isDue := func(o *clientRequest) bool {
 		w.watchLeader(o, now)
 		return o.isCanceled() || w.isOverdue(o, now) || w.isLeftBehind(o, now)

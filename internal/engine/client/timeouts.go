@@ -9,9 +9,10 @@ import (
 // that would have been applied without the pace, so the timeout of Ask gives way in two cases:
 //
 //   - No caller can repeat a command without a callback, so the pace never holds it back. But it
-//     keeps the order, and may wait behind a command that is held back. Its timeout therefore does
-//     not run out while the group applies commands. If its caller's context or a closing client
-//     would end it, the commands before it are sent, too.
+//     keeps the order, and may wait behind a command that is held back. While the group applies
+//     commands, its timeout therefore ends no sooner than askGrace after it was sent. If its
+//     caller's context or a closing client would end it, the commands before it are sent, too. The
+//     wait for room among those in flight has its usual timeout, which bounds the delay of others.
 //   - Within a deadline, no rule can both send each command that would succeed and know each
 //     outcome. So with the default timeout, a command that has waited in a backlog may await its
 //     result for askGrace longer, as long as results arrive.
@@ -38,11 +39,8 @@ func (f *inflightRequests) grantsGrace(o *clientRequest) bool {
 // isUnawaited reports whether no callback of the program will get the outcome of an ordered command.
 func (o *clientRequest) isUnawaited() bool { return o.hasNoCallback || o.asker.IsGone() }
 
-// limit returns the context that ends the request.
+// limit returns the context that ends the request, except during its grace.
 func (o *clientRequest) limit() context.Context {
-	if o.inflight.isHolding.Load() && o.asker.IsGone() {
-		return context.Background()
-	}
 	return o.inflight.client.queue.Limit(o.ctx, o.asker)
 }
 
@@ -55,24 +53,24 @@ func (o *clientRequest) deadline() (_ time.Time, ok bool) {
 	return deadline, ok
 }
 
-// isInGrace reports whether a command whose timeout is over still awaits its result.
-func (o *clientRequest) isInGrace() bool {
-	if o.grace != graceGranted {
-		return false
-	}
-	deadline, _ := o.deadline()
-	silence := o.inflight.client.worker.clock.Ticks() - o.inflight.advancedAt.Load()
-	return time.Now().Before(deadline) && time.Duration(silence)*clientTick <= progressTime
-}
+// mayLeaveLate reports whether a command may be sent after its timeout.
+func (o *clientRequest) mayLeaveLate() bool { return o.inflight.client.isPaced && o.asker.IsGone() }
 
-// restoreTimeoutsIfStalled lets the commands without a callback time out in an outage.
-func (f *inflightRequests) restoreTimeoutsIfStalled() {
-	if !f.isHolding.Load() {
-		return
+// isInGrace reports whether a command whose timeout is over goes on.
+func (o *clientRequest) isInGrace() bool {
+	f := o.inflight
+	since := func(tick int64) time.Duration {
+		return time.Duration(f.client.worker.clock.Ticks()-tick) * clientTick
 	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.stalled() >= askTimeout {
-		f.isHolding.Store(false)
+	silence := since(f.advancedAt.Load())
+	switch {
+	case o.mayLeaveLate(): // slow commands are no outage
+		usual := time.Duration(f.replyTicks.Load()) * clientTick
+		isUnderWay := o.attempt.Load() == nil || since(o.time.Load()) < askGrace
+		return isUnderWay && silence <= max(progressTime, 2*usual)
+	case o.grace == graceGranted:
+		deadline, _ := o.deadline()
+		return time.Now().Before(deadline) && silence <= progressTime
 	}
+	return false
 }

@@ -171,6 +171,18 @@ func TestPacingLosesNoCommandWithoutACallback(t *testing.T) {
 	}
 }
 
+// More commands than fit in flight are between the two with a callback.
+func TestAFloodWithoutCallbacksDelaysNoCallbackBeyondItsTimeout(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	const each = 5 * time.Millisecond
+	plan := askPlan{runs: []askRun{{0, each, 50, true}, {0, each, 7000, false}, {0, each, 1, true}}}
+	for number, took := range plan.expectNoLoss(t).took {
+		if took > askTimeout+50*time.Millisecond {
+			t.Errorf("the callback of command %d has taken %v", number, took)
+		}
+	}
+}
+
 func TestOnlyTheDefaultTimeoutOfAskGivesWay(t *testing.T) {
 	plan := askPlan{runs: []askRun{
 		{each: 100 * time.Millisecond, count: 23, hasCallback: true},
