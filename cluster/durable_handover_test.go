@@ -2,7 +2,6 @@ package raftcluster
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -89,15 +88,17 @@ func TestBusyGrainsNeitherDelayAHandoverNorRepeatATurn(t *testing.T) {
 	}
 }
 
-func TestTimersAndEventsBeginNoTurnInAHandover(t *testing.T) {
+// A timer's message looks like the reply of a child, which the work of a call may need.
+func TestWhileCallsGoOnAHandoverHoldsEventsButNoMessageToAPID(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	t.Parallel()
 	simulateWorkshop(t, func(w *workshop, leader *machine) {
 		w.propose(100)
-		workers := []string{"timer", "loop", "event"}
-		countMails := func() (mails []int) {
-			for _, identity := range workers {
-				mails = append(mails, w.mustCall(identity, "").Mails)
+		isHeld := map[string]bool{"timer": false, "loop": false, "event": true}
+		countMails := func() map[string]int {
+			mails := map[string]int{}
+			for identity := range isHeld {
+				mails[identity] = w.mustCall(identity, "").Mails
 			}
 			return mails
 		}
@@ -105,8 +106,10 @@ func TestTimersAndEventsBeginNoTurnInAHandover(t *testing.T) {
 		await := w.startHandover(leader, 4*time.Second)
 		before := countMails()
 		time.Sleep(2 * time.Second)
-		if after := countMails(); !slices.Equal(after, before) {
-			w.Errorf("the workers %q had sent %v mails, and then %v", workers, before, after)
+		for identity, after := range countMails() {
+			if (after == before[identity]) != isHeld[identity] {
+				w.Errorf("the worker %q had sent %d mails, and then %d", identity, before[identity], after)
+			}
 		}
 		await()
 	})

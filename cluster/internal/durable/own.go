@@ -10,7 +10,9 @@ import (
 
 // Besides its calls and letters, a grain has turns of its own: for the messages to its PID, for
 // continuations, and for the callbacks and events of values. They come from the actor's mailbox,
-// and are neither stored nor forwarded. A handover (yield.go) distinguishes two classes:
+// and are neither stored nor forwarded. As long as a handover (yield.go) lets calls go on, it holds
+// only the events: a message to the PID may be the rest of a call's work, such as a child's reply.
+// From then on, it distinguishes two classes:
 //
 //   - New work begins no turn. That is an event, or a message to the PID, such as a timer's.
 //   - A follow-up finishes earlier work, and begins its turn as long as the handover allows. That
@@ -138,7 +140,7 @@ func (m *ownMessages) take(y *yielding) (message any, isSystem, ok bool) {
 	case !y.allowsFollowUps():
 	case len(m.system) > 0:
 		return removeFirst(&m.system), true, true
-	case len(m.user) > 0 && (y == nil || m.followUps > 0):
+	case len(m.user) > 0 && (y == nil || y.heldSince.IsZero() || m.followUps > 0):
 		m.followUps = max(m.followUps-1, 0)
 		return removeFirst(&m.user), false, true
 	}
