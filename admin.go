@@ -17,14 +17,15 @@ func (h *handle) AddVoter(ctx context.Context, id uint64, address string) error 
 	return h.group.AddVoter(ctx, id, address)
 }
 
-// Remove removes a member from the group. Its process runs until it is stopped.
+// Remove removes a member from the group. Its process runs until it is stopped. If that member
+// leads, transfer the leadership first, or plain Propose messages may get unknown outcomes.
 func (h *handle) Remove(ctx context.Context, id uint64) error {
 	return h.self.Remove(ctx, id)
 }
 
 // Leave removes this member from the group, deletes its data, and closes it. If it is opened again
 // with Options.Join, it is a new member. Otherwise it stays removed, and founds no second group.
-// It first waits for the accepted commands, as Close does.
+// It first waits for the accepted commands, as Close does, and transfers its leadership.
 //
 // If ctx ends after the removal, as beside a hanging disk, Leave returns the error of ctx, and the
 // rest continues in the background. Call it again to wait for that.

@@ -109,7 +109,7 @@ func (g *Group) awaitQueues(
 	ctx context.Context, patience askqueue.Patience,
 	await func(*askqueue.Queue, context.Context, askqueue.Patience) (left int),
 ) (left int) {
-	ctx, cancel := WithHalfTheTime(ctx)
+	ctx, cancel := withHalfTheTime(ctx)
 	defer cancel()
 	var waiting sync.WaitGroup
 	var fencedLeft atomic.Int64
@@ -123,8 +123,7 @@ func (g *Group) awaitQueues(
 	return left + int(fencedLeft.Load())
 }
 
-// WithHalfTheTime leaves the other half of the time of ctx to the later steps of closing.
-func WithHalfTheTime(ctx context.Context) (context.Context, context.CancelFunc) {
+func withHalfTheTime(ctx context.Context) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {
 		return context.WithTimeout(ctx, time.Until(deadline)/2)
 	}

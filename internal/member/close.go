@@ -50,13 +50,9 @@ func (m *Member) Close(ctx context.Context) error {
 	m.End(nil)
 	m.report(dropped, nil)
 	m.Disconnect()
-	half, cancel := group.WithHalfTheTime(ctx)
+	answering, cancel := m.timeToAnswer(ctx)
 	defer cancel()
-	answering, cancel := context.WithTimeout(half, m.closeTimeout)
-	defer cancel()
-	if finish := m.finishCommands.Load(); finish != nil {
-		(*finish)(answering)
-	}
+	m.answerAccepted(answering)
 	if m.process != nil {
 		m.process.Stop(m.pid)
 	}
@@ -70,6 +66,23 @@ func (m *Member) Close(ctx context.Context) error {
 			_ = m.host.Close(context.Background())
 		}()
 		return ctx.Err()
+	}
+}
+
+// timeToAnswer limits a step that serves other senders to an election timeout, and to half of the
+// time of ctx.
+func (m *Member) timeToAnswer(ctx context.Context) (context.Context, context.CancelFunc) {
+	limit := m.closeTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline)/2)
+	}
+	return context.WithTimeout(ctx, limit)
+}
+
+// answerAccepted has the raft actor reject further commands, and finish the accepted ones.
+func (m *Member) answerAccepted(ctx context.Context) {
+	if finish := m.finishCommands.Load(); finish != nil {
+		(*finish)(ctx)
 	}
 }
 

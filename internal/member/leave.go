@@ -73,7 +73,10 @@ func (m *Member) removeJoiner(ctx context.Context, own *raft.Status) error {
 // Leave removes this member from the group, deletes its data, and closes it.
 func (m *Member) Leave(ctx context.Context) error {
 	if !m.hasLeft.Load() {
+		m.isLeaving.Store(true)
+		m.handOverBeforeLeaving(ctx)
 		err := m.Remove(ctx, uint64(m.id))
+		m.isLeaving.Store(err == nil)
 		if err != nil && m.Failure() != nil {
 			return fmt.Errorf("raftactor: leaving: %w; remove the cause, open the group again, "+
 				"and call Leave; meanwhile, another member can call Remove", m.Explain(err))
@@ -82,6 +85,19 @@ func (m *Member) Leave(ctx context.Context) error {
 			return err
 		}
 		m.hasLeft.Store(true)
+		answering, cancel := m.timeToAnswer(ctx)
+		defer cancel()
+		m.answerAccepted(answering)
 	}
 	return m.closeAfterLeaving(ctx)
+}
+
+// handOverBeforeLeaving keeps the followers' commands away from a leader that is about to lose its
+// connections to them. If the handover fails, the leader removes itself.
+func (m *Member) handOverBeforeLeaving(ctx context.Context) {
+	if own := m.ownStatus(); own.GetRole() == raft.Status_LEADER {
+		limited, cancel := m.timeToAnswer(ctx)
+		defer cancel()
+		_ = m.handOver(limited, &peers{}, own, onStepDown)
+	}
 }

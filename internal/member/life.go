@@ -229,6 +229,9 @@ func (l *life) MayJoin() bool {
 	return !l.member.admission.isOver.Load() && !l.hasJoined.Load() && !l.staysOutside()
 }
 
+// IsLeaving implements [keeper.Keeper].
+func (l *life) IsLeaving() bool { return l.member.isLeaving.Load() }
+
 // Present implements [keeper.Keeper].
 func (l *life) Present() context.Context { return l.member.Present() }
 

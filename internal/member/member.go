@@ -45,9 +45,10 @@ type Member struct {
 	entry registry.Member
 	// doubtsDeletion: the member has seen a tombstone that may be one of too few.
 	doubtsDeletion atomic.Bool
-	hasLeft        atomic.Bool
-	admission      admission
-	idFile         string // empty if the member has no directory, or has not joined
+	// isLeaving: Leave asks for the removal, or has got it. hasLeft: it has.
+	isLeaving, hasLeft atomic.Bool
+	admission          admission
+	idFile             string // empty if the member has no directory, or has not joined
 	// formerFiles is the directory in which a repair may have left the data of this member, which
 	// has started without any, or empty.
 	formerFiles string

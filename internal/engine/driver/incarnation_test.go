@@ -24,6 +24,7 @@ func (idleKeeper) Notes() []string                           { return nil }
 func (idleKeeper) Reluctance() string                        { return "" }
 func (idleKeeper) HasJoinedBefore(*raftpb.Status) bool       { return false }
 func (idleKeeper) MayJoin() bool                             { return false }
+func (idleKeeper) IsLeaving() bool                           { return false }
 func (idleKeeper) DelaysFounding(bool) bool                  { return false }
 func (idleKeeper) Present() context.Context                  { return context.Background() }
 func (idleKeeper) Ignores(*node.Header) bool                 { return false }

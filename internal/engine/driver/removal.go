@@ -91,7 +91,7 @@ func (d *removalDetector) removed(by node.ID) {
 			"the member, start it with Options.Join, or without Config.Members"
 	}
 	switch {
-	case persystem.IsManaged(d.system, d.cfg.Group):
+	case persystem.IsManaged(d.system, d.cfg.Group), d.keeper != nil && d.keeper.IsLeaving():
 		d.logger.Info("the group has removed this member", "by", uint64(by))
 	case isEmptyFounder && d.keeper != nil && d.keeper.MayJoin(): // as after a restore
 		d.logger.Debug("removed: "+detail, "by", uint64(by))

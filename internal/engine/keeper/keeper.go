@@ -30,6 +30,8 @@ type Keeper interface {
 	HasJoinedBefore(leader *raftpb.Status) bool
 	// MayJoin reports whether the keeper adds the member to a group that lacks it.
 	MayJoin() bool
+	// IsLeaving reports whether the program has asked for the removal of the member.
+	IsLeaving() bool
 	// Screen decides about an envelope before the transport trusts its address. Any goroutine calls
 	// it.
 	Screen(Arrival) Admission

@@ -2,6 +2,7 @@ package producttest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -48,12 +49,18 @@ func sendPlainOnes(system *actor.ActorSystem, to *sumValue, count int, pause tim
 
 // A plain command has no session, so its sender cannot repeat it after an unknown outcome.
 func TestAGracefulStopOfTheLeaderFailsNoPlainCommand(t *testing.T) {
-	for _, distance := range []time.Duration{0, 5 * time.Millisecond, 40 * time.Millisecond} {
-		for _, isDrained := range []bool{false, true} {
-			t.Run(fmt.Sprint(distance, "/drained=", isDrained), func(t *testing.T) {
+	for name, stop := range map[string]func(context.Context, *simtest.Process, *sumValue) error{
+		"Close": func(ctx context.Context, _ *simtest.Process, v *sumValue) error { return v.Close(ctx) },
+		"Leave": func(ctx context.Context, _ *simtest.Process, v *sumValue) error { return v.Leave(ctx) },
+		"Drain": func(ctx context.Context, p *simtest.Process, v *sumValue) error {
+			return errors.Join(raftactor.Drain(ctx, p.System), v.Close(ctx))
+		},
+	} {
+		for _, distance := range []time.Duration{0, 5 * time.Millisecond, 40 * time.Millisecond} {
+			t.Run(fmt.Sprint(name, "/", distance), func(t *testing.T) {
 				simtest.Run(t, func(t *testing.T, w *simtest.World) {
 					const count = 200
-					processes := w.Processes(3)
+					warnings, processes := countWarnings(w, ""), w.Processes(3)
 					values := openSlowSums(t, 1500*time.Microsecond, processes...)
 					processes[2].SetLink(simtest.Link{Delay: distance})
 					senders := []*probe{
@@ -61,17 +68,15 @@ func TestAGracefulStopOfTheLeaderFailsNoPlainCommand(t *testing.T) {
 						sendPlainOnes(processes[2].System, values[2], count, 4*time.Millisecond),
 					}
 					time.Sleep(201 * time.Millisecond)
-					if isDrained {
-						must(t, raftactor.Drain(patient(t), processes[0].System))
-					}
-					must(t, values[0].Close(patient(t)))
+					must(t, stop(patient(t), processes[0], values[0]))
 					for _, p := range senders {
 						for range count {
 							nextOf[*raft.Proposed](t, p.got)
 						}
 					}
-					if got := add(t, values[1], 0); got != 2*count {
-						t.Errorf("got the total %d, want %d", got, 2*count)
+					if got := add(t, values[1], 0); got != 2*count || warnings.Load() > 0 {
+						t.Errorf("got the total %d and %d warnings, want %d and none", got,
+							warnings.Load(), 2*count)
 					}
 				})
 			})
