@@ -60,7 +60,7 @@ type Options struct {
 	// TLS is the certificate of this process. "certs/db1" means the files certs/db1.crt and
 	// certs/db1.key, and the authorities in certs/ca.crt. Changed files are read again. Required
 	// for members with addresses, unless Insecure allows everyone who reaches the port to speak for
-	// any member. "raftctl certs" makes certificates for a first try.
+	// any member. "raftctl certs" creates a CA and certificates.
 	TLS      string
 	Insecure bool
 	// TLSCert, TLSKey and TLSCA each replace one of the three files of TLS. With TLSCert, TLS may

@@ -25,8 +25,8 @@
 // members, raft://CLUSTER for a client. A group records the system of each voter, and no other
 // system can speak for that member. [Config].Authorize decides about each request from another
 // system; by default, clients can use a group, and only members' systems can administer it. When
-// the certificate files change, new connections use the new ones. Package certs makes
-// certificates for a first try.
+// the certificate files change, new connections use the new ones. Package certs creates
+// a CA and certificates.
 //
 // # Events
 //

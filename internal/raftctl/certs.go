@@ -33,8 +33,16 @@ func (c *certsCommand) Run(out *printer) error {
 	if err := checkHosts(c.Hosts); err != nil {
 		return err
 	}
+	_, err := os.Stat(filepath.Join(c.Dir, "ca.crt"))
+	hadCA := err == nil
 	if err := c.write(); err != nil {
 		return fmt.Errorf("making certificates: %w", err)
+	}
+	if hadCA {
+		out.line("Used the existing CA in %s.", c.Dir)
+	} else {
+		out.line("Created a new CA in %s. Processes with a different CA reject its certificates: "+
+			"to renew theirs, name the directory of their CA instead.", c.Dir)
 	}
 	out.line("%s has ca.crt, and a certificate and a key for each host and for clients.\n"+
 		"New ones are valid for %d days. To add hosts or renew certificates, call this again "+

@@ -56,3 +56,10 @@ func TestRenewalKeepsTheClusterAndOtherCertificates(t *testing.T) {
 		t.Errorf("got %v, want a new certificate for clients", c.URIs)
 	}
 }
+
+// A renewal in the wrong directory creates a CA that no member trusts.
+func TestCertsReportsWhetherItHasCreatedTheCA(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "certs")
+	expectOutput(t, exitOK, "Created a new CA in "+dir, "certs", dir, "db1")
+	expectOutput(t, exitOK, "Used the existing CA in "+dir, "certs", dir, "db1")
+}

@@ -62,7 +62,7 @@ type commands struct {
 	Events   eventsCommand   `cmd:"" help:"Show the latest events of all members."`
 	Recover  recoverCommand  `cmd:"" help:"Bootstrap a group again after the loss of a majority."`
 	Restore  restoreCommand  `cmd:"" help:"Bootstrap a group from a backup."`
-	Certs    certsCommand    `cmd:"" help:"Make certificates for a first try of TLS."`
+	Certs    certsCommand    `cmd:"" help:"Create or renew certificates, and their CA."`
 
 	Verify verifyBackupCommand `cmd:"" help:"Read a backup, and report damage."`
 

@@ -46,7 +46,7 @@ func NewAuthority() (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	template, err := template("a throw-away authority", authorityValidity)
+	template, err := template("a raftactor CA", authorityValidity)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (a *Authority) Issue(identity string, hosts ...string) (certificate, key []
 	if err != nil {
 		return nil, nil, err
 	}
-	template, err := template("a throw-away certificate", a.Validity)
+	template, err := template("a raftactor certificate", a.Validity)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,2 +1,2 @@
-// Package certs makes certificates for a first try of mutual TLS, and for tests.
+// Package certs creates a certificate authority (CA) and certificates for mutual TLS.
 package certs
