@@ -94,7 +94,8 @@ func TestANearlyFullDiskIsAWarningWhileItLasts(t *testing.T) {
 	f.Store(leader).Set(func(s *actortest.Store) { s.DiskUsed = 95 << 20 })
 	err := &UnhealthyError{Problems: f.Status(leader).Problems}
 	if len(err.Problems) != 1 || err.Problems[0].Kind != Problem_DISK_NEARLY_FULL ||
-		!strings.Contains(err.Error(), "5 of 100 MiB") || errors.Is(err, ErrNotReady) {
+		!strings.Contains(err.Error(), "5 of 100 MiB free, which is less than the store reserves "+
+			"for its next snapshots") || errors.Is(err, ErrNotReady) {
 		t.Errorf("got %v, want a warning of the disk", err)
 	}
 	f.Store(leader).Set(func(s *actortest.Store) { s.DiskUsed = 0 })

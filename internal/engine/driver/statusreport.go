@@ -95,7 +95,8 @@ func (r *statusReporter) addStorageStats(s *raftpb.Status) {
 	}
 	if sizes.DiskNearlyFull {
 		s.Problems = append(s.Problems, newProblem(raftpb.Problem_DISK_NEARLY_FULL, 0,
-			"the disk has %d of %d MiB free, and the member refuses commands when it is full: "+
+			"the disk has %d of %d MiB free, which is less than the store reserves for its next "+
+				"snapshots and log segments, and the member refuses commands when it is full: "+
 				"enlarge it, or delete files of other programs; if df shows more free space, "+
 				"check the inodes with df -i", s.DiskFreeBytes>>20, s.DiskBytes>>20))
 	}
