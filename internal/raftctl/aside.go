@@ -29,6 +29,12 @@ func (c *setAsideCommand) Run(out *printer) error {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return err
 	case len(names) == 0:
+		// A new host has no store, so this is no error. But after a typo, the data is still in use.
+		if err != nil {
+			out.note("warning: %s does not exist: check the path", c.Dir)
+		} else if !rescue.IsOfStore(c.Dir) {
+			out.note("warning: %s has never had a store: check the path", c.Dir)
+		}
 		out.line("%s has no data. Nothing has been changed.", c.Dir)
 		return nil
 	case !rescue.IsOfStore(c.Dir):

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -43,6 +44,22 @@ func TestADirectoryIsRestoredInPlace(t *testing.T) {
 		timed(t, exitOK, "Deleted", "wal", "clean", o.Dir, "--yes")
 		timed(t, exitOK, "no former files", "wal", "clean", o.Dir, "--yes")
 	})
+}
+
+func TestSetAsideWarnsOfAPathThatHasNeverHadAStore(t *testing.T) {
+	emptied := makeStore(t)
+	timed(t, exitOK, "aside-1", "wal", "set-aside", emptied, "--yes")
+	for name, c := range map[string]struct{ dir, warning string }{
+		"missing": {filepath.Join(t.TempDir(), "dtaa"), "does not exist: check the path"},
+		"empty":   {t.TempDir(), "has never had a store: check the path"},
+		"emptied": {emptied, ""},
+	} {
+		code, out, errs := ctl("wal", "set-aside", c.dir, "--yes")
+		isRight := strings.Contains(errs, c.warning) && (errs == "") == (c.warning == "")
+		if code != exitOK || !strings.Contains(out, "has no data") || !isRight {
+			t.Errorf("%s: got %d, %q, %q, want the warning %q", name, code, out, errs, c.warning)
+		}
+	}
 }
 
 func TestCleanKeepsAGroupThatAStartHasNotBroughtBack(t *testing.T) {
