@@ -76,6 +76,8 @@ type SnapshotInfo struct {
 	Bytes int64
 	// Member is the member that needs the snapshot, or nil. The next store removes the others.
 	Member *MemberName
+	// Compressed reports whether the state is compressed. It is false for an incomplete file.
+	Compressed bool
 }
 
 // RecordInfo describes a record of the log.

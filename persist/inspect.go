@@ -104,7 +104,9 @@ func inspectOnce(fs vfs.FS, dir string, visit func(*RecordInfo) error) (*Inspect
 	}
 	for _, name := range names {
 		bytes := fileBytes(fs, filepath.Join(dir, snapshotsDir, name))
-		i.Snapshots = append(i.Snapshots, SnapshotInfo{File: name, Bytes: bytes})
+		i.Snapshots = append(i.Snapshots, SnapshotInfo{
+			File: name, Bytes: bytes, Compressed: snapshots.IsCompressed(name),
+		})
 	}
 	for _, m := range members.sorted() {
 		file, _ := m.snapshot.Handle.(string)

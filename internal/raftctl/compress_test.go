@@ -91,3 +91,26 @@ func TestABackupIsCompressedIfItsMemberHasTheOption(t *testing.T) {
 		expectOutput(t, exitOK, "intact", "verify", all)
 	})
 }
+
+func TestCommandsReportWhetherAFileIsCompressed(t *testing.T) {
+	for _, compress := range []bool{false, true} {
+		simulateAs(t, fmt.Sprint(compress), func(t *testing.T) {
+			o := raftactor.Options{Dir: t.TempDir(), Address: freeAddress(t), Compress: compress}
+			v := openList(t, o)
+			propose(t, v, compressedItems...)
+			must(t, v.Snapshot(t.Context()))
+			all := filepath.Join(t.TempDir(), "all")
+			expectOutput(t, exitOK, "", "backup", "--all", all, "--at", o.Address, "--insecure")
+			for want, args := range map[string][]string{
+				" member=list/1 compressed\n":  {"wal", "ls", o.Dir},
+				" 1 snapshot (1 compressed)\n": {"wal", "verify", o.Dir},
+				" It is compressed.\n":         {"verify", filepath.Join(all, "list.backup")},
+				" Compressed: 1 of 1.\n":       {"verify", all},
+			} {
+				if out := timed(t, exitOK, "", args...); strings.Contains(out, want) != compress {
+					t.Errorf("%v: got\n%swant %q: %t", args, out, want, compress)
+				}
+			}
+		})
+	}
+}

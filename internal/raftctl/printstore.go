@@ -3,6 +3,7 @@ package raftctl
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"example.com/raftactor/persist"
@@ -44,6 +45,7 @@ func (p *printer) list(i *persist.Inspection) {
 			"member", m.String(), fmt.Sprintf("incarnation=%016x", uint64(m.Incarnation)),
 			fmt.Sprintf("term=%d", m.Term), fmt.Sprintf("vote=%d", m.Vote), entries,
 			fmt.Sprintf("commit=%d", m.Commit), snapshot, fmt.Sprintf("bytes=%d", m.Bytes),
+			fmt.Sprintf("lastTerm=%d", m.LastTerm), // a search for "term=" must not find it
 		})
 	}
 	p.table(lines)
@@ -53,7 +55,11 @@ func (p *printer) list(i *persist.Inspection) {
 		if f.Member != nil {
 			member = "member=" + f.Member.String()
 		}
-		lines = append(lines, []string{"snapshot", f.File, fmt.Sprintf("size=%d", f.Bytes), member})
+		line := []string{"snapshot", f.File, fmt.Sprintf("size=%d", f.Bytes), member}
+		if f.Compressed {
+			line = append(line, "compressed")
+		}
+		lines = append(lines, line)
 	}
 	p.table(lines)
 }
@@ -108,6 +114,10 @@ func (p *printer) verdict(i *persist.Inspection) {
 		count(len(i.Segments), "segment"), count(i.Batches, "batch"), count(i.Records, "record"),
 		count(len(i.Members), "member"), count(len(i.Snapshots), "snapshot"),
 	}, ", ")
+	isPlain := func(f persist.SnapshotInfo) bool { return !f.Compressed }
+	if compressed := slices.DeleteFunc(slices.Clone(i.Snapshots), isPlain); len(compressed) > 0 {
+		counts += fmt.Sprintf(" (%d compressed)", len(compressed))
+	}
 	if i.OK() {
 		p.line("sound: %s", counts)
 		return

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -80,6 +81,25 @@ func TestListNamesSegmentsMembersAndCluster(t *testing.T) {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s", want, out)
 		}
+	}
+}
+
+// Survivors are compared by the term of their last entry, which may be below the member's term.
+func TestListEndsAMemberWithTheTermOfItsLastEntry(t *testing.T) {
+	dir := makeStore(t)
+	s, err := persist.Open(dir, persist.Options{Logger: hclog.NewNullLogger()})
+	must(t, err)
+	m, err := s.Open("a", 1)
+	must(t, err)
+	must(t, m.Log().SetHardState(node.HardState{Term: 9}))
+	done := make(chan error, 1)
+	if !m.Sync(1, func(_ uint64, err error) { done <- err }) {
+		must(t, <-done)
+	}
+	must(t, errors.Join(m.Close(), s.Close()))
+	want := regexp.MustCompile(`(?m)^member a/1 .* term=9 .* bytes=\d+ +lastTerm=5$`)
+	if _, out, _ := ctl("wal", "ls", dir); !want.MatchString(out) {
+		t.Errorf("got\n%swant %v", out, want)
 	}
 }
 

@@ -2,9 +2,12 @@ package raftctl
 
 import (
 	"errors"
+	"fmt"
 	"os"
 
 	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/platform/compress"
+	"example.com/raftactor/persist"
 )
 
 type verifyBackupCommand struct {
@@ -21,7 +24,8 @@ func (c *verifyBackupCommand) Run(out *printer) error {
 		if len(backups.problems) > 0 {
 			return errors.New(backups.summary())
 		}
-		out.line("The backups of %s are intact.", count(len(backups.usable), "group"))
+		out.line("The backups of %s are intact.%s", count(len(backups.usable), "group"),
+			describeCompression(backups.files))
 		return nil
 	}
 	if info, _ := os.Stat(c.File); info != nil && info.IsDir() {
@@ -31,7 +35,28 @@ func (c *verifyBackupCommand) Run(out *printer) error {
 	if err != nil {
 		return err
 	}
-	out.line("The backup is intact. It has the group %q up to index %d, in %s.", backup.Group,
-		backup.Meta.Index, count(backup.Size(), "byte"))
+	compression := ""
+	if isCompressed(backup) {
+		compression = " It is compressed."
+	}
+	out.line("The backup is intact. It has the group %q up to index %d, in %s.%s", backup.Group,
+		backup.Meta.Index, count(backup.Size(), "byte"), compression)
 	return backup.Close()
+}
+
+// isCompressed reports whether a member has compressed the state in a backup. gzip does not count.
+func isCompressed(b *persist.Backup) bool { return compress.IsUnpacked(b.SnapshotReader) }
+
+// describeCompression returns a further sentence if some of the files are compressed.
+func describeCompression(files []backupFile) string {
+	compressed := 0
+	for _, f := range files {
+		if f.isCompressed {
+			compressed++
+		}
+	}
+	if compressed == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" Compressed: %d of %d.", compressed, len(files))
 }

@@ -35,6 +35,8 @@ type backupFile struct {
 	group  string
 	index  raft.Index
 	sha256 string
+
+	isCompressed bool
 }
 
 // findBackups lists the backups in a directory, also those in gzip. It ignores other files, and
@@ -179,7 +181,7 @@ func (f *backupFile) read(tempDir string, needsChecksum bool) error {
 	if err != nil {
 		return err
 	}
-	f.group, f.index = backup.Group, backup.Meta.Index
+	f.group, f.index, f.isCompressed = backup.Group, backup.Meta.Index, isCompressed(backup)
 	if needsChecksum {
 		f.sha256, err = checksum(f.path)
 	}

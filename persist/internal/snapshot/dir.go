@@ -109,6 +109,20 @@ func (d *Dir) Open(owner Owner, meta node.SnapshotMeta) (node.SnapshotReader, er
 	return r, nil
 }
 
+// IsCompressed reports whether a file is a complete snapshot with a compressed state.
+func (d *Dir) IsCompressed(name string) bool {
+	if !IsComplete(name) { // a file of another program may be a pipe, which would block
+		return false
+	}
+	file, err := d.fs.Open(filepath.Join(d.dir, name))
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	r, err := newReader(file)
+	return err == nil && r.header.IsCompressed
+}
+
 // describe adds the name of the file to an error, and the owner to damage.
 func (d *Dir) describe(name string, owner Owner, err error) error {
 	damage := (*format.DamageError)(nil)
