@@ -56,11 +56,14 @@ func (c *backupCommand) Run(out *printer) error {
 		}
 		switch {
 		case c.Keep != nil:
-			return c.backUpInTurn(out, p)
+			return explainFullRotation(c.File, c.backUpInTurn(out, p))
 		case c.All:
-			return c.backUpAll(out, p, filepath.Clean(c.File))
+			name := filepath.Clean(c.File)
+			return explainFullVolume(filepath.Dir(name), c.backUpAll(out, p, name))
+		case c.File == "-":
+			return explainFullVolume("the standard output", c.backUpOne(out, p))
 		}
-		return c.backUpOne(out, p)
+		return explainFullVolume(filepath.Dir(c.File), c.backUpOne(out, p))
 	})
 }
 

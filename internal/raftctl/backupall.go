@@ -92,12 +92,13 @@ func (p *processes) beginBackup(name string, groups []surveyed) (*pendingBackup,
 // groups fail. After any other error the directory stays, and the error names it.
 func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) error {
 	releaseMail := p.holdMail(b.groups)
-	failures := forEach(out, "backing up", b.groups, func(k int) (err error) {
+	errs := make([]error, len(b.groups))
+	failures := forEach(out, "backing up", b.groups, func(k int) error {
 		if ctx.Err() == nil {
 			b.backups[k] = copied{name: b.groups[k].name, group: b.groups[k].Group}
-			err = p.backUp(ctx, b.groups[k], b.dir, &b.list.Groups[k], &b.backups[k])
+			errs[k] = p.backUp(ctx, b.groups[k], b.dir, &b.list.Groups[k], &b.backups[k])
 		}
-		return err
+		return errs[k]
 	})
 	misfit := releaseMail()
 	for _, backup := range b.backups {
@@ -109,13 +110,14 @@ func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) er
 	case ctx.Err() != nil:
 		return errors.Join(context.Cause(ctx), os.RemoveAll(b.dir))
 	case failures == len(b.groups):
-		return errors.Join(errors.New("the backup has failed for all groups"), os.RemoveAll(b.dir))
+		failure := errors.New("the backup has failed for all groups")
+		return errors.Join(withFullVolume(failure, errs), os.RemoveAll(b.dir))
 	}
 	warnOfDoubts(out, b.backups...)
 	if err := b.list.write(b.dir); err != nil {
 		return fmt.Errorf("writing the list of the backups in %s: %w", b.dir, err)
 	}
-	return b.checkComplete(failures, misfit)
+	return withFullVolume(b.checkComplete(failures, misfit), errs)
 }
 
 // checkComplete returns an error if a group is missing, or if the backups do not fit together.

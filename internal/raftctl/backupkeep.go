@@ -32,7 +32,7 @@ func (c *backupCommand) backUpInTurn(out *printer, p *processes) error {
 	}
 	outdated := incomplete
 	if failure == nil {
-		all, ids := append(complete, name), backupIDs{dir: c.File, known: map[string]groupIDs{}}
+		all, ids := append(complete, name), newBackupIDs(c.File)
 		for k, old := range all[:max(0, len(all)-*c.Keep)] {
 			if replaced := ids.replacedGroups(old, all[k+1:]); len(replaced) > 0 {
 				out.note("%s stays until you delete it: it has the last backup of the former "+
@@ -62,6 +62,8 @@ type backupIDs struct {
 	dir   string
 	known map[string]groupIDs
 }
+
+func newBackupIDs(dir string) backupIDs { return backupIDs{dir, map[string]groupIDs{}} }
 
 // of leaves out the files that cannot be read, because they cannot be restored either.
 func (b backupIDs) of(backup string) groupIDs {

@@ -1,0 +1,58 @@
+package raftctl
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"example.com/raftactor/internal/platform/oserror"
+)
+
+// isVolumeFull reports whether a file of this process has found no space. The error of a member's
+// disk names no such file.
+func isVolumeFull(err error) bool {
+	_, isOfFile := errors.AsType[*fs.PathError](err)
+	_, isOfRename := errors.AsType[*os.LinkError](err)
+	return (isOfFile || isOfRename) && oserror.IsFull(err)
+}
+
+// withFullVolume adds a full volume to the summary of a backup, if it is among the groups' errors.
+func withFullVolume(summary error, ofGroups []error) error {
+	if k := slices.IndexFunc(ofGroups, isVolumeFull); k >= 0 {
+		return fmt.Errorf("%w: %w", summary, ofGroups[k])
+	}
+	return summary
+}
+
+// explainFullVolume adds the remedy to the error of a backup that has found no space in dir.
+func explainFullVolume(dir string, err error) error {
+	if !isVolumeFull(err) {
+		return err
+	}
+	return fmt.Errorf("%w; the volume of %s is full: enlarge it, or delete other files there", err,
+		dir)
+}
+
+// explainFullRotation is explainFullVolume for the directory of --keep. Only an operator can decide
+// to delete a backup before its successor exists, so the error lists the candidates.
+func explainFullRotation(dir string, err error) error {
+	if !isVolumeFull(err) {
+		return err
+	}
+	complete, spare, _ := earlierBackups(dir, "") // without the list, the remedy names no backup
+	ids := newBackupIDs(dir)
+	for k, old := range complete[:max(0, len(complete)-1)] {
+		if len(ids.replacedGroups(old, complete[k+1:])) == 0 {
+			spare = append(spare, old)
+		}
+	}
+	if len(spare) == 0 {
+		return explainFullVolume(dir, err)
+	}
+	slices.Sort(spare)
+	return fmt.Errorf("%w; the volume of %s is full: enlarge it, or delete some of these backups "+
+		"there, which newer ones replace: %s; a lower --keep alone frees no space, because a "+
+		"failed run deletes no complete backup", err, dir, firstNames(spare))
+}
