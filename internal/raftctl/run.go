@@ -1,6 +1,7 @@
 package raftctl
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -115,16 +116,20 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 	return exitOK
 }
 
-// explainUsage prints one line for a wrong flag or argument. Without a whole command, it first
-// lists the commands.
+// explainUsage prints one line for a wrong command, flag or argument. Only if the command is
+// missing does it first list the commands, because that list is longer than a terminal.
 func explainUsage(w io.Writer, wrong *kong.ParseError) {
 	reason := printable.Text(wrong.Error())
-	if command := wrong.Context.Selected(); command != nil && command.Leaf() {
+	command := cmp.Or(wrong.Context.Selected(), wrong.Context.Model.Node)
+	switch hasWrongWord := wrong.Context.Error != nil; {
+	case !hasWrongWord && !command.Leaf():
+		_ = wrong.Context.PrintUsage(false)
+		fmt.Fprintf(w, "\nraftctl: %s\n", reason)
+	case strings.HasSuffix(reason, "?"):
+		fmt.Fprintf(w, "raftctl: %s See %s --help\n", reason, command.FullPath())
+	default:
 		fmt.Fprintf(w, "raftctl: %s; see %s --help\n", reason, command.FullPath())
-		return
 	}
-	_ = wrong.Context.PrintUsage(false)
-	fmt.Fprintf(w, "\nraftctl: %s\n", reason)
 }
 
 // version returns the release, and the versions of the module and of Go.

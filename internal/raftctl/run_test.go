@@ -153,31 +153,34 @@ func TestVerifySaysSoundOrWhatIsDamaged(t *testing.T) {
 func TestWrongUsage(t *testing.T) {
 	dir := t.TempDir()
 	for want, args := range map[string][]string{
-		`expected one of "wal", `:      nil,
-		"unexpected argument log":      {"log", "ls", dir},
-		`expected one of "ls", "dump"`: {"wal"},
-		"unexpected argument rm":       {"wal", "rm", dir},
-		`expected "<dir>"`:             {"wal", "ls"},
-		"unexpected argument more":     {"wal", "ls", dir, "more"},
-		"unknown flag --group":         {"wal", "ls", "-group", "a", dir},
-		"unknown flag --force":         {"wal", "ls", "-force", dir},
-		"expected string value":        {"wal", "dump", dir, "-group"},
+		"unexpected argument log; see raftctl --help":         {"log", "ls", dir},
+		`did you mean "members"? See raftctl --help`:          {"member", "list"},
+		`did you mean "status"? See raftctl --help`:           {"stauts"},
+		"unknown flag --at; see raftctl --help":               {"--at", "db1:1", "status"},
+		"see raftctl wal --help":                              {"wal", "remove", dir},
+		`expected "<dir>"; see raftctl wal ls --help`:         {"wal", "ls"},
+		"unexpected argument more; see raftctl wal ls --help": {"wal", "ls", dir, "more"},
+		"unknown flag --group; see raftctl wal ls --help":     {"wal", "ls", "-group", "a", dir},
+		"unknown flag --force; see raftctl wal ls --help":     {"wal", "ls", "-force", dir},
+		"expected string value":                               {"wal", "dump", dir, "-group"},
 	} {
 		code, out, errs := ctl(args...)
-		hasHelp := strings.Contains(errs, "Usage:") // only without a whole command
-		if len(args) > 1 && (args[1] == "ls" || args[1] == "dump") && args[0] == "wal" {
-			hasHelp = strings.Count(errs, "\n") == 1 && strings.HasSuffix(errs, args[1]+" --help\n")
-		}
-		if code != exitUsage || out != "" || !strings.Contains(errs, want) || !hasHelp {
-			t.Errorf("%v: got %d, %q, %q; want %q", args, code, out, errs, want)
+		isOneLine := strings.Count(errs, "\n") == 1 && strings.HasSuffix(errs, " --help\n")
+		if code != exitUsage || out != "" || !strings.Contains(errs, want) || !isOneLine {
+			t.Errorf("%v: got %d, %q, %q; want one line with %q", args, code, out, errs, want)
 		}
 	}
 }
 
-// The list of commands is longer than a terminal.
-func TestAMisspeltCommandIsExplainedLast(t *testing.T) {
-	if _, _, errs := ctl("stauts"); !strings.HasSuffix(errs, `did you mean "status"?`+"\n") {
-		t.Errorf("got %s, want the suggestion in the last line", errs)
+func TestAMissingCommandGetsTheListOfCommands(t *testing.T) {
+	for want, args := range map[string][]string{
+		`expected one of "wal", `: nil, `expected one of "ls", "dump"`: {"wal"},
+	} {
+		code, out, errs := ctl(args...)
+		hasList := strings.HasPrefix(errs, "Usage:")
+		if code != exitUsage || out != "" || !strings.Contains(errs, want) || !hasList {
+			t.Errorf("%v: got %d, %q, %q; want the list and %q", args, code, out, errs, want)
+		}
 	}
 }
 
