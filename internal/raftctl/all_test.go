@@ -358,7 +358,9 @@ func TestRecoveringAllGroupsRevivesNoDeletedOne(t *testing.T) {
 }
 
 func TestGroupAndAllExcludeEachOther(t *testing.T) {
-	timed(t, exitUsage, "--group=G or --all", "status", "--at", "db1:1", "--insecure")
+	timed(t, exitUsage, "--group=G or --all", "recover", "dir")
+	timed(t, exitUsage, "can't be used together", "status", "--all", "--group", "a",
+		"--at", "db1:1", "--insecure")
 	timed(t, exitUsage, "can't be used together", "recover", "dir", "--all", "--group", "a")
 }
 

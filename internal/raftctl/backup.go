@@ -25,11 +25,12 @@ import (
 )
 
 type backupCommand struct {
-	connection `embed:""`
-	selection  `embed:""`
-	File       string `arg:"" help:"New file, - for the standard output, or --all's directory."`
-	JSON       bool   `help:"Print the member and the index as JSON, unless the file is -."`
-	Keep       *int   `placeholder:"N" help:"With --all: add to the directory, and keep N backups."`
+	connection        `embed:""`
+	observedSelection `embed:""`
+
+	File string `arg:"" help:"New file, - for the standard output, or --all's directory."`
+	JSON bool   `help:"Print the member and the index as JSON, unless the file is -."`
+	Keep *int   `placeholder:"N" help:"With --all: add to the directory, and keep N backups."`
 }
 
 // Validate checks the flags. The parser calls it.
@@ -45,9 +46,15 @@ func (c *backupCommand) Validate() error {
 }
 
 func (c *backupCommand) Run(out *printer) error {
-	return c.connect(func(p *processes) error {
+	return c.connect(func(p *processes) (err error) {
+		if c.Group == "" && !c.All {
+			if c.Group, err = p.onlyGroup(); err != nil {
+				return err
+			}
+			p.warnOfUnlisted(out)
+		}
 		// A backup harms no group, but --keep would delete the backups of the other one.
-		err := p.checkUnambiguous(c.Group) // everyGroup with --all
+		err = p.checkUnambiguous(c.Group) // everyGroup with --all
 		if two, ok := errors.AsType[*ambiguityError](err); ok && c.Keep == nil {
 			out.note("warning: %s: check with raftctl status that the backup is of the right one",
 				two.fact())

@@ -98,18 +98,6 @@ func (c connection) Validate() error {
 // patience is the time for further members after one has replied, so that a frozen one fails alone.
 func (c connection) patience() time.Duration { return min(c.Timeout/4, 5*time.Second) }
 
-// use calls a function with a client of the group.
-func (c oneGroup) use(do func(*groupClient) error) error { return c.useGroup(c.Group, do) }
-
-// useGroup calls a function with a client of a group.
-func (c connection) useGroup(group string, do func(*groupClient) error) error {
-	return c.connect(func(p *processes) error {
-		client, release := p.client(group, p.At)
-		defer release()
-		return do(client)
-	})
-}
-
 // connect calls a function with connections to the processes, which all groups share.
 func (c connection) connect(do func(*processes) error) (err error) {
 	c.At = host.SplitList(c.At...)

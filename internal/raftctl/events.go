@@ -12,9 +12,9 @@ import (
 )
 
 type eventsCommand struct {
-	oneGroup `embed:""`
-	Follow   bool `short:"f" help:"Wait for further events."`
-	JSON     bool `help:"Print the events as JSON, a line each."`
+	observedGroup `embed:""`
+	Follow        bool `short:"f" help:"Wait for further events."`
+	JSON          bool `help:"Print the events as JSON, a line each."`
 }
 
 // eventsPause is the time between two requests for new events.

@@ -10,8 +10,8 @@ import (
 )
 
 type membersCommand struct {
-	oneGroup `embed:""`
-	JSON     bool `help:"Print each member as a line of JSON."`
+	observedGroup `embed:""`
+	JSON          bool `help:"Print each member as a line of JSON."`
 }
 
 // Run prints the newest list of members that any of them has. Unlike status, it succeeds also if

@@ -26,8 +26,14 @@ func TestReleasedCommandsStay(t *testing.T) {
 		}
 		if !isCall {
 			t.Errorf("released, but changed or removed: %s", fact)
-		} else if _, err := newParser(&commands{}).Parse(strings.Fields(call)[1:]); err != nil {
-			t.Errorf("released, but rejected: %s: %v", call, err)
+			continue
+		}
+		// The record lists both of two required flags that exclude each other.
+		for _, either := range []string{"--group=1", "--all"} {
+			call := strings.Replace(call, "--group=1 --all=1", either, 1)
+			if _, err := newParser(&commands{}).Parse(strings.Fields(call)[1:]); err != nil {
+				t.Errorf("released, but rejected: %s: %v", call, err)
+			}
 		}
 	}
 }

@@ -110,7 +110,10 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 	if err != nil && !errors.Is(err, errReported) {
 		out.note("%v", err)
 	}
-	if err != nil {
+	switch {
+	case errors.Is(err, errMissingGroup):
+		return exitUsage
+	case err != nil:
 		return exitFailed
 	}
 	return exitOK

@@ -21,11 +21,11 @@ import (
 )
 
 type statusCommand struct {
-	connection `embed:""`
-	selection  `embed:""`
-	JSON       bool `help:"Print each member's status as a line of JSON, with the verdict."`
-	goal       `embed:""`
-	Except     []string `placeholder:"G" help:"With --all: these groups need not work."`
+	connection        `embed:""`
+	observedSelection `embed:""`
+	JSON              bool `help:"Print each member's status as a line of JSON, with the verdict."`
+	goal              `embed:""`
+	Except            []string `placeholder:"G" help:"With --all: these groups need not work."`
 }
 
 // Validate checks the flags. The parser calls it.
@@ -49,10 +49,22 @@ type statusReport struct {
 }
 
 func (c *statusCommand) Run(out *printer) error {
-	if c.All {
-		return c.connect(func(p *processes) error { return c.printAll(out, p) })
-	}
-	return c.useGroup(c.Group, func(client *groupClient) error { return c.print(out, client) })
+	return c.connect(func(p *processes) (err error) {
+		switch {
+		case c.All:
+			return c.printAll(out, p)
+		case c.Group == "" && c.Wait:
+			c.Group, err = p.awaitOnlyGroup(out)
+		case c.Group == "":
+			c.Group, err = p.onlyGroup()
+		}
+		if err != nil {
+			return err
+		}
+		client, release := p.client(c.Group, p.At)
+		defer release()
+		return c.print(out, client)
+	})
 }
 
 // print is Run for one group.

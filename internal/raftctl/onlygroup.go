@@ -1,0 +1,73 @@
+package raftctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"example.com/raftactor/internal/platform/async"
+)
+
+// errMissingGroup is a wrong usage that only the processes' replies can show.
+var errMissingGroup = errors.New("missing --group")
+
+// An observedGroup has the flags of a command that changes nothing in one running group. Only such
+// a command may infer its group: a change at a mistyped address would hit any group there.
+type observedGroup struct {
+	connection `embed:""`
+	Group      string `placeholder:"G" help:"Name of the group. Default: the only one."`
+}
+
+// An observedSelection has the flags of a command that changes nothing in one group, or in all.
+type observedSelection struct {
+	Group string `xor:"groups" placeholder:"G" help:"Name of the group. Default: the only one."`
+	All   bool   `xor:"groups" help:"All open groups, instead of --group."`
+}
+
+// use calls a function with a client of the group.
+func (c observedGroup) use(do func(*groupClient) error) error {
+	return c.connect(func(p *processes) (err error) {
+		if c.Group == "" {
+			if c.Group, err = p.onlyGroup(); err != nil {
+				return err
+			}
+		}
+		client, release := p.client(c.Group, p.At)
+		defer release()
+		return do(client)
+	})
+}
+
+// onlyGroup returns the name of the only group in the processes of --at that answer.
+func (p *processes) onlyGroup() (string, error) {
+	found, err := p.groupsAt(p.At)
+	if err != nil {
+		return "", err
+	}
+	names, at := slices.Sorted(maps.Keys(found)), strings.Join(p.At, ", ")
+	switch len(names) {
+	case 0:
+		return "", fmt.Errorf("no group runs at %s", at)
+	case 1:
+		return names[0], nil
+	}
+	return "", fmt.Errorf("%w: the processes at %s have %d groups: %s", errMissingGroup, at,
+		len(names), firstNames(names))
+}
+
+// awaitOnlyGroup is onlyGroup for processes that may still start. It waits for --timeout.
+func (p *processes) awaitOnlyGroup(out *printer) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
+	defer cancel()
+	noteReason := out.waitNotes()
+	for {
+		name, err := newProcesses(p.connection, p.system).onlyGroup() // asks all processes again
+		if err == nil || errors.Is(err, errMissingGroup) || async.Sleep(ctx, waitPause) != nil {
+			return name, err
+		}
+		noteReason(err)
+	}
+}
