@@ -29,6 +29,15 @@ func TestSystemdAcceptsTheUnits(t *testing.T) {
 	}
 }
 
+// With Restart=on-failure, systemd takes these signals for a clean exit. Restart=always would also
+// restart a program whose group was deleted, which would then found an empty one.
+func TestTheUnitRestartsAMemberAfterASignalThatItDoesNotHandle(t *testing.T) {
+	const want = "\nRestart=on-failure\nRestartForceExitStatus=SIGHUP SIGPIPE\n"
+	if unit := blocks(t, "membership.md", "test")["unit"]; !strings.Contains(unit, want) {
+		t.Errorf("got\n%swant%s", unit, want)
+	}
+}
+
 // verify returns the complaints of systemd about some units, on a host that has their programs.
 // The exit code would not do, because it is 0 for a setting that systemd ignores.
 func verify(t *testing.T, units map[string]string) string {
