@@ -21,12 +21,16 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      # A run that hangs would prevent all later ones.
-      activeDeadlineSeconds: 3600
+      # A repetition after a failed upload would displace an older backup. kv-upload repeats it.
+      backoffLimit: 0
+      # This deadline deletes the pod and its log, so it is only for a pod that never starts.
+      activeDeadlineSeconds: 4200
       template:
         spec:
-          # Only the failed container is repeated, so a failed upload displaces no backup.
-          restartPolicy: OnFailure
+          # A run that hangs would prevent all later ones.
+          activeDeadlineSeconds: 3600
+          # With OnFailure, Kubernetes would delete the pod of a failed Job, and its log.
+          restartPolicy: Never
           automountServiceAccountToken: false
           enableServiceLinks: false
           securityContext:
@@ -75,5 +79,54 @@ spec:
               persistentVolumeClaim: {claimName: kv-backups}
             - name: certs
               secret: {secretName: kv-certs}
+            - name: rclone
+              secret: {secretName: kv-rclone}
+---
+# A failed backup, as on a full volume, ends its pod before the upload. This CronJob still uploads
+# the earlier backups, and it repeats an upload that has failed.
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: kv-upload
+spec:
+  schedule: "30 4 * * *"
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 0
+      activeDeadlineSeconds: 4200
+      template:
+        spec:
+          activeDeadlineSeconds: 3600
+          restartPolicy: Never
+          automountServiceAccountToken: false
+          enableServiceLinks: false
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 65532
+            runAsGroup: 65532
+            fsGroup: 65532
+            seccompProfile:
+              type: RuntimeDefault
+          containers:
+            - name: upload
+              image: rclone/rclone:1
+              command: [rclone, copy, /backups/kv, "offsite:kv", --exclude, "*.incomplete-*/**"]
+              env:
+                - {name: RCLONE_CONFIG, value: /etc/rclone/rclone.conf}
+              volumeMounts:
+                - {name: backups, mountPath: /backups}
+                - {name: rclone, mountPath: /etc/rclone}
+              resources:
+                requests: {cpu: 100m, memory: 128Mi}
+                limits: {memory: 512Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
+                capabilities: {drop: [ALL]}
+          volumes:
+            - name: backups
+              persistentVolumeClaim: {claimName: kv-backups}
             - name: rclone
               secret: {secretName: kv-rclone}

@@ -2,6 +2,7 @@ package kubetest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -10,10 +11,17 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 )
+
+// An image has programs, which a container finds in its root.
+type image struct {
+	programs, env []string
+	entrypoint    string
+}
 
 // A container is the surroundings in which the commands of one container of a pod run.
 type container struct {
@@ -22,71 +30,79 @@ type container struct {
 	env                []string
 }
 
-// newContainer prepares a container of a pod. volumes has the directories of the pod's volumes.
-func (c *cluster) newContainer(p *pod, spec corev1.Container, volumes map[string]string) container {
-	c.containers++
-	user := p.spec.SecurityContext
-	box := container{
-		root:   fmt.Sprint(c.dir, "/containers/", c.containers),
-		cgroup: c.limitMemory(c.t, c.containers, spec.Resources.Limits.Memory().Value()),
-		user:   fmt.Sprint(*user.RunAsUser, ":", *user.RunAsGroup),
-		link:   p.link,
+// newImages returns the images that a node can pull, by name.
+func newImages(t *testing.T, s sandbox) map[string]image {
+	dockerfile := read(t, example+"/Dockerfile")
+	instruction := func(pattern string) string {
+		found := regexp.MustCompile("(?m)^" + pattern + "$").FindStringSubmatch(dockerfile)
+		if found == nil {
+			t.Fatalf("the Dockerfile has no line %s", pattern)
+		}
+		return found[1]
 	}
-	c.mount("root", box.root, "tmpfs", 0)
-	c.mount("proc", box.root+"/proc", "proc", 0)
-	c.mount(box.cgroup, box.root+box.cgroup, "", syscall.MS_BIND)
-	c.mountFile(os.DevNull, box.root+os.DevNull)
-	write(c.t, box.root+"/etc/resolv.conf", resolverSettings)
-	box.env = append(c.unpackImage(spec.Image, box.root), c.environment(p.name, spec)...)
-	for _, m := range spec.VolumeMounts {
-		c.mount(volumes[m.Name], box.root+m.MountPath, "", syscall.MS_BIND)
+	rclone, err := exec.LookPath("rclone")
+	must(t, err)
+	return map[string]image{
+		"kv:1": {
+			programs:   []string{s.dir + "/bin/kv", s.dir + "/bin/raftctl"},
+			env:        []string{instruction(`ENV (.*)`)},
+			entrypoint: instruction(`ENTRYPOINT \["(.*)"\]`),
+		},
+		"rclone/rclone:1": {programs: []string{rclone}, env: []string{"PATH=/"}},
 	}
-	must(c.t, syscall.Mount("", box.root, "", syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
-	return box
 }
 
-// unpackImage puts the programs of an image into a root, and returns the image's variables.
-func (c *cluster) unpackImage(image, root string) (env []string) {
+// newContainer prepares a container of a pod.
+func (n *node) newContainer(p *pod, spec corev1.Container, from image) (container, error) {
+	id, user := n.lastID.Add(1), p.Spec.SecurityContext
+	cgroup, err := n.limitMemory(id, spec.Resources.Limits.Memory().Value())
+	if err != nil {
+		return container{}, err
+	}
+	box := container{
+		root: fmt.Sprint(n.dir, "/containers/", id), cgroup: cgroup, link: p.link,
+		user: fmt.Sprint(*user.RunAsUser, ":", *user.RunAsGroup),
+		env:  slices.Concat([]string{"GODEBUG=netdns=go"}, from.env, environment(p.Pod, spec)),
+	}
+	errs := []error{
+		mount("root", box.root, "tmpfs", 0),
+		mount("proc", box.root+"/proc", "proc", 0),
+		mount(cgroup, box.root+cgroup, "", syscall.MS_BIND),
+		mountFile(os.DevNull, box.root+os.DevNull),
+		writeFile(box.root+"/etc/resolv.conf", resolverSettings),
+	}
 	// Unlike the real images, these programs use the C library: static ones would double the
-	// time for compiling. They still resolve names as static ones do.
+	// time for compiling. With GODEBUG, they still resolve names as static ones do.
 	for _, dir := range []string{"/lib", "/lib64"} {
 		if _, err := os.Stat(dir); err == nil {
-			c.mount(dir, root+dir, "", syscall.MS_BIND)
+			errs = append(errs, mount(dir, box.root+dir, "", syscall.MS_BIND))
 		}
 	}
-	var programs []string
-	switch env = []string{"GODEBUG=netdns=go"}; image {
-	case "kv:1":
-		programs = []string{c.dir + "/bin/kv", c.dir + "/bin/raftctl"}
-		env = append(env, c.instruction(`ENV (.*)`))
-	case "rclone/rclone:1":
-		rclone, err := exec.LookPath("rclone")
-		must(c.t, err)
-		programs, env = []string{rclone}, append(env, "PATH=/")
-	default:
-		c.t.Fatalf("unknown image %q", image)
+	for _, program := range from.programs {
+		errs = append(errs, mountFile(program, filepath.Join(box.root, filepath.Base(program))))
 	}
-	for _, program := range programs {
-		c.mountFile(program, filepath.Join(root, filepath.Base(program)))
+	for _, m := range spec.VolumeMounts {
+		errs = append(errs, mount(p.volumes[m.Name], box.root+m.MountPath, "", syscall.MS_BIND))
 	}
-	return env
+	errs = append(errs, mount("", box.root, "", syscall.MS_REMOUNT|syscall.MS_RDONLY))
+	return box, errors.Join(errs...)
 }
 
-// instruction returns the group of a pattern that matches a line of the Dockerfile.
-func (c *cluster) instruction(pattern string) string {
-	dockerfile := read(c.t, example+"/Dockerfile")
-	found := regexp.MustCompile("(?m)^" + pattern + "$").FindStringSubmatch(dockerfile)
-	if found == nil {
-		c.t.Fatalf("the Dockerfile has no line %s", pattern)
-	}
-	return found[1]
+// command returns a command that runs in the container. Each step replaces the one before it, so
+// that signals reach the program.
+func (box container) command(ctx context.Context, args ...string) *exec.Cmd {
+	chroot, _ := exec.LookPath("chroot") // enter has found it
+	return exec.CommandContext(ctx, "sh", slices.Concat(
+		[]string{"-c", `echo 0 >"$0/cgroup.procs" && exec "$@"`, box.cgroup},
+		[]string{"nsenter", "--net=/run/netns/" + box.link.name, "env", "-i"}, box.env,
+		[]string{chroot, "--userspec=" + box.user, box.root}, args)...)
 }
 
-// environment returns the variables of a container, as Kubernetes resolves them.
-func (c *cluster) environment(pod string, spec corev1.Container) (env []string) {
+// environment returns the variables of a container, as the kubelet resolves them.
+func environment(object *corev1.Pod, spec corev1.Container) (env []string) {
 	fields := map[string]string{
-		"metadata.name": pod,
-		"metadata.labels['" + appsv1.PodIndexLabel + "']": strings.TrimPrefix(pod, c.set.Name+"-"),
+		"metadata.name": object.Name,
+		"metadata.labels['" + appsv1.PodIndexLabel + "']": object.Labels[appsv1.PodIndexLabel],
 	}
 	var references []string
 	for _, v := range spec.Env {
@@ -99,26 +115,19 @@ func (c *cluster) environment(pod string, spec corev1.Container) (env []string) 
 	return env
 }
 
-func (c *cluster) mount(source, dir, kind string, flags uintptr) {
-	c.t.Helper()
-	must(c.t, os.MkdirAll(dir, 0o755))
-	if err := syscall.Mount(source, dir, kind, flags, ""); err != nil {
-		c.t.Fatalf("mounting %q at %s: %v", source, dir, err)
+func mount(source, dir, kind string, flags uintptr) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
 	}
+	if err := syscall.Mount(source, dir, kind, flags, ""); err != nil {
+		return fmt.Errorf("mounting %q at %s: %w", source, dir, err)
+	}
+	return nil
 }
 
-func (c *cluster) mountFile(source, file string) {
-	c.t.Helper()
-	write(c.t, file, "")
-	must(c.t, syscall.Mount(source, file, "", syscall.MS_BIND, ""))
-}
-
-// command returns a command that runs in the container. Each step replaces the one before it, so
-// that signals reach the program.
-func (box container) command(ctx context.Context, args ...string) *exec.Cmd {
-	chroot, _ := exec.LookPath("chroot") // enter has found it
-	return exec.CommandContext(ctx, "sh", slices.Concat(
-		[]string{"-c", `echo 0 >"$0/cgroup.procs" && exec "$@"`, box.cgroup},
-		[]string{"nsenter", "--net=/run/netns/" + box.link.name, "env", "-i"}, box.env,
-		[]string{chroot, "--userspec=" + box.user, box.root}, args)...)
+func mountFile(source, file string) error {
+	if err := writeFile(file, ""); err != nil {
+		return err
+	}
+	return syscall.Mount(source, file, "", syscall.MS_BIND, "")
 }

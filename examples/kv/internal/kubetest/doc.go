@@ -1,14 +1,24 @@
 // Package kubetest checks the files that the example ships for Kubernetes and systemd, and runs the
 // scripts of docs/operating/kubernetes.md as they are written.
 //
-// The scripts call a stand-in for kubectl, which runs the manifests' containers as processes. Each
-// pod has a network namespace with a new IP address, and finds the others through a name server.
-// Each container has its user, a read-only root without a shell, and a control group with its
-// memory limit. Each claim is an ext4 file system of its size.
+// An imitation of Kubernetes hides what its author does not know. So the scripts call the real
+// kubectl, against a real API server with its scheduler and its controllers. Only the node is a
+// stand-in, because a kubelet would need a container runtime and images:
 //
-// The stand-in has no scheduler and no clock for CronJobs, and it restarts no container: one that
-// ends by itself fails the test. It needs root, iproute2, e2fsprogs and rclone.
+//	script ──> kubectl ──> API server <── scheduler, controller manager
+//	                         ^     │ exec, logs
+//	          pods, statuses │     v
+//	                         kubelet ──> node ──> pod ──> container
 //
-//	go test ./internal/kubetest                    a small state, and the disasters, as .ci/run does
-//	go test ./internal/kubetest -every -timeout 0  a large state, a full log, and all scripts
+// The node runs the manifests' containers as processes. Each pod has a network namespace with a new
+// IP address, and finds the others through a name server. Each container has its user, a read-only
+// root without a shell, and a control group with its memory limit. Each claim is an ext4 file
+// system of its size. The node runs only the readiness probe, and ignores the deadline of a pod.
+// It needs root, iproute2, e2fsprogs and rclone.
+//
+// Without -every, no test needs Kubernetes: one starts the manifests' pods directly on the node.
+//
+//	go test ./internal/kubetest                               as .ci/run does
+//	go test ./internal/kubetest -every -timeout 0             all scripts, with a large state
+//	go test ./internal/kubetest -every -run ThePage/deploy    some parts, with a small state
 package kubetest

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,6 +49,62 @@ func TestAMistakeInAManifestIsFound(t *testing.T) {
 	}
 }
 
+// Kubernetes deletes the pod of a Job that fails by restarts, or by the Job's own deadline.
+func TestAFailedRunOfACronJobKeepsItsPod(t *testing.T) {
+	for _, cronJob := range objectsIn[*batchv1.CronJob](t, "backup.yaml") {
+		job := cronJob.Spec.JobTemplate.Spec
+		pod := job.Template.Spec
+		if pod.RestartPolicy != corev1.RestartPolicyNever {
+			t.Errorf("%s: got the restart policy %s, want Never", cronJob.Name, pod.RestartPolicy)
+		}
+		if own := pod.ActiveDeadlineSeconds; own == nil || *own >= *job.ActiveDeadlineSeconds {
+			t.Errorf("%s: want a deadline for the pod before the Job's deadline", cronJob.Name)
+		}
+	}
+}
+
+// The stand-in's name server assumes these settings, without which founders would never meet.
+func TestPodsHaveNamesBeforeTheyAreReady(t *testing.T) {
+	set := objectsIn[*appsv1.StatefulSet](t, "kubernetes.yaml")[0]
+	publishesNames := func(s *corev1.Service) bool {
+		return s.Name == set.Spec.ServiceName && s.Spec.ClusterIP == corev1.ClusterIPNone &&
+			s.Spec.PublishNotReadyAddresses
+	}
+	if !slices.ContainsFunc(objectsIn[*corev1.Service](t, "kubernetes.yaml"), publishesNames) {
+		t.Errorf("want a headless service %s that publishes all addresses", set.Spec.ServiceName)
+	}
+}
+
+func TestSecretsStayOutOfGitAndOfTheImage(t *testing.T) {
+	for file, patterns := range map[string][]string{
+		".gitignore":    {"/certs/", "*.key", "rclone.conf"},
+		".dockerignore": {"certs", "**/*.key", "**/rclone.conf"},
+	} {
+		lines := strings.Fields(read(t, filepath.Join(example, "../..", file)))
+		for _, pattern := range patterns {
+			if !slices.Contains(lines, pattern) {
+				t.Errorf("%s lacks the line %s", file, pattern)
+			}
+		}
+	}
+}
+
+// objectsIn returns the objects of one kind in a manifest of the example. It has at least one.
+func objectsIn[T metav1.Object](t *testing.T, file string) (found []T) {
+	t.Helper()
+	objects, err := decode(read(t, filepath.Join(example, file)))
+	must(t, err)
+	for _, object := range objects {
+		if wanted, ok := object.(T); ok {
+			found = append(found, wanted)
+		}
+	}
+	if len(found) == 0 {
+		t.Fatalf("%s has no %T", file, found)
+	}
+	return found
+}
+
 // decode returns the objects of a manifest. It uses the strict decoder of the API server.
 func decode(manifest string) (objects []metav1.Object, err error) {
 	for text := range strings.SplitSeq(manifest, "\n---\n") {
@@ -58,7 +115,6 @@ func decode(manifest string) (objects []metav1.Object, err error) {
 		}
 		object := map[string]metav1.Object{
 			"v1 PersistentVolumeClaim":      new(corev1.PersistentVolumeClaim),
-			"v1 Secret":                     new(corev1.Secret),
 			"v1 Service":                    new(corev1.Service),
 			"apps/v1 StatefulSet":           new(appsv1.StatefulSet),
 			"batch/v1 CronJob":              new(batchv1.CronJob),
@@ -94,11 +150,17 @@ func read(t *testing.T, file string) string {
 	return string(text)
 }
 
-// write creates a file and its directories, which all users may read and execute.
 func write(t *testing.T, file, text string) {
 	t.Helper()
-	must(t, os.MkdirAll(filepath.Dir(file), 0o755))
-	must(t, os.WriteFile(file, []byte(text), 0o755))
+	must(t, writeFile(file, text))
+}
+
+// writeFile creates a file and its directories, which all users may read and execute.
+func writeFile(file, text string) error {
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(file, []byte(text), 0o755)
 }
 
 func must(t *testing.T, err error) {

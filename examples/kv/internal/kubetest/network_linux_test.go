@@ -22,12 +22,10 @@ const (
 
 // A network has a bridge to which the pods are connected, and their name server.
 type network struct {
-	t     *testing.T
-	links byte
-
 	mu sync.Mutex
 	// Guarded by mu.
 
+	links    byte
 	records  map[string]netip.Addr
 	isSilent bool
 }
@@ -46,25 +44,26 @@ func newNetwork(t *testing.T) *network {
 	socket, err := net.ListenPacket("udp", gateway+":53")
 	must(t, err)
 	t.Cleanup(func() { _ = socket.Close() })
-	n := &network{t: t, records: map[string]netip.Addr{}}
+	n := &network{records: map[string]netip.Addr{}}
 	go n.serveNames(socket)
 	return n
 }
 
 // connect returns a link with an IP address that no pod has had.
-func (n *network) connect() link {
+func (n *network) connect() (link, error) {
+	n.mu.Lock()
 	n.links++
 	l := link{fmt.Sprint("pod", n.links), netip.AddrFrom4([4]byte{10, 0, 0, 1 + n.links})}
-	run(n.t, "sh", "-ec", `ip netns add $0
+	n.mu.Unlock()
+	return l, execute("sh", "-ec", `ip netns add $0
 		ip link add $0 up master pods type veth peer name eth0 netns $0
 		ip -n $0 address add $1/24 dev eth0
 		ip -n $0 link set eth0 up
 		ip -n $0 link set lo up`, l.name, l.ip.String())
-	return l
 }
 
-// disconnect drops all further packets of a link.
-func (n *network) disconnect(l link) { run(n.t, "ip", "link", "set", l.name, "nomaster") }
+// disconnect drops all further packets.
+func (l link) disconnect() error { return execute("ip", "link", "set", l.name, "nomaster") }
 
 // setRecord gives a host, such as kv-1.kv, an address. The zero address deletes the record.
 func (n *network) setRecord(host string, ip netip.Addr) {

@@ -2,157 +2,163 @@ package kubetest
 
 import (
 	"context"
-	"fmt"
-	"io"
-	"net"
-	"net/http"
+	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
 
-// patience ends a step that never would. The timeouts on the page are for large states.
-const patience = 3 * time.Minute
-
-// client uses no proxy.
-var client = &http.Client{Transport: new(http.Transport), Timeout: 30 * time.Second}
-
-// An operator runs the scripts of the page in a cluster, and uses the store.
+// An operator runs the scripts of the page in a cluster, in a copy of the example.
 type operator struct {
-	*cluster
-	scripts map[string]string
-	unused  map[string]bool // the names of the scripts that have not run
-	calls   chan net.Conn   // of kubectl
-	values  map[string]string
+	*user
+	kubeconfig string
+	scripts    map[string]string
+	unused     map[string]bool // the names of the scripts that have not succeeded
 }
 
-func newOperator(c *cluster) *operator {
+func newOperator(t *testing.T, s sandbox) *operator {
 	o := &operator{
-		cluster: c, scripts: blocks(c.t, "kubernetes.md", "kubernetes"),
-		unused: map[string]bool{}, calls: make(chan net.Conn), values: map[string]string{},
+		user: newUser(t, s), scripts: blocks(t, "kubernetes.md", "kubernetes"),
+		unused: map[string]bool{},
 	}
+	o.kubeconfig = startControlPlane(t, s)
+	startKubelet(t, o.node)
 	for name := range o.scripts {
 		o.unused[name] = true
 	}
-	examples, err := filepath.Abs(example + "/..")
-	must(o.t, err)
-	must(o.t, os.Mkdir(o.workDir(), 0o700))
-	must(o.t, os.Symlink(examples, o.workDir()+"/examples"))
-	listener, err := net.Listen("tcp", apiAddress)
-	must(o.t, err)
-	o.t.Cleanup(func() { _ = listener.Close() })
-	go func() {
-		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-			o.calls <- conn
-		}
-	}()
-	o.serveOffsite()
+	must(t, os.CopyFS(o.path("examples/kv"), os.DirFS(example)))
+	write(t, o.path("rclone.conf"), rcloneConfig)
+	// A run at the scheduled time would disturb a test that happens to run then.
+	o.edit("backup.yaml", "  timeZone:", "  suspend: true\n  timeZone:")
 	return o
 }
 
-// serveOffsite starts the server behind rclone's remote "offsite". It ends with the sandbox.
-func (o *operator) serveOffsite() {
-	const address = gateway + ":8000"
-	must(o.t, os.Mkdir(o.dir+"/offsite", 0o700))
-	config := o.workDir() + "/rclone.conf"
-	write(o.t, config, "[offsite]\ntype = webdav\nurl = http://"+address+"\n")
-	must(o.t, exec.Command("rclone", "--config", config, "serve", "webdav", "--addr", address,
-		o.dir+"/offsite").Start())
-	eventually(o.t, "the remote listens", func() bool {
-		conn, err := net.Dial("tcp", address)
-		return err == nil && conn.Close() == nil
-	})
+// path returns the path of a file in the directory in which the scripts run.
+func (o *operator) path(file string) string { return o.dir + "/operator/" + file }
+
+// edit replaces a text in a file of the example, until undo is called.
+func (o *operator) edit(file, old, replacement string) (undo func()) {
+	o.t.Helper()
+	file = o.path("examples/kv/" + file)
+	before := read(o.t, file)
+	if !strings.Contains(before, old) {
+		o.t.Fatalf("%s lacks %q", file, old)
+	}
+	write(o.t, file, strings.ReplaceAll(before, old, replacement))
+	return func() { write(o.t, file, before) }
 }
 
 // run runs a script of the page with some variables, and ends the test if it fails.
 func (o *operator) run(name string, variables ...string) string {
 	o.t.Helper()
-	out, err := o.try(name, variables...)
+	out, err := o.begin(name, variables).wait()
 	if err != nil {
 		o.t.Fatalf("the script %q has failed: %v", name, err)
+	}
+	delete(o.unused, name)
+	return out
+}
+
+// expectFailure runs a script that has to end by itself with a cause, and returns its output.
+func (o *operator) expectFailure(name, cause string, variables ...string) string {
+	o.t.Helper()
+	s := o.begin(name, variables)
+	out, _ := s.wait()
+	if s.ProcessState.ExitCode() <= 0 || !strings.Contains(out, cause) {
+		o.t.Fatalf("the script %q: got %v, want a failure with %q", name, s.ProcessState, cause)
 	}
 	return out
 }
 
-func (o *operator) try(name string, variables ...string) (string, error) {
+// interrupt runs a script, and sends a signal to all its processes when a condition holds.
+func (o *operator) interrupt(
+	name string, signal syscall.Signal, isDue func() bool, variables ...string,
+) {
+	o.t.Helper()
+	s := o.begin(name, variables)
+	defer func() {
+		_ = syscall.Kill(-s.Process.Pid, signal) // the next check reports an early end
+		if _, err := s.wait(); err == nil {
+			o.t.Errorf("the script %q has succeeded despite %v", name, signal)
+		}
+	}()
+	eventually(o.t, "the script "+name+" is to be interrupted", isDue)
+}
+
+// kubectl runs a command that is not on the page, and returns its output.
+func (o *operator) kubectl(args string) string {
+	o.t.Helper()
+	out, err := o.bash(o.t.Context(), "kubectl "+args).CombinedOutput()
+	if err != nil {
+		o.t.Fatalf("kubectl %s: %v\n%s", args, err, out)
+	}
+	return string(out)
+}
+
+// expectNoJob checks that no Job of a script, and no pod of one, is left.
+func (o *operator) expectNoJob() {
+	o.t.Helper()
+	const own = "'job-name in (kv-rescue, kv-offload, kv-backup-first)'"
+	if left := o.kubectl("get job,pod -o name -l " + own); left != "" {
+		o.t.Errorf("got\n%swant no Job and no pod of one", left)
+	}
+}
+
+// expectUntouched checks that no pod has been stopped.
+func (o *operator) expectUntouched(pods ...*pod) {
+	o.t.Helper()
+	for _, p := range pods {
+		if p.stopping.Err() != nil {
+			o.t.Fatalf("%s has been stopped", p.Name)
+		}
+	}
+}
+
+// expectAllUsed checks that each script of the page has succeeded once.
+func (o *operator) expectAllUsed() {
+	if len(o.unused) > 0 {
+		o.t.Errorf("no test runs the scripts %v", slices.Sorted(maps.Keys(o.unused)))
+	}
+}
+
+// bash returns a command whose kubectl knows only the cluster in the sandbox.
+func (o *operator) bash(ctx context.Context, text string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "bash", "-c", text)
+	cmd.Dir, cmd.SysProcAttr = o.path(""), &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.Env = []string{
+		"PATH=" + o.dir + "/bin:" + os.Getenv("PATH"), "HOME=" + o.path(""),
+		"KUBECONFIG=" + o.kubeconfig,
+	}
+	return cmd
+}
+
+// A script is a running script of the page.
+type script struct {
+	*exec.Cmd
+	// wait waits for all its processes, and logs and returns their output.
+	wait func() (string, error)
+}
+
+func (o *operator) begin(name string, variables []string) script {
 	o.t.Helper()
 	if o.scripts[name] == "" {
 		o.t.Fatalf("the page has no script %q", name)
 	}
-	delete(o.unused, name)
 	ctx, cancel := context.WithTimeout(o.t.Context(), patience)
-	defer cancel()
+	o.t.Cleanup(cancel)
 	var out strings.Builder
-	cmd := exec.CommandContext(ctx, "bash", "-c", o.scripts[name])
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = o.workDir(), &out, &out, time.Second
-	cmd.Env = append(variables, "PATH="+o.dir+"/bin:"+os.Getenv("PATH"), "HOME="+o.workDir())
-	began, ended := time.Now(), make(chan error, 1)
-	go func() { ended <- cmd.Run() }()
-	for {
-		select {
-		case conn := <-o.calls:
-			o.serve(ctx, conn)
-		case err := <-ended:
-			o.t.Logf("the script %q, in %.1f s:\n%s", name, time.Since(began).Seconds(), &out)
-			return out.String(), err
-		}
-	}
-}
-
-// request sends a request to a pod once. The status is 0 if there is no response.
-func (o *operator) request(p *pod, method, key, value string) (status int, body string) {
-	r, err := http.NewRequest(method, p.url("http")+"/kv/"+key, strings.NewReader(value))
-	must(o.t, err)
-	response, err := client.Do(r)
-	if err != nil {
-		return 0, err.Error()
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	must(o.t, err)
-	return response.StatusCode, string(text)
-}
-
-// put writes a value, which has to succeed at once.
-func (o *operator) put(p *pod, key, value string) {
-	o.t.Helper()
-	if status, body := o.request(p, "PUT", key, value); status/100 != 2 {
-		o.t.Fatalf("writing %s at %s: got %d, %s", key, p.name, status, body)
-	}
-	o.values[key] = value
-}
-
-// expectValues checks that each pod has all values that the store has acknowledged.
-func (o *operator) expectValues() {
-	o.t.Helper()
-	o.awaitReady(o.wanted())
-	for _, p := range o.pods {
-		for key, want := range o.values {
-			if status, got := o.request(p, "GET", key, ""); got != want {
-				o.t.Fatalf("%s at %s: got %d, %.80q, want %.80q", key, p.name, status, got, want)
-			}
-		}
-	}
-}
-
-// raftctl runs raftctl in a pod, and returns its output.
-func (o *operator) raftctl(p *pod, args string) string {
-	o.t.Helper()
-	out, err := o.kubectl(o.t.Context(), fmt.Sprint("exec ", p.name, " -- raftctl ", args), "")
-	if err != nil {
-		o.t.Fatalf("raftctl %s: %v\n%s", args, err, out)
-	}
-	return out
-}
-
-func eventually(t *testing.T, what string, isTrue func() bool) {
-	t.Helper()
-	for began := time.Now(); !isTrue(); time.Sleep(100 * time.Millisecond) {
-		if time.Since(began) > patience {
-			t.Fatalf("waited %v in vain until %s", patience, what)
-		}
-	}
+	cmd, began := o.bash(ctx, o.scripts[name]), time.Now()
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(cmd.Env, variables...), &out, &out
+	must(o.t, cmd.Start())
+	return script{cmd, func() (string, error) {
+		err := cmd.Wait()
+		o.t.Logf("the script %q %q, in %.1f s:\n%s", name, variables, time.Since(began).Seconds(),
+			&out)
+		return out.String(), err
+	}}
 }

@@ -1,6 +1,7 @@
 package kubetest
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -10,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 )
+
+var every = flag.Bool("every", false, "also run the tests that need Kubernetes or Prometheus")
 
 // These variables have the fields of the sandbox in which a process runs.
 const dirVariable, cgroupVariable = "KUBETEST_DIR", "KUBETEST_CGROUP"
@@ -42,10 +45,10 @@ func enter(t *testing.T) (s sandbox, isInside bool) {
 		".", "example.com/raftactor/cmd/raftctl")
 	binary, err := os.Executable()
 	must(t, err)
-	must(t, os.Symlink(binary, s.dir+"/bin/kubectl"))
 
-	cmd := inNamespaces(binary, "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=30m",
-		fmt.Sprint("-every=", *every))
+	_, subtests, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
+	cmd := inNamespaces(binary, "-test.run=^"+t.Name()+"$/("+subtests+")", "-test.v",
+		"-test.timeout=1h", fmt.Sprint("-every=", *every))
 	cmd.Env = append(os.Environ(), dirVariable+"="+s.dir, cgroupVariable+"="+s.cgroup)
 	_, err = cmd.StdinPipe() // its end shows the sandbox that the test was killed
 	must(t, err)
@@ -67,16 +70,26 @@ func inNamespaces(name string, args ...string) *exec.Cmd {
 func needNamespaces(t *testing.T, dir string) {
 	const try = `mount --make-rprivate / && mkfs.ext4 -q "$0/try" 8M && mount -o loop "$0/try" "$0"`
 	if out, err := inNamespaces("sh", "-c", try, dir).CombinedOutput(); err != nil {
-		t.Skipf("pods need the right to create namespaces and to mount an ext4 file: %v\n%s",
-			err, out)
+		skipUnlessEvery(t, "pods need the right to create namespaces and to mount an ext4 "+
+			"file: %v\n%s", err, out)
 	}
 }
 
-// needPrograms skips the test if a program is missing, unless CI is set.
+// skipUnlessEvery fails a test that -every has asked for, because a skipped test would pass.
+func skipUnlessEvery(t *testing.T, format string, args ...any) {
+	if *every {
+		t.Fatalf(format, args...)
+	}
+	t.Skipf(format, args...)
+}
+
+// needPrograms skips the test if a program is missing, unless CI or -every is set.
 func needPrograms(t *testing.T, names ...string) {
 	for _, name := range names {
-		if _, err := exec.LookPath(name); err != nil && os.Getenv("CI") == "" {
+		if _, err := exec.LookPath(name); err != nil && os.Getenv("CI") == "" && !*every {
 			t.Skip(err)
+		} else if err != nil {
+			t.Fatalf("%v: CONTRIBUTING.md names the programs that tests need", err)
 		}
 	}
 }
@@ -105,26 +118,33 @@ func newCgroup(t *testing.T) string {
 		err = os.WriteFile(dir+"/cgroup.subtree_control", []byte("+memory"), 0)
 	}
 	if err != nil {
-		t.Skipf("containers need the right to create control groups with memory limits: %v", err)
+		skipUnlessEvery(t, "containers need the right to create control groups with memory "+
+			"limits: %v", err)
 	}
 	return dir
 }
 
 // limitMemory returns a new control group with a memory limit.
-func (s sandbox) limitMemory(t *testing.T, id int, bytes int64) string {
+func (s sandbox) limitMemory(id, bytes int64) (string, error) {
 	dir := fmt.Sprint(s.cgroup, "/container-", id)
-	must(t, os.Mkdir(dir, 0o755))
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return "", err
+	}
 	file := dir + "/memory.max"
 	if _, err := os.Stat(file); err != nil {
 		file = dir + "/memory.limit_in_bytes" // of version 1
 	}
-	write(t, file, fmt.Sprint(bytes))
-	return dir
+	return dir, writeFile(file, fmt.Sprint(bytes))
 }
 
 func run(t *testing.T, name string, args ...string) {
 	t.Helper()
+	must(t, execute(name, args...))
+}
+
+func execute(name string, args ...string) error {
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%s %q: %v\n%s", name, args, err, out)
+		return fmt.Errorf("%s %q: %w\n%s", name, args, err, out)
 	}
+	return nil
 }
