@@ -89,7 +89,7 @@ func TestBusyGrainsNeitherDelayAHandoverNorRepeatATurn(t *testing.T) {
 }
 
 // A timer's message looks like the reply of a child, which the work of a call may need.
-func TestWhileCallsGoOnAHandoverHoldsEventsButNoMessageToAPID(t *testing.T) {
+func TestAHandoverHoldsEventsAndTheTimersOfGrainsWithoutACall(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	t.Parallel()
 	simulateWorkshop(t, func(w *workshop, leader *machine) {
@@ -104,11 +104,21 @@ func TestWhileCallsGoOnAHandoverHoldsEventsButNoMessageToAPID(t *testing.T) {
 		}
 		countMails()
 		await := w.startHandover(leader, 4*time.Second)
+		sent := func() int {
+			time.Sleep(500 * time.Millisecond)
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			return len(w.mails)
+		}
+		if first, second := sent(), sent(); second != first {
+			w.Errorf("without a call, the workers had sent %d mails, and then %d", first, second)
+		}
 		before := countMails()
-		time.Sleep(2 * time.Second)
+		time.Sleep(time.Second)
 		for identity, after := range countMails() {
 			if (after == before[identity]) != isHeld[identity] {
-				w.Errorf("the worker %q had sent %d mails, and then %d", identity, before[identity], after)
+				w.Errorf("the worker %q had sent %d mails, and then %d", identity,
+					before[identity], after)
 			}
 		}
 		await()

@@ -13,11 +13,11 @@ import (
 // A turn that is running when its host ends runs again in the next host, and repeats its calls to
 // the outside. So before a planned handover, the host brings its turns to an end, in three steps:
 //
-//  1. It begins no turn for a letter or an event, and waits for the turns that were running and for
-//     the callbacks that were pending. Calls and the messages to PIDs go on, so a grain that hangs
-//     holds up no caller.
-//  2. It holds calls and timers, too, and waits for the turns that have begun meanwhile. Callbacks
-//     and other follow-ups (own.go) may ask for further ones for ever, so they get followUpTime.
+//  1. It begins no turn for a letter, a timer or an event, and waits for the turns that were
+//     running and for the callbacks that were pending. Calls go on, with their follow-ups (own.go),
+//     so a grain that hangs holds up no caller.
+//  2. It holds the calls, too, and waits for the turns that have begun meanwhile. Callbacks and
+//     other follow-ups may ask for further ones for ever, so they get followUpTime.
 //  3. It begins no turn at all, and waits for the commit of all turns.
 //
 // The callers repeat the held calls at the next host. A turn that has begun Config.Patience ago is
