@@ -26,8 +26,9 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // after its callbacks.
 //
 // A burst of commands waits for room, up to Options.InFlightBytesMax. Those that cannot finish in
-// time are not sent, and fail with [raft.ErrOverloaded], unless they have no callback. With the
-// default timeout, a command that leaves such a backlog may take half a second longer.
+// time are not sent, and fail with [raft.ErrOverloaded]. A command without a callback is sent if it
+// finds room in time. With the default timeout, a command that leaves such a backlog may take half
+// a second longer.
 //
 // The commands have the order of [Value.Submit], and the callbacks of one actor run in the order of
 // its calls.

@@ -12,8 +12,9 @@ import (
 // logged and counted.
 //
 // A burst of commands waits for room, up to [ClientConfig].InFlightBytesMax. Those that
-// cannot finish in time are not sent, and fail with [ErrOverloaded], unless they have no callback.
-// A command that leaves such a backlog may take half a second longer.
+// cannot finish in time are not sent, and fail with [ErrOverloaded]. A command without a callback
+// is sent if it finds room in time. A command that leaves such a backlog may take half a second
+// longer.
 //
 // The commands have the order of [Client.ProposeAsync], and the callbacks of one actor run in the
 // order of its calls.

@@ -65,7 +65,9 @@ func TestACorrectProgramPassesUnderFaults(t *testing.T) {
 func TestOnlyExploreShowsAProgramTheStepsOfTheFounding(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	watching := func(hasSeen *atomic.Bool) raftactortest.Program[value] {
-		return func(ctx context.Context, system *actor.ActorSystem, o raftactor.Options) (value, error) {
+		return func(
+			ctx context.Context, system *actor.ActorSystem, o raftactor.Options,
+		) (value, error) {
 			v, err := openTotal(ctx, system, o)
 			if err != nil {
 				return nil, err

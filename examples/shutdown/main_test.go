@@ -49,7 +49,8 @@ func start(t *testing.T, dir string) (service *exec.Cmd, url string) {
 func terminate(t *testing.T, service *exec.Cmd) {
 	t.Helper()
 	err := errors.Join(service.Process.Signal(syscall.SIGTERM), service.Wait())
-	if log := service.Stderr.(*strings.Builder).String(); err != nil || strings.Contains(log, "WRN") {
+	log := service.Stderr.(*strings.Builder).String()
+	if err != nil || strings.Contains(log, "WRN") {
 		t.Errorf("got %v, want a clean end:\n%s", err, log)
 	}
 }

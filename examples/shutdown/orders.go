@@ -76,7 +76,8 @@ func (c *checkout) Receive(ctx actor.Context) {
 		}
 		ctx.Stop(ctx.Self())
 	}
-	ctx.ReenterAfter(ctx.RequestFuture(c.pricers, request, pricingTimeout), func(reply any, err error) {
+	priced := ctx.RequestFuture(c.pricers, request, pricingTimeout)
+	ctx.ReenterAfter(priced, func(reply any, err error) {
 		if err != nil {
 			finish(0, fmt.Errorf("pricing %q: %w", request.Item, err))
 			return

@@ -50,7 +50,7 @@ func (m *Member) Close(ctx context.Context) error {
 	m.End(nil)
 	m.report(dropped, nil)
 	m.Disconnect()
-	answering, cancel := m.timeToAnswer(ctx)
+	answering, cancel := withinHalf(ctx, m.closeTimeout)
 	defer cancel()
 	m.answerAccepted(answering)
 	if m.process != nil {
@@ -69,10 +69,8 @@ func (m *Member) Close(ctx context.Context) error {
 	}
 }
 
-// timeToAnswer limits a step that serves other senders to an election timeout, and to half of the
-// time of ctx.
-func (m *Member) timeToAnswer(ctx context.Context) (context.Context, context.CancelFunc) {
-	limit := m.closeTimeout
+// withinHalf limits a step that serves other senders, and leaves the caller half of its time.
+func withinHalf(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {
 		limit = min(limit, time.Until(deadline)/2)
 	}

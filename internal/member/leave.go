@@ -85,7 +85,7 @@ func (m *Member) Leave(ctx context.Context) error {
 			return err
 		}
 		m.hasLeft.Store(true)
-		answering, cancel := m.timeToAnswer(ctx)
+		answering, cancel := withinHalf(ctx, m.closeTimeout)
 		defer cancel()
 		m.answerAccepted(answering)
 	}
@@ -96,7 +96,7 @@ func (m *Member) Leave(ctx context.Context) error {
 // connections to them. If the handover fails, the leader removes itself.
 func (m *Member) handOverBeforeLeaving(ctx context.Context) {
 	if own := m.ownStatus(); own.GetRole() == raft.Status_LEADER {
-		limited, cancel := m.timeToAnswer(ctx)
+		limited, cancel := withinHalf(ctx, 2*group.StepTimeout) // a silent voter costs a second
 		defer cancel()
 		_ = m.handOver(limited, &peers{}, own, onStepDown)
 	}

@@ -98,7 +98,8 @@ func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscriptio
 	var m *mirror
 	var failure error
 	if !r.hasHistory.Load() {
-		// The mirror exists from now on, because the actor may restart before a member has answered.
+		// The mirror exists from now on, because the actor may restart before a member has
+		// answered.
 		var start stateCopy
 		if start, failure = seen.copied(r.encoding); failure == nil && start.state != nil {
 			to.groupID = after.group

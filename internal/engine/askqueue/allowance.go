@@ -11,8 +11,8 @@ import (
 // The last process of a cluster has no quorum, and closes its groups one after the other. If each
 // waited for its commands anew, the waits would add up. So when one client of an actor system has
 // waited in vain, the others with a member in the same processes count the time for which their own
-// commands have been stalled already. The wait says nothing about the groups of other processes, nor
-// to a caller that allows more time: a short wait also ends in vain at a slow command.
+// commands have been stalled already. The wait says nothing about the groups of other processes,
+// nor to a caller that allows more time: a short wait also ends in vain at a slow command.
 
 const (
 	// stallTimeout is the time without an applied command after which Await gives up. It allows for

@@ -142,10 +142,15 @@ func TestThePaceLeavesNoOutcomeUnknownAndRejectsOnlyWhatIsTooLate(t *testing.T) 
 		},
 		"lasting": {paceModel{cost: each(10 * ms), burstLength: 20, bursts: 150, pause: 100 * ms}, 1800},
 		"lasting and distant": {
-			paceModel{roundTrip: 80 * ms, cost: each(10 * ms), burstLength: 20, bursts: 150, pause: 100 * ms},
+			paceModel{
+				roundTrip: 80 * ms, cost: each(10 * ms),
+				burstLength: 20, bursts: 150, pause: 100 * ms,
+			},
 			1500,
 		},
-		"lasting and slow": {paceModel{cost: each(300 * ms), burstLength: 1, bursts: 300, pause: 100 * ms}, 110},
+		"lasting and slow": {
+			paceModel{cost: each(300 * ms), burstLength: 1, bursts: 300, pause: 100 * ms}, 110,
+		},
 		"lasting, two senders": {
 			paceModel{cost: each(10 * ms), senders: 2, burstLength: 10, bursts: 150, pause: 100 * ms}, 1700,
 		},
@@ -165,9 +170,9 @@ func TestThePaceLeavesNoOutcomeUnknownAndRejectsOnlyWhatIsTooLate(t *testing.T) 
 		}
 		for _, m := range models {
 			if m.run(); m.timedOut > 0 || m.applied < c.appliedMin {
-				t.Errorf("%s, with a grace of %v: got %d applied, %d rejected and %d unknown, want %d "+
-					"applied and none unknown", name, m.grace, m.applied, m.rejected, m.timedOut,
-					c.appliedMin)
+				t.Errorf("%s, with a grace of %v: got %d applied, %d rejected and %d unknown, "+
+					"want %d applied and none unknown",
+					name, m.grace, m.applied, m.rejected, m.timedOut, c.appliedMin)
 			}
 		}
 	}

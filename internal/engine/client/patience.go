@@ -56,8 +56,8 @@ func (o *clientRequest) timeout(isLocal bool) time.Duration {
 	case !o.first.IsWrite(), o.first.Kind == request.Snapshot:
 		limit = request.TimeoutMax
 	}
-	// The timeout of a command that no actor awaits may yet be lifted. If its member gave it up, the
-	// client would only repeat it.
+	// The timeout of a command that no actor awaits may yet be lifted. If its member gave it up,
+	// the client would only repeat it.
 	if limit != 0 && o.asker.IsGone() {
 		return limit
 	}

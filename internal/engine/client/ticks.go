@@ -17,14 +17,16 @@ func (w *clientWorker) onTick(now int64) {
 	for _, f := range w.client.inflight() {
 		var canceled []*clientRequest
 		for _, o := range f.matching(isDue) {
-			if o.isCanceled() {
+			// A result of another command may have extended the grace of this one meanwhile.
+			switch {
+			case o.isCanceled():
 				canceled = append(canceled, o)
-				continue
-			}
-			if w.isOverdue(o, now) {
+			case w.isOverdue(o, now):
 				o.lateCount = min(o.lateCount+1, 16)
+				w.stopWaiting(o)
+			case w.isLeftBehind(o, now):
+				w.stopWaiting(o)
 			}
-			w.stopWaiting(o)
 		}
 		if len(canceled) > 0 {
 			w.endCanceled(f, canceled)

@@ -36,7 +36,8 @@ func (f *inflightRequests) grantsGrace(o *clientRequest) bool {
 		o.ctx.Err() == nil
 }
 
-// isUnawaited reports whether no callback of the program will get the outcome of an ordered command.
+// isUnawaited reports whether no callback of the program will get the outcome of an ordered
+// command.
 func (o *clientRequest) isUnawaited() bool { return o.hasNoCallback || o.asker.IsGone() }
 
 // limit returns the context that ends the request, except during its grace.

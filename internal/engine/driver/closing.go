@@ -21,7 +21,8 @@ type closeRequested struct{ isBusy chan<- bool }
 
 func (closeRequested) IgnoreDeadLetterLogging() {}
 
-// The applier replies without a turn of the raft actor, so the keeper asks again after these pauses.
+// The applier replies without a turn of the raft actor, so the keeper asks again after these
+// pauses.
 const closePauseMin, closePauseMax = 200 * time.Microsecond, 2 * time.Millisecond
 
 // finishCommands is [keeper.Started.FinishCommands].

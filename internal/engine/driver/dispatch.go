@@ -169,8 +169,9 @@ func (d *dispatcher) dispatchWaiting() {
 	mayReturn := func(c *request.Request) bool {
 		return c.IsOrdered() && c.ForwardedTo == state.leader && !c.Answered.Load()
 	}
+	isLate := d.clock-w.returnedAt >= returnTicksMax
 	if state.leader != node.None && !w.awaitsFormerLeader() &&
-		(d.clock-w.returnedAt >= returnTicksMax || !slices.ContainsFunc(d.admitted.open, mayReturn)) {
+		(isLate || !slices.ContainsFunc(d.admitted.open, mayReturn)) {
 		w.requeue()
 	}
 	held := w.held

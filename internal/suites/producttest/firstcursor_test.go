@@ -28,7 +28,9 @@ func subscribeInEachWay(system *actor.ActorSystem, v *sumValue) (probes []*probe
 		func(ctx actor.Context) { v.SubscribeAfter(ctx, 0) },
 		func(ctx actor.Context) { v.AskRead(ctx, func(*int, error) { report(ctx) }) },
 		func(ctx actor.Context) { v.AskRead(ctx, func(*int, error) { v.Subscribe(ctx) }) },
-		func(ctx actor.Context) { v.AskReadLocal(ctx, 0, func(*int, uint64, error) { report(ctx) }) },
+		func(ctx actor.Context) {
+			v.AskReadLocal(ctx, 0, func(*int, uint64, error) { report(ctx) })
+		},
 	} {
 		p := newProbe(system)
 		p.do(begin)
@@ -64,7 +66,8 @@ func TestTheFirstCursorsOfANewGroupNameIt(t *testing.T) {
 				v = closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
 				probes = append(probes, subscribeInEachWay(p.System, v)...)
 			}
-			probes = append(probes, subscribeInEachWay(w.System(), connectSum(t, w, processes...))...)
+			client := connectSum(t, w, processes...)
+			probes = append(probes, subscribeInEachWay(w.System(), client)...)
 			expectGroupInCursors(t, v, probes)
 		})
 	}

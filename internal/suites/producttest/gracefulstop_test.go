@@ -19,7 +19,8 @@ func openSlowSums(t *testing.T, each time.Duration, processes ...*simtest.Proces
 	t.Helper()
 	var values []*sumValue
 	for _, p := range processes {
-		values = append(values, closing(t)(raftactor.Open(p.System, "sum", p.Options, taking(each))))
+		v := closing(t)(raftactor.Open(p.System, "sum", p.Options, taking(each)))
+		values = append(values, v)
 	}
 	add(t, values[0], 0)
 	must(t, values[0].TransferLeadership(patient(t), 1))
@@ -34,7 +35,8 @@ func taking(each time.Duration) func(*int, int) (int, error) {
 	}
 }
 
-// sendPlainOnes sends so many plain commands to a member, a pause apart. The probe gets the replies.
+// sendPlainOnes sends so many plain commands to a member, a pause apart. The probe gets the
+// replies.
 func sendPlainOnes(system *actor.ActorSystem, to *sumValue, count int, pause time.Duration) *probe {
 	p := newProbe(system)
 	go func() {
@@ -50,8 +52,12 @@ func sendPlainOnes(system *actor.ActorSystem, to *sumValue, count int, pause tim
 // A plain command has no session, so its sender cannot repeat it after an unknown outcome.
 func TestAGracefulStopOfTheLeaderFailsNoPlainCommand(t *testing.T) {
 	for name, stop := range map[string]func(context.Context, *simtest.Process, *sumValue) error{
-		"Close": func(ctx context.Context, _ *simtest.Process, v *sumValue) error { return v.Close(ctx) },
-		"Leave": func(ctx context.Context, _ *simtest.Process, v *sumValue) error { return v.Leave(ctx) },
+		"Close": func(ctx context.Context, _ *simtest.Process, v *sumValue) error {
+			return v.Close(ctx)
+		},
+		"Leave": func(ctx context.Context, _ *simtest.Process, v *sumValue) error {
+			return v.Leave(ctx)
+		},
 		"Drain": func(ctx context.Context, p *simtest.Process, v *sumValue) error {
 			return errors.Join(raftactor.Drain(ctx, p.System), v.Close(ctx))
 		},

@@ -47,7 +47,7 @@ func TestAnAbsenceThatLastsOrRecursIsAWarning(t *testing.T) {
 		record string
 		play   func(*testing.T, []*simtest.Process)
 	}{
-		"a founder stays away": {"waiting for founders", func(t *testing.T, all []*simtest.Process) {
+		"a founder is late": {"waiting for founders", func(t *testing.T, all []*simtest.Process) {
 			reopenSums(t, all[:2]...)
 			time.Sleep(35 * time.Second)
 		}},

@@ -32,12 +32,13 @@ type askRun struct {
 type askPlan struct {
 	position int // one of senderPositions
 	runs     []askRun
-	// timeout is RequestTimeout, and closeTime that of a Close after the last run. Both may be zero.
+	// timeout is RequestTimeout, and closeTime that of a Close after the last run. Both may be
+	// zero.
 	timeout, closeTime time.Duration
 }
 
-// An askOutcome has the numbers of the applied commands in their order, and the callbacks' times and
-// errors by those numbers.
+// An askOutcome has the numbers of the applied commands in their order, and the callbacks' times
+// and errors by those numbers.
 type askOutcome struct {
 	applied []int
 	took    map[int]time.Duration
@@ -110,7 +111,7 @@ func randomAskPlan(random *rand.Rand) askPlan {
 	plan := askPlan{position: []int{0, 1, 3}[random.IntN(3)]}
 	for range 2 + random.IntN(5) {
 		r := askRun{
-			each:        []time.Duration{0, ms, 5 * ms, 20 * ms, 100 * ms, 700 * ms}[random.IntN(6)],
+			each:        ms * []time.Duration{0, 1, 5, 20, 100, 700}[random.IntN(6)],
 			hasCallback: random.IntN(3) > 0,
 		}
 		work := time.Duration(random.Int64N(int64(3 * time.Second)))
@@ -158,7 +159,9 @@ func TestPacingLosesNoCommandWithoutACallback(t *testing.T) {
 		"alone, then Close":        {runs: []askRun{unawaited}, closeTime: 4 * time.Second},
 		"behind others":            {runs: []askRun{awaited, unawaited}},
 		"behind others, own limit": {runs: []askRun{awaited, unawaited}, timeout: time.Second},
-		"behind others, and Close": {runs: []askRun{awaited, unawaited}, closeTime: 4 * time.Second},
+		"behind others, and Close": {
+			runs: []askRun{awaited, unawaited}, closeTime: 4 * time.Second,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			plan.position = 1
@@ -198,7 +201,8 @@ func TestOnlyTheDefaultTimeoutOfAskGivesWay(t *testing.T) {
 		for number, took := range got.took {
 			if err := got.errs[number]; took > limit+slack || errors.Is(err, raft.ErrUnknown) ||
 				err != nil && timeout == 0 && took < askTimeout {
-				t.Fatalf("RequestTimeout %v: command %d gets %v after %v", timeout, number, err, took)
+				t.Fatalf("RequestTimeout %v: command %d gets %v after %v",
+					timeout, number, err, took)
 			}
 		}
 		if timeout == 0 && len(got.applied) < 150 { // 155 fit

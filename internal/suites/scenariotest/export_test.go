@@ -121,7 +121,7 @@ func (e *exporter) onState(ctx actor.Context, l *list, err error) {
 func (e *export) store(m *raftactor.Applied[command, receipt]) {
 	e.cursor = m.Cursor
 	if strings.HasPrefix(m.Cursor, strings.Repeat("0", 16)) {
-		e.program.scenario.report("events: %v gets the cursor %s, which names no group", e, m.Cursor)
+		e.program.scenario.report("events: %v gets the cursor %s without a group", e, m.Cursor)
 	}
 	if m.Err != nil {
 		return
