@@ -20,13 +20,12 @@ import (
 // askGrace pays for the margins of the pace: two reserves of 125 ms, and as much for the backlog.
 const askGrace = 500 * time.Millisecond
 
-// A graceState says whether a command may outlast its timeout by askGrace.
+// A graceState says whether a command may outlast its timeout by askGrace. Zero means never.
 type graceState uint8
 
 const (
-	noGrace graceState = iota
 	// gracePossible: the command has the default timeout, and its client has a pace.
-	gracePossible
+	gracePossible graceState = iota + 1
 	graceGranted
 )
 
