@@ -50,16 +50,16 @@ func ExampleSpawn_gracefulStop() {
 		log.Fatal(err)
 	}
 
-	var replies []*actor.Future
+	var results []func() (any, error)
 	for _, member := range slices.Repeat(members, 100) {
 		request := &raft.Propose{Command: []byte("increment")}
-		replies = append(replies, system.Root.RequestFuture(member, request, time.Minute))
+		results = append(results, system.Root.RequestFuture(member, request, time.Minute).Result)
 	}
 	fmt.Println(stopGracefully(ctx, system, members[0]))
 
 	applied := 0
-	for _, future := range replies {
-		reply, _ := future.Result()
+	for _, result := range results {
+		reply, _ := result()
 		if _, ok := reply.(*raft.Proposed); ok {
 			applied++
 		}
