@@ -64,6 +64,10 @@ func (n *node) newContainer(p *pod, spec corev1.Container, from image) (containe
 		user: fmt.Sprint(*user.RunAsUser, ":", *user.RunAsGroup),
 		env:  slices.Concat([]string{"GODEBUG=netdns=go"}, from.env, environment(p.Pod, spec)),
 	}
+	// A child of another goroutine would inherit an open file until its exec, and the root could
+	// then not become read-only.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
 	errs := []error{
 		mount("root", box.root, "tmpfs", 0),
 		mount("proc", box.root+"/proc", "proc", 0),

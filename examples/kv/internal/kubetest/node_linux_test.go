@@ -43,6 +43,9 @@ func newNode(t *testing.T, s sandbox) *node {
 		if !t.Failed() {
 			return
 		}
+		if err := n.takeFailures(); err != nil {
+			t.Logf("the failures of the node: %v", err)
+		}
 		logs, _ := filepath.Glob(n.dir + "/logs/*") // the pattern is valid
 		for _, file := range logs {
 			lines := strings.SplitAfter(read(t, file), "\n")
