@@ -30,6 +30,8 @@ type calmAudit struct {
 	workshop  *workshop
 	// canceled has the subscriptions whose deletion was acknowledged. Guarded by the audit's mu.
 	canceled map[string]bool
+	// restarts has their number for each address.
+	restarts map[string]int
 }
 
 const billingPeriod = 500 * time.Millisecond
@@ -47,10 +49,11 @@ func TestACalmRunHasNoErrorNoRepetitionAndNoWarning(t *testing.T) {
 			o := durableOptions
 			o.StrictFields = true
 			simulateWith(t, 3, o, func(e *estate) {
-				a := &calmAudit{canceled: map[string]bool{}, audit: &audit{
+				a := &calmAudit{canceled: map[string]bool{}, restarts: map[string]int{}}
+				a.audit = &audit{
 					estate: e, random: rand.New(rand.NewPCG(s, 0)), outcomes: map[string]error{},
 					isCalm: true,
-				}}
+				}
 				if a.run(); len(a.violations) > 0 {
 					e.Errorf("%s\nrepeat: go -C cluster test -run CalmRun -seed %d",
 						strings.Join(a.violations, "\n"), s)
@@ -129,6 +132,25 @@ func (a *calmAudit) takeStep() {
 	step.take()
 	time.Sleep(2*time.Second + time.Duration(a.random.Int64N(int64(2*time.Second))))
 	a.checkQuiet(step.name)
+}
+
+func (a *calmAudit) deploy(r release, machines ...*machine) {
+	for _, m := range machines {
+		a.restarts[m.Address]++
+	}
+	a.audit.deploy(r, machines...)
+}
+
+// isOfCrashLoop reports whether a warning is of a process with five absences, including the one
+// before its first start. The run plays the steps of weeks in one minute, so that can happen.
+func (a *calmAudit) isOfCrashLoop(record string) bool {
+	for address, count := range a.restarts {
+		warning := `msg="peer is unreachable" logger=remote address=` + address
+		if 1+count >= 5 && strings.Contains(record, warning) {
+			return true
+		}
+	}
+	return false
 }
 
 func (a *calmAudit) addProcess() {
@@ -229,7 +251,7 @@ func (a *calmAudit) checkQuiet(step string) {
 	}
 	for _, record := range a.warnings.take() {
 		isIn := func(text string) bool { return strings.Contains(record, text) }
-		if !slices.ContainsFunc(expectedWarnings, isIn) {
+		if !slices.ContainsFunc(expectedWarnings, isIn) && !a.isOfCrashLoop(record) {
 			a.report("%s has logged %s", step, record)
 		}
 	}
