@@ -38,13 +38,18 @@ func (e *export) run(ctx context.Context) {
 		actor.NewOneForOneStrategy(math.MaxInt, time.Second, actor.DefaultDecider),
 		actor.NewExponentialBackoffStrategy(10*time.Millisecond, 5*time.Millisecond),
 	}
-	for ; ctx.Err() == nil; sleep(ctx, resumePause) {
+	for isFirst := e.program.scenario.isCalm; ctx.Err() == nil; sleep(ctx, resumePause) {
 		r := e.program.replicaOf(e.group)
 		if r == nil || r.hasEnded() {
 			continue
 		}
-		// The program also stops its subscriber now and then.
-		following, end := context.WithTimeout(ctx, time.Second<<rand.N(6))
+		// The program also stops its subscriber now and then, but not while the group is forming:
+		// a client's other subscriber begins then, and would discard this one's copy of the state.
+		lifetime := time.Second << rand.N(6)
+		if isFirst {
+			lifetime, isFirst = lifetime+10*time.Second, false
+		}
+		following, end := context.WithTimeout(ctx, lifetime)
 		root := r.run.system.Root.Copy().WithGuardian(supervisors[rand.N(len(supervisors))])
 		pid := root.Spawn(actor.PropsFromProducer(func() actor.Actor {
 			return &exporter{export: e, replica: r, end: end}
