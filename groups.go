@@ -10,10 +10,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/member"
-	"example.com/raftactor/internal/registry"
 )
 
 // ErrDeleted is the Err of a member whose group was deleted. It is no failure of the process.

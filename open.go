@@ -11,11 +11,11 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/platform/logging"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/internal/value"
 )
 

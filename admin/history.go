@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // A cursor is the number of samples and records that a page has.

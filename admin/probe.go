@@ -13,13 +13,13 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
 	local "example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/parallel"
 	"example.com/raftactor/internal/platform/printable"
-	"example.com/raftactor/internal/rafterr"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 const (

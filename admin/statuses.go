@@ -8,10 +8,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	local "example.com/raftactor/internal/member"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // statuses are the replies of the members of one group. A member replies without a turn, so an idle

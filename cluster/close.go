@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // Close hands the grains of this process to the others, and closes its member of the raft group. If

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // removeMember removes one member that has no lease, and has left or is silent. That frees its vote

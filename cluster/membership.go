@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // openMember opens this process's member of the group. A join takes the place of Raft.Join.

@@ -6,8 +6,8 @@ import (
 	"syscall"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/oserror"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // leasesUntilForgotten is the time from the end of a lease to the end of the membership, in leases.

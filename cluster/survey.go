@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // A survey has the statuses of the members of this name that have answered at some addresses. They

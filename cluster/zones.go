@@ -8,7 +8,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // Each member takes a vote by itself while fewer than five vote. With the zones a, b, c and a, the

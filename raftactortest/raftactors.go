@@ -12,7 +12,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/registry"
+	"example.com/raftactor/internal/engine/registry"
 )
 
 // raftActors has the latest member of each group in one instance of a process, whether the program

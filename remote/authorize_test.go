@@ -9,8 +9,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/registry"
 	groups "example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/raftpb"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/proxytest"

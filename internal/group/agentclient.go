@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/raftpb"
 )
 

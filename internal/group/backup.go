@@ -12,8 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/persist"
 )
 

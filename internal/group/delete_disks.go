@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // diskFaults has what the members last reported of their disks. Each step of a deletion needs a

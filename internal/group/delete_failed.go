@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // errTooFewDeleted is the error of a deletion whose tombstones are not known to be enough.

@@ -12,8 +12,8 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/platform/logging"
-	"example.com/raftactor/internal/rafterr"
 )
 
 // Config says how a process reaches a group.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // A leader removes a voter only if a majority of the remaining ones replies to a new round. Leaders

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/rafterr"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // RemoveAt removes the member at an address, and reports whether the group had one. It fails

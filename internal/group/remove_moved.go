@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // An address does not identify a member. A leader records no address that another member still has

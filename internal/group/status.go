@@ -9,7 +9,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/client"
-	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/engine/rafterr"
 )
 
 // Statuses requests the statuses of a group's members, with or without their details.

@@ -10,9 +10,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 	"example.com/raftactor/raftpb"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/persist"
 )
 

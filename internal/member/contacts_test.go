@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 func TestAGroupWithoutItsFoundersAndContactsIsReported(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // probePauseMin and probePauseMax are the pauses of a [deletionProbe].

@@ -65,7 +65,7 @@
 //   - Which of two groups of the same name an empty member follows: choice.go, namesake.go,
 //     /internal/engine/driver/namesakes.go.
 //   - Failed members and lists of groups: failure.go, list.go,
-//     /internal/rafterr/failure.go, /internal/group/failure.go,
+//     /internal/engine/rafterr/failure.go, /internal/group/failure.go,
 //     /internal/group/verdict/failure.go.
 //   - Whether a member founds or joins: identity.go, join.go.
 //   - The start after a repair of the store: /internal/host/repaired.go.

@@ -7,9 +7,9 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/rafterr"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // onHalted runs in the raft actor, so a failure is listed before any other report of it.

@@ -12,8 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/parallel"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 var errNoOtherVoter = fmt.Errorf("%w: there is no other voter", raft.ErrFailedPrecondition)

@@ -16,10 +16,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/raftpb"

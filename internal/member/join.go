@@ -11,10 +11,10 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/descriptors"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 const (

@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/rafterr"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // Remove removes a member from the group, which may be this one.

@@ -8,13 +8,13 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/grainadmin"
+	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/host/tombstone"
 	"example.com/raftactor/internal/platform/parallel"
-	"example.com/raftactor/internal/rafterr"
-	"example.com/raftactor/internal/registry"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 	"example.com/raftactor/raftpb"
 )
 

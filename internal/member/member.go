@@ -11,13 +11,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/host/tombstone"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/node"
 )
 

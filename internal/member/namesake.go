@@ -6,8 +6,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // options are what the configuration of a member shows about its group.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // This file has the choice of leaders in a group with members of the releases 0.2 and 0.3.

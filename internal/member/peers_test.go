@@ -14,8 +14,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/registry"
 )
 
 // An upgrade is a process with the members 1 of groups in the processes "1", "2" and "3". All

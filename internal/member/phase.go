@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/internal/engine/keeper"
-	"example.com/raftactor/internal/registry"
+	"example.com/raftactor/internal/engine/registry"
 )
 
 // A phase is the part of its existence that a member is in. The raft actor, the program, other

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // A placement is where a group's leader is, as far as one member knows. It does not change.

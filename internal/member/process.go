@@ -8,9 +8,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
-	"example.com/raftactor/internal/registry"
 )
 
 // A process has what the members of one actor system share.

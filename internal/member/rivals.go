@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )

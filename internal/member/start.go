@@ -13,9 +13,9 @@ import (
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/driver"
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/node"
 )
 

@@ -2,7 +2,7 @@ package member
 
 import (
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // votersMax is the number of voters from which on a member stays a learner. More voters would make

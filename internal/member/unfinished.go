@@ -10,8 +10,8 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/descriptors"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // An unfinishedDeletion remembers that this member, as the leader, has removed others in order to

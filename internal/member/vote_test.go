@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 func TestAMemberVotesBesideALostVoterOnlyUnderAnOlderLeader(t *testing.T) {

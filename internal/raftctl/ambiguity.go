@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // The addresses in --at may lead to two groups of one name, and nothing shows which one the

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
-	"example.com/raftactor/internal/rafterr"
 )
 
 // incompleteInfix and a number follow the name of a directory until it has all backups.

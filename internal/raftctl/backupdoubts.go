@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // A copied group has the member whose state is in its backup, and the statuses of all members.

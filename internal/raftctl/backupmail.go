@@ -12,9 +12,9 @@ import (
 	"strconv"
 	"time"
 
-	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // The durable grains of the module cluster are in several groups, their partitions, which send each

@@ -13,10 +13,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/rafterr"
 	raftremote "example.com/raftactor/remote"
 )
 

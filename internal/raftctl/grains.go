@@ -5,7 +5,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"example.com/raftactor/internal/grainadmin"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // grainsFlags are those of all commands for durable grains.

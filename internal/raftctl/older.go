@@ -3,8 +3,8 @@ package raftctl
 import (
 	"slices"
 
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 

@@ -14,10 +14,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/grainadmin"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 	"example.com/raftactor/raftpb"
 )
 

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/platform/printable"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // A grainPrinter shows grains and messages. Their texts come from the users of the program, so each

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // slowRemoval is the duration from which on a removal casts doubt on the remaining majority, which

@@ -11,8 +11,8 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/willabides/kongplete"
 
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/printable"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // commands are the commands of raftctl. The Run method of a command gets the [printer] for its

@@ -14,10 +14,10 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/rafterr"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 type statusCommand struct {

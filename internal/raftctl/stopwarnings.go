@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/parallel"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 

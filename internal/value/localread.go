@@ -12,8 +12,8 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/engine/tracing"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/internal/value/paging"
 )
 

@@ -3,7 +3,7 @@ package value
 import (
 	"time"
 
-	"example.com/raftactor/internal/querybatch"
+	"example.com/raftactor/internal/engine/request/querybatch"
 )
 
 const (

@@ -8,11 +8,11 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/askqueue"
+	"example.com/raftactor/internal/engine/tracing"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/reenter"
-	"example.com/raftactor/internal/tracing"
 )
 
 // A Proposer sends encoded commands, for goroutines and for actors. It is safe for concurrent use.

@@ -10,10 +10,10 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/tracing"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/platform/reenter"
-	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/internal/value/state"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/engine/request/querybatch"
 	"example.com/raftactor/internal/engine/share"
-	"example.com/raftactor/internal/querybatch"
 )
 
 // batchPause is the time without batches after one has failed.

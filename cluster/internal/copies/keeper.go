@@ -14,7 +14,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // leaderlessTime is the time after which a member that knows no leader looks for the cause.

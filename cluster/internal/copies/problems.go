@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // Problems returns those that every process sees. founders is their number in its options: one

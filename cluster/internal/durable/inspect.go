@@ -15,7 +15,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/internal/grainadmin"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // raftctl reads the rows of a partition, and runs no code of a grain. So it also sees a grain that

@@ -5,7 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/grainadmin"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // An operator's change must not wait for a turn, which may hang for ever. Go cannot end that turn's

@@ -6,7 +6,7 @@ import (
 
 	"github.com/tidwall/btree"
 
-	"example.com/raftactor/internal/grainadmin"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // The first byte of a key says what its row is. The comments have the rest of the key, and the

@@ -17,9 +17,9 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // serviceName is the ID of the PID that gets the requests for the partitions of a process.

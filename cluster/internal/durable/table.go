@@ -12,7 +12,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/grainadmin"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // The commands of a table begin with one of these words. Any other command has no effect, and an

@@ -14,7 +14,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/internal/tracing"
+	"example.com/raftactor/internal/engine/tracing"
 )
 
 // A call has a span at its caller, and each of its turns has one below that, by the conventions for

@@ -7,12 +7,12 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -9,12 +9,12 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/compress"
-	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/tracing"
+	"example.com/raftactor/internal/engine/tracing"
 	"example.com/raftactor/raftpb"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/engine/request"
-	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

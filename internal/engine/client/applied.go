@@ -13,9 +13,9 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
-	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -7,8 +7,8 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/askqueue"
+	"example.com/raftactor/internal/engine/tracing"
 	"example.com/raftactor/internal/platform/reenter"
-	"example.com/raftactor/internal/tracing"
 )
 
 // askTimeout limits the time of [Client.Ask].

@@ -16,8 +16,8 @@ import (
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

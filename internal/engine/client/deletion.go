@@ -8,9 +8,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/rafterr"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/raftpb"
 )
 

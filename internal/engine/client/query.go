@@ -8,8 +8,8 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/request/querybatch"
 	"example.com/raftactor/internal/engine/share"
-	"example.com/raftactor/internal/querybatch"
 	"example.com/raftactor/node"
 )
 

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/raftpb"
 )
 

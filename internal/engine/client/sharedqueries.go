@@ -6,8 +6,8 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/request/querybatch"
 	"example.com/raftactor/internal/engine/share"
-	"example.com/raftactor/internal/querybatch"
 )
 
 // A request costs the client and the raft actor more than most queries cost the state machine. So

@@ -8,7 +8,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
-	"example.com/raftactor/internal/tracing"
+	"example.com/raftactor/internal/engine/tracing"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

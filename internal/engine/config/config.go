@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/engine/session"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 	"example.com/raftactor/timer"

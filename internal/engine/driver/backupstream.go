@@ -7,7 +7,7 @@ import (
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/transfer"
-	"example.com/raftactor/internal/stream"
+	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

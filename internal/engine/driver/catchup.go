@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/keeper"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -8,9 +8,9 @@ import (
 
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

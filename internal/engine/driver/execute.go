@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/engine/request"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

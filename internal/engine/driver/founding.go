@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -8,7 +8,7 @@ import (
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

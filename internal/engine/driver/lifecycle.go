@@ -13,10 +13,10 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/engine/ticker"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )

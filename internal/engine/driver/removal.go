@@ -8,9 +8,9 @@ import (
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -9,7 +9,7 @@ import (
 
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/process"
-	"example.com/raftactor/internal/registry"
+	"example.com/raftactor/internal/engine/registry"
 )
 
 // A member runs from its start until it fails or begins to stop. So Spawn can distinguish a second

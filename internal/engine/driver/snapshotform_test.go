@@ -14,9 +14,9 @@ import (
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/memory"
+	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/internal/platform/compress"
-	"example.com/raftactor/internal/raftstatus"
-	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

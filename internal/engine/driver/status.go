@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/engine/stats"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -6,8 +6,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/rafterr"
 	"example.com/raftactor/raftpb"
 )
 

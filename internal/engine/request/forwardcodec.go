@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/quickpb"
+	"example.com/raftactor/internal/engine/request/quickpb"
 	"example.com/raftactor/raftpb"
 )
 

@@ -3,7 +3,7 @@ package request
 import (
 	"sync/atomic"
 
-	"example.com/raftactor/internal/querybatch"
+	"example.com/raftactor/internal/engine/request/querybatch"
 )
 
 // A Class has its own limits. So waiting reads do not block proposals, and an overloaded

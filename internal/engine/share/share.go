@@ -24,8 +24,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/raftactor/internal/engine/tracing"
 	"example.com/raftactor/internal/platform/persystem"
-	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/raftpb"
 )
 

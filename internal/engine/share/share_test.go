@@ -15,10 +15,10 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/request/querybatch"
 	"example.com/raftactor/internal/harness/fatetest"
 	"example.com/raftactor/internal/harness/simtest"
 	"example.com/raftactor/internal/platform/persystem"
-	"example.com/raftactor/internal/querybatch"
 	raftremote "example.com/raftactor/remote"
 )
 

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/internal/platform/compress"
-	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 

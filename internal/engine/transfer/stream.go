@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/internal/platform/locks"
-	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/compress"
-	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // isFounded reports whether a running member has the group. A founder whose directory was emptied

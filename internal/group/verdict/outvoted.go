@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // explainOutvoted names the members whose state a majority contradicts, with the remedy, or returns

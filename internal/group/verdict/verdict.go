@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/rafterr"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 

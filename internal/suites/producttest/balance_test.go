@@ -13,8 +13,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/internal/rafterr"
 )
 
 // shards are groups that each have a member in each of three processes.

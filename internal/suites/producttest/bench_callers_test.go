@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // BenchmarkCallers calls three members on loopback, with 256 calls in flight for each processor.

@@ -10,8 +10,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/raftpb"
 )
 

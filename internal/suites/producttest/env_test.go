@@ -12,9 +12,9 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // The environment configures a member. A misspelt variable is an error.

@@ -13,9 +13,9 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/persist"
 )
 

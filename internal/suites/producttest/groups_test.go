@@ -16,8 +16,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/internal/registry"
 	"example.com/raftactor/persist"
 )
 

@@ -78,16 +78,16 @@ var imports = map[string]string{
 	"internal/engine/ticker":   "timer internal/platform protoactor",
 	"internal/engine/transfer": "node leaves protoactor",
 
-	"internal/grainadmin": "raftpb internal/platform protoactor protobuf",
-	"internal/platform":   "timer protoactor protobuf hclog windows",
-	"internal/querybatch": "",
-	"internal/quickpb":    "raftpb protobuf",
-	"internal/rafterr":    "raftpb node internal/platform",
-	"internal/raftstatus": "raftpb node",
-	"internal/registry":   "node internal/platform protoactor",
-	"internal/stream":     "raftpb node internal/platform protoactor protobuf",
-	"internal/tracing":    "raftpb node protoactor otel",
+	"internal/engine/rafterr":            "raftpb node internal/platform",
+	"internal/engine/raftstatus":         "raftpb node",
+	"internal/engine/registry":           "node internal/platform protoactor",
+	"internal/engine/request/querybatch": "",
+	"internal/engine/request/quickpb":    "raftpb protobuf",
+	"internal/engine/tracing":            "raftpb node protoactor otel",
+	"internal/engine/transfer/stream":    "raftpb node internal/platform protoactor protobuf",
+	"internal/raftctl/grainadmin":        "raftpb internal/platform protoactor protobuf",
 
+	"internal/platform":          "timer protoactor protobuf hclog windows",
 	"internal/platform/compress": "zstd",
 
 	"internal/group": "actor raftpb persist internal/engine/askqueue internal/engine/client " +
@@ -129,7 +129,7 @@ var imports = map[string]string{
 	"internal/value/codec":   "internal/platform protobuf",
 	"internal/value/feed":    "node internal/engine/hooks",
 	"internal/value/ordered": "internal/value/codec btree",
-	"internal/value/paging":  "raftpb internal/engine/client internal/stream protobuf",
+	"internal/value/paging":  "raftpb internal/engine/client leaves protobuf",
 	"internal/value/result":  "",
 	"internal/value/state":   "internal/platform internal/value/codec internal/value/ordered",
 }
@@ -139,11 +139,11 @@ const protoActor = "github.com/asynkron/protoactor-go/"
 // libraries defines the short names in imports.
 var libraries = map[string][]string{
 	"leaves": { // what all layers share
-		module + "/internal/engine/hooks", module + "/internal/grainadmin",
-		module + "/internal/platform", module + "/internal/querybatch",
-		module + "/internal/quickpb", module + "/internal/rafterr",
-		module + "/internal/raftstatus", module + "/internal/registry",
-		module + "/internal/stream", module + "/internal/tracing",
+		module + "/internal/engine/hooks", module + "/internal/engine/rafterr",
+		module + "/internal/engine/raftstatus", module + "/internal/engine/registry",
+		module + "/internal/engine/request/querybatch", module + "/internal/engine/request/quickpb",
+		module + "/internal/engine/tracing", module + "/internal/engine/transfer/stream",
+		module + "/internal/platform", module + "/internal/raftctl/grainadmin",
 	},
 	"btree":    {"github.com/tidwall/btree"},
 	"grains":   {protoActor + "cluster"},

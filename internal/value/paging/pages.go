@@ -6,7 +6,7 @@ import (
 	"io"
 	"iter"
 
-	"example.com/raftactor/internal/stream"
+	"example.com/raftactor/internal/engine/transfer/stream"
 )
 
 // Tag begins all requests and pages.

@@ -13,9 +13,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/raftpb"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/registry"
+	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/locks"
-	"example.com/raftactor/internal/registry"
-	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/raftpb"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/rafterr"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/raftpb"
 )
 
