@@ -139,7 +139,7 @@ func (d *dispatcher) mustWait(c *request.Request) bool {
 		c.Kind == request.Propose && d.isCollecting:
 		return true
 	case needsLeader && !d.addresses.reachesLeader():
-		return d.clock < d.waiting.until || c.IsPatient && !d.removalDetector.reported
+		return d.clock < d.waiting.until || c.WaitsForLeader && !d.removalDetector.reported
 	case needsLeader && !c.IsWrite():
 		return d.catchUp.awaitsGroupID()
 	default:

@@ -37,7 +37,7 @@ func (s *ownSnapshots) replaceUnwanted() {
 	}
 	s.owedAt = max(s.owedAt, s.unwanted.index+1)
 	s.mailbox.PostUserMessage(&request.Request{
-		Kind: request.OpenSession, Timeout: request.TimeoutMax, IsPatient: true,
+		Kind: request.OpenSession, Timeout: request.TimeoutMax, WaitsForLeader: true,
 		Responder: entryRequest{s.core, s.unwanted.index, slices.Clone(s.requests)},
 	})
 }

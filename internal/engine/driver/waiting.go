@@ -13,7 +13,7 @@ import (
 // waitingRequests are admitted requests that wait for the machine's start, for a leader, or for
 // the leader's next batch. Owned by the raft actor.
 //
-// An actor's request is patient: it waits until its own timeout, and is sent again if a leader
+// An actor's request waits for a leader until its own timeout, and is sent again if a leader
 // returns it without an effect. A client's request, and a direct one, wait only for an election
 // timeout, because their sender asks another member then.
 type waitingRequests struct {
@@ -32,7 +32,7 @@ type waitingRequests struct {
 	tickets uint32
 	// lastSent is the last of those, or nil.
 	lastSent *request.Request
-	// until is the time, in ticks, from which on only patient requests wait: an election timeout
+	// until is the time, in ticks, from which on only actors' requests wait: an election timeout
 	// after the member last reached a leader.
 	until int64
 	// changedAt is the time of the last change of the leader, and settledAt the time from which on
@@ -58,13 +58,14 @@ type waitState struct {
 
 func (w *waitingRequests) isEmpty() bool { return len(w.held)+len(w.returned) == 0 }
 
-// holdOrReject keeps a patient request whose rejection is transient, and rejects any other.
+// holdOrReject keeps an actor's request whose rejection is transient, and rejects any other.
 // A removed member gets no leader.
 func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Rejected) {
 	// A new leader needs a moment to learn of its members and their versions.
 	isLasting := rejected.Code == raftpb.Code_CHANGE_IN_PROGRESS && w.clock >= w.settledAt &&
 		!w.isVersionDue(c)
-	if !c.IsPatient || !reject.IsTransient(rejected) || isLasting || w.removalDetector.reported {
+	if !c.WaitsForLeader || !reject.IsTransient(rejected) || isLasting ||
+		w.removalDetector.reported {
 		c.Reject(w.system, rejected)
 		return
 	}

@@ -65,7 +65,7 @@ func Decode(message any, sender *actor.PID) (*Request, *raftpb.Rejected) {
 	if rejected := c.decode(message); rejected != nil {
 		return nil, reject.WithTag(rejected, c.tag)
 	}
-	c.IsPatient = !c.NoForward && !isClient(sender)
+	c.WaitsForLeader = !c.NoForward && !isClient(sender)
 	return c, nil
 }
 

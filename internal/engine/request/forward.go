@@ -48,8 +48,8 @@ type Returned struct {
 // IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.
 func (*Returned) IgnoreDeadLetterLogging() {}
 
-// Forward returns the request for the leader, whose reply answers it. If the request is patient and
-// its rejection is transient, the follower's mailbox gets a [Returned] instead.
+// Forward returns the request for the leader, whose reply answers it. If the request is an actor's,
+// and its rejection is transient, the follower's mailbox gets a [Returned] instead.
 func (c *Request) Forward(system *actor.ActorSystem, follower actor.Mailbox) *Forward {
 	f := &Forward{followerRequest: c, system: system, follower: follower, bytes: c.Bytes()}
 	if c.Kind != Propose {
@@ -120,7 +120,7 @@ func (f *Forward) Reply(m proto.Message) error {
 func (f *Forward) deliver(reply Reply) {
 	switch c := f.followerRequest; {
 	case f.hasReply.Swap(true):
-	case c.IsPatient && reject.IsTransient(reply.Rejected):
+	case c.WaitsForLeader && reject.IsTransient(reply.Rejected):
 		f.follower.PostUserMessage(&Returned{c, reply.Rejected})
 	case c.Answered.CompareAndSwap(false, true):
 		c.releaseAndDeliver(f.system, reply) // the leader has counted it in its metrics
@@ -173,7 +173,7 @@ func (f *Forward) claim() (*Request, *raftpb.Rejected) {
 	if rejected != nil {
 		return nil, rejected
 	}
-	c.Responder, c.NoForward, c.IsPatient = f, true, false
+	c.Responder, c.NoForward, c.WaitsForLeader = f, true, false
 	return c, nil
 }
 

@@ -69,10 +69,11 @@ type Request struct {
 	Kind       Kind
 	// NoForward: the sender forbids forwarding, or a follower has forwarded the request already.
 	NoForward bool
-	// IsPatient: the sender does not try another member, so the request waits for a leader.
-	IsPatient  bool
-	IsChecked  bool // by the machine's CheckCommand
-	AllowStale bool // the query need not be linearizable
+	// WaitsForLeader: the sender is an actor, which does not try another member. So the request
+	// waits for a leader until its timeout.
+	WaitsForLeader bool
+	IsChecked      bool // by the machine's CheckCommand
+	AllowStale     bool // the query need not be linearizable
 	// IsOfDeletion: the change is a step in the deletion of the group.
 	IsOfDeletion bool
 	// IsFenced: only the leader of Term may append the command, and no member forwards it.
@@ -217,7 +218,7 @@ func (c *Request) IsIdempotent() bool {
 }
 
 // IsOrdered reports whether the request is an actor's command, which no later one may overtake.
-func (c *Request) IsOrdered() bool { return c.IsPatient && c.Kind == Propose }
+func (c *Request) IsOrdered() bool { return c.WaitsForLeader && c.Kind == Propose }
 
 // Bytes returns the size of the request in memory.
 func (c *Request) Bytes() int {
