@@ -36,12 +36,12 @@ func (h *handle) Leave(ctx context.Context) error {
 	if h.member == nil {
 		return errors.New("raftactor: leaving: this process has no member: use Close")
 	}
-	h.group.AwaitCommands(ctx, patienceOf(ctx))
+	h.group.AwaitCommands(ctx, timeoutsFor(ctx))
 	if err := h.member.Leave(ctx); err != nil {
 		return err
 	}
 	// This logs the last failures, because the process may end next.
-	h.group.FinishCommands(ctx, patienceOf(ctx))
+	h.group.FinishCommands(ctx, timeoutsFor(ctx))
 	return nil
 }
 

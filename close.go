@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/askqueue"
+	engineclient "example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/platform/reenter"
 )
 
@@ -49,7 +49,7 @@ func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) erro
 // A member then rejects the new commands of other senders, too, and answers the accepted ones. That
 // takes at most one election timeout, and no time if the member knows that it has no quorum.
 func (h *handle) Close(ctx context.Context) error {
-	h.self.FinishCommands(ctx, patienceOf(ctx))
+	h.self.FinishCommands(ctx, timeoutsFor(ctx))
 	return h.self.Close(ctx)
 }
 
@@ -58,9 +58,9 @@ func (h *handle) Close(ctx context.Context) error {
 // error. Errors of the apply function and commands of a [Leadership] do not count. Even without a
 // deadline, it keeps the commands that no caller awaits while the group applies them.
 func (h *handle) Shutdown(ctx context.Context) error {
-	left := h.self.FinishCommands(ctx, askqueue.WhileProgress)
+	left := h.self.FinishCommands(ctx, engineclient.LiftTimeouts)
 	closeErr := h.self.Close(ctx)
-	lost := h.group.Client().Queue().Failures().Err()
+	lost := h.group.Client().Failures().Err()
 	if left > 0 {
 		unfinished := fmt.Errorf("%w: %d commands are unfinished", raft.ErrUnknown, left)
 		lost = errors.Join(unfinished, lost)
@@ -71,10 +71,10 @@ func (h *handle) Shutdown(ctx context.Context) error {
 	return errors.Join(lost, closeErr)
 }
 
-// patienceOf keeps a call without a deadline within the timeouts of the commands.
-func patienceOf(ctx context.Context) askqueue.Patience {
+// timeoutsFor keeps a call without a deadline within the timeouts of the commands.
+func timeoutsFor(ctx context.Context) engineclient.Timeouts {
 	if _, hasDeadline := ctx.Deadline(); hasDeadline {
-		return askqueue.WhileProgress
+		return engineclient.LiftTimeouts
 	}
-	return askqueue.UntilTimeout
+	return engineclient.KeepTimeouts
 }

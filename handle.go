@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/askqueue"
+	engineclient "example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/member"
@@ -30,7 +30,7 @@ type participant interface {
 	Health(context.Context) error
 	Remove(ctx context.Context, id uint64) error
 	Delete(context.Context) error
-	FinishCommands(context.Context, askqueue.Patience) (left int)
+	FinishCommands(context.Context, engineclient.Timeouts) (left int)
 	Close(context.Context) error
 }
 

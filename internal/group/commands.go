@@ -10,7 +10,6 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/platform/async"
 )
@@ -50,7 +49,7 @@ func (g *Group) setOrder(running context.Context, c *client.Client) {
 	if g.cfg.MinVersion == nil {
 		return
 	}
-	c.Queue().OrderPerSender(askqueue.Versions{
+	c.OrderPerSender(client.Versions{
 		Own: g.cfg.Version, Needed: g.cfg.MinVersion, Running: running,
 		Status: func(ctx context.Context) (*raft.Status, error) {
 			ctx, cancel := context.WithTimeout(ctx, 2*StatusTimeout)
@@ -94,20 +93,20 @@ func (g *Group) Accepting() context.Context { return g.accepting }
 // FinishCommands rejects new commands, and waits for the accepted ones while they make progress. It
 // leaves half of the time of ctx to its caller, which has yet to stop the member. It returns the
 // number of commands that it has given up.
-func (g *Group) FinishCommands(ctx context.Context, patience askqueue.Patience) (left int) {
+func (g *Group) FinishCommands(ctx context.Context, timeouts client.Timeouts) (left int) {
 	g.endAccepting()
-	return g.awaitQueues(ctx, patience, (*askqueue.Queue).Finish)
+	return g.awaitClients(ctx, timeouts, (*client.Client).Drain)
 }
 
 // AwaitCommands is FinishCommands before a step that may fail. New commands are still accepted.
-func (g *Group) AwaitCommands(ctx context.Context, patience askqueue.Patience) {
-	g.awaitQueues(ctx, patience, (*askqueue.Queue).Await)
+func (g *Group) AwaitCommands(ctx context.Context, timeouts client.Timeouts) {
+	g.awaitClients(ctx, timeouts, (*client.Client).Await)
 }
 
-// awaitQueues calls await for all clients of the program's commands at once.
-func (g *Group) awaitQueues(
-	ctx context.Context, patience askqueue.Patience,
-	await func(*askqueue.Queue, context.Context, askqueue.Patience) (left int),
+// awaitClients calls await for all clients of the program's commands at once.
+func (g *Group) awaitClients(
+	ctx context.Context, timeouts client.Timeouts,
+	await func(*client.Client, context.Context, client.Timeouts) (left int),
 ) (left int) {
 	ctx, cancel := withHalfTheTime(ctx)
 	defer cancel()
@@ -115,10 +114,10 @@ func (g *Group) awaitQueues(
 	var fencedLeft atomic.Int64
 	g.fenced.mu.Lock()
 	for _, c := range g.fenced.open {
-		waiting.Go(func() { fencedLeft.Add(int64(await(c.Queue(), ctx, patience))) })
+		waiting.Go(func() { fencedLeft.Add(int64(await(c, ctx, timeouts))) })
 	}
 	g.fenced.mu.Unlock()
-	left = await(g.client.Queue(), ctx, patience)
+	left = await(g.client, ctx, timeouts)
 	waiting.Wait()
 	return left + int(fencedLeft.Load())
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/async"
@@ -31,7 +30,7 @@ const outageTimeout = 5 * time.Second
 
 // FinishCommands is the group's method, but also counts the part of an outage that precedes the
 // call. The last process to stop has no majority, and would otherwise wait anew for each group.
-func (m *Member) FinishCommands(ctx context.Context, patience askqueue.Patience) (left int) {
+func (m *Member) FinishCommands(ctx context.Context, timeouts client.Timeouts) (left int) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if since := m.leadership.leaderlessSince(); !since.IsZero() {
@@ -42,7 +41,7 @@ func (m *Member) FinishCommands(ctx context.Context, patience askqueue.Patience)
 		})
 		defer timer.Stop()
 	}
-	return m.Group.FinishCommands(ctx, patience)
+	return m.Group.FinishCommands(ctx, timeouts)
 }
 
 // Close stops this member, after it has answered the commands of other senders than its client.

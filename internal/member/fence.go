@@ -9,7 +9,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/client"
 )
 
@@ -46,8 +45,8 @@ func (f *Fence) Propose(ctx context.Context, command []byte) (raft.Result, error
 	return result, f.leave(err)
 }
 
-// Ask is [askqueue.Queue.Ask] within the leadership.
-func (f *Fence) Ask(sender *actor.PID, c askqueue.Command) {
+// Ask is [client.Client.AskFor] within the leadership.
+func (f *Fence) Ask(sender *actor.PID, c client.Call) {
 	done := c.Done
 	if done == nil {
 		done = f.reportFailure
@@ -57,7 +56,7 @@ func (f *Fence) Ask(sender *actor.PID, c askqueue.Command) {
 		return
 	}
 	c.Done = func(result raft.Result, err error) { done(result, f.leave(err)) }
-	f.client.Queue().Ask(sender, c)
+	f.client.AskFor(sender, c)
 }
 
 func (f *Fence) reportFailure(_ raft.Result, err error) {
@@ -68,7 +67,7 @@ func (f *Fence) reportFailure(_ raft.Result, err error) {
 
 // LogFailure takes an error that reaches no callback. That is no error of the member's shutdown:
 // each leadership ends with such commands, and the next one continues from the state.
-func (f *Fence) LogFailure(err error) { f.member.Client().Queue().Failures().Log(err) }
+func (f *Fence) LogFailure(err error) { f.member.Client().Failures().Log(err) }
 
 // enter reports whether the leadership lasts. Then the caller must call leave.
 func (f *Fence) enter() bool {

@@ -26,7 +26,7 @@ func (v *Value) Submit(ctx context.Context, p *Proposal, command []byte, failure
 	}
 	v.proposer.starts.wait(ctx)
 	finish := v.proposer.tracked(p.finish)
-	if err := v.group.Client().Queue().Submit(ctx, command, finish); err != nil {
+	if err := v.group.Client().Submit(ctx, command, finish); err != nil {
 		finish(raft.Result{}, err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/askqueue"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/engine/tracing"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
@@ -30,8 +30,8 @@ type Proposer struct {
 // A route leads to the log. It is a [groupRoute] or a [member.Fence].
 type route interface {
 	Propose(ctx context.Context, command []byte) (raft.Result, error)
-	// Ask is [askqueue.Queue.Ask].
-	Ask(sender *actor.PID, c askqueue.Command)
+	// Ask is [client.Client.AskFor].
+	Ask(sender *actor.PID, c client.Call)
 }
 
 // NewProposer returns a proposer whose commands go to any leader of a group.
@@ -39,7 +39,7 @@ func NewProposer(g *group.Group, askTimeout time.Duration, isDefault bool) *Prop
 	return &Proposer{
 		groupName: g.Name(), route: groupRoute{g}, starts: new(starts),
 		askTimeout: async.NewSharedTimeout(askTimeout), hasDefaultTimeout: isDefault,
-		asks: reenter.Order{OnUnhandled: g.Client().Queue().Failures().Report},
+		asks: reenter.Order{OnUnhandled: g.Client().Failures().Report},
 	}
 }
 
@@ -78,9 +78,9 @@ func (p *Proposer) Ask(
 	timeout := tracing.WithMessage(p.askTimeout.Context(), ctx)
 	switch {
 	case failure == nil:
-		p.route.Ask(ctx.Self(), askqueue.Command{
+		p.route.Ask(ctx.Self(), client.Call{
 			Context: timeout, Data: command, Done: p.tracked(finish), After: p.starts.opened(),
-			Asker: askqueue.AskerOf(caller), HasDefaultTimeout: p.hasDefaultTimeout,
+			Asker: client.AskerOf(caller), HasDefaultTimeout: p.hasDefaultTimeout,
 		})
 	case finish == nil:
 		p.asks.OnUnhandled(p.TraceFailure(timeout, failure))
@@ -114,11 +114,11 @@ func (r groupRoute) Propose(ctx context.Context, command []byte) (raft.Result, e
 	return reply, r.explain(err)
 }
 
-func (r groupRoute) Ask(sender *actor.PID, c askqueue.Command) {
+func (r groupRoute) Ask(sender *actor.PID, c client.Call) {
 	if done := c.Done; done != nil { // without one, a result needs no turn of the client's worker
 		c.Done = func(reply raft.Result, err error) { done(reply, r.explain(err)) }
 	}
-	r.group.Client().Queue().Ask(sender, c)
+	r.group.Client().AskFor(sender, c)
 }
 
 func (r groupRoute) explain(err error) error {

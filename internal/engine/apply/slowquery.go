@@ -18,7 +18,7 @@ const (
 	slowQueriesMax    = 1 << 16
 	slowQueryBytesMax = 64 << 20
 	// slowQueryMax limits the timeout of a slow query, of which it may use three quarters. It is a
-	// client's patienceMin: after that, the client asks the next member, which may be unwell.
+	// client's retryTimeoutMin: after that, the client asks the next member, which may be unwell.
 	slowQueryMax = 2 * time.Second
 )
 

@@ -94,8 +94,8 @@ func (c *Client) TransferLeadershipFor(
 }
 
 func (c *Client) change(ctx context.Context, kind request.Kind, change node.Event) error {
-	_, err := c.run(&clientRequest{
-		first: request.Request{Kind: kind, Change: change}, inflight: &c.queries, ctx: ctx,
-	}, nil)
+	o := newRequest(&c.queries, kind, Call{Context: ctx})
+	o.first.Change = change
+	_, err := c.run(o)
 	return err
 }

@@ -24,8 +24,8 @@ func isSilence(r *raftpb.Rejected) bool {
 // knowsBetterThan reports whether a local query keeps its last rejection, in which a member has
 // named why it shows no state, because the next member is only silent.
 func (o *clientRequest) knowsBetterThan(next *raftpb.Rejected) bool {
-	return o.first.AllowStale && isSilence(next) && !o.to.isLocal &&
-		o.lastRejection.Load().GetCode() == raftpb.Code_NOT_LEADER
+	return o.first.AllowStale && isSilence(next) && !o.attempt.to.isLocal &&
+		o.lastRejection.GetCode() == raftpb.Code_NOT_LEADER
 }
 
 // adviceOnSilence returns the end of the text of an error whose last rejection is a silence.

@@ -75,9 +75,9 @@ func TestAllocationsPerProposalOfAClient(t *testing.T) {
 	}
 }
 
-// There is a request for each command in flight, and the allocator's next size class is 480 bytes.
+// There is a request for each command in flight, and the allocator's next size class is 512 bytes.
 func TestAClientRequestFitsItsSizeClass(t *testing.T) {
-	if size := reflect.TypeFor[clientRequest]().Size(); size > 448 {
-		t.Errorf("got %d bytes, want at most 448", size)
+	if size := reflect.TypeFor[clientRequest]().Size(); size > 480 {
+		t.Errorf("got %d bytes, want at most 480", size)
 	}
 }

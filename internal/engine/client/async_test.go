@@ -108,13 +108,13 @@ func TestRequestsWaitForRoom(t *testing.T) {
 	// One who waits gives up, and one gets the room of a proposal that is answered.
 	ctx, cancel := context.WithCancel(context.Background())
 	gaveUp, entered := make(chan error, 1), make(chan error, 1)
-	waiting := func(n int) bool {
-		client.proposals.mu.Lock()
-		defer client.proposals.mu.Unlock()
-		return len(client.proposals.waiting) == n
+	haveQueuedUp := func(n int) bool {
+		client.mu.Lock()
+		defer client.mu.Unlock()
+		return client.commands.inState[waiting] == n
 	}
 	go func() { gaveUp <- client.ProposeAsync(ctx, []byte("gave up"), never) }()
-	actortest.Await(t, "a waiter", func() bool { return waiting(1) })
+	actortest.Await(t, "a waiter", func() bool { return haveQueuedUp(1) })
 	last := &actortest.Promise{}
 	go func() {
 		entered <- client.ProposeAsync(context.Background(), []byte("waited"),
@@ -123,7 +123,7 @@ func TestRequestsWaitForRoom(t *testing.T) {
 				last.Result, last.Err = r, err
 			})
 	}()
-	actortest.Await(t, "two waiters", func() bool { return waiting(2) })
+	actortest.Await(t, "two waiters", func() bool { return haveQueuedUp(2) })
 	cancel()
 	if err := <-gaveUp; !errors.Is(err, context.Canceled) || !errors.Is(err, raftpb.ErrNotApplied) {
 		t.Errorf("got %v", err)
@@ -252,9 +252,9 @@ func TestCloseEndsRequestsInFlight(t *testing.T) {
 	waits := make(chan error, 1)
 	go func() { _, err := client.Propose(context.Background(), nil); waits <- err }()
 	actortest.Await(t, "a waiter", func() bool {
-		client.proposals.mu.Lock()
-		defer client.proposals.mu.Unlock()
-		return len(client.proposals.waiting) == 1
+		client.mu.Lock()
+		defer client.mu.Unlock()
+		return client.commands.inState[waiting] == 1
 	})
 	client.Close()
 	client.Close()

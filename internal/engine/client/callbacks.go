@@ -4,110 +4,83 @@ import (
 	"fmt"
 	"runtime/debug"
 
-	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/platform/async"
 )
 
-// A callbackOrder lets the callbacks of ordered commands run in the order of the calls. Their
-// outcomes may arrive in another order: from several members, or as a rejection that needs no
-// commit. Owned by the worker.
-type callbackOrder struct {
-	// next is the callbackNumber of the command whose turn it is.
-	next uint32
-	// early has the later commands that have ended. One whose callback has run is nil.
-	early map[uint32]*clientRequest
-}
-
-// end ends a request with an error, unless it has ended, or its result is on its way to the worker.
-func (w *clientWorker) end(o *clientRequest, cause error) {
-	if o.hasReply.Load() {
-		w.handle(resultArrived{o})
-	} else if o.end(cause) {
-		w.complete(o)
-	}
-}
-
-func (w *clientWorker) endAll(cause error) {
-	for _, f := range w.client.inflight() {
-		for _, o := range f.matching(func(*clientRequest) bool { return true }) {
-			w.end(o, cause)
+// appendDue appends the finished requests whose callbacks may run. Outcomes can arrive in any
+// order: from several members, or as a rejection that needs no commit. So the callback of an
+// ordered command waits for those of the older ones, unless its context has ended.
+func (l *requestList) appendDue(due []*clientRequest) []*clientRequest {
+	isOlderUnfinished := false
+	for o, left := l.oldest, l.inState[finished]; left > 0; o = o.newer {
+		if o.state != finished {
+			isOlderUnfinished = isOlderUnfinished || o.isOrdered && o.Done != nil
+			continue
+		}
+		left--
+		if !isOlderUnfinished || !o.isOrdered || o.isExpired {
+			due = append(due, o)
 		}
 	}
-	w.callEarlyOnes() // their turn may have come in a callback that has ended its goroutine
+	return due
 }
 
-// isCanceled reports whether the context of a request is done, and no goroutine waits for that.
-func (o *clientRequest) isCanceled() bool {
-	return o.done == nil && o.limit().Err() != nil && !o.isInGrace()
+// runCallbacks runs the callbacks that are due. The caller does not hold the mutex.
+func (w *clientWorker) runCallbacks() {
+	c := w.client
+	c.mu.Lock()
+	c.isWorkerWoken = false
+	due := w.due[:0]
+	for _, l := range c.lists() {
+		due = l.appendDue(due)
+	}
+	c.mu.Unlock()
+	for _, o := range due {
+		w.runCallback(o)
+	}
+	clear(due)
+	w.due = due
 }
 
-// endCanceled ends canceled requests. Their callbacks do not wait for commands that go on.
-func (w *clientWorker) endCanceled(f *inflightRequests, canceled []*clientRequest) {
-	// A context may have ended during the search, so earlier requests may be missing.
-	for _, o := range f.matching((*clientRequest).isCanceled) {
-		w.end(o, f.explainExpiry(o, o.ctx.Err()))
-	}
-	for _, o := range canceled {
-		if early := w.callbacks.early; early[o.callbackNumber] == o {
-			early[o.callbackNumber] = nil
-			w.call(o)
-		}
-	}
-}
-
-// complete reports the result of a request that has just ended. For one without a callback, any
-// goroutine may call it.
-func (w *clientWorker) complete(o *clientRequest) {
-	switch {
-	case o.done != nil:
-		o.done <- struct{}{}
-	case o.callback == nil:
-		w.client.reportFailure(machine.Result{}, o.err)
-		o.inflight.release(o)
-	case !o.isOrdered:
-		w.call(o)
-	case o.callbackNumber == w.callbacks.next:
-		w.callbacks.next++
-		w.call(o)
-		w.callEarlyOnes()
-	default:
-		w.callbacks.early[o.callbackNumber] = o
-		o.inflight.resolveEarly(o)
-	}
-}
-
-// callEarlyOnes runs the callbacks whose turn has come.
-func (w *clientWorker) callEarlyOnes() {
-	for c := &w.callbacks; len(c.early) > 0; {
-		o, hasEnded := c.early[c.next]
-		if !hasEnded {
-			return
-		}
-		delete(c.early, c.next)
-		c.next++
-		if o != nil {
-			w.call(o)
-		}
-	}
-}
-
-func (w *clientWorker) call(o *clientRequest) {
-	if o.mayReport() && o.err != nil {
-		o.inflight.reporting.Add(1)
-		defer o.inflight.reporting.Add(-1)
-	}
-	o.inflight.release(o) // first: the callback may propose
+func (w *clientWorker) runCallback(o *clientRequest) {
+	c := w.client
+	c.mu.Lock()
+	o.list.release(o) // first: the callback may propose
+	c.mu.Unlock()
 	hasReturned := false
 	defer func() {
+		if o.mayReportFailure() {
+			c.mu.Lock()
+			o.list.unreported--
+			c.mu.Unlock()
+		}
 		if p := recover(); p != nil {
-			err := fmt.Errorf("%v\n%s", p, debug.Stack())
-			w.client.logger.Error("callback panicked", "error", err)
+			c.logger.Error("callback panicked", "error", fmt.Errorf("%v\n%s", p, debug.Stack()))
 		} else if !hasReturned { // the rest of the turn is lost, so no request may wait for it
-			w.client.logger.Error("callback panicked", "error", async.ErrGoexit)
-			w.client.Close()
-			w.endAll(ErrClosed)
+			c.logger.Error("callback panicked", "error", async.ErrGoexit)
+			c.Close()
+			w.failAll(ErrClosed)
 		}
 	}()
-	o.callback(o.result())
+	o.Done(o.result())
 	hasReturned = true
+}
+
+// failAll fails all admitted requests, and runs their callbacks.
+func (w *clientWorker) failAll(cause error) {
+	c := w.client
+	c.mu.Lock()
+	for _, l := range c.lists() {
+		for _, o := range l.matching(func(*clientRequest) bool { return true }) {
+			o.fail(cause)
+		}
+	}
+	c.mu.Unlock()
+	w.runCallbacks()
+}
+
+// mayReportFailure reports whether a finished request has an error that its Done may pass to
+// [Failures]: there is no callback of the program, or the actor may have stopped.
+func (o *clientRequest) mayReportFailure() bool {
+	return o.err != nil && (o.hasNoCallback || o.Asker.isActor())
 }

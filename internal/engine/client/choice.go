@@ -14,6 +14,9 @@ import (
 
 // Commands follow the leader, which is fit if any member is. Streams and reads stay with a member,
 // so the client has to check that one: if it is cut off or hangs, it is as silent as a quiet group.
+// The member cannot end all subscriptions whenever it is unwell, because some programs wait at that
+// member for its return. A stream therefore asks for the status of its member, and the client
+// decides whether to continue at another one.
 
 // memberCheckInterval is the time between two checks, and the time for each reply.
 const memberCheckInterval = time.Second
@@ -27,28 +30,28 @@ func (w *clientWorker) watchReads(now int64) {
 		return
 	}
 	isHere := false
-	for _, o := range c.queries.matching(w.isLateRead) {
-		if o.to.pid.Equal(route.pid) {
-			isHere = true
-		} else {
-			w.stopWaiting(o)
+	w.abandonAll(&c.queries, func(o *clientRequest) bool {
+		if !o.isLateRead() {
+			return false
 		}
-	}
+		isAtRoute := o.attempt.to.pid.Equal(route.pid)
+		isHere = isHere || isAtRoute
+		return !isAtRoute
+	})
 	switch {
 	case !isHere:
 	case now >= w.checkAt:
 		w.checkAt, w.discoverAt = now+int64(memberCheckInterval/clientTick), now
 	case w.fitLeader != nil && c.table.isUnwell(route.pid) && !isSameMember(w.fitLeader, route.pid):
-		w.moveTo(w.fitLeader, c.queries.matching(isMovableRead))
+		w.setRoute(w.fitLeader)
+		w.abandonAt(route, &c.queries, (*clientRequest).isMovableRead)
 	}
 }
 
-// isMovableRead reports whether a query is in flight that any member can answer.
-func isMovableRead(o *clientRequest) bool {
-	return o.attempt.Load() != nil && !o.first.AllowStale && o.onlyMember() == nil
-}
+// isMovableRead reports whether any member can answer a query.
+func (o *clientRequest) isMovableRead() bool { return !o.first.AllowStale && o.onlyMember() == nil }
 
-func (w *clientWorker) isLateRead(o *clientRequest) bool { return isMovableRead(o) && w.isLate(o) }
+func (o *clientRequest) isLateRead() bool { return o.isMovableRead() && o.isLate() }
 
 // A memberChoice is the member that serves a stream best, with the first index in its log.
 type memberChoice struct {

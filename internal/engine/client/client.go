@@ -2,26 +2,22 @@ package client
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/logging"
-	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/platform/reenter"
 	"example.com/raftactor/node"
-	"example.com/raftactor/raftpb"
 )
 
 // Client implements raft.Client, which documents its promises. The two types share this struct, so
@@ -38,10 +34,12 @@ type Client struct {
 	fenced *destination
 	// stream identifies the ordered commands at the leader if they have no session.
 	stream uint64
-	// queue has the ordered commands that are not in flight yet.
-	queue *askqueue.Queue
+	// firstSuffix is set before the first command.
+	firstSuffix []byte
 	// isPaced: ordered commands wait for the group's pace (pace.go).
 	isPaced bool
+	// asksWait: the commands of Ask wait for room, because the program has set no InFlightMax.
+	asksWait bool
 	// asks keeps the callbacks of Ask in order.
 	asks reenter.Order
 	// route is the member that gets the requests: the leader, if it is known. Nil if there are no
@@ -51,14 +49,32 @@ type Client struct {
 	// that they have named may belong to another group.
 	groupID atomic.Uint64
 	table   *memberTable
-	// proposals are apart from queries, and from openings of sessions: the lowest sequence in
-	// flight must not wait for others than proposals.
-	proposals, queries, openings inflightRequests
-	remoteRequests               *remoteRequests
-	deletion                     deletionInquiry
-	taps                         taps
-	shared                       sharedQueries
-	leaders                      leaderHistory
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// The lowest sequence of a session must wait for nothing but commands, and no other request may
+	// keep a session from opening. So each kind has its list.
+	commands, queries, openings requestList
+	// isWorkerWoken: the worker has a woken in its mailbox.
+	isWorkerWoken bool
+	// drain is the time of a call of Drain with a deadline, or zero.
+	drain struct{ began, deadline time.Time }
+
+	// versionGate is nil unless each sender has its own order.
+	versionGate *versionGate
+	backlog     backlog
+	failures    Failures
+	// isDraining: the client rejects new commands. timeoutLifts counts the calls of Await to which
+	// [LiftTimeouts] applies.
+	isDraining   atomic.Bool
+	timeoutLifts atomic.Int32
+
+	remoteRequests *remoteRequests
+	deletion       deletionInquiry
+	taps           taps
+	shared         sharedQueries
+	leaders        leaderHistory
 	// isTraced: the client has had a request within a trace.
 	isTraced   atomic.Bool
 	worker     *clientWorker
@@ -100,6 +116,7 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 		version:  cfg.Version,
 		term:     cfg.Term,
 		isPaced:  !cfg.NoPacing,
+		asksWait: cfg.InFlightMax == 0,
 		stream:   cmp.Or(cfg.Seed, rand.Uint64()),
 		unusable: cfg.Validate(),
 		logger: async.NewLogger(logging.NamedHandler(cfg.Logger, system, "raft.client"), system,
@@ -110,11 +127,18 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 	c.leaders.last.Store(new(knownLeader))
 	c.shared.init(c)
 	c.askTimeout = async.NewSharedTimeout(askTimeout)
-	c.proposals = newInflightRequests(c, countMax, bytesMax, !cfg.NoSession && cfg.Term == 0)
-	c.queries = newInflightRequests(c, countMax, bytesMax, false)
-	c.openings = newInflightRequests(c, 1, 0, false)
-	c.queue = c.newQueue(cfg)
-	c.asks.OnUnhandled = c.queue.Failures().Report
+	c.commands = requestList{
+		client: c, countMax: countMax, bytesMax: bytesMax, nextSequence: 1,
+		hasSessions: !cfg.NoSession && cfg.Term == 0,
+	}
+	c.queries = requestList{client: c, countMax: countMax, bytesMax: bytesMax, nextSequence: 1}
+	c.openings = requestList{client: c, countMax: 1, nextSequence: 1}
+	c.backlog = backlog{start: c.startOrdered, fail: c.failCall, bytesMax: int64(bytesMax)}
+	c.failures = Failures{logger: c.logger, meters: system.Config.MetricsProvider}
+	if len(cfg.Members) > 0 {
+		c.failures.group = process.GroupOf(cfg.Members[0])
+	}
+	c.asks.OnUnhandled = c.failures.Report
 	if c.unusable == nil {
 		c.fenced = c.resolve(c.members[0])
 		c.route.Store(c.fenced)
@@ -130,91 +154,41 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 	return c
 }
 
-func (c *Client) inflight() []*inflightRequests {
-	return []*inflightRequests{&c.proposals, &c.queries, &c.openings}
+func (c *Client) lists() []*requestList {
+	return []*requestList{&c.commands, &c.queries, &c.openings}
 }
 
-// Close implements raft.Client.Close.
-func (c *Client) Close() {
-	c.closing.Do(func() {
-		close(c.closed)
-		for _, f := range c.inflight() {
-			f.close()
-		}
-		c.unsubscribeFromEvents()
-		c.remoteRequests.close()
-		c.deletion.close()
-		c.table.close()
-		persystem.BeginStop(c.system)
-		c.system.Root.Stop(c.worker.self)
-	})
-}
-
-// run starts a request, and waits for its end.
-func (c *Client) run(o *clientRequest, command []byte) (r machine.Result, err error) {
+// run starts a request, and waits for its outcome.
+func (c *Client) run(o *clientRequest) (r machine.Result, err error) {
 	if t := c.beginTrace(o); t != nil {
 		defer func() { t.end(r, err) }()
 	}
-	o.done = c.donePool.Get().(chan struct{})
+	o.done, o.waitsForRoom = c.donePool.Get().(chan struct{}), true
 	defer c.donePool.Put(o.done)
 	if c.kit != nil {
-		return c.kit.Run(kitRequest{o, command, true})
+		return c.kit.Run(kitRequest{o, o.Data})
 	}
-	if err := c.start(o, command, true); err != nil {
+	if err := c.start(o); err != nil {
 		return machine.Result{}, err
 	}
-	return c.await(o)
+	return o.await()
 }
 
-// await returns the outcome of a request that has started, and has no callback.
-func (c *Client) await(o *clientRequest) (machine.Result, error) {
-	o.wait()
-	o.inflight.release(o)
-	return o.result()
-}
-
-// admit adds a request to those in flight.
-func (c *Client) admit(o *clientRequest, command []byte, wait bool) error {
-	o.bytes = int32(min(len(command)+len(o.payload), math.MaxInt32))
-	if b := o.first.Batch(); b != nil {
-		o.bytes = int32(b.PayloadBytes())
-	}
-	var err error
-	switch {
-	case c.unusable != nil && o.onlyMember() == nil:
-		err = c.unusable
-	case o.limit().Err() != nil:
-		err = o.ctx.Err()
-	default:
-		err = o.inflight.acquire(o, wait)
-	}
-	if err != nil {
-		return fmt.Errorf("raft: %s: %w: %w", o.describe(), raftpb.ErrNotApplied,
-			o.inflight.explainExpiry(o, err))
-	}
-	return nil
-}
-
-// start admits a request. It makes the first attempt, unless the command has to wait.
-func (c *Client) start(o *clientRequest, command []byte, wait bool) error {
-	if err := c.admit(o, command, wait); err != nil {
+// start adds a request to its list, and makes the first attempt unless the request has to wait.
+func (c *Client) start(o *clientRequest) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := o.list.add(o); err != nil {
 		return err
 	}
-	o.encode(command)
-	if o.skipsQueue {
-		o.send(&o.first)
-	} else {
-		o.inflight.sendInTurn(o)
-	}
-	isFirstCallback := o.done == nil && o.ctx.Done() != nil && !c.worker.hasCallbacks.Load()
+	o.list.sendNew(o)
+	w := c.worker
+	isFirstCallback := o.done == nil && !w.hasCallbacks.Load() && o.Context.Done() != nil
 	if isFirstCallback {
-		c.worker.hasCallbacks.Store(true)
+		w.hasCallbacks.Store(true)
 	}
-	if isFirstCallback || !c.worker.ticking.Load() {
-		c.worker.post(ticksNeeded{})
+	if isFirstCallback || !w.ticking.Load() {
+		w.post(ticksNeeded{})
 	}
 	return nil
 }
-
-// ErrClosed: the client was closed.
-var ErrClosed = errors.New("raft: the client is closed")

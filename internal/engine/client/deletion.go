@@ -37,12 +37,7 @@ func (c *Client) askForDeletion(id uint64, members ...*actor.PID) {
 	d := &c.deletion
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	select {
-	case <-c.closed:
-		return
-	default:
-	}
-	if id == 0 {
+	if id == 0 || c.isClosed() {
 		return
 	}
 	if id != d.asked {
@@ -89,17 +84,14 @@ const (
 // suspectDeletion has the next ticks ask for a deletion, because a process has no member.
 func (w *clientWorker) suspectDeletion() { w.inquireUntil = w.clock.Ticks() + suspicionTicks }
 
-// endIfDeleted ends the requests when they find no member because their group was deleted.
-func (w *clientWorker) endIfDeleted(now int64) {
+// failIfDeleted fails the requests when they find no member because their group was deleted.
+func (w *clientWorker) failIfDeleted(now int64) {
 	c := w.client
 	id := c.groupID.Load()
 	isDeleted := c.deletion.isDeleted(id)
-	isHopeless := func(o *clientRequest) bool {
-		return o.pauses >= deletionPauses && !o.hasEnded.Load()
-	}
 	switch {
-	case isDeleted && slices.ContainsFunc(w.paused, isHopeless):
-		w.endAll(rafterr.ErrDeleted)
+	case isDeleted && c.hasSearchedInVain():
+		w.failAll(rafterr.ErrDeleted)
 	case now < w.inquireAt:
 	case isDeleted:
 		w.inquireAt, w.discoverAt = now+inquiryTicks, now
@@ -107,4 +99,15 @@ func (w *clientWorker) endIfDeleted(now int64) {
 		w.inquireAt = now + inquiryTicks
 		c.askForDeletion(id, c.table.members()...)
 	}
+}
+
+// hasSearchedInVain reports whether a request has had its time to find a new group of the name.
+func (c *Client) hasSearchedInVain() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.ContainsFunc(c.lists(), func(l *requestList) bool {
+		return len(l.matching(func(o *clientRequest) bool {
+			return o.state == queued && o.pauses >= deletionPauses
+		})) > 0
+	})
 }

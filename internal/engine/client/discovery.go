@@ -28,14 +28,11 @@ func (w *clientWorker) tryNextMember(from *destination) {
 	w.setRoute(members[w.next%len(members)])
 }
 
-// moveTo changes the client's member, and repeats the stuck requests that wait at the former one.
-func (w *clientWorker) moveTo(member *actor.PID, stuck []*clientRequest) {
-	former := w.setRoute(member)
-	for _, o := range stuck {
-		if o.to == former {
-			w.stopWaiting(o)
-		}
-	}
+// abandonAt abandons the matching attempts at a member that the client has left.
+func (w *clientWorker) abandonAt(
+	former *destination, l *requestList, matches func(*clientRequest) bool,
+) {
+	w.abandonAll(l, func(o *clientRequest) bool { return o.attempt.to == former && matches(o) })
 }
 
 // onResult looks for the leader after the first result of a term or of a member. The way through a
@@ -112,15 +109,19 @@ func (w *clientWorker) follow(leader *actor.PID, g grade) {
 	if g == gradeFit {
 		w.fitLeader = leader
 	}
-	isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal)
+	isFree := c.hasProposed() || !slices.ContainsFunc(c.members, route.pid.Equal)
 	if isFree && !leader.Equal(route.pid) && (async.IsLocal(c.system, leader) || !route.isLocal) {
-		var stuck []*clientRequest
 		route.isDetour = true
-		if !c.table.serves(route.pid, w.term) {
-			stuck = c.proposals.matching(w.isStuck)
+		if w.setRoute(leader); !c.table.serves(route.pid, w.term) {
+			w.abandonAt(route, &c.commands, (*clientRequest).isStuck)
 		}
-		w.moveTo(leader, stuck)
 	}
+}
+
+func (c *Client) hasProposed() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.commands.nextSequence > 1
 }
 
 // memberOf returns the member that has sent a status, or nil.

@@ -1,36 +1,93 @@
 // Package client implements raft.Client, which documents its promises to users.
 //
-// Messages get lost and leaders change, so one request may need several attempts (request.go). The
-// caller's goroutine admits the request (inflight.go), and usually makes the first attempt. One
-// actor for each client, the worker, repeats attempts, chooses the member and runs the callbacks
-// (worker.go).
+// # The problem
 //
-// This package does not import the raft actor. A member in the same actor system gets an attempt as
-// a [request.Request], and any other member gets a message of raftpb (remote.go).
+// Messages get lost and leaders change, so one request may need several attempts. Meanwhile the
+// client has to keep the order of commands, limit its memory, and not overload the group. At the
+// end, it has to know whether a command that has failed can still take effect.
+//
+// The group applies a command at most once, because the command has a sequence number in the
+// client's session. The commands of Ask and ProposeAsync are ordered: they are applied in the order
+// of their calls. Any other request is unordered, and may pass them.
+//
+// # One list
+//
+// One list contains the client's commands (list.go). Reads and the other requests have a second
+// list of the same type, and the opening of a session has a third. A request has one of four
+// states:
+//
+//		waiting ──> queued ──> in flight ──> finished
+//		               ^           │
+//		               └───────────┘  the attempt was rejected, or its reply is late
+//
+//	  - A waiting request has found no room within InFlightMax and InFlightBytesMax, and its caller
+//	    waits with it. These limits count the requests in all later states.
+//	  - A queued request is admitted: it has room and a sequence. [requestList.reasonToWait] is the
+//	    one function that decides whether it may be sent. It returns the reason if not, and the error
+//	    of a request that was never sent names that reason.
+//	  - A request in flight awaits the reply to its last attempt. If that attempt ends a moment
+//	    before the deadline, the request awaits the end of its context instead.
+//	  - A finished request has its outcome. It leaves the list at once, or just before its callback.
+//
+// A request can finish in any state: its context may end, or a late attempt may bring the result.
+// It does not move when its state changes. Two cursors mark where the work continues:
+//
+//	sequence   7          8           9        10          11       none
+//	state      finished   in flight   queued   in flight   queued   waiting
+//	                                  ^        (unordered)          ^
+//	                                  firstQueued                   firstWaiting
+//
+// Two places precede the list. An actor must not wait for room, and a request takes about 480
+// bytes, too many for a long burst. So the commands of Ask wait in a compact backlog (backlog.go).
+// With Options.OrderPerActor, a command that needs a newer version of the group waits before the
+// backlog, so that other actors can pass it (versiongate.go).
+//
+// # Who changes a request
+//
+// The client's mutex guards all lists and requests. One method makes each change of the state:
+//
+//	to         method                       goroutine
+//	queued     [requestList.admit]          the caller, or the goroutine that has freed the room
+//	in flight  [requestList.send]           a caller or the worker, but never a member
+//	queued     [clientWorker.retryOrFail]   the worker
+//	finished   [requestList.finish]         a member with the result, a caller, or the worker
+//
+// The worker is one actor for each client (worker.go). It handles rejections and timeouts, chooses
+// the member, and runs the callbacks. The mutex is released for each message to a member and for
+// each callback, because both can run the application's code, and call the client again.
+//
+// # Invariants
+//
+//  1. A request finishes once, and no attempt is counted afterwards.
+//  2. attemptsInDoubt counts the attempts that no member has rejected as not applied. It grows with
+//     the mutex held, before the attempt leaves. A write fails with ErrNotApplied if it finishes
+//     with a count of zero, and otherwise with ErrUnknown.
+//  3. A command in doubt keeps its session and its sequence, so the group applies it at most once.
+//     Without a session, it is not sent again. An unordered command that is not in doubt may get a
+//     new sequence, and then moves in the list.
+//  4. Sequences grow along the list. Each attempt carries the lowest one in the list, and the group
+//     drops a late attempt of any lower sequence.
+//  5. Ordered commands leave in the order of the list: only firstQueued may be sent, and only one
+//     goroutine sends them at a time. Each attempt names its predecessor, so the order also holds
+//     if attempts are lost (order.go). The comment of package driver explains the leader's part.
+//  6. The callbacks of admitted, ordered commands run in the order of the list, except that of a
+//     command whose context has ended (callbacks.go). Package reenter orders the callbacks of an
+//     actor, including those of commands that were never admitted.
 //
 // # Where to start
 //
-//   - Retries and failover: retry.go, patience.go, discovery.go, failover.go.
+// This package does not import the raft actor. A member in the same actor system gets an attempt as
+// a [request.Request], and any other member gets a message of raftpb (route.go, remote.go).
+//
+//   - A command from its call to its outcome: propose.go, list.go, send.go, request.go.
+//   - Why a request waits: wait.go, with order.go, resultwindow.go and pace.go.
+//   - Retries and failover: retry.go, attempt.go, discovery.go, failover.go, own.go.
+//   - Commands that the group refuses for their version: versionrefusals.go.
+//   - Timeouts that give way, and the end of a client: timeouts.go, close.go, outage.go.
 //   - The members that a client knows, and their grades: membertable.go.
-//   - The return to a member in the client's own actor system: own.go.
-//   - The causes that an error names: advice.go.
-//   - Requests to a deleted group: deletion.go.
-//   - The order of commands: order.go, sendqueue.go, callbacks.go, upgrade.go. The comment of
-//     package driver explains the leader's part.
+//   - The causes that an error names: advice.go, deletion.go.
 //   - Concurrent queries in one request: sharedqueries.go.
-//   - Commands that cannot finish in time: pace.go, deadlines.go, timeouts.go.
 //   - [Client.Applied]: applied.go; its choice of a member: choice.go; loops that share a
 //     subscription: taps.go.
 //   - What raftactortest may do to a request: kit.go.
-//
-// # Silent members
-//
-// A client cannot tell a slow commit from a lost message. When a reply is late, the client makes
-// another attempt, but leaves the late attempt open at its member (patience.go). The first
-// result of any attempt ends the request.
-//
-// A member that is cut off or hangs sends nothing to its subscribers, just as a quiet group does.
-// The member cannot end all subscriptions whenever it is unwell, because some programs wait at that
-// member for its return. A client's stream therefore asks for the status of its member, and the
-// client decides whether to continue at another one (choice.go).
 package client

@@ -77,8 +77,9 @@ func TestARequestThatWasNeverAnsweredSaysWhyItFails(t *testing.T) {
 	a := f.Proposes(context.Background(), c, "first")
 	f.Run()
 	opening := c.worker.sessionRequest
-	opening.lastRejection.Store(rejects(raftpb.Code_INVALID, raftpb.Outcome_NOT_APPLIED).Rejected)
-	c.worker.end(opening, nil)
+	opening.lastRejection = rejects(raftpb.Code_INVALID, raftpb.Outcome_NOT_APPLIED).Rejected
+	opening.fail(nil)
+	f.Run()
 	if a.Ended != 1 || !errors.Is(a.Err, raftpb.ErrNotApplied) ||
 		!errors.Is(a.Err, raftpb.ErrInvalid) {
 		t.Errorf("ended %d times: %v", a.Ended, a.Err)
@@ -102,7 +103,7 @@ func TestAMissingFounderDoesNotHideTheReason(t *testing.T) {
 		})
 		for range 200 {
 			f.Pass(1)
-			if last := c.worker.sessionRequest.lastRejection.Load(); last.Code !=
+			if last := c.worker.sessionRequest.lastRejection; last.Code !=
 				raftpb.Code_NOT_LEADER {
 				t.Fatalf("got %v, want %v", last, waiting.Rejected)
 			}

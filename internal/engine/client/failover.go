@@ -14,66 +14,78 @@ import (
 // members who leads, and repeats the command if the leader is new.
 
 // waitPerInterval is the ratio of a command's wait to the interval between these requests. The
-// interval grows, so that a slow group leaves the link to its neighbors.
-const waitPerInterval = int64(patienceMin/clientTick) / lateTicks
+// interval grows, so that a slow group leaves the link to its neighbors. It is lateTicks until the
+// first retry timeout.
+const waitPerInterval = int64(retryTimeoutMin/clientTick) / lateTicks
 
 // watchLeader has the members asked for their status soon, if a command may wait at a former
 // leader.
 func (w *clientWorker) watchLeader(o *clientRequest, now int64) {
-	mayBeSilent := o.inflight == &w.client.proposals && w.isLate(o) &&
-		!w.client.route.Load().isLocal
+	mayBeSilent := o.list == &w.client.commands && o.isLate() && !w.client.route.Load().isLocal
 	if mayBeSilent || o.isRepeatedCommand() {
-		interval := max(lateTicks<<o.lateCount, (now-o.time.Load())/waitPerInterval)
+		interval := max(lateTicks<<o.lateCount, (now-o.attempt.sentAt)/waitPerInterval)
 		w.discoverAt = min(w.discoverAt, now+min(interval, discoverTicksMin))
 		w.wakeAt(w.discoverAt)
 	}
 }
 
-// onLeaderKnown ends the patience with repeated commands if the leader is new. They may wait at a
-// former leader that hangs, and their patience has grown to many seconds.
+// onLeaderKnown abandons the attempts of repeated commands if the leader is new. They may wait at a
+// former leader that hangs, and their retry timeout has grown to many seconds.
 func (w *clientWorker) onLeaderKnown(term uint64) {
 	if term == w.leaderTerm {
 		return
 	}
 	w.leaderTerm = term
-	for _, f := range w.client.inflight() {
-		for _, o := range f.matching((*clientRequest).isRepeatedCommand) {
-			w.stopWaiting(o)
-		}
-	}
+	w.abandonAll(&w.client.commands, (*clientRequest).isRepeatedCommand)
+	w.abandonAll(&w.client.openings, (*clientRequest).isRepeatedCommand)
 }
 
 var _ request.Repeater = (*clientRequest)(nil)
 
-// OnStranded implements [request.Repeater].
-func (o *clientRequest) OnStranded(attempt *request.Request) {
-	o.inflight.client.worker.post(attemptStranded{o, attempt})
+// OnStranded implements [request.Repeater]. It needs no mutex.
+func (o *clientRequest) OnStranded(r *request.Request) {
+	o.list.client.worker.post(attemptStranded{o, r})
 }
 
 // onStranded repeats a command at once. A slow member may still deliver the results of older ones,
 // so this one would never be late.
-func (w *clientWorker) onStranded(o *clientRequest, attempt *request.Request) {
-	if !o.hasEnded.Load() && o.attempt.Load() == attempt && o.isIdempotent() {
-		w.stopWaiting(o)
+func (w *clientWorker) onStranded(o *clientRequest, r *request.Request) {
+	if o.attempt.request == r && o.isIdempotent() {
+		w.abandon(o)
 	}
 }
 
 // isRepeatedCommand reports whether an attempt is in flight that follows a late one, and that any
 // leader would accept. The opening of a session counts as a command.
 func (o *clientRequest) isRepeatedCommand() bool {
-	return o.attempt.Load() != nil && o.lateCount > 0 && (o.first.Kind == request.OpenSession ||
-		o.first.Kind == request.Propose && o.isIdempotent() && o.inflight.client.term == 0)
+	return o.awaitsReply() && o.lateCount > 0 && (o.first.Kind == request.OpenSession ||
+		o.first.Kind == request.Propose && o.isIdempotent() && o.list.client.term == 0)
 }
 
 // isLate reports whether another system is late with an attempt that can be repeated.
-func (w *clientWorker) isLate(o *clientRequest) bool {
-	return o.attempt.Load() != nil && !o.to.isLocal && o.isIdempotent() &&
-		w.clock.Ticks()-o.time.Load() >= lateTicks
+func (o *clientRequest) isLate() bool {
+	return o.awaitsReply() && !o.attempt.to.isLocal && o.isIdempotent() &&
+		o.list.client.now()-o.attempt.sentAt >= lateTicks
 }
 
 // isStuck reports whether an attempt is late, and does not merely wait for its turn.
-func (w *clientWorker) isStuck(o *clientRequest) bool {
-	return w.isLate(o) && w.clock.Ticks()-o.waitsSince() >= lateTicks
+func (o *clientRequest) isStuck() bool {
+	return o.isLate() && o.list.client.now()-o.waitsSince() >= lateTicks
+}
+
+// isLeftBehind reports whether an ordered command is late at a member that the client has left. The
+// later commands cannot pass it, so it does not wait there for its whole retry timeout. At a member
+// that works, it is likely to be only slow, and waits longer.
+func (w *clientWorker) isLeftBehind(o *clientRequest, now int64) bool {
+	route, to := w.client.route.Load(), o.attempt.to
+	if !o.isOrdered || !o.isIdempotent() || to == route {
+		return false
+	}
+	waited := now - o.waitsSince() - ticksOf(o.transferTime())
+	if waited < lateTicks || isSameMember(to.pid, route.pid) {
+		return false
+	}
+	return waited >= ticksOf(progressTime) || !to.isDetour || !w.client.table.serves(to.pid, w.term)
 }
 
 // leaveStalledMembers repeats the late commands at the members that a leader knows to be stalled.
@@ -84,11 +96,9 @@ func (w *clientWorker) leaveStalledMembers(leader *raftpb.Status) {
 			continue
 		}
 		stalled := actor.NewPID(m.Address, process.MemberName(leader.Group, node.ID(m.Id)))
-		for _, o := range w.client.proposals.matching(w.isLate) {
-			if isSameMember(o.to.pid, stalled) {
-				w.stopWaiting(o)
-			}
-		}
+		w.abandonAll(&w.client.commands, func(o *clientRequest) bool {
+			return o.isLate() && isSameMember(o.attempt.to.pid, stalled)
+		})
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
@@ -20,11 +21,28 @@ func clientOf(f *actortest.Fixture, cfg Config, ids ...node.ID) *Client {
 	return newClient(f.System, cfg)
 }
 
-// idleClient returns a client without members, for the tests of its parts.
-func idleClient(t *testing.T) *Client {
-	client := clientOf(actortest.NewFixture(t), Config{})
-	t.Cleanup(client.Close)
-	return client
+// newList returns a list whose client makes no attempts by itself.
+func newList(t *testing.T, countMax, bytesMax int, hasSessions bool) *requestList {
+	f := actortest.NewFixture(t)
+	f.NewStub(1, nil)
+	c := clientOf(f, Config{}, 1)
+	t.Cleanup(c.Close)
+	return &requestList{
+		client: c, countMax: countMax, bytesMax: bytesMax, hasSessions: hasSessions,
+		nextSequence: 1,
+	}
+}
+
+// mustAdd adds a command with a callback to a list that no other goroutine uses.
+func mustAdd(t *testing.T, l *requestList, isOrdered bool) *clientRequest {
+	t.Helper()
+	o := newRequest(l, request.Propose,
+		Call{Context: t.Context(), Done: func(machine.Result, error) {}})
+	o.isOrdered = isOrdered
+	if err := l.add(o); err != nil {
+		t.Fatalf("request %d: %v", l.nextSequence, err)
+	}
+	return o
 }
 
 func rejects(code raftpb.Code, outcome raftpb.Outcome) *request.Reply {

@@ -9,8 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/harness/sampletest"
@@ -25,10 +28,9 @@ type racedProposal struct {
 	// waits: a goroutine waits for the result. Otherwise a callback gets it.
 	waits    bool
 	attempts int
-	// begun is closed when the first attempt is about to be sent, and next when the client is
-	// about to end the proposal. From then on ready and start show how far the two are.
-	begun, next  chan struct{}
-	ready, start atomic.Bool
+	// begun is closed when the first attempt is about to be sent.
+	begun chan struct{}
+	spins atomic.Int64
 	// delay is how much later than the client the attempt goes on, in about a nanosecond.
 	delay int
 	err   error
@@ -37,7 +39,7 @@ type racedProposal struct {
 func newRacedProposal(rng *rand.Rand) *racedProposal {
 	p := &racedProposal{
 		waits: rng.IntN(3) == 0, delay: rng.IntN(300),
-		begun: make(chan struct{}), next: make(chan struct{}),
+		begun: make(chan struct{}),
 	}
 	p.Context, p.cancel = context.WithCancel(context.Background())
 	return p
@@ -48,26 +50,14 @@ func newRacedProposal(rng *rand.Rand) *racedProposal {
 func (p *racedProposal) Deadline() (time.Time, bool) {
 	if p.attempts++; p.attempts == 1 {
 		close(p.begun)
-		<-p.next
-		for p.ready.Store(true); !p.start.Load(); {
-			runtime.Gosched()
-		}
 	} else {
 		p.cancel()
 		p.delay *= 400 // the goroutine that waits has to wake up
 	}
 	for range p.delay {
-		p.start.Load()
+		p.spins.Load()
 	}
 	return time.Time{}, false
-}
-
-// release has the first attempt go on at once.
-func (p *racedProposal) release() {
-	for close(p.next); !p.ready.Load(); {
-		runtime.Gosched()
-	}
-	p.start.Store(true)
 }
 
 // propose returns when the proposal has ended.
@@ -96,8 +86,6 @@ func TestACanceledProposalThatWasAcceptedIsUnknown(t *testing.T) {
 	var rejectsNext, isAccepted bool
 	f.NewStub(1, func(c *request.Request) *request.Reply {
 		switch frame, _ := session.Decode(c.Payload); {
-		case string(frame.Data) == "before":
-			return nil
 		case string(frame.Data) != "raced":
 		case rejectsNext:
 			rejectsNext = false
@@ -115,14 +103,6 @@ func TestACanceledProposalThatWasAcceptedIsUnknown(t *testing.T) {
 		p := newRacedProposal(rng)
 		how := actortest.Pick(rng, "Close", "its context", "its context, at the second attempt")
 		rejectsNext, isAccepted = how == "its context, at the second attempt", false
-		// The client ends the proposal right after the callback of the one before.
-		hasTrigger := !rejectsNext && !p.waits
-		if hasTrigger {
-			trigger := func(machine.Result, error) { p.release() }
-			if err := client.ProposeAsync(p.Context, []byte("before"), trigger); err != nil {
-				t.Fatal(err)
-			}
-		}
 		var hasEnded atomic.Bool
 		go func() {
 			defer hasEnded.Store(true)
@@ -134,9 +114,6 @@ func TestACanceledProposalThatWasAcceptedIsUnknown(t *testing.T) {
 		case "its context":
 			p.cancel()
 		}
-		if !hasTrigger {
-			p.release()
-		}
 		for ; !hasEnded.Load(); runtime.Gosched() {
 			f.Clock.Advance(clientTick)
 			f.Run()
@@ -147,5 +124,30 @@ func TestACanceledProposalThatWasAcceptedIsUnknown(t *testing.T) {
 			t.Errorf("seed %d, round %d: the proposal was accepted, and ended by %s with %v",
 				seed, round, how, p.err)
 		}
+	}
+}
+
+// A slowLink calls a function while an attempt leaves.
+type slowLink struct {
+	*actortest.Inbox
+	onAttempt func()
+}
+
+func (l slowLink) SendUserMessage(_ *actor.PID, message any) {
+	if _, ok := message.(*request.Request); ok {
+		l.onAttempt()
+	}
+}
+
+func TestAProposalThatEndsWhileItsAttemptLeavesIsUnknown(t *testing.T) {
+	f := actortest.NewFixture(t)
+	var client *Client
+	f.PIDs[1], _ = f.System.ProcessRegistry.Add(slowLink{actortest.NewInbox(f.System), func() {
+		client.Close()
+		f.Run()
+	}}, process.MemberName("g", 1))
+	client = clientOf(f, Config{NoSession: true}, 1)
+	if got := f.Proposes(t.Context(), client, "x"); !errors.Is(got.Err, raftpb.ErrUnknown) {
+		t.Errorf("got %v, want ErrUnknown", got.Err)
 	}
 }

@@ -96,8 +96,8 @@ func TestARequestSkipsMembersThatDoNotExist(t *testing.T) {
 	}
 }
 
-// The member holds the request until there is a leader. Another member may not know yet that the leader is
-// gone, or be that leader.
+// The member holds the request until there is a leader. Another member may not know yet that the
+// leader is gone, or be that leader.
 func TestAClientStaysWithAMemberThatLostTheLeader(t *testing.T) {
 	f := actortest.NewFixture(t)
 	lost := &request.Reply{Rejected: reject.Unreachable()}
@@ -119,7 +119,7 @@ func TestAClientFollowsTheNewestLeaderThatAnswers(t *testing.T) {
 	f.PIDs[4] = actor.NewPID("elsewhere:1", process.MemberName("g", 4))
 	client := clientOf(f, Config{}, 1, 2, 3, 4)
 	defer client.Close()
-	client.proposals.next = 2 // it has proposed
+	client.commands.nextSequence = 2 // it has proposed
 	for _, c := range []struct {
 		what   string
 		status *raftpb.Status
@@ -334,7 +334,7 @@ func TestAClientLeavesASilentLeaderForTheNextOne(t *testing.T) {
 		actor.NewPID("b:1", process.MemberName("g", 2))
 	client := clientOf(f, Config{}, 1, 2)
 	defer client.Close()
-	client.proposals.setSession(1)
+	client.commands.session = 1
 	f.Proposes(t.Context(), client, "x")
 	f.Settle()
 	next := members["b:1"]

@@ -81,13 +81,10 @@ func (c *realClient) begin(o *operation) {
 	}
 	var err error
 	if o.verb == get {
-		read := &clientRequest{
-			first: request.Request{
-				Kind: request.Query, AllowStale: c.hooks.consistency == raftpb.Consistency_LOCAL,
-			}, payload: []byte(o.key),
-			inflight: &c.client.queries, ctx: ctx, callback: done,
-		}
-		err = c.client.start(read, nil, false)
+		read := newRequest(&c.client.queries, request.Query,
+			Call{Context: ctx, Data: []byte(o.key), Done: done})
+		read.first.AllowStale = c.hooks.consistency == raftpb.Consistency_LOCAL
+		err = c.client.start(read)
 	} else {
 		err = c.client.TryProposeAsync(ctx, o.encode(), done)
 	}
@@ -145,7 +142,7 @@ func (t *trial) watchAttempts(message any) {
 			continue
 		}
 		t.counts["attempts of Clients after the first"]++
-		if last := o.lastRejection.Load(); last != nil && strings.HasSuffix(last.Detail, "has not answered") {
+		if last := o.lastRejection; last != nil && strings.HasSuffix(last.Detail, "has not answered") {
 			t.counts["attempts of Clients after one that was overdue"]++
 		}
 		if before, _ := session.Decode(o.first.Payload); before.Session != 0 && before.Session != o.id.Session {

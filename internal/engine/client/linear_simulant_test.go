@@ -33,8 +33,8 @@ func (o *operation) waiting() bool {
 	return slices.ContainsFunc(o.tries, func(y *try) bool { return y.reply == nil })
 }
 
-// A simulant does its operations with plain messages: it asks any member, gives some time to each try, and tries
-// again as the outcomes allow.
+// A simulant does its operations with plain messages: it asks any member, gives some time to each
+// try, and tries again as the outcomes allow.
 type simulant struct {
 	*user
 	session, sequence uint64
@@ -60,7 +60,7 @@ func (c *simulant) step() {
 
 // patience is when a client tries again that gets no answer.
 func (c *simulant) patience() int64 {
-	return c.ticks() + 1 + int64(c.Rng.IntN(c.weather.patienceMax))
+	return c.ticks() + 1 + int64(c.Rng.IntN(c.weather.retryTimeoutMax))
 }
 
 // goOn tries an operation, or gives it up.
@@ -230,8 +230,8 @@ func (c *simulant) proposed(o *operation, m *raftpb.Proposed) {
 	c.answer(o, string(m.Result), node.Index(m.Index), node.Term(m.Term))
 }
 
-// expire notes that a session is not known any more: from here on no try in it has an effect. What the client still
-// waits for is not given up.
+// expire notes that a session is not known any more: from here on no try in it has an effect. What
+// the client still waits for is not given up.
 func (c *simulant) expire(o *operation, y *try, m *raftpb.Rejected) {
 	if o.fate == open && (m.Outcome == raftpb.Outcome_UNKNOWN || !c.weather.sessionsExpire()) {
 		c.fail("outcomes", "client %d waits for operation %d %v, and gets %v", c.id, o.number, o, m)

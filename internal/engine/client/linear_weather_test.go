@@ -12,8 +12,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A weather is what a seed draws for its trial: which troubles there are, and how bad each is. What has no unit is a
-// likelihood in thousandths of the steps.
+// A weather is what a seed draws for its trial: which troubles there are, and how bad each is. What
+// has no unit is a likelihood in thousandths of the steps.
 type weather struct {
 	steps, clients, operations, pipeline int
 	// Beside the three founders some wait to be added.
@@ -22,7 +22,7 @@ type weather struct {
 	// Of the clients: how many have no session, and how they behave.
 	sessionless         int
 	realClients         int // in thousandths of the clients
-	patienceMax         int // ticks after which they ask another member
+	retryTimeoutMax     int // ticks after which they ask another member
 	abandon, follow     int // of the tries, in thousandths: that they give up, and that they ask whom they are told
 	lateRequest, unread int // of the requests and of the replies, in thousandths
 
@@ -47,9 +47,9 @@ func drawWeather(rng *rand.Rand) weather {
 	w := weather{
 		steps: 2500 + rng.IntN(2500), members: 3,
 		clients: 3 + rng.IntN(6), operations: 40 + rng.IntN(41),
-		pipeline:    actortest.Pick(rng, 1, 1, 2, 3),
-		realClients: actortest.Pick(rng, 0, 0, 500, 1000),
-		patienceMax: actortest.Pick(rng, 4, 10, 30), follow: actortest.Pick(rng, 0, 500, 900),
+		pipeline:        actortest.Pick(rng, 1, 1, 2, 3),
+		realClients:     actortest.Pick(rng, 0, 0, 500, 1000),
+		retryTimeoutMax: actortest.Pick(rng, 4, 10, 30), follow: actortest.Pick(rng, 0, 500, 900),
 		tick: actortest.Pick(rng, 3, 10, 30), client: actortest.Pick(rng, 15, 40, 100),
 		disk:    actortest.Pick(rng, 10, 40, 150),
 		restart: actortest.Pick(rng, 8, 30), resume: actortest.Pick(rng, 1, 5, 20),

@@ -1,10 +1,6 @@
 package client
 
-import (
-	"time"
-
-	"example.com/raftactor/raftpb"
-)
+import "example.com/raftactor/raftpb"
 
 // The commands of ProposeAsync are ordered. Each attempt names the command's predecessor, and a
 // leader appends it only after that one (../driver/commandstreams.go). This file has the client's
@@ -19,8 +15,7 @@ import (
 //     later command. It stays the predecessor until all older requests have ended. The later
 //     command then carries a higher lowest sequence, by which the session suppresses that attempt.
 
-// A commandOrder is the state of a client's ordered commands. Guarded by the mu of its
-// inflightRequests.
+// A commandOrder is the state of a client's ordered commands.
 type commandOrder struct {
 	// last is the predecessor of the next command, or zero.
 	last uint64
@@ -28,37 +23,35 @@ type commandOrder struct {
 	// order. It is zero after a rejection, because the attempts that follow the rejected one fail,
 	// too.
 	sent uint64
-	// accepted limits the commands in flight after an overload, or is zero. Without it, the client
-	// would send all waiting commands each time that the member has room for a few.
-	accepted uint64
-	// callbacks counts the commands with a callback.
-	callbacks uint32
+	// overloadLimit limits the commands in flight after an overload, or is zero. Without it, the
+	// client would send all queued commands each time that the member has room for a few. As TCP's
+	// window does, it grows by one with each result.
+	overloadLimit uint64
+	// lastUnawaited is the sequence of the newest command without a callback, and lastExpiring
+	// that of the newest one among them that ends with its caller's context.
+	lastUnawaited, lastExpiring uint64
 }
 
 // add puts a new command after the others.
 func (c *commandOrder) add(o *clientRequest) {
 	o.after, c.last = c.last, o.id.Sequence
-	if o.callback != nil {
-		o.callbackNumber = c.callbacks
-		c.callbacks++
+	if o.isUnawaited() {
+		c.lastUnawaited = o.id.Sequence
+		if !o.Asker.isActor() {
+			c.lastExpiring = o.id.Sequence
+		}
 	}
 }
 
-// allows reports whether an attempt that is sent now can be expected to be appended.
-func (c *commandOrder) allows(o *clientRequest, lowest uint64) bool {
-	return o.predecessor(lowest) <= c.sent &&
-		(c.accepted == 0 || o.id.Sequence-lowest < c.accepted)
-}
-
-// remove takes a command that has ended out of the order.
+// remove takes a command that has finished out of the order.
 func (c *commandOrder) remove(o *clientRequest) {
 	heir := o.after
 	switch {
 	case o.err == nil:
-		if heir = 0; c.accepted > 0 {
-			c.accepted++
+		if heir = 0; c.overloadLimit > 0 {
+			c.overloadLimit++
 		}
-	case o.inDoubt.Load() > 0:
+	case o.attemptsInDoubt > 0:
 		return
 	}
 	if c.last == o.id.Sequence {
@@ -66,7 +59,7 @@ func (c *commandOrder) remove(o *clientRequest) {
 		return
 	}
 	next := o.newer
-	for next != nil && (!next.isOrdered || next.isResolved) {
+	for next != nil && (!next.isOrdered || next.state == finished) {
 		next = next.newer
 	}
 	if next != nil && next.after == o.id.Sequence {
@@ -75,7 +68,7 @@ func (c *commandOrder) remove(o *clientRequest) {
 }
 
 // predecessor returns the sequence of the command that the leader must have appended before this
-// one, or zero. The caller holds inflight.mu.
+// one, or zero.
 func (o *clientRequest) predecessor(lowest uint64) uint64 {
 	if o.after < lowest {
 		return 0
@@ -85,44 +78,25 @@ func (o *clientRequest) predecessor(lowest uint64) uint64 {
 
 // takeBack prepares the next attempt of a command after a rejection. It reports whether the command
 // has a predecessor. Then it needs no pause, because it waits for the attempts of that one.
-func (f *inflightRequests) takeBack(o *clientRequest, code raftpb.Code) (hasPredecessor bool) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+func (l *requestList) takeBack(o *clientRequest, code raftpb.Code) (hasPredecessor bool) {
 	if code == raftpb.Code_CHANGE_IN_PROGRESS {
 		// so that the commands behind many such get their turn
-		f.queue.results.record(0)
-		f.pace.depth = max(f.pace.depth, f.sentCount())
+		l.results.record(0)
+		l.pace.depth = max(l.pace.depth, l.inState[inFlight])
 	}
 	if !o.isOrdered {
-		if code == raftpb.Code_CHANGE_IN_PROGRESS && o.inDoubt.Load() == 0 {
-			f.renumber(o)
+		if code == raftpb.Code_CHANGE_IN_PROGRESS && o.attemptsInDoubt == 0 {
+			l.renumber(o)
 		}
 		return false
 	}
-	c, lowest := &f.queue.order, f.lowestSequence()
+	c, lowest := &l.order, l.lowestSequence()
 	if o.id.Sequence <= c.sent {
 		c.sent = 0
 	}
 	if older := max(o.id.Sequence-lowest, 1); code == raftpb.Code_OVERLOADED &&
-		(c.accepted == 0 || older < c.accepted) {
-		c.accepted = older
+		(c.overloadLimit == 0 || older < c.overloadLimit) {
+		c.overloadLimit = older
 	}
 	return o.predecessor(lowest) != 0
-}
-
-// isLeftBehind reports whether an ordered command is late at a member that the client has left. The
-// later commands cannot pass it, so it does not wait there for all of its patience. At a
-// member that works, it is likely to be only slow, and waits longer.
-func (w *clientWorker) isLeftBehind(o *clientRequest, now int64) bool {
-	route := w.client.route.Load()
-	if !o.isOrdered || !o.isIdempotent() || o.attempt.Load() == nil || o.to == route {
-		return false
-	}
-	transferTicks := int64(time.Duration(o.bytes) * patiencePerByte / clientTick)
-	waited := now - o.waitsSince() - transferTicks
-	if waited < lateTicks || isSameMember(o.to.pid, route.pid) {
-		return false
-	}
-	return waited >= int64(progressTime/clientTick) ||
-		!o.to.isDetour || !w.client.table.serves(o.to.pid, w.term)
 }

@@ -92,18 +92,13 @@ func TestACommandThatMayBeAppliedStaysInItsSession(t *testing.T) {
 }
 
 func TestACommandFollowsTheLastOneThatMayHaveAnEffect(t *testing.T) {
-	f := newInflightRequests(idleClient(t), 10, 1<<20, false)
-	admit := func(isOrdered bool) *clientRequest {
-		o := &clientRequest{isOrdered: isOrdered}
-		f.admit(o)
-		return o
-	}
+	l := newList(t, 10, 1<<20, false)
+	admit := func(isOrdered bool) *clientRequest { return mustAdd(t, l, isOrdered) }
 	first, second := admit(true), admit(true)
 	admit(false)
 	third, last := admit(true), admit(true)
 	for _, failed := range []*clientRequest{third, second} {
-		failed.err = raftpb.ErrTooLarge
-		f.resolveEarly(failed)
+		failed.fail(raftpb.ErrTooLarge)
 	}
 	if last.after != first.id.Sequence {
 		t.Errorf("got the predecessor %d, want %d", last.after, first.id.Sequence)
@@ -112,10 +107,10 @@ func TestACommandFollowsTheLastOneThatMayHaveAnEffect(t *testing.T) {
 
 func TestOnlyACallOfProposeWithoutAnEffectGetsANewSequence(t *testing.T) {
 	for inDoubt, want := range []uint64{2, 1} {
-		f, o := newInflightRequests(idleClient(t), 10, 1<<20, true), &clientRequest{}
-		f.admit(o)
-		o.inDoubt.Store(int32(inDoubt))
-		if f.takeBack(o, raftpb.Code_CHANGE_IN_PROGRESS); o.id.Sequence != want {
+		l := newList(t, 10, 1<<20, true)
+		o := mustAdd(t, l, false)
+		o.attemptsInDoubt = int32(inDoubt)
+		if l.takeBack(o, raftpb.Code_CHANGE_IN_PROGRESS); o.id.Sequence != want {
 			t.Errorf("%d in doubt: got the sequence %d, want %d", inDoubt, o.id.Sequence, want)
 		}
 	}
@@ -251,11 +246,11 @@ func TestTheStatusReportsAMemberThatKeepsNoOrder(t *testing.T) {
 }
 
 func TestASessionWithoutFreeSequencesIsFull(t *testing.T) {
-	f := newInflightRequests(idleClient(t), 10, 1<<20, true)
-	if f.admit(&clientRequest{isOrdered: true}); f.isSessionFull() {
+	l := newList(t, 10, 1<<20, true)
+	if mustAdd(t, l, true); l.isSessionFull() {
 		t.Error("one command fills the session")
 	}
-	if f.next += session.SequencesMax; !f.isSessionFull() {
+	if l.nextSequence += session.SequencesMax; !l.isSessionFull() {
 		t.Error("the session has room, although no further command is admitted")
 	}
 }

@@ -42,9 +42,9 @@ func (c *Client) isRunningHere(member *actor.PID) bool {
 
 // localDestination returns the member for the next attempt of a query that allows a stale state.
 func (o *clientRequest) localDestination() *destination {
-	c := o.inflight.client
+	c := o.list.client
 	own, route := c.ownMember(), c.route.Load()
-	switch last := o.lastRejection.Load().GetCode(); {
+	switch last := o.lastRejection.GetCode(); {
 	case own == nil && last == raftpb.Code_NOT_LEADER:
 		return route
 	case own == nil, last == raftpb.Code_STOPPED:
@@ -66,15 +66,13 @@ func (c *Client) runningMember(route *destination) *destination {
 	return route
 }
 
-// setRoute changes the client's member, and returns the former one.
-func (w *clientWorker) setRoute(member *actor.PID) (former *destination) {
+// setRoute changes the client's member. The caller may hold the mutex.
+func (w *clientWorker) setRoute(member *actor.PID) {
 	next := w.client.resolve(member)
-	former = w.client.route.Swap(next)
-	if former.isLocal && !next.isLocal {
+	if former := w.client.route.Swap(next); former.isLocal && !next.isLocal {
 		w.ownCheckAt, w.mayReturn = w.clock.Ticks()+awayTicks, false
-		w.client.table.poll(former.pid) // for adviceOnSilence
+		w.post(ownMemberLeft{former.pid})
 	}
-	return former
 }
 
 // checkOwnMember asks the own member for its status, if the client is away from it.
@@ -97,11 +95,11 @@ func (w *clientWorker) returnIfReady(from *actor.PID, s *raftpb.Status) {
 	if !w.mayReturn || route.isLocal || !raftstatus.IsReady(s) || c.ownMember() != from {
 		return
 	}
-	stuck := c.queries.matching(w.isLateRead)
+	w.setRoute(from)
+	w.abandonAt(route, &c.queries, (*clientRequest).isLateRead)
 	// A command that waits at the leader is only slow, and a repetition would add an entry.
 	route.isDetour = raftstatus.AddressOf(s, s.Leader) == route.pid.Address
 	if !route.isDetour {
-		stuck = append(stuck, c.proposals.matching(w.isStuck)...)
+		w.abandonAt(route, &c.commands, (*clientRequest).isStuck)
 	}
-	w.moveTo(from, stuck)
 }

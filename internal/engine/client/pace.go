@@ -5,7 +5,7 @@ import "time"
 // A command that times out in flight has an unknown outcome. In a burst that outlasts its deadline,
 // that would happen to all commands in flight. So a client measures how fast its results arrive,
 // and sends an ordered command only if the group can be expected to finish it in time. The others
-// wait in the sendQueue, where their outcome is known (deadlines.go).
+// wait in the list, where their outcome is known (wait.go).
 //
 // A high latency alone is no reason to send less: distance and slow disks delay any number of
 // commands alike. Only results that arrive one after the other show that commands take turns. As in
@@ -71,18 +71,9 @@ func (p *pace) record(sentAt, now time.Duration, depth int) {
 	p.latency, p.resultAt, p.depth = latency, now, max(p.depth, depth)
 }
 
-// A verdict says what happens to a command whose turn has come.
-type verdict uint8
-
-const (
-	sendNow verdict = iota
-	holdBack
-	tooLate
-)
-
 // judge decides about a command that has waited for some time, and has some time left. So many
 // others are in flight, and have seen no result for the stalled time.
-func (p *pace) judge(ahead int, stalled, waited, left time.Duration) verdict {
+func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason {
 	// Only a latency that two round trips have shown is more than a single delay.
 	usual := min(p.latency, p.earlierLatency)
 	reserve := min(max(reserveMax, usual/4), waited/8)
@@ -93,28 +84,28 @@ func (p *pace) judge(ahead int, stalled, waited, left time.Duration) verdict {
 	case exceeds(usual):
 		return tooLate
 	case ahead == 0 && p.cost <= left-reserve:
-		return sendNow // it shows whether the last latency still holds
+		return noReason // it shows whether the last latency still holds
 	case exceeds(p.latency):
-		return holdBack
+		return paced
 	case p.cost > 0 && max(backlogShare*backlog, 2*p.latency) > left-reserve:
-		return holdBack
+		return paced
 	case ahead < p.allowedDepth(),
 		waited+left < min(tightTime, tripsToMeasure*max(p.latency, stalled)):
-		return sendNow
+		return noReason
 	}
-	return holdBack
+	return paced
 }
 
 // judgeWithGrace is judge for a command that only its timeout may refuse, and that can await its
 // result for askGrace longer.
-func (p *pace) judgeWithGrace(ahead int, stalled, waited, left time.Duration) verdict {
+func (p *pace) judgeWithGrace(ahead int, stalled, waited, left time.Duration) waitReason {
 	switch {
 	case left <= 0:
-		return holdBack
-	case ahead == 0, p.judge(ahead, stalled, waited, left+askGrace) == sendNow:
-		return sendNow
+		return paced
+	case ahead == 0, p.judge(ahead, stalled, waited, left+askGrace) == noReason:
+		return noReason
 	}
-	return holdBack
+	return paced
 }
 
 func (p *pace) allowedDepth() int {

@@ -7,8 +7,8 @@ import (
 	"example.com/raftactor/internal/engine/request"
 )
 
-// A paceModel is a group with paced senders, in steps of a millisecond. Commands cross a link, share
-// syncs, and are applied one after the other.
+// A paceModel is a group with paced senders, in steps of a millisecond. Commands cross a link,
+// share syncs, and are applied one after the other.
 type paceModel struct {
 	roundTrip, sync time.Duration
 	// cost returns the time for the command with a number.
@@ -70,7 +70,7 @@ func (m *paceModel) step(s *modelSender) {
 		if ahead == 0 {
 			s.progressAt = m.now
 		}
-		v := sendNow
+		v := noReason
 		if isJudged(ahead, waited) {
 			judge := s.judge
 			if m.grace > 0 && s.depth > 0 {
@@ -81,7 +81,7 @@ func (m *paceModel) step(s *modelSender) {
 		switch {
 		case waited >= m.timeout || v == tooLate:
 			m.rejected++
-		case v == holdBack || ahead == inFlightMaxDefault:
+		case v == paced || ahead == inFlightMaxDefault:
 			return
 		default:
 			s.inflight = append(s.inflight, modelCommand{s.waiting[0], m.now, m.resultTime(), ahead + 1})
@@ -188,15 +188,11 @@ func TestOnlyTheResultOfASingleAttemptMeasuresThePace(t *testing.T) {
 		"before its repetition": {1, nil, 0},
 		"after its repetition":  {2, &request.Request{}, 0},
 	} {
-		f := newInflightRequests(idleClient(t), 10, 1000, true)
-		o := &clientRequest{inflight: &f, ctx: t.Context(), depth: 5}
-		if err := f.acquire(o, false); err != nil {
-			t.Fatal(err)
-		}
-		o.inDoubt.Store(c.attempts)
-		o.attempt.Store(c.inFlight)
-		if f.resolveEarly(o); f.pace.depth != c.want {
-			t.Errorf("%s: got the measured depth %d, want %d", name, f.pace.depth, c.want)
+		l := newList(t, 10, 1000, true)
+		o := mustAdd(t, l, true)
+		o.depth, o.attemptsInDoubt, o.attempt.request = 5, c.attempts, c.inFlight
+		if l.finish(o, nil); l.pace.depth != c.want {
+			t.Errorf("%s: got the measured depth %d, want %d", name, l.pace.depth, c.want)
 		}
 	}
 }

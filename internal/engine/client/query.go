@@ -52,7 +52,7 @@ func (c *Client) Query(ctx context.Context, payload []byte) (machine.Result, err
 	} else {
 		c.shared.Flush(ctx)
 	}
-	return c.run(c.newQuery(ctx, Query{Payload: payload}), nil)
+	return c.run(c.newQuery(ctx, Query{Payload: payload}))
 }
 
 // QueryLocal implements raft.Client.QueryLocal.
@@ -60,14 +60,14 @@ func (c *Client) QueryLocal(
 	ctx context.Context, payload []byte, minIndex node.Index,
 ) (machine.Result, error) {
 	q := Query{Payload: bytes.Clone(payload), IsLocal: true, MinIndex: minIndex}
-	return c.run(c.newQuery(ctx, q), nil)
+	return c.run(c.newQuery(ctx, q))
 }
 
 // SendQuery sends a query in a request of its own, and returns the answer.
 func (c *Client) SendQuery(ctx context.Context, q Query) (Answer, error) {
 	o := c.newQuery(ctx, q)
 	o.target = &target{origin: Origin{System: c.system, Closed: c.closed, Group: c.groupID.Load()}}
-	result, err := c.run(o, nil)
+	result, err := c.run(o)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -75,31 +75,20 @@ func (c *Client) SendQuery(ctx context.Context, q Query) (Answer, error) {
 }
 
 func (c *Client) newQuery(ctx context.Context, q Query) *clientRequest {
-	o := &clientRequest{
-		first:    request.Request{Kind: request.Query, AllowStale: q.IsLocal, MinIndex: q.MinIndex},
-		inflight: &c.queries, ctx: ctx, payload: q.Payload,
-	}
+	o := newRequest(&c.queries, request.Query, Call{Context: ctx, Data: q.Payload})
+	o.first.AllowStale, o.first.MinIndex = q.IsLocal, q.MinIndex
 	if q.Shared != nil {
-		q.Shared.Set(o.failure)
+		q.Shared.Set(o.explain)
 	}
 	return o
 }
 
 // recordOrigin records the member whose attempt has the answer.
-func (o *clientRequest) recordOrigin(attempt *request.Request, late *lateAttempt) {
-	for late != nil && late.request != attempt {
-		late = late.earlier
-	}
-	var to *destination
-	if late != nil {
-		to = late.to
-	} else {
-		to = o.to
-	}
+func (o *clientRequest) recordOrigin(to *destination) {
 	origin := &o.target.origin
 	origin.Member = to.pid
 	// The attempt may have named no group, or another one.
-	if to.isLocal || origin.Group != o.inflight.client.groupID.Load() {
+	if to.isLocal || origin.Group != o.list.client.groupID.Load() {
 		origin.Group = 0
 	}
 }
@@ -112,5 +101,5 @@ func (o *clientRequest) calls() int {
 	if b := o.first.Batch(); b != nil {
 		return b.Len()
 	}
-	return max(querybatch.Len(o.payload), 1)
+	return max(querybatch.Len(o.Data), 1)
 }

@@ -22,18 +22,17 @@ func (c *Client) ReadyShared(
 	ctx context.Context, member *actor.PID, e *share.Explainer,
 ) (node.Index, error) {
 	o := c.newRequestTo(ctx, member, request.Ready)
-	e.Set(o.failure)
-	r, err := c.run(o, nil)
+	e.Set(o.explain)
+	r, err := c.run(o)
 	return r.Index, err
 }
 
 func (c *Client) newRequestTo(
 	ctx context.Context, member *actor.PID, k request.Kind,
 ) *clientRequest {
-	return &clientRequest{
-		first: request.Request{Kind: k}, inflight: &c.queries, ctx: ctx,
-		target: &target{only: member},
-	}
+	o := newRequest(&c.queries, k, Call{Context: ctx})
+	o.target = &target{only: member}
+	return o
 }
 
 // askMember asks only that member.
@@ -45,7 +44,7 @@ func (c *Client) askMember(
 		return 0,
 			fmt.Errorf("raft: %s: the member's PID is nil: %w", o.describe(), raftpb.ErrNotApplied)
 	}
-	r, err := c.run(o, nil)
+	r, err := c.run(o)
 	return r.Index, err
 }
 

@@ -33,7 +33,7 @@ func TestReadyWaitsForWhatWasAcknowledged(t *testing.T) {
 		index, err = client.Ready(context.Background(), f.PIDs[behind])
 		ready <- err
 	}()
-	actortest.Await(t, "the call", func() bool { return !client.queries.isEmpty() })
+	actortest.Await(t, "the call", func() bool { return !client.worker.isIdle() })
 	f.Pass(30)
 	select {
 	case err := <-ready:

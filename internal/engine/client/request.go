@@ -3,94 +3,100 @@ package client
 import (
 	"context"
 	"fmt"
-	"sync/atomic"
+	"math"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/askqueue"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
-// A clientRequest is one request of a client, from its start to its one outcome. It takes any
-// number of attempts, and each attempt is a request to a member. The goroutine that starts the
-// request makes the first one, and the client's worker makes all others. For a command that passes
-// through the sendQueue, the queue's sender makes them.
+// A Call contains the arguments and options of a request. It travels as a whole from the caller to
+// the request, so a new option needs a field here, and no change in the layers between.
+type Call struct {
+	// Context has the deadline and the trace.
+	Context context.Context
+	// Data is the command or the query. A command is copied before the call returns.
+	Data []byte
+	// Done gets the outcome exactly once, on any goroutine, and must not block. It may be nil.
+	Done func(machine.Result, error)
+	// After, unless it is nil, is closed when a command of [Client.AskFor] may be sent.
+	After <-chan struct{}
+	// Asker is zero unless an actor sends the command.
+	Asker Asker
+	// HasDefaultTimeout reports that the program has not chosen the deadline, which may give way.
+	HasDefaultTimeout bool
+
+	// waitsForRoom: without room in the list, the request waits instead of failing.
+	waitsForRoom bool
+}
+
+// A state is the stage of a request. The package comment describes the four states.
+type state uint8
+
+const (
+	waiting state = iota
+	queued
+	inFlight
+	finished
+)
+
+// A clientRequest is one request of a client, from its call to its one outcome. It takes any number
+// of attempts, and each attempt is a request to a member.
 //
-// The worker ends a request with a callback. For any other, the first of these ends it: a
-// successful attempt, the worker, or the goroutine that waits, when its context is done.
+// Once the request is in its list, the client's mutex guards all fields that change. Its methods
+// expect that mutex to be held, unless they state otherwise.
 type clientRequest struct {
+	// From the admission on, the Data of a command is a copy with the header for id.
+	Call
 	// first is the first attempt. All others ask for the same.
-	first    request.Request
-	inflight *inflightRequests
+	first request.Request
+	list  *requestList
 	// target is nil unless the caller cares which member answers.
 	target *target
+	// done is nil unless a goroutine waits for the outcome, and then gets one token.
+	done chan struct{}
+	// waitEnded is nil unless the request has to wait for room, and is closed when that wait ends.
+	waitEnded chan struct{}
 
-	// ctx has the trace. Use limit for its end. asker is zero unless an actor has sent a command.
-	ctx   context.Context
-	asker askqueue.Asker
-	// done gets a token when the request has ended, for the goroutine that waits. If it is nil,
-	// callback is called.
-	done     chan struct{}
-	callback func(machine.Result, error)
-
-	// older and newer are the neighbors in flight. Guarded by inflight.mu.
 	older, newer *clientRequest
-	// after is the sequence of the ordered command before this one, or zero. Guarded by
-	// inflight.mu.
-	after uint64
-
-	// The fields from here to time pass from the goroutine that starts the request to the worker.
-	// attempt publishes them to the worker's checks.
-
-	// id identifies a command in its session. Every request in flight has a sequence.
+	// id identifies a command in its session. Every admitted request has a sequence.
 	id session.CommandID
-	// payload is the encoded command, or the question.
-	payload []byte
-	to      *destination
-	// time is when the attempt was sent, or when the next one is due, by the worker's clock. Before
-	// the first attempt of an ordered command, it is when the client has accepted that.
-	time atomic.Int64
-
-	// reply is written by the goroutine that sets late to settled.
+	// after is the sequence of the ordered command before this one, or zero.
+	after uint64
+	// attempt is the last one.
+	attempt attempt
+	// dueAt is the time from which the request may be sent, by the worker's clock: the call of an
+	// ordered command, or the end of a pause.
+	dueAt         int64
+	lastRejection *raftpb.Rejected
+	// reply or err is the outcome of a finished request.
 	reply attemptReply
-	// err is the error of a request that has ended, or nil.
-	err error
+	err   error
 
-	// attempt is the one in flight, or nil. late are earlier ones that may still get a reply.
-	attempt       atomic.Pointer[request.Request]
-	late          atomic.Pointer[lateAttempt]
-	lastRejection atomic.Pointer[raftpb.Rejected]
+	// Small fields stand together, because there is a request for each command in flight.
 
-	// Small fields stand together, as in a request.
-
-	// inDoubt counts the attempts that may have had an effect, or may still have one.
-	inDoubt  atomic.Int32
-	hasEnded atomic.Bool
-	// hasReply: reply is complete, and waits for the worker.
-	hasReply atomic.Bool
-	// bytes is the size of the command or the question, counted up to 2 GiB. Constant.
+	// attemptsInDoubt counts the attempts that may have had an effect, or may still have one.
+	attemptsInDoubt int32
+	// bytes is the size of the command or the query, counted up to 2 GiB.
 	bytes int32
-	// callbackNumber counts the earlier ordered commands with a callback. isOrdered: the request is
-	// a command of ProposeAsync. skipsQueue: the first attempt need not wait. All three are
-	// constant after the admission.
-	callbackNumber        uint32
-	isOrdered, skipsQueue bool
-	// hasNoCallback: the program has passed none with an ordered command. Constant.
-	hasNoCallback bool
-	// grace changes only at the first attempt, with inflight.mu held, and before ctx is done.
-	grace graceState
 	// depth counts the commands in flight at the last attempt of an ordered one, itself included.
-	// Guarded by inflight.mu.
 	depth uint16
-	// isQueued: the command is in the sendQueue. isResolved: the other commands take its outcome
-	// into account. Guarded by inflight.mu.
-	isQueued, isResolved bool
-	// The worker counts pauses, late attempts, and retries without a pause.
+	state state
+	// isOrdered: the request is a command of Ask or ProposeAsync. hasNoCallback: the program has
+	// passed none with it, although tracing and the test kit may set Done.
+	isOrdered, hasNoCallback bool
+	// hasGrace: the command may outlast its timeout by askGrace.
+	hasGrace bool
+	// isExpired: the context has ended, so the callback waits for no earlier one.
+	isExpired bool
+	// isDropped: the test kit is about to fail the request, which must not be sent.
+	isDropped bool
+	// These count the pauses, the late attempts, and the retries without a pause.
 	pauses, lateCount, quickRetries uint8
 	// detailBytes belongs to reply.
 	detailBytes uint8
@@ -111,6 +117,13 @@ type attemptReply struct {
 	Result []byte
 }
 
+func newRequest(l *requestList, kind request.Kind, call Call) *clientRequest {
+	return &clientRequest{
+		Call: call, first: request.Request{Kind: kind}, list: l,
+		bytes: int32(min(len(call.Data), math.MaxInt32)),
+	}
+}
+
 // IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.
 func (*clientRequest) IgnoreDeadLetterLogging() {}
 
@@ -121,7 +134,7 @@ var _ request.Responder = (*clientRequest)(nil)
 // already.
 func (o *clientRequest) isIdempotent() bool {
 	if o.first.Kind == request.Propose {
-		return o.inflight.sessions
+		return o.list.hasSessions
 	}
 	return o.first.Kind != request.Transfer && o.first.Kind != request.Snapshot
 }
@@ -134,117 +147,78 @@ func (o *clientRequest) onlyMember() *actor.PID {
 	return o.target.only
 }
 
-// encode sets the payload of a proposal. The sendQueue encodes the command again for another id.
+// encode sets the data of a command to a copy with the header for its id.
 func (o *clientRequest) encode(command []byte) {
-	switch {
-	case o.first.Kind != request.Propose:
-	case o.id.Session == 0:
-		o.payload = session.EncodeCommand(command)
-	default:
-		o.payload = session.EncodeSessionCommand(o.id, command)
+	if o.id.Session == 0 {
+		o.Data = session.EncodeCommand(command)
+	} else {
+		o.Data = session.EncodeSessionCommand(o.id, command)
 	}
 }
 
-// newAttempt returns another attempt: a member may still hold the one before.
-func (o *clientRequest) newAttempt() *request.Request {
-	return &request.Request{
-		Kind: o.first.Kind, Change: o.first.Change,
-		AllowStale: o.first.AllowStale, MinIndex: o.first.MinIndex,
-	}
-}
-
-// send makes an attempt.
-func (o *clientRequest) send(attempt *request.Request) {
-	c := o.inflight.client
-	to := c.route.Load()
-	if o.onlyMember() != nil {
-		to = c.resolve(o.onlyMember())
-	} else if attempt.AllowStale {
-		to = o.localDestination()
-	} else if c.term != 0 && attempt.Kind == request.Propose {
-		to, attempt.IsFenced, attempt.Term = c.fenced, true, c.term
-	}
-	if attempt.Batch() == nil {
-		attempt.Responder = o
-	}
-	attempt.Payload, attempt.Timeout = o.payload, o.timeout(to.isLocal)
-	if c.version != nil && attempt.Kind == request.Propose {
-		attempt.Version, attempt.HasVersion = *c.version, true
-	}
-	o.to = to
-	o.time.Store(c.worker.clock.Ticks())
-	o.inDoubt.Add(1)
-	o.attempt.Store(attempt) // from now on the worker may end this attempt, and make another one
-	if !o.hasEnded.Load() {  // otherwise its error may say that no attempt was made
-		to.send(attempt)
-	}
-}
-
-// OnReply implements responder.
-func (o *clientRequest) OnReply(attempt *request.Request, r request.Reply) {
-	worker := o.inflight.client.worker
+// OnReply implements [request.Responder]. It takes the mutex.
+func (o *clientRequest) OnReply(answered *request.Request, r request.Reply) {
+	c := o.list.client
 	if r.Rejected != nil {
-		if !o.hasEnded.Load() {
-			worker.post(attemptRejected{o, attempt, r.Rejected})
-		}
+		c.worker.post(attemptRejected{o, answered, r.Rejected})
 		return
 	}
-	worker.onResult(r.Term)
-	if attempt.Kind == request.OpenSession {
-		worker.client.proposals.setSessionBytesMax(r.SessionBytesMax)
-	}
-	late := o.late.Swap(settled)
-	if late == settled {
+	c.worker.onResult(r.Term)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if o.state == finished {
 		return
 	}
-	o.recordReplyTime(attempt, late)
-	if o.target != nil && attempt.Kind == request.Query {
-		o.recordOrigin(attempt, late)
-	}
-	if late != nil {
-		o.cancelAttempts(late)
+	a := o.attempt.find(answered)
+	switch {
+	case o.list.hasSessions: // the time of one query says nothing about the next
+		o.list.lastLatency = c.since(a.sentAt)
+	case answered.Kind == request.OpenSession:
+		c.commands.results.bytesMax = r.SessionBytesMax
+	case answered.Kind == request.Query && o.target != nil:
+		o.recordOrigin(a.to)
 	}
 	o.reply, o.detailBytes = attemptReply{r.Index, r.Term, r.Result}, r.DetailBytes
-	if o.callback != nil {
-		o.hasReply.Store(true)
-		worker.post(resultArrived{o})
-	} else if o.hasEnded.CompareAndSwap(false, true) {
-		worker.complete(o)
-	}
+	o.list.finish(o, nil)
 }
 
-// wait waits for the end, or ends the request when its context is done.
-func (o *clientRequest) wait() {
-	canceled := o.ctx.Done()
+// await returns the outcome of a request without a callback, and ends the request when its context
+// is done. The caller does not hold the mutex.
+func (o *clientRequest) await() (machine.Result, error) {
+	canceled := o.Context.Done()
 	if canceled == nil {
 		<-o.done
-		return
+		return o.result()
 	}
 	select {
 	case <-o.done:
 	case <-canceled:
-		if !o.end(o.ctx.Err()) {
-			<-o.done
-		}
+		c := o.list.client
+		c.mu.Lock()
+		o.expire()
+		c.mu.Unlock()
+		<-o.done // of this outcome or an earlier one; the next request gets the channel
 	}
+	return o.result()
 }
 
-// end ends the request with an error, and reports whether it had not ended before. The error is
-// about cause, or about the last rejection if that is nil. Ended is set before the outcome is read:
-// an attempt that begins at the same time is either counted in the outcome, or not sent.
-func (o *clientRequest) end(cause error) bool {
-	if !o.hasEnded.CompareAndSwap(false, true) {
-		return false
+// expire fails a request whose context has ended.
+func (o *clientRequest) expire() { o.fail(o.list.explainExpiry(o)) }
+
+// fail finishes the request with an error, unless it has finished. The error is about cause, or
+// about the last rejection if cause is nil.
+func (o *clientRequest) fail(cause error) {
+	l := o.list
+	if o.state == finished {
+		return
 	}
-	o.cancelAttempts(o.late.Swap(settled))
-	if obstacle := o.inflight.obstacleOf(o); obstacle != nil && cause != nil {
-		o.lastRejection.Store(obstacle)
+	if cause != nil && l.obstacle != nil && o.state == queued && !o.isPaused() {
+		o.lastRejection = l.obstacle
 	}
-	o.err = o.failure(cause)
-	return true
+	l.finish(o, o.failure(cause))
 }
 
-// result returns the outcome of a request that has ended.
+// result returns the outcome of a finished request. It needs no mutex.
 func (o *clientRequest) result() (machine.Result, error) {
 	if o.err != nil {
 		return machine.Result{}, o.err
@@ -255,25 +229,33 @@ func (o *clientRequest) result() (machine.Result, error) {
 	}, nil
 }
 
+// failure returns the error with which the request would fail now.
 func (o *clientRequest) failure(cause error) error {
 	outcome, sentinel := raftpb.Outcome_NOT_APPLIED, raftpb.ErrNotApplied
-	if o.inDoubt.Load() > 0 && o.first.IsWrite() {
+	if o.attemptsInDoubt > 0 && o.first.IsWrite() {
 		outcome, sentinel = raftpb.Outcome_UNKNOWN, raftpb.ErrUnknown
 	}
-	last := o.lastRejection.Load()
-	if last == nil {
+	if o.lastRejection == nil {
 		return fmt.Errorf("raft: %s: %w: %w", o.describe(), sentinel, cause)
 	}
-	last = proto.CloneOf(last)
+	last := proto.CloneOf(o.lastRejection)
 	last.Outcome = outcome // of all attempts
 	if isSilence(last) {
-		last.Detail += o.inflight.client.adviceOnSilence(last)
+		last.Detail += o.list.client.adviceOnSilence(last)
 	}
 	rejected := last.Err()
 	if cause == nil {
 		return fmt.Errorf("raft: %s: %w", o.describe(), rejected)
 	}
 	return fmt.Errorf("raft: %s: %w; last rejection: %w", o.describe(), cause, rejected)
+}
+
+// explain is failure for a caller that leaves a shared request. It takes the mutex.
+func (o *clientRequest) explain(cause error) error {
+	c := o.list.client
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return o.failure(cause)
 }
 
 // describe names the operation in errors.

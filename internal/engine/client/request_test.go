@@ -3,10 +3,10 @@ package client
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"testing"
 
-	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
@@ -17,12 +17,14 @@ import (
 func TestAnEndedRequestWaitsForItsToken(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
+	l := newList(t, 1, 1, false)
 	for range 100 {
-		o := &clientRequest{ctx: ctx, done: make(chan struct{}, 1)}
-		o.hasEnded.Store(true) // the token follows
+		o := &clientRequest{
+			Call: Call{Context: ctx}, list: l, state: finished, done: make(chan struct{}, 1),
+		}
 		returned := make(chan struct{})
 		go func() {
-			o.wait()
+			_, _ = o.await()
 			close(returned)
 		}()
 		o.done <- struct{}{}
@@ -39,14 +41,13 @@ func TestAnEndedRequestMakesNoAttempt(t *testing.T) {
 	s := f.NewStub(1, nil)
 	c := clientOf(f, Config{NoSession: true}, 1)
 	defer c.Close()
-	o := &clientRequest{first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: context.Background()}
-	o.callback = func(machine.Result, error) {}
-	if err := c.proposals.acquire(o, false); err != nil {
-		t.Fatal(err)
+	for _, isOrdered := range []bool{false, true} {
+		c.mu.Lock()
+		o := mustAdd(t, &c.commands, isOrdered)
+		o.fail(ErrClosed)
+		c.commands.sendNew(o)
+		c.mu.Unlock()
 	}
-	c.worker.end(o, ErrClosed)
-	o.encode(nil)
-	o.send(&o.first)
 	f.Run()
 	if len(s.Requests) > 0 {
 		t.Errorf("%d attempts were made", len(s.Requests))
@@ -57,16 +58,11 @@ func TestAnEndedRequestMakesNoAttempt(t *testing.T) {
 // the commands of a session have to wait for it, since a session knows so many of them.
 func TestASlowRequestDelaysNoOther(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	f := newInflightRequests(idleClient(t), 100, 1<<20, false)
-	begin := func() *clientRequest {
-		o := &clientRequest{inflight: &f, ctx: context.Background()}
-		if err := f.acquire(o, false); err != nil {
-			t.Fatalf("request %d: %v", f.next, err)
-		}
-		return o
-	}
+	l := newList(t, 100, 1<<20, false)
+	begin := func() *clientRequest { return mustAdd(t, l, false) }
 	end := func(o *clientRequest) {
-		f.release(o)
+		l.finish(o, nil)
+		l.release(o)
 	}
 	long := []*clientRequest{begin(), begin()}
 	for i := range 3 * session.SequencesMax {
@@ -76,37 +72,48 @@ func TestASlowRequestDelaysNoOther(t *testing.T) {
 			long = append(long, begin())
 		}
 	}
-	if got := f.matching(func(*clientRequest) bool { return true }); len(got) != len(long) {
+	if got := l.matching(func(*clientRequest) bool { return true }); len(got) != len(long) {
 		t.Errorf("%d are in flight, want %d", len(got), len(long))
 	}
-	for f.count < 100 {
+	for l.count < 100 {
 		long = append(long, begin())
 	}
-	if err := f.acquire(&clientRequest{inflight: &f, ctx: context.Background()}, false); err == nil {
+	if l.add(newRequest(l, request.Query, Call{Context: t.Context()})) == nil {
 		t.Error("more were let in than there is room for")
 	}
 	for _, o := range long {
 		end(o)
 	}
-	if !f.isEmpty() {
-		t.Errorf("%d are in flight", f.count)
+	if l.count > 0 || l.oldest != nil {
+		t.Errorf("%d are in flight", l.count)
 	}
+}
+
+// addAfterWait adds a command with so many bytes when there is room. It takes the mutex.
+func addAfterWait(ctx context.Context, l *requestList, bytes int) (*clientRequest, error) {
+	o := newRequest(l, request.Propose,
+		Call{Context: ctx, Data: make([]byte, bytes), waitsForRoom: true})
+	l.client.mu.Lock()
+	defer l.client.mu.Unlock()
+	return o, l.add(o)
 }
 
 func TestNoRequestWaitsWhileThereIsRoom(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	f := newInflightRequests(idleClient(t), 1, 1<<20, true)
+	l := newList(t, 1, 1<<20, true)
 	ctx := actortest.Within(t, actortest.HangTimeout)
 	var all sync.WaitGroup
 	for range 8 {
 		all.Go(func() {
 			for range 50_000 {
-				o := &clientRequest{inflight: &f, ctx: ctx}
-				if err := f.acquire(o, true); err != nil {
+				o, err := addAfterWait(ctx, l, 0)
+				if err != nil {
 					t.Error(err)
 					return
 				}
-				f.release(o)
+				l.client.mu.Lock()
+				l.finish(o, nil)
+				l.client.mu.Unlock()
 			}
 		})
 	}
@@ -115,30 +122,32 @@ func TestNoRequestWaitsWhileThereIsRoom(t *testing.T) {
 
 // A large command that waits for room may delay a small one.
 func TestACanceledRequestAdmitsTheNext(t *testing.T) {
-	f := newInflightRequests(idleClient(t), 10, 100, false)
+	l := newList(t, 10, 100, false)
 	ctx := actortest.Within(t, actortest.HangTimeout)
-	newRequest := func(ctx context.Context, bytes int32) *clientRequest {
-		return &clientRequest{inflight: &f, ctx: ctx, bytes: bytes}
+	add := func(ctx context.Context, bytes int) error {
+		_, err := addAfterWait(ctx, l, bytes)
+		return err
 	}
-	if err := f.acquire(newRequest(ctx, 60), false); err != nil {
+	if err := add(ctx, 60); err != nil {
 		t.Fatal(err)
 	}
-	impatient, stop := context.WithCancel(ctx)
+	cancelable, cancel := context.WithCancel(ctx)
 	quit, let := make(chan error, 1), make(chan error, 1)
 	waits := func(n int) func() bool {
 		return func() bool {
-			f.mu.Lock()
-			defer f.mu.Unlock()
-			return len(f.waiting) == n
+			l.client.mu.Lock()
+			defer l.client.mu.Unlock()
+			return l.inState[waiting] == n
 		}
 	}
-	go func() { quit <- f.acquire(newRequest(impatient, 60), true) }()
+	go func() { quit <- add(cancelable, 60) }()
 	actortest.Await(t, "the large one waits", waits(1))
-	go func() { let <- f.acquire(newRequest(ctx, 10), true) }()
+	go func() { let <- add(ctx, 10) }()
 	actortest.Await(t, "the small one waits", waits(2))
-	stop()
-	if err := <-quit; !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
+	cancel()
+	if err := <-quit; !errors.Is(err, context.Canceled) ||
+		!strings.Contains(err.Error(), "waiting for room within InFlightMax") {
+		t.Errorf("got %v, want context.Canceled with the reason of the wait", err)
 	}
 	if err := <-let; err != nil {
 		t.Errorf("got %v, although there is room", err)

@@ -1,117 +1,122 @@
 package client
 
 import (
-	"slices"
 	"time"
 
 	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
 )
 
-// sendDue makes the attempts that are due, and opens a session if a command needs one.
-func (w *clientWorker) sendDue() {
-	now := w.clock.Ticks()
-	w.paused = slices.DeleteFunc(w.paused, func(o *clientRequest) bool {
-		switch {
-		case o.hasEnded.Load():
-			return true
-		case o.time.Load() > now:
-			return false
-		}
-		w.retry(o)
-		return true
-	})
-	f := &w.client.proposals
-	f.flush()
-	for o := f.nextTooLate(); o != nil && o.end(errTooLate); o = f.nextTooLate() {
-		w.complete(o)
-		f.flush()
-	}
-	if f.awaitsSession() {
-		w.openSession()
-	}
-}
-
-// retry makes another attempt, for a command at the end of the turn.
-func (w *clientWorker) retry(o *clientRequest) {
-	if o.first.Kind == request.Propose {
-		o.inflight.enqueue(o)
-	} else {
-		o.send(o.newAttempt())
-	}
-}
+// An attempt ends without a result in one of two ways: a member rejects it, or the worker abandons
+// it. Both lead to retryOrFail. Except for abandonAll, the functions here expect the mutex to be
+// held.
 
 // onRejected handles the rejection of any attempt. That of a late one matters only if it is the
 // final answer to a read: for a write, the attempt in flight may still have an effect.
-func (w *clientWorker) onRejected(
-	o *clientRequest, attempt *request.Request, rejected *raftpb.Rejected,
-) {
-	o.noteRejection(rejected)
+func (w *clientWorker) onRejected(o *clientRequest, r *request.Request, rejected *raftpb.Rejected) {
+	if o.state == finished {
+		return
+	}
+	o.recordRejection(rejected)
 	if rejected.Outcome == raftpb.Outcome_NOT_APPLIED {
-		o.inDoubt.Add(-1)
+		o.attemptsInDoubt--
 	}
 	switch {
-	case attempt == o.attempt.Load():
-		w.retryOrEnd(o, rejected)
+	case r == o.attempt.request:
+		w.retryOrFail(o, rejected)
 	case !o.first.IsWrite() && !o.isRetryable(rejected.Code):
-		w.end(o, nil)
+		o.fail(nil)
 	}
 }
 
-// retryOrEnd sends a request again after the attempt in flight, or ends it.
-func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *raftpb.Rejected) {
-	isUnknown := rejected.Outcome != raftpb.Outcome_NOT_APPLIED
-	o.attempt.Store(nil)
+// abandonAll abandons the attempts in flight that match. It takes the mutex.
+func (w *clientWorker) abandonAll(l *requestList, matches func(*clientRequest) bool) {
+	w.client.mu.Lock()
+	defer w.client.mu.Unlock()
+	for _, o := range l.matching((*clientRequest).awaitsReply) {
+		if matches(o) {
+			w.abandon(o)
+		}
+	}
+}
+
+// abandon goes on without the reply to the attempt in flight, unless that reply is on its way. If
+// another attempt follows, this one stays open.
+func (w *clientWorker) abandon(o *clientRequest) {
+	r, to := o.attempt.request, o.attempt.to
+	rejected := reject.New(raftpb.Code_DEADLINE, r.LostOutcome(), "%s has not answered", to.name())
+	switch {
+	case !o.isRepeatable(to.isLocal):
+		if r.Answered.CompareAndSwap(false, true) {
+			w.onRejected(o, r, rejected)
+		}
+	case !r.Answered.Load():
+		o.attempt.keepOpen()
+		o.recordRejection(rejected)
+		w.retryOrFail(o, rejected)
+	}
+}
+
+// retryOrFail handles the end of the attempt in flight. It is the one place that repeats requests.
+func (w *clientWorker) retryOrFail(o *clientRequest, rejected *raftpb.Rejected) {
+	c, code := w.client, rejected.Code
+	o.attempt.request = nil
 	// The deadline of one caller is no sign of a sick member, and another attempt would have no
 	// time. The context ends the request, so that its caller finds the context done.
-	if rejected.Code == raftpb.Code_DEADLINE && o.isAboutToExpire() {
+	if code == raftpb.Code_DEADLINE && o.isAboutToExpire() {
 		return
 	}
-	w.discoverAt = min(w.discoverAt, w.clock.Ticks()+discoverTicksMin)
-	if rejected.Code == raftpb.Code_STOPPED {
-		w.suspectDeletion()
+	needsNoPause := w.learnFrom(o, rejected)
+	isUnknown := rejected.Outcome != raftpb.Outcome_NOT_APPLIED
+	switch {
+	case !o.isRetryable(code), isUnknown && !o.isIdempotent(),
+		o == w.sessionRequest && !c.commands.awaitsSession():
+		o.fail(nil)
+		return
+	case w.holdsUpOthers(o, code):
+		o.fail(errHoldsUpOthers)
+		return
 	}
-	retryNow := false
+	w.traceRetry(o, code)
+	switch {
+	case o.first.Kind == request.Propose && o.list.takeBack(o, code):
+	case needsNoPause:
+		o.quickRetries++
+	default:
+		hint := ticksOf(time.Duration(rejected.RetryAfterMs) * time.Millisecond)
+		ticks := max(async.Backoff[int64](1, pauseTicksMax, int(o.pauses)), hint)
+		o.pauses = min(o.pauses+1, backoffsMax)
+		o.dueAt = c.now() + ticks + int64(w.jitter*float64(ticks+1))
+	}
+	o.list.setState(o, queued)
+}
+
+// learnFrom changes the client's member or session if a rejection calls for that. It reports
+// whether the next attempt needs no pause.
+func (w *clientWorker) learnFrom(o *clientRequest, rejected *raftpb.Rejected) (needsNoPause bool) {
+	w.discoverAt = min(w.discoverAt, w.client.now()+discoverTicksMin)
 	switch rejected.Code {
 	case raftpb.Code_UNREACHABLE, raftpb.Code_STOPPED:
-		retryNow = o.onlyMember() == nil && o.quickRetries < quickRetriesMax
+		if rejected.Code == raftpb.Code_STOPPED {
+			w.suspectDeletion()
+		}
+		needsNoPause = o.onlyMember() == nil && o.quickRetries < quickRetriesMax
 		// A member that has just lost the leader names a pause, and holds the next attempt until
 		// there is another leader.
-		if rejected.RetryAfterMs == 0 || !retryNow {
-			w.tryNextMember(o.to)
+		if rejected.RetryAfterMs == 0 || !needsNoPause {
+			w.tryNextMember(o.attempt.to)
 		}
 	case raftpb.Code_NOT_LEADER, raftpb.Code_DEADLINE:
-		w.tryNextMember(o.to)
-	case raftpb.Code_SESSION_EXPIRED:
-		if o.inDoubt.Load() == 0 {
-			o.inflight.dropSession(o.id.Session)
+		w.tryNextMember(o.attempt.to)
+	case raftpb.Code_SESSION_EXPIRED: // unless another session has replaced it
+		if o.attemptsInDoubt == 0 && o.list.session == o.id.Session {
+			o.list.session = 0
 		}
 	}
-	switch {
-	case !o.isRetryable(rejected.Code), isUnknown && !o.isIdempotent(),
-		o == w.sessionRequest && !w.client.proposals.awaitsSession():
-		w.end(o, nil)
-		return
-	case w.holdsUpOthers(o, rejected.Code):
-		w.end(o, errHoldsUpOthers)
-		return
-	}
-	w.traceRetry(o, rejected.Code)
-	switch {
-	case o.first.Kind == request.Propose && o.inflight.takeBack(o, rejected.Code):
-		w.retry(o)
-	case retryNow:
-		o.quickRetries++
-		w.retry(o)
-	default:
-		hint := int64(time.Duration(rejected.RetryAfterMs) * time.Millisecond / clientTick)
-		ticks := max(async.Backoff[int64](1, pauseTicksMax, int(o.pauses)), hint)
-		o.pauses = min(o.pauses+1, 16)
-		o.time.Store(w.clock.Ticks() + ticks + int64(w.jitter*float64(ticks+1)))
-		w.paused = append(w.paused, o)
-	}
+	return needsNoPause
 }
 
 // lastMoment covers the time by which an attempt, which counts ticks, ends before its context.
@@ -120,26 +125,26 @@ const lastMoment = 5 * clientTick
 // isAboutToExpire reports whether the context of a request ends within a moment.
 func (o *clientRequest) isAboutToExpire() bool {
 	deadline, ok := o.deadline()
-	return ok && o.ctx.Done() != nil && !o.mayLeaveLate() && time.Until(deadline) <= lastMoment
+	return ok && o.Context.Done() != nil && !o.mayLeaveLate() && time.Until(deadline) <= lastMoment
 }
 
-// noteRejection records a rejection for the request's error. That of a missing member does not
+// recordRejection records a rejection for the request's error. That of a missing member does not
 // replace one that names the missing founders, and the remedy.
-func (o *clientRequest) noteRejection(r *raftpb.Rejected) {
+func (o *clientRequest) recordRejection(r *raftpb.Rejected) {
 	if o.knowsBetterThan(r) {
 		return
 	}
 	isMissing := r.Code == raftpb.Code_UNREACHABLE || r.Code == raftpb.Code_STOPPED
 	if r.Code == raftpb.Code_OUT_OF_ORDER || // the cause is that of an earlier command
-		isMissing && o.isRetryable(r.Code) && rafterr.IsNotFounded(o.lastRejection.Load()) {
+		isMissing && o.isRetryable(r.Code) && rafterr.IsNotFounded(o.lastRejection) {
 		return
 	}
-	o.lastRejection.Store(r)
+	o.lastRejection = r
 	concernsAll := isMissing || r.Code == raftpb.Code_NOT_LEADER ||
 		r.Code == raftpb.Code_DEADLINE ||
 		r.Code == raftpb.Code_OVERLOADED || r.Code == raftpb.Code_TRANSFERRING
 	if concernsAll && o.first.Class() == request.Proposals {
-		o.inflight.client.proposals.setObstacle(r)
+		o.list.client.commands.obstacle = r
 	}
 }
 
@@ -150,11 +155,11 @@ func (o *clientRequest) isRetryable(code raftpb.Code) bool {
 	}
 	switch code {
 	case raftpb.Code_STOPPED:
-		return o.onlyMember() == nil && o.inflight.client.term == 0 || o.first.Kind == request.Ready
+		return o.onlyMember() == nil && o.list.client.term == 0 || o.first.Kind == request.Ready
 	case raftpb.Code_SESSION_EXPIRED:
-		return o.inflight.sessions && o.inDoubt.Load() == 0
+		return o.list.hasSessions && o.attemptsInDoubt == 0
 	case raftpb.Code_NO_SPACE: // a late attempt may have got the last room
-		return o.hasOpenAttempt()
+		return o.attempt.isLateOneOpen()
 	case raftpb.Code_NOT_LEADER, raftpb.Code_OVERLOADED, raftpb.Code_TRANSFERRING,
 		raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Code_SUPERSEDED, raftpb.Code_DEADLINE,
 		raftpb.Code_OUTCOME_COMPACTED, raftpb.Code_UNREACHABLE,

@@ -1,6 +1,8 @@
 package client
 
 import (
+	"bytes"
+
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -50,13 +52,17 @@ func (d *destination) send(attempt *request.Request) {
 		m, group, requests := attempt.ToMessage(), d.client.groupID.Load(), d.client.remoteRequests
 		setGroupID(m, group)
 		if p, ok := m.(*raftpb.Propose); ok && group != 0 && group == requests.writtenGroup.Load() {
-			p.Command = d.client.queue.TrimFirstSuffix(p.Command)
+			p.Command = bytes.TrimSuffix(p.Command, d.client.firstSuffix)
 		}
 		d.process.SendUserMessage(d.pid, &actor.MessageEnvelope{
 			Message: m, Sender: requests.add(remoteRequest{attempt, d.pid, group}),
 		})
 	}
 }
+
+// SetFirstSuffix names an end of commands that only the first command of a group needs. The client
+// omits it from the messages to a group that has applied one. Call it before the first command.
+func (c *Client) SetFirstSuffix(suffix string) { c.firstSuffix = []byte(suffix) }
 
 // setGroupID needs no reflection for the frequent requests.
 func setGroupID(message proto.Message, group uint64) {

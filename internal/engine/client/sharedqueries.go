@@ -57,8 +57,8 @@ func (c *Client) queryShared(
 	q.Payload, q.Reply = nil, request.Reply{}
 	c.shared.unused.Put(q)
 	if reply.Rejected != nil {
-		o := &clientRequest{first: request.Request{Kind: request.Query}}
-		o.lastRejection.Store(reply.Rejected)
+		o := c.newQuery(ctx, Query{})
+		o.lastRejection = reply.Rejected
 		return machine.Result{}, true, o.failure(nil)
 	}
 	return machine.Result{Index: reply.Index, Data: reply.Result}, true, nil
@@ -71,12 +71,13 @@ func (c *Client) startShared(
 ) (await func()) {
 	o := c.newQuery(ctx, Query{Shared: e})
 	batch := request.NewBatch(o, queries)
-	o.first.Responder, o.done = batch, make(chan struct{}, 1)
-	if c.start(o, nil, true) != nil {
+	o.first.Responder, o.bytes = batch, int32(batch.PayloadBytes())
+	o.done, o.waitsForRoom = make(chan struct{}, 1), true
+	if c.start(o) != nil {
 		return batch.End
 	}
 	return func() {
-		_, _ = c.await(o)
+		_, _ = o.await()
 		batch.End()
 	}
 }

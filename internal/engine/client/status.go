@@ -61,7 +61,7 @@ func requestInline(
 ) (any, error) {
 	sender, replies, remove := async.NewInbox(system, "status", 1)
 	defer remove()
-	for lateCount := uint8(0); ; lateCount = min(lateCount+1, 16) {
+	for lateCount := uint8(0); ; lateCount = min(lateCount+1, backoffsMax) {
 		system.Root.RequestWithCustomSender(member, request, sender)
 		select {
 		case reply := <-replies:
@@ -72,7 +72,7 @@ func requestInline(
 				return nil, reject.Undelivered(member, m.Target).Err()
 			}
 			return reply, nil
-		case <-time.After(patience(lateCount, 0)):
+		case <-time.After(retryTimeout(lateCount, 0)):
 		case <-closed:
 			return nil, ErrClosed
 		case <-ctx.Done():

@@ -35,7 +35,7 @@ func TestAnAttemptThatWasAnsweredIsNotGivenUp(t *testing.T) {
 	got := f.Proposes(context.Background(), client, "x")
 	f.Settle()
 	f.Held[client.worker.self.Id] = true
-	f.Clock.Advance(2 * patienceMin)
+	f.Clock.Advance(2 * retryTimeoutMin)
 	open.Answer(f.System, *actortest.Applied)
 	clear(f.Held)
 	if f.End(got); got.Err != nil || got.Result.Index != actortest.Applied.Index {
@@ -46,7 +46,8 @@ func TestAnAttemptThatWasAnsweredIsNotGivenUp(t *testing.T) {
 	}
 }
 
-// The same for a client's request to a member in another actor system, also if both replies arrive at the same time.
+// The same for a client's request to a member in another actor system, also if both replies arrive
+// at the same time.
 func TestAClientTakesAReplyOnce(t *testing.T) {
 	f := actortest.NewFixture(t)
 	client := clientOf(f, Config{}, 1)

@@ -1,88 +1,80 @@
 package client
 
 import (
+	"math"
+	"slices"
 	"time"
-
-	"example.com/raftactor/internal/engine/reject"
-	"example.com/raftactor/raftpb"
 )
 
-// onTick ends requests whose context is done, and handles the attempts that are overdue.
+// noTime is a time that the worker's clock does not reach.
+const noTime = math.MaxInt64
+
+// now returns the time by the worker's clock, in ticks.
+func (c *Client) now() int64 { return c.worker.clock.Ticks() }
+
+func (c *Client) since(tick int64) time.Duration { return durationOf(c.now() - tick) }
+
+func durationOf(ticks int64) time.Duration { return time.Duration(ticks) * clientTick }
+
+func ticksOf(d time.Duration) int64 { return int64(d / clientTick) }
+
 func (w *clientWorker) onTick(now int64) {
-	w.alarmAt, w.overdueAt = 0, 0
-	isDue := func(o *clientRequest) bool {
-		w.watchLeader(o, now)
-		return o.isCanceled() || w.isOverdue(o, now) || w.isLeftBehind(o, now)
+	c := w.client
+	w.alarmAt, w.nextCheckAt = noTime, noTime
+	c.mu.Lock()
+	for _, l := range c.lists() {
+		w.checkRequests(l, now)
 	}
-	for _, f := range w.client.inflight() {
-		var canceled []*clientRequest
-		for _, o := range f.matching(isDue) {
-			// A result of another command may have extended the grace of this one meanwhile.
-			switch {
-			case o.isCanceled():
-				canceled = append(canceled, o)
-			case w.isOverdue(o, now):
-				o.lateCount = min(o.lateCount+1, 16)
-				w.stopWaiting(o)
-			case w.isLeftBehind(o, now):
-				w.stopWaiting(o)
-			}
-		}
-		if len(canceled) > 0 {
-			w.endCanceled(f, canceled)
-		}
-	}
-	w.client.remoteRequests.reject("")
-	w.endIfDeleted(now)
+	c.mu.Unlock()
+	c.remoteRequests.reject("")
+	w.failIfDeleted(now)
 	w.watchReads(now)
 	w.discover(now)
 	w.stopTicksIfIdle()
 }
 
-// isOverdue reports whether the attempt in flight is overdue. If not, the worker wakes when it is.
-func (w *clientWorker) isOverdue(o *clientRequest, now int64) bool {
-	attempt := o.attempt.Load()
-	if attempt == nil {
-		return false
-	}
-	at := o.overdueAt(attempt)
-	if at > now {
-		w.wakeAt(at)
-	}
-	return at <= now
-}
-
-// wakeAt has the worker check the attempts at this time, at the latest.
-func (w *clientWorker) wakeAt(at int64) {
-	if w.overdueAt == 0 || at < w.overdueAt {
-		w.overdueAt = at
-	}
-}
-
-// stopWaiting goes on without the reply to the attempt in flight, unless that has just arrived. If
-// another attempt follows, this one stays open.
-func (w *clientWorker) stopWaiting(o *clientRequest) {
-	attempt := o.attempt.Load()
-	rejected := reject.New(raftpb.Code_DEADLINE, attempt.LostOutcome(), "%s has not answered",
-		o.to.name())
-	switch {
-	case !o.isRepeatable(o.to.isLocal):
-		if attempt.Answered.CompareAndSwap(false, true) {
-			w.onRejected(o, attempt, rejected)
+// checkRequests fails the requests whose time is over, and abandons the overdue attempts.
+func (w *clientWorker) checkRequests(l *requestList, now int64) {
+	// Commands share their contexts, which may end during the search. Searching from the newest one
+	// on, it finds with each command all older ones of that context, so the callbacks keep their
+	// order.
+	var timedOut, overdue []*clientRequest
+	for o := l.newest; o != nil; o = o.older {
+		switch {
+		case o.state == waiting:
+		case o.hasTimedOut():
+			timedOut = append(timedOut, o)
+		case o.awaitsReply():
+			w.watchLeader(o, now)
+			if at := o.overdueAt(); at <= now || w.isLeftBehind(o, now) {
+				overdue = append(overdue, o)
+			} else {
+				w.wakeAt(at)
+			}
 		}
-	case !attempt.Answered.Load() && o.keepOpen(attempt):
-		o.noteRejection(rejected)
-		w.retryOrEnd(o, rejected)
+	}
+	for _, o := range slices.Backward(overdue) {
+		if o.overdueAt() <= now {
+			o.lateCount = min(o.lateCount+1, backoffsMax)
+		}
+		w.abandon(o)
+	}
+	for _, o := range slices.Backward(timedOut) {
+		o.isExpired = true
+		o.expire()
 	}
 }
+
+// wakeAt has the worker check the requests at this time, at the latest.
+func (w *clientWorker) wakeAt(at int64) { w.nextCheckAt = min(w.nextCheckAt, at) }
 
 func (w *clientWorker) startTicks() {
 	if w.ticking.Swap(true) {
 		return
 	}
-	w.alarm, w.alarmAt, w.idle = w.clock.NewAlarm(func() { w.post(ticked{}) }), 0, 0
+	w.alarm, w.alarmAt, w.idle = w.clock.NewAlarm(func() { w.post(ticked{}) }), noTime, 0
 	if !w.stoppedAt.IsZero() { // the clock may have stood still
-		missed := int64(time.Since(w.stoppedAt)/clientTick) - (w.clock.Ticks() - w.stoppedTick)
+		missed := ticksOf(time.Since(w.stoppedAt)) - (w.clock.Ticks() - w.stoppedTick)
 		w.discoverAt -= missed
 		w.ownCheckAt -= missed
 	}
@@ -99,13 +91,7 @@ func (w *clientWorker) setAlarm() {
 	if w.hasCallbacks.Load() || route == nil || !route.isLocal {
 		at = now + 1
 	}
-	if w.overdueAt != 0 {
-		at = min(at, max(w.overdueAt, now+1))
-	}
-	for _, o := range w.paused {
-		at = min(at, max(o.time.Load(), now+1))
-	}
-	if w.alarmAt == 0 || at < w.alarmAt {
+	if at = min(at, max(w.nextCheckAt, now+1)); at < w.alarmAt {
 		w.alarmAt = at
 		w.alarm.Set(at)
 	}
@@ -119,9 +105,9 @@ func (w *clientWorker) stopTicksIfIdle() {
 		return
 	}
 	w.alarm.Close()
-	w.client.proposals.onIdle()
+	w.client.forgetResults()
 	w.refusals = versionRefusals{}
-	if w.isRealTime {
+	if w.isRealTime { // with a test's timer, real time would make the run unrepeatable
 		w.stoppedAt, w.stoppedTick = time.Now(), w.clock.Ticks()
 	}
 	w.ticking.Store(false)
@@ -132,5 +118,16 @@ func (w *clientWorker) stopTicksIfIdle() {
 
 func (w *clientWorker) isIdle() bool {
 	c := w.client
-	return c.proposals.isEmpty() && c.queries.isEmpty() && c.openings.isEmpty()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.commands.oldest == nil && c.queries.oldest == nil && c.openings.oldest == nil
+}
+
+// forgetResults follows an idle time. The next commands may be different ones, and the worker's
+// clock may now stand still.
+func (c *Client) forgetResults() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	l := &c.commands
+	l.lastLatency, l.hasResult, l.pace = 0, false, pace{}
 }

@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"time"
+
+	"example.com/raftactor/internal/platform/reenter"
 )
 
 // The pace refuses a command so that its caller can send it again. That must not cost a command
@@ -20,57 +22,72 @@ import (
 // askGrace pays for the margins of the pace: two reserves of 125 ms, and as much for the backlog.
 const askGrace = 500 * time.Millisecond
 
-// A graceState says whether a command may outlast its timeout by askGrace. Zero means never.
-type graceState uint8
+// An Asker is the actor that has sent a command. The zero value stands for a goroutine.
+type Asker struct{ instance *reenter.Instance }
 
-const (
-	// gracePossible: the command has the default timeout, and its client has a pace.
-	gracePossible graceState = iota + 1
-	graceGranted
-)
+// noCallback stands in for the instance of an actor that has passed no callback.
+var noCallback = new(reenter.Instance)
 
-// grantsGrace reports whether a command leaves a backlog that advances. It is called with mu held.
-func (f *inflightRequests) grantsGrace(o *clientRequest) bool {
-	return o.grace == gracePossible && o.waited() >= longWait && f.hasProgress() &&
-		o.ctx.Err() == nil
+// AskerOf returns the asker whose callback belongs to an instance. That is nil without a callback.
+func AskerOf(instance *reenter.Instance) Asker {
+	if instance == nil {
+		return Asker{noCallback}
+	}
+	return Asker{instance}
+}
+
+func (a Asker) isActor() bool { return a.instance != nil }
+
+// isGone reports whether the command is one of Ask, and no callback will get its outcome.
+func (a Asker) isGone() bool {
+	return a.instance == noCallback || a.instance != nil && a.instance.Life().Err() != nil
 }
 
 // isUnawaited reports whether no callback of the program will get the outcome of an ordered
 // command.
-func (o *clientRequest) isUnawaited() bool { return o.hasNoCallback || o.asker.IsGone() }
+func (o *clientRequest) isUnawaited() bool { return o.hasNoCallback || o.Asker.isGone() }
 
-// limit returns the context that ends the request, except during its grace.
-func (o *clientRequest) limit() context.Context {
-	return o.inflight.client.queue.Limit(o.ctx, o.asker)
+// effectiveContext returns the context that ends the request, except during its grace. That is the
+// caller's, unless [LiftTimeouts] applies.
+func (o *clientRequest) effectiveContext() context.Context {
+	if o.list.client.timeoutLifts.Load() > 0 && o.Asker.isGone() {
+		return context.Background()
+	}
+	return o.Context
+}
+
+// grantsGrace reports whether a command with the default timeout leaves a backlog that advances.
+func (l *requestList) grantsGrace(o *clientRequest) bool {
+	return o.HasDefaultTimeout && l.client.isPaced && o.waited() >= longWait && l.hasProgress() &&
+		o.Context.Err() == nil
 }
 
 // deadline returns the latest end of the request, if it has one.
 func (o *clientRequest) deadline() (_ time.Time, ok bool) {
-	deadline, ok := o.limit().Deadline()
-	if o.grace == graceGranted {
+	deadline, ok := o.effectiveContext().Deadline()
+	if o.hasGrace {
 		deadline = deadline.Add(askGrace)
 	}
 	return deadline, ok
 }
 
 // mayLeaveLate reports whether a command may be sent after its timeout.
-func (o *clientRequest) mayLeaveLate() bool { return o.inflight.client.isPaced && o.asker.IsGone() }
+func (o *clientRequest) mayLeaveLate() bool { return o.list.client.isPaced && o.Asker.isGone() }
 
-// isInGrace reports whether a command whose timeout is over goes on.
-func (o *clientRequest) isInGrace() bool {
-	f := o.inflight
-	since := func(tick int64) time.Duration {
-		return time.Duration(f.client.worker.clock.Ticks()-tick) * clientTick
+// hasTimedOut reports whether the time of a request is over, and no goroutine waits for that.
+func (o *clientRequest) hasTimedOut() bool {
+	if o.done != nil || o.effectiveContext().Err() == nil {
+		return false
 	}
-	silence := since(f.advancedAt.Load())
+	c := o.list.client
+	silence := c.since(o.list.advancedAt)
 	switch {
 	case o.mayLeaveLate(): // slow commands are no outage
-		usual := time.Duration(f.replyTicks.Load()) * clientTick
-		isUnderWay := o.attempt.Load() == nil || since(o.time.Load()) < askGrace
-		return isUnderWay && silence <= max(progressTime, 2*usual)
-	case o.grace == graceGranted:
+		return o.awaitsReply() && c.since(o.attempt.sentAt) >= askGrace ||
+			silence > max(progressTime, 2*o.list.lastLatency)
+	case o.hasGrace:
 		deadline, _ := o.deadline()
-		return time.Now().Before(deadline) && silence <= progressTime
+		return !time.Now().Before(deadline) || silence > progressTime
 	}
-	return false
+	return true
 }

@@ -24,15 +24,15 @@ type requestTrace struct {
 
 // beginTrace returns nil for a request outside of a trace. It changes the request's context.
 func (c *Client) beginTrace(o *clientRequest) *requestTrace {
-	if !tracing.IsTraced(o.ctx) || len(c.members) == 0 {
+	if !tracing.IsTraced(o.Context) || len(c.members) == 0 {
 		return nil
 	}
 	t := &requestTrace{leader: c.leaders.last.Load()}
 	if operation := o.operation(); operation != "" {
-		o.ctx, t.span = tracing.Begin(o.ctx, operation, process.GroupOf(c.members[0]), "")
+		o.Context, t.span = tracing.Begin(o.Context, operation, process.GroupOf(c.members[0]), "")
 	}
 	if t.isOwn = t.span != nil; !t.isOwn {
-		t.span = tracing.Of(o.ctx)
+		t.span = tracing.Of(o.Context)
 	}
 	c.followLeaderChanges()
 	return t
@@ -78,11 +78,11 @@ func (w *clientWorker) traceRetry(o *clientRequest, cause raftpb.Code) {
 		return
 	}
 	delayed := []*clientRequest{o}
-	if proposals := &w.client.proposals; o == w.sessionRequest {
-		delayed = proposals.matching(proposals.lacksSession)
+	if l := &w.client.commands; o == w.sessionRequest {
+		delayed = l.matching(l.lacksSession)
 	}
 	for _, o := range delayed {
-		tracing.Of(o.ctx).RecordRetry(cause)
+		tracing.Of(o.Context).RecordRetry(cause)
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 
 // A clientWorker is the actor of a client. It sends requests again, opens sessions, discovers
 // members, checks timeouts, and calls callbacks. Its fields belong to its mailbox's goroutine,
-// except where stated otherwise.
+// except where stated otherwise. Its methods that take a request expect the mutex to be held.
 type clientWorker struct {
 	client *Client
 	self   *actor.PID
@@ -30,10 +30,10 @@ type clientWorker struct {
 	// wake-ups afterwards.
 	ticking atomic.Bool
 	alarm   *ticker.Alarm
-	// alarmAt is the time of the next wake-up. overdueAt is the time at which the first of the
-	// attempts of the last wake-up needs another check, or zero.
-	alarmAt, overdueAt int64
-	idle               int
+	// alarmAt is the time of the next wake-up, and nextCheckAt the time at which a pause or a
+	// retry timeout ends next. Both may be noTime.
+	alarmAt, nextCheckAt int64
+	idle                 int
 	// hasCallbacks: the client has had a request whose context only the worker watches.
 	hasCallbacks atomic.Bool
 	// isRealTime: no test has set the timer. Then stoppedAt is the time when the ticks last ended,
@@ -42,15 +42,14 @@ type clientWorker struct {
 	stoppedAt   time.Time
 	stoppedTick int64
 
-	// paused are the requests that wait for their next attempt, in order.
-	paused []*clientRequest
 	// jitter lengthens the pauses that begin in this turn: all by the same, which keeps their
 	// order.
 	jitter float64
 	// sessionRequest is the request that opens a session, or nil.
 	sessionRequest *clientRequest
-	callbacks      callbackOrder
 	refusals       versionRefusals
+	// due is the buffer of runCallbacks.
+	due []*clientRequest
 
 	// next is the index of the known member to try next. The members are asked for their status at
 	// discoverAt. term is the highest one in a status, and leaderTerm the last one with a leader.
@@ -75,23 +74,20 @@ type clientWorker struct {
 
 // Messages to the worker.
 type (
-	// resultArrived: a request with a callback has its reply.
-	resultArrived   struct{ *clientRequest }
+	// woken: a callback is due, or a queued request needs the worker.
+	woken           struct{}
 	attemptRejected struct {
 		*clientRequest
-		rejectedAttempt *request.Request
-		rejected        *raftpb.Rejected
+		request  *request.Request
+		rejected *raftpb.Rejected
 	}
 	attemptStranded struct {
 		*clientRequest
-		strandedAttempt *request.Request
+		request *request.Request
 	}
-	// requestDropped: the test kit fails a request without an attempt.
-	requestDropped struct {
-		*clientRequest
-		cause error
-	}
-	ticksNeeded struct{}
+	// ownMemberLeft: the client has left a member in its own actor system.
+	ownMemberLeft struct{ member *actor.PID }
+	ticksNeeded   struct{}
 	// membersNeeded: the client needs the leader, or the members that it was not given.
 	membersNeeded struct{}
 	ticked        struct{}
@@ -109,6 +105,8 @@ const (
 	// pauseTicksMax limits the pause before an attempt. The first one is a tick, and each further
 	// one is twice as long. A member may ask for a longer one.
 	pauseTicksMax = 10
+	// backoffsMax limits the counts that double a pause or a timeout, far beyond their effect.
+	backoffsMax = 16
 	// quickRetriesMax limits the retries of a request without a pause. When a leader's process
 	// ends, another member holds the request until the next leader is elected.
 	quickRetriesMax = 3
@@ -125,7 +123,7 @@ func newClientWorker(c *Client, cfg Config) *clientWorker {
 	w := &clientWorker{
 		client: c, random: rand.New(rand.NewPCG(seed, seed)),
 		clock: ticker.Of(c.system, cfg.Timer, clientTick), isRealTime: cfg.Timer == nil,
-		callbacks: callbackOrder{early: map[uint32]*clientRequest{}},
+		nextCheckAt: noTime,
 	}
 	options := mailbox.Options{ // unlimited: the requests in flight bound the messages
 		Classify: func(any) (mailbox.Lane, int) { return mailbox.Control, 0 },
@@ -137,7 +135,7 @@ func newClientWorker(c *Client, cfg Config) *clientWorker {
 		},
 	}
 	newMailbox := mailbox.New
-	if cfg.Scheduler != nil {
+	if cfg.Scheduler != nil { // the test chooses the order of turns
 		newMailbox = cfg.Scheduler.New
 	}
 	producer := func() actor.Actor { return w }
@@ -150,6 +148,14 @@ func newClientWorker(c *Client, cfg Config) *clientWorker {
 // post sends the worker a message. It is safe for concurrent use.
 func (w *clientWorker) post(message any) { async.Post(w.client.system, w.self, message) }
 
+// wakeWorker gives the worker a turn. The caller holds the mutex.
+func (c *Client) wakeWorker() {
+	if !c.isWorkerWoken {
+		c.isWorkerWoken = true
+		c.worker.post(woken{})
+	}
+}
+
 // Receive implements [actor.Actor].
 func (w *clientWorker) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
@@ -158,34 +164,39 @@ func (w *clientWorker) Receive(ctx actor.Context) {
 		for _, message := range m.Control {
 			w.handle(actor.UnwrapEnvelopeMessage(message))
 		}
-		w.sendDue()
+		w.runCallbacks()
+		if w.sendQueued() {
+			w.openSession()
+		}
 		w.setAlarm()
 	case *actor.Stopping:
 		w.post(workerStopped{})
-		w.stop()
+		if w.ticking.Load() {
+			w.alarm.Close()
+		}
+		w.failAll(ErrClosed)
 	}
 }
 
 func (w *clientWorker) handle(message any) {
+	c := w.client
 	switch m := message.(type) {
-	case commandsWait: // each turn ends with them
-	case resultArrived:
-		if m.hasEnded.CompareAndSwap(false, true) {
-			w.complete(m.clientRequest)
-		}
+	case woken: // each turn ends with that work
 	case attemptRejected:
-		if !m.hasEnded.Load() {
-			w.onRejected(m.clientRequest, m.rejectedAttempt, m.rejected)
-		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		w.onRejected(m.clientRequest, m.request, m.rejected)
 	case attemptStranded:
-		w.onStranded(m.clientRequest, m.strandedAttempt)
-	case requestDropped:
-		w.end(m.clientRequest, m.cause)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		w.onStranded(m.clientRequest, m.request)
+	case ownMemberLeft:
+		c.table.poll(m.member) // for adviceOnSilence
 	case ticked:
-		w.onTick(w.clock.Ticks())
+		w.onTick(c.now())
 	case membersNeeded:
 		w.discoverAt = 0
-		w.discover(w.clock.Ticks())
+		w.discover(c.now())
 	case ticksNeeded:
 		w.startTicks()
 	case *raftpb.Status:
@@ -193,10 +204,13 @@ func (w *clientWorker) handle(message any) {
 	}
 }
 
-// stop ends all requests. No further ones are admitted.
-func (w *clientWorker) stop() {
-	if w.ticking.Load() {
-		w.alarm.Close()
+// sendQueued makes the attempts that are due, and reports whether to open a session.
+func (w *clientWorker) sendQueued() (needsSession bool) {
+	c := w.client
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, l := range c.lists() {
+		w.wakeAt(l.sendQueued())
 	}
-	w.endAll(ErrClosed)
+	return w.sessionRequest == nil && c.commands.awaitsSession()
 }

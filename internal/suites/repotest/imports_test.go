@@ -48,8 +48,7 @@ var imports = map[string]string{
 		"internal/engine/reject internal/engine/request internal/engine/session " +
 		"internal/engine/stats internal/engine/subscribe actor/machine raftpb node leaves " +
 		"protoactor",
-	"internal/engine/askqueue": "actor/machine raftpb leaves protoactor otel",
-	"internal/engine/client": "internal/engine/askqueue internal/engine/process " +
+	"internal/engine/client": "internal/engine/process " +
 		"internal/engine/reject internal/engine/request internal/engine/session " +
 		"internal/engine/share internal/engine/ticker internal/engine/transfer actor/event " +
 		"actor/machine raftpb node mailbox timer leaves protoactor protobuf hclog otel",
@@ -90,7 +89,7 @@ var imports = map[string]string{
 	"internal/platform":          "timer protoactor protobuf hclog windows",
 	"internal/platform/compress": "zstd",
 
-	"internal/group": "actor raftpb persist internal/engine/askqueue internal/engine/client " +
+	"internal/group": "actor raftpb persist internal/engine/client " +
 		"leaves protoactor protobuf hclog",
 	"internal/group/verdict": "actor raftpb leaves",
 
@@ -111,7 +110,7 @@ var imports = map[string]string{
 	"internal/host/tombstone": "node internal/platform internal/host/groupfile",
 
 	"internal/member": "actor raftpb persist node internal/group internal/host " +
-		"internal/engine/askqueue internal/engine/client internal/engine/config " +
+		"internal/engine/client internal/engine/config " +
 		"internal/engine/driver internal/engine/keeper internal/engine/share leaves " +
 		"protoactor protobuf hclog",
 
@@ -124,8 +123,8 @@ var imports = map[string]string{
 	"internal/suites/proceduretest": "internal/harness/proctest",
 	"internal/suites/repotest":      "protobuf",
 
-	"internal/value": "actor internal/group internal/member internal/engine/askqueue " +
-		"internal/engine/client internal/engine/share leaves protoactor hclog",
+	"internal/value": "actor internal/group internal/member internal/engine/client " +
+		"internal/engine/share leaves protoactor hclog",
 	"internal/value/codec":   "internal/platform protobuf",
 	"internal/value/feed":    "node internal/engine/hooks",
 	"internal/value/ordered": "internal/value/codec btree",

@@ -32,8 +32,8 @@ func (w *clientWorker) holdsUpOthers(o *clientRequest, code raftpb.Code) bool {
 	if code == raftpb.Code_OUT_OF_ORDER {
 		r.heldUp = max(r.heldUp, o.id.Sequence)
 	}
-	canBeRenumbered := !o.isOrdered && o.inDoubt.Load() == 0
-	if code != raftpb.Code_CHANGE_IN_PROGRESS || o.inflight != &w.client.proposals ||
+	canBeRenumbered := !o.isOrdered && o.attemptsInDoubt == 0
+	if code != raftpb.Code_CHANGE_IN_PROGRESS || o.list != &w.client.commands ||
 		canBeRenumbered {
 		return false
 	}
@@ -42,15 +42,13 @@ func (w *clientWorker) holdsUpOthers(o *clientRequest, code raftpb.Code) bool {
 	}
 	r.until = now + refusalTicks
 	return now-r.since >= refusalTicks &&
-		(o.isOrdered && r.heldUp > o.id.Sequence || o.inflight.isSessionFull())
+		(o.isOrdered && r.heldUp > o.id.Sequence || o.list.isSessionFull())
 }
 
 // isSessionFull reports whether further commands wait for room among the session's results.
-func (f *inflightRequests) isSessionFull() bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	isBlocked := func(line []*clientRequest) bool {
-		return len(line) > 0 && !f.lacksSession(line[0]) && !f.sessionAllows(line[0])
+func (l *requestList) isSessionFull() bool {
+	isFull := func(o *clientRequest) bool {
+		return o.state == queued && l.reasonToWait(o) == sessionFull
 	}
-	return isBlocked(f.queue.ordered) || isBlocked(f.queue.unordered) || !f.hasFreeSequence()
+	return !l.hasFreeSequence() || len(l.matching(isFull)) > 0
 }

@@ -39,10 +39,3 @@ func (w *resultWindow) record(dataBytes int) {
 	stored := uint64(dataBytes) + session.ResultBytes
 	w.meanBytes = (cmp.Or(w.meanBytes, stored)*(recentResults-1) + stored) / recentResults
 }
-
-// setSessionBytesMax records the group's limit on the results of all sessions.
-func (f *inflightRequests) setSessionBytesMax(bytesMax uint64) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.queue.results.bytesMax = bytesMax
-}

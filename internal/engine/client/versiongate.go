@@ -1,4 +1,4 @@
-package askqueue
+package client
 
 import (
 	"cmp"
@@ -32,15 +32,21 @@ type Versions struct {
 // version after each statusPause.
 const checkPause, statusPause = 10 * time.Millisecond, 100 * time.Millisecond
 
-// An upgrade holds the commands that need a newer version than the group has, and the later
+// A versionGate holds the commands that need a newer version than the group has, and the later
 // commands of their senders.
-type upgrade struct {
+//
+// The client has one order for all its commands, because a leader then tracks one number for each
+// client. A command that the group refuses for its version would hold up all later ones there. With
+// a gate, such a command does not enter that order until the group's status has the version. It has
+// not been sent until then, so its outcome is never in doubt.
+type versionGate struct {
 	Versions
-	queue *Queue
+	backlog *backlog
 	// allowed is the highest version of a command that has passed. The group requires that version
 	// from then on, whereas a version that it has only reached may be rolled back.
 	allowed atomic.Uint32
 
+	// mu is locked before the mutex of the backlog.
 	mu sync.Mutex
 	// Guarded by mu.
 
@@ -49,41 +55,41 @@ type upgrade struct {
 }
 
 type heldCommand struct {
-	Command
+	Call
 	sender  *actor.PID
 	version uint32
 }
 
 // OrderPerSender lets a command that needs a newer version hold up only its own sender. Call it
 // before the first command.
-func (q *Queue) OrderPerSender(v Versions) {
-	q.upgrade = &upgrade{Versions: v, queue: q, senders: map[*actor.PID]bool{}}
+func (c *Client) OrderPerSender(v Versions) {
+	c.versionGate = &versionGate{Versions: v, backlog: &c.backlog, senders: map[*actor.PID]bool{}}
 }
 
-// hold takes a command that has to wait, or returns an error if the queue is full. u may be nil.
-func (u *upgrade) hold(sender *actor.PID, c Command) (isHeld bool, err error) {
-	if u == nil || u.allowed.Load() == u.Own {
+// hold takes a command that has to wait, or returns an error if the backlog is full. g may be nil.
+func (g *versionGate) hold(sender *actor.PID, c Call) (isHeld bool, err error) {
+	if g == nil || g.allowed.Load() == g.Own {
 		return false, nil
 	}
-	version := min(u.Needed(c.Data), u.Own)
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if version <= u.allowed.Load() && !u.senders[sender] {
+	version := min(g.Needed(c.Data), g.Own)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if version <= g.allowed.Load() && !g.senders[sender] {
 		return false, nil
 	}
-	if err := u.queue.reserve(&c); err != nil {
+	if err := g.backlog.reserve(&c); err != nil {
 		return false, err
 	}
 	c.waitsForRoom = true // the held commands may be more than fit in flight
-	if len(u.held) == 0 {
-		go u.run()
+	if len(g.held) == 0 {
+		go g.run()
 	}
-	u.held, u.senders[sender] = append(u.held, heldCommand{c, sender, version}), true
+	g.held, g.senders[sender] = append(g.held, heldCommand{c, sender, version}), true
 	return true, nil
 }
 
-// A report has the version that the group has reached, or the reason why that is not known.
-type report struct {
+// A versionReport has the version that the group has reached, or the reason why that is unknown.
+type versionReport struct {
 	version uint32
 	err     error
 }
@@ -91,32 +97,32 @@ type report struct {
 var errNoLeader = errors.New("no leader has reported the group's version")
 
 // run ends when no command is held.
-func (u *upgrade) run() {
-	ctx, cancel := context.WithCancel(u.Running)
+func (g *versionGate) run() {
+	ctx, cancel := context.WithCancel(g.Running)
 	defer cancel()
-	reports, last := make(chan report), report{err: errNoLeader}
-	go u.poll(ctx, reports)
+	reports, last := make(chan versionReport), versionReport{err: errNoLeader}
+	go g.poll(ctx, reports)
 	for hasMore := true; hasMore; {
 		select {
 		case last = <-reports:
 		case <-time.After(checkPause):
 		case <-ctx.Done():
-			last = report{version: u.Own} // the client rejects the commands
+			last = versionReport{version: g.Own} // the client rejects the commands
 		}
 		var expired []heldCommand
-		expired, hasMore = u.advance(last.version)
+		expired, hasMore = g.advance(last.version)
 		for i := range expired {
-			u.queue.release(&expired[i].Command, last.explain(expired[i].Context.Err()))
+			g.backlog.release(&expired[i].Call, last.explain(expired[i].Context.Err()))
 		}
 	}
 }
 
-func (u *upgrade) poll(ctx context.Context, reports chan<- report) {
+func (g *versionGate) poll(ctx context.Context, reports chan<- versionReport) {
 	for ctx.Err() == nil {
-		status, err := u.Status(ctx)
-		r := report{version: status.GetGroupVersion()}
+		status, err := g.Status(ctx)
+		r := versionReport{version: status.GetGroupVersion()}
 		if errors.Is(err, raftpb.ErrDenied) { // only the commands themselves can find out
-			r.version = u.Own
+			r.version = g.Own
 		} else if status.GetLeader() == 0 {
 			r.err = cmp.Or(err, errNoLeader)
 		}
@@ -128,34 +134,34 @@ func (u *upgrade) poll(ctx context.Context, reports chan<- report) {
 	}
 }
 
-// advance passes the commands that a version allows to the line, and removes the expired ones.
-func (u *upgrade) advance(reached uint32) (expired []heldCommand, hasMore bool) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	allowed := u.allowed.Load()
-	clear(u.senders)
-	u.held = slices.DeleteFunc(u.held, func(c heldCommand) bool {
+// advance passes the commands that a version allows to the backlog, and removes the expired ones.
+func (g *versionGate) advance(reached uint32) (expired []heldCommand, hasMore bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	allowed := g.allowed.Load()
+	clear(g.senders)
+	g.held = slices.DeleteFunc(g.held, func(c heldCommand) bool {
 		switch {
 		case c.Context.Err() != nil:
 			expired = append(expired, c)
-		case u.senders[c.sender] || c.version > max(reached, allowed):
-			u.senders[c.sender] = true
+		case g.senders[c.sender] || c.version > max(reached, allowed):
+			g.senders[c.sender] = true
 			return false
 		default:
 			allowed = max(allowed, c.version)
-			u.queue.push(c.Command)
+			g.backlog.push(c.Call)
 		}
 		return true
 	})
-	u.allowed.Store(allowed) // last, so that no new command passes those of its sender
-	if len(u.held) == 0 {
-		u.held = nil
+	g.allowed.Store(allowed) // last, so that no new command passes those of its sender
+	if len(g.held) == 0 {
+		g.held = nil
 	}
-	return expired, u.held != nil
+	return expired, g.held != nil
 }
 
 // explain returns the error of a held command whose context has ended.
-func (r report) explain(cause error) error {
+func (r versionReport) explain(cause error) error {
 	if r.err != nil {
 		return notApplied(fmt.Errorf("%w: %v", cause, r.err))
 	}

@@ -1,4 +1,4 @@
-package askqueue
+package client
 
 import (
 	"context"
@@ -18,10 +18,10 @@ const reportPause = time.Second
 // Failures logs and counts the failed commands of a client whose errors reach no callback. It is
 // safe for concurrent use.
 type Failures struct {
-	Group  string
-	Logger *async.Logger
-	// Meters may be nil.
-	Meters metric.MeterProvider
+	group  string
+	logger *async.Logger
+	// meters may be nil.
+	meters metric.MeterProvider
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -34,6 +34,9 @@ type Failures struct {
 	total    int64
 	earliest error
 }
+
+// Failures returns the place for failures that reach no callback.
+func (c *Client) Failures() *Failures { return &c.failures }
 
 // Report records a failure, and does not block.
 func (f *Failures) Report(err error) {
@@ -73,21 +76,21 @@ func (f *Failures) publish() {
 	if f.count == 0 {
 		return
 	}
-	f.Logger.Warn("commands have failed, and no callback gets their errors",
-		"group", f.Group, "count", f.count, "error", f.first)
-	if f.Meters != nil {
+	f.logger.Warn("commands have failed, and no callback gets their errors",
+		"group", f.group, "count", f.count, "error", f.first)
+	if f.meters != nil {
 		go f.measure(f.count) // a provider holds its locks while it collects
 	}
 	f.count, f.first, f.loggedAt = 0, nil, time.Now()
 }
 
 func (f *Failures) measure(count int64) {
-	counter, err := f.Meters.Meter("example.com/raftactor").Int64Counter(
+	counter, err := f.meters.Meter("example.com/raftactor").Int64Counter(
 		"raftactor.client.unhandled_failures", metric.WithUnit("{command}"),
 		metric.WithDescription("Failed commands whose errors have reached no callback."))
 	if err == nil {
 		counter.Add(context.Background(), count,
-			metric.WithAttributes(attribute.String("group", f.Group)))
+			metric.WithAttributes(attribute.String("group", f.group)))
 	}
 }
 
@@ -96,8 +99,8 @@ func (f *Failures) measure(count int64) {
 func (f *Failures) flush(left int) {
 	f.publish()
 	if left > 0 {
-		f.Logger.Warn("closing with unfinished commands, which may not be applied",
-			"group", f.Group, "count", left)
+		f.logger.Warn("closing with unfinished commands, which may not be applied",
+			"group", f.group, "count", left)
 	}
-	f.Logger.Flush()
+	f.logger.Flush()
 }

@@ -1,0 +1,145 @@
+package client
+
+import (
+	"cmp"
+	"time"
+
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/platform/async"
+)
+
+// An attempt without a reply may be lost, or only slow, and the client cannot know which. So it
+// makes another attempt after a retry timeout, but leaves the late one open at its member. The
+// first result of any attempt finishes the request.
+const (
+	// retryTimeoutMin is the retry timeout of a first attempt: two default election timeouts, in
+	// which the group has replaced a silent leader. It doubles with each late attempt, up to
+	// retryTimeoutMax.
+	retryTimeoutMin, retryTimeoutMax = 2 * time.Second, 32 * time.Second
+	// timePerByte is added for a command, and assumes a link of 100 KB/s. A second copy of a large
+	// command would make a slow link slower.
+	timePerByte = 10 * time.Microsecond
+	// lostAttemptMax is the time after which an attempt counts as lost. It also doubles with each
+	// late one, so that some attempt outlasts any commit.
+	lostAttemptMax = time.Minute
+)
+
+// An attempt is a request to one member.
+type attempt struct {
+	// request is nil unless the client awaits its reply.
+	request *request.Request
+	// to is nil before the first attempt.
+	to     *destination
+	sentAt int64 // by the worker's clock
+	// late is the attempt before, if that is still open.
+	late *attempt
+}
+
+func (o *clientRequest) wasSent() bool { return o.attempt.to != nil }
+
+func (o *clientRequest) awaitsReply() bool { return o.attempt.request != nil }
+
+// find returns the late attempt with a request, and otherwise a itself.
+func (a *attempt) find(r *request.Request) *attempt {
+	for late := a.late; late != nil; late = late.late {
+		if late.request == r {
+			return late
+		}
+	}
+	return a
+}
+
+// keepOpen adds an attempt to the late ones.
+func (a *attempt) keepOpen() {
+	late := *a
+	a.late = &late
+}
+
+// isLateOneOpen reports whether a late attempt may still bring a result.
+func (a *attempt) isLateOneOpen() bool {
+	for late := a.late; late != nil; late = late.late {
+		if !late.request.Answered.Load() {
+			return true
+		}
+	}
+	return false
+}
+
+// cancel has the members drop an attempt and the late ones.
+func (a *attempt) cancel() {
+	for each := a; each != nil; each = each.late {
+		if r := each.request; r != nil && !r.Answered.Load() {
+			r.Answered.Store(true)
+		}
+	}
+	a.request, a.late = nil, nil
+}
+
+// retryTimeout returns the time for which to wait for a reply, after so many late attempts. usual
+// is the time that the last such reply has taken: if all are slow, repetitions only add load.
+func retryTimeout(lateCount uint8, usual time.Duration) time.Duration {
+	return max(async.Backoff(retryTimeoutMin, retryTimeoutMax, int(lateCount)), 2*usual)
+}
+
+func (o *clientRequest) retryTimeout() time.Duration {
+	timeout := retryTimeout(o.lateCount, o.list.lastLatency)
+	if o.first.IsWrite() {
+		timeout += o.transferTime()
+	}
+	return timeout
+}
+
+func (o *clientRequest) transferTime() time.Duration { return time.Duration(o.bytes) * timePerByte }
+
+// isRepeatable reports whether another attempt follows a late one. The state machine executes each
+// attempt of a query, so the client repeats none in this actor system, where no message is lost.
+func (o *clientRequest) isRepeatable(isLocal bool) bool {
+	return o.isIdempotent() && (o.first.IsWrite() || !isLocal)
+}
+
+// attemptTimeout returns the time for which a member keeps an attempt that begins now. Zero is the
+// member's default.
+func (o *clientRequest) attemptTimeout(isLocal bool) time.Duration {
+	limit := time.Duration(0)
+	switch {
+	case o.isRepeatable(isLocal):
+		limit = max(lostAttemptMax<<min(o.lateCount, 10), 2*o.retryTimeout())
+	case !o.first.IsWrite(), o.first.Kind == request.Snapshot:
+		limit = request.TimeoutMax
+	}
+	// The timeout of a command that no actor awaits may yet be lifted. If its member gave it up,
+	// the client would only repeat it.
+	if limit != 0 && o.Asker.isGone() {
+		return limit
+	}
+	if deadline, ok := o.deadline(); ok {
+		left := max(time.Until(deadline), time.Millisecond)
+		if o.mayLeaveLate() {
+			left = max(left, askGrace)
+		}
+		if limit == 0 || left < limit {
+			return left
+		}
+	}
+	return limit
+}
+
+// overdueAt returns the time at which the attempt in flight is late or lost, by the worker's clock.
+func (o *clientRequest) overdueAt() int64 {
+	wait := cmp.Or(o.attempt.request.Timeout, lostAttemptMax)
+	wait += wait / 4 // the member's own rejection comes first, and has the cause
+	lostAt := o.attempt.sentAt + ticksOf(wait)
+	if !o.isRepeatable(o.attempt.to.isLocal) {
+		return lostAt
+	}
+	return min(lostAt, o.waitsSince()+ticksOf(o.retryTimeout()))
+}
+
+// waitsSince returns the time from which the attempt in flight has a reason to expect its reply. A
+// command is not late while the older ones get their results, because it only waits for its turn.
+func (o *clientRequest) waitsSince() int64 {
+	if o.first.Kind != request.Propose {
+		return o.attempt.sentAt
+	}
+	return max(o.attempt.sentAt, o.list.advancedAt)
+}

@@ -1,0 +1,28 @@
+package client
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"example.com/raftactor/internal/engine/actortest"
+)
+
+func TestACommandWithRoomDoesNotOvertakeTheBacklog(t *testing.T) {
+	f, opened := actortest.NewFixture(t), make(chan struct{})
+	s := f.NewStub(1, nil)
+	c := clientOf(f, Config{NoSession: true}, 1)
+	defer c.Close()
+	c.AskFor(nil, Call{Context: context.Background(), Data: []byte("a"), After: opened})
+	c.AskFor(nil, Call{Context: context.Background(), Data: []byte("b")})
+	close(opened)
+	<-c.backlog.mark()
+	f.Settle()
+	var got []string
+	for _, command := range s.Proposals() {
+		got = append(got, string(command.Data))
+	}
+	if want := []string{"a", "b"}; !slices.Equal(got, want) {
+		t.Errorf("got the order %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,290 @@
+package client
+
+import (
+	"fmt"
+	"time"
+
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/raftpb"
+)
+
+// A requestList contains the requests of one kind, from their call until their caller has the
+// outcome. The client's mutex guards it, and its methods expect that mutex to be held.
+type requestList struct {
+	client *Client
+	// countMax and bytesMax limit the admitted requests. A single one may exceed bytesMax.
+	countMax, bytesMax int
+	// hasSessions: the requests are commands in a session.
+	hasSessions bool
+
+	oldest, newest *clientRequest
+	// firstWaiting is the oldest request without room, or nil. All newer ones wait, too.
+	firstWaiting *clientRequest
+	// firstQueued is the oldest ordered command that is queued, or nil.
+	firstQueued *clientRequest
+	// inState counts the requests in each state, and queuedOrdered the ordered commands among the
+	// queued ones.
+	inState       [finished + 1]int
+	queuedOrdered int
+	// count and bytes measure the admitted requests. A shared request counts each of its queries.
+	count, bytes int
+	nextSequence uint64
+	// isSending: a goroutine is in sendOrdered.
+	isSending bool
+
+	// The remaining fields concern commands.
+
+	// session is the open one, or zero.
+	session uint64
+	results resultWindow
+	order   commandOrder
+	pace    pace
+	// applied counts the commands that have succeeded, and unreported the failed ones whose errors
+	// are on their way to [Failures].
+	applied    uint64
+	unreported int
+	// obstacle is the last rejection since the last result that any command would get, or nil. It
+	// explains the errors of queued commands.
+	obstacle *raftpb.Rejected
+	// progressAt is the time of the last result, or of a later admission that found nothing to do.
+	// advancedAt is the time of the last result that the oldest command has got.
+	progressAt, advancedAt int64
+	// lastLatency is that of the last result. It and hasResult are zero after a time without
+	// requests.
+	lastLatency time.Duration
+	hasResult   bool
+}
+
+// add admits a new request. If there is no room, it waits for some with the mutex released, or
+// returns an error. After an error, the request is not in the list, and gets no callback.
+func (l *requestList) add(o *clientRequest) error {
+	hasRoom := l.firstWaiting == nil && l.hasRoom(int(o.bytes))
+	switch c := l.client; {
+	case c.unusable != nil && o.onlyMember() == nil:
+		return o.failure(c.unusable)
+	case o.effectiveContext().Err() != nil:
+		return o.failure(l.explainExpiry(o))
+	case c.isClosed():
+		return o.failure(ErrClosed)
+	case !hasRoom && !o.waitsForRoom:
+		return o.failure(fmt.Errorf("%w: InFlightMax or InFlightBytesMax reached (%d commands, "+
+			"%d bytes): wait for earlier results", raftpb.ErrOverloaded, l.countMax, l.bytesMax))
+	}
+	l.link(o, nil)
+	l.inState[waiting]++
+	if hasRoom {
+		l.admit(o)
+		return nil
+	}
+	if l.firstWaiting == nil {
+		l.firstWaiting = o
+	}
+	return l.awaitRoom(o)
+}
+
+func (l *requestList) awaitRoom(o *clientRequest) error {
+	o.waitEnded = make(chan struct{})
+	for o.state == waiting {
+		ctx := o.effectiveContext() // a closing client may have lifted the timeout meanwhile
+		if ctx.Err() != nil {
+			o.expire()
+			break
+		}
+		l.client.mu.Unlock()
+		select {
+		case <-o.waitEnded:
+		case <-ctx.Done():
+		}
+		l.client.mu.Lock()
+	}
+	if isAdmitted := o.id.Sequence != 0; !isAdmitted {
+		return o.err
+	}
+	return nil
+}
+
+func (l *requestList) hasRoom(bytes int) bool {
+	return l.count < l.countMax && (l.count == 0 || l.bytes+bytes <= l.bytesMax) &&
+		l.hasFreeSequence()
+}
+
+func (l *requestList) hasFreeSequence() bool {
+	return !l.hasSessions || l.nextSequence-l.lowestSequence() < session.SequencesMax
+}
+
+// lowestSequence returns the lowest sequence in the list, or else the next one.
+func (l *requestList) lowestSequence() uint64 {
+	if l.oldest == l.firstWaiting {
+		return l.nextSequence
+	}
+	return l.oldest.id.Sequence
+}
+
+// admit gives a request its room and its sequence.
+func (l *requestList) admit(o *clientRequest) {
+	if l.unfinished() == 0 {
+		l.progressAt = l.client.now()
+	}
+	l.count += o.calls()
+	l.bytes += int(o.bytes)
+	o.id.Sequence = l.nextSequence
+	l.nextSequence++
+	if l.hasSessions {
+		o.id.Session, o.id.Lowest = l.session, l.lowestSequence()
+	}
+	if o.first.Kind == request.Propose {
+		o.encode(o.Data)
+	}
+	if o.isOrdered {
+		l.order.add(o)
+	}
+	l.setState(o, queued)
+}
+
+// admitWaiting admits the waiting requests for which there is room. Their callers send them.
+func (l *requestList) admitWaiting() {
+	for l.firstWaiting != nil && l.hasRoom(int(l.firstWaiting.bytes)) && !l.client.isClosed() {
+		o := l.firstWaiting
+		l.firstWaiting = o.newer
+		l.admit(o)
+		close(o.waitEnded)
+	}
+}
+
+// renumber gives an unordered command that has had no effect the next sequence. As the oldest one,
+// it would stop all others as soon as the session has no room for further results.
+func (l *requestList) renumber(o *clientRequest) {
+	l.unlink(o)
+	l.link(o, l.firstWaiting)
+	o.id = session.CommandID{Sequence: l.nextSequence} // the next attempt encodes it again
+	l.nextSequence++
+	l.admitWaiting()
+}
+
+// setState changes the state of a request, and keeps the counts and firstQueued true.
+func (l *requestList) setState(o *clientRequest, next state) {
+	former := o.state
+	l.inState[former]--
+	l.inState[next]++
+	o.state = next
+	switch {
+	case !o.isOrdered:
+	case next == queued:
+		if l.queuedOrdered++; l.firstQueued == nil || o.id.Sequence < l.firstQueued.id.Sequence {
+			l.firstQueued = o
+		}
+	case former == queued:
+		if l.queuedOrdered--; l.queuedOrdered == 0 {
+			l.firstQueued = nil
+		}
+		for l.firstQueued != nil && (!l.firstQueued.isOrdered || l.firstQueued.state != queued) {
+			l.firstQueued = l.firstQueued.newer
+		}
+	}
+}
+
+// finish gives a request its outcome, which is its reply if err is nil. It is the one end of all
+// requests.
+func (l *requestList) finish(o *clientRequest, err error) {
+	former := o.state
+	o.err = err
+	if err == nil {
+		l.recordResult(o)
+	}
+	o.attempt.cancel()
+	l.setState(o, finished)
+	if former == waiting {
+		if l.firstWaiting == o {
+			l.firstWaiting = o.newer
+		}
+		l.remove(o)
+		close(o.waitEnded)
+		return
+	}
+	if o.isOrdered {
+		l.order.remove(o)
+	}
+	switch {
+	case o.done != nil:
+		l.release(o)
+		o.done <- struct{}{}
+	case o.Done == nil:
+		l.client.reportFailure(err)
+		l.release(o)
+	default: // it keeps its room until its callback runs
+		if o.mayReportFailure() {
+			l.unreported++
+		}
+		l.client.wakeWorker()
+	}
+}
+
+func (l *requestList) recordResult(o *clientRequest) {
+	now := l.client.now()
+	l.applied++
+	l.results.record(len(o.reply.Result))
+	l.obstacle, l.progressAt, l.hasResult = nil, now, true
+	if o == l.oldest {
+		l.advancedAt = now
+	}
+	// The result of a repeated command may be that of any attempt, so it measures no latency.
+	if o.depth > 0 && o.awaitsReply() && o.attemptsInDoubt == 1 {
+		l.pace.record(durationOf(o.attempt.sentAt), durationOf(now), int(o.depth))
+	}
+}
+
+// release frees the room of a finished request, and removes it.
+func (l *requestList) release(o *clientRequest) {
+	l.count -= o.calls()
+	l.bytes -= int(o.bytes)
+	l.remove(o)
+}
+
+func (l *requestList) remove(o *clientRequest) {
+	l.inState[finished]--
+	l.unlink(o)
+	l.wakeWorkerIfNeeded()
+	l.admitWaiting()
+}
+
+// link inserts a request before another one, or with nil at the end.
+func (l *requestList) link(o, newer *clientRequest) {
+	if o.newer = newer; newer == nil {
+		o.older, l.newest = l.newest, o
+	} else {
+		o.older, newer.older = newer.older, o
+	}
+	if o.older == nil {
+		l.oldest = o
+	} else {
+		o.older.newer = o
+	}
+}
+
+func (l *requestList) unlink(o *clientRequest) {
+	if o.older == nil {
+		l.oldest = o.newer
+	} else {
+		o.older.newer = o.newer
+	}
+	if o.newer == nil {
+		l.newest = o.older
+	} else {
+		o.newer.older = o.older
+	}
+	o.older, o.newer = nil, nil // a member may keep the first attempt, and with it the request
+}
+
+// unfinished returns the number of admitted requests without an outcome.
+func (l *requestList) unfinished() int { return l.inState[queued] + l.inState[inFlight] }
+
+// matching returns the admitted requests that match, from the oldest one on.
+func (l *requestList) matching(matches func(*clientRequest) bool) (found []*clientRequest) {
+	for o := l.oldest; o != l.firstWaiting; o = o.newer {
+		if matches(o) {
+			found = append(found, o)
+		}
+	}
+	return found
+}

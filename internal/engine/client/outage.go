@@ -1,0 +1,82 @@
+package client
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"example.com/raftactor/internal/platform/persystem"
+)
+
+// The last process of a cluster has no quorum, and closes its groups one after the other. If each
+// waited for its commands anew, the waits would add up. So a client that gives its commands up
+// records an outage. Other clients with a member in the same processes then count the time for
+// which their own commands have been stalled already. An outage says nothing about the groups of
+// other processes, nor to a caller that allows more time: a short wait also ends at a slow command.
+
+const (
+	// stallTimeout is the time without an applied command after which Await gives up. It allows for
+	// an election, and for the client's first retry at another member.
+	stallTimeout = 5 * time.Second
+	// In an outage, commands count as stalled after silenceMin at the earliest, or after
+	// rejectionMin if members reject them. The latter is the longest pause before a retry.
+	silenceMin, rejectionMin = 500 * time.Millisecond, pauseTicksMax * clientTick
+)
+
+// An outage was recorded at some time, with commands that were stalled for so long.
+type outage struct {
+	recordedAt time.Time
+	stalled    time.Duration
+}
+
+func (o outage) isRecent() bool { return time.Since(o.recordedAt) < stallTimeout }
+
+// outages are those that the clients of an actor system have met. It is safe for concurrent use.
+type outages struct {
+	mu sync.Mutex
+	// last has the last outage for each of [Client.peers]. Guarded by mu.
+	last map[string]outage
+}
+
+var sharedOutages = persystem.NewSlot[outages](nil)
+
+// record records that a client has given commands up.
+func (s *outages) record(peers []string, p progress) {
+	if p.stalled < rejectionMin { // the caller's time was up
+		return
+	}
+	stalled := min(p.stalled, stallTimeout)
+	if last, ok := s.recent(peers); ok {
+		stalled = max(stalled, last.stalled)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.last == nil {
+		s.last = map[string]outage{}
+	}
+	maps.DeleteFunc(s.last, func(_ string, o outage) bool { return !o.isRecent() })
+	for _, peer := range peers {
+		s.last[peer] = outage{time.Now(), stalled}
+	}
+}
+
+// explains reports whether commands have been stalled for as long as those of a recent outage,
+// which was about as long as the allowed time, or longer.
+func (s *outages) explains(peers []string, p progress, allowed time.Duration) bool {
+	last, ok := s.recent(peers)
+	if !ok || allowed > last.stalled+rejectionMin {
+		return false
+	}
+	return p.stalled >= max(last.stalled, silenceMin) || p.isRejected && p.stalled >= rejectionMin
+}
+
+func (s *outages) recent(peers []string) (outage, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, peer := range peers {
+		if last, ok := s.last[peer]; ok && last.isRecent() {
+			return last, true
+		}
+	}
+	return outage{}, false
+}

@@ -1,0 +1,152 @@
+package client
+
+import (
+	"cmp"
+
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/session"
+)
+
+// sendNew lets the goroutine of a caller make the first attempt, unless the request has to wait.
+// That saves a hand-over to the worker.
+func (l *requestList) sendNew(o *clientRequest) {
+	if o.isOrdered {
+		l.sendOrdered()
+	} else if l.trySend(o) {
+		return
+	}
+	l.wakeWorkerIfNeeded()
+}
+
+// sendQueued sends all requests that need not wait. Only the worker calls it. It returns the time
+// at which a pause ends next, or noTime.
+func (l *requestList) sendQueued() (dueAt int64) {
+	dueAt = noTime
+	var due []*clientRequest
+search:
+	for o, left := l.oldest, l.inState[queued]-l.queuedOrdered; left > 0; o = o.newer {
+		if o.state != queued || o.isOrdered {
+			continue
+		}
+		left--
+		switch l.reasonToWait(o) {
+		case noReason:
+			due = append(due, o)
+		case paused:
+			dueAt = min(dueAt, o.dueAt)
+		case sessionFull: // as it is for all newer commands
+			break search
+		}
+	}
+	for _, o := range due {
+		l.trySend(o)
+	}
+	if l.sendOrdered(); l.firstQueued != nil && l.firstQueued.isPaused() {
+		dueAt = min(dueAt, l.firstQueued.dueAt)
+	}
+	return dueAt
+}
+
+// trySend sends an unordered request if it is queued and need not wait, and reports whether it has.
+func (l *requestList) trySend(o *clientRequest) bool {
+	if o.state != queued || l.reasonToWait(o) != noReason {
+		return false
+	}
+	l.send(o)
+	return true
+}
+
+// sendOrdered sends ordered commands until one has to wait. They must leave in their order, but no
+// caller may wait for another. So one goroutine at a time sends them, including those that other
+// goroutines add meanwhile.
+func (l *requestList) sendOrdered() {
+	if l.isSending {
+		return
+	}
+	l.isSending = true
+	defer func() { l.isSending = false }()
+	for o := l.firstQueued; o != nil; o = l.firstQueued {
+		switch l.reasonToWait(o) {
+		case noReason:
+			l.send(o)
+		case tooLate:
+			o.fail(errTooLate)
+		default:
+			return
+		}
+	}
+}
+
+// wakeWorkerIfNeeded gives the worker a turn, unless only results can help the queued requests.
+func (l *requestList) wakeWorkerIfNeeded() {
+	hasUnordered := l.hasSessions && l.inState[queued] > l.queuedOrdered
+	hasOrdered := l.firstQueued != nil && !l.isSending
+	if hasUnordered || hasOrdered && !l.reasonToWait(l.firstQueued).endsWithResults() {
+		l.client.wakeWorker()
+	}
+}
+
+// send makes an attempt, and releases the mutex while the attempt leaves. A member that is missing
+// or full replies on this goroutine, and a dead letter runs the application's handlers.
+func (l *requestList) send(o *clientRequest) {
+	c, r := l.client, &o.first
+	if o.wasSent() { // a member may still hold the attempt before
+		r = &request.Request{
+			Kind: r.Kind, Change: r.Change, AllowStale: r.AllowStale, MinIndex: r.MinIndex,
+		}
+	} else {
+		o.hasGrace = l.grantsGrace(o)
+	}
+	to := o.destination()
+	l.setState(o, inFlight)
+	if r.Kind == request.Propose {
+		l.prepareCommand(o, r)
+	}
+	if r.Batch() == nil {
+		r.Responder = o
+	}
+	r.Payload, r.Timeout = o.Data, o.attemptTimeout(to.isLocal)
+	o.attempt.request, o.attempt.to, o.attempt.sentAt = r, to, c.now()
+	o.attemptsInDoubt++
+	c.mu.Unlock()
+	defer c.mu.Lock()
+	to.send(r)
+}
+
+// destination returns the member for the next attempt.
+func (o *clientRequest) destination() *destination {
+	switch c := o.list.client; {
+	case o.onlyMember() != nil:
+		return c.resolve(o.onlyMember())
+	case o.first.AllowStale:
+		return o.localDestination()
+	case o.first.Kind == request.Propose && c.term != 0:
+		return c.fenced
+	default:
+		return c.route.Load()
+	}
+}
+
+// prepareCommand gives the attempt of a command its session, its order, its fence and its version.
+func (l *requestList) prepareCommand(o *clientRequest, r *request.Request) {
+	c, lowest := l.client, l.lowestSequence()
+	id := session.CommandID{Session: l.sessionOf(o), Sequence: o.id.Sequence, Lowest: lowest}
+	if l.hasSessions && id != o.id {
+		encoded, _ := session.Decode(o.Data)
+		o.id = id
+		o.encode(encoded.Data)
+	}
+	if o.isOrdered {
+		r.Order = request.Order{
+			// The commands of an expired session have no effect, so they must count for no other.
+			Stream: cmp.Or(id.Session, c.stream), Number: id.Sequence, After: o.predecessor(lowest),
+		}
+		l.order.sent, o.depth = id.Sequence, uint16(l.inState[inFlight])
+	}
+	if c.term != 0 {
+		r.IsFenced, r.Term = true, c.term
+	}
+	if c.version != nil {
+		r.Version, r.HasVersion = *c.version, true
+	}
+}

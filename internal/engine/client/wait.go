@@ -1,0 +1,148 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"example.com/raftactor/raftpb"
+)
+
+// A waitReason is the reason why a request may not be sent now.
+type waitReason uint8
+
+const (
+	noReason waitReason = iota
+	// tooLate: the command cannot finish before its deadline, so it fails instead of waiting.
+	tooLate
+	paused
+	noSession
+	// The remaining reasons end with the results of other requests.
+	noRoom
+	sessionFull
+	noPredecessor
+	memberOverloaded
+	paced
+)
+
+func (r waitReason) endsWithResults() bool { return r >= noRoom }
+
+// waitsFor completes the error of a request that has waited until its end.
+var waitsFor = map[waitReason]string{
+	noSession:        "the group to open a session",
+	noRoom:           "room within InFlightMax and InFlightBytesMax",
+	sessionFull:      "room for its result in the session",
+	noPredecessor:    "an earlier command",
+	memberOverloaded: "room at an overloaded member",
+	paced:            "the results of earlier commands",
+}
+
+const (
+	// progressTime is the time after a result for which the group counts as working. It is the
+	// default election timeout, after which the group would replace a silent leader.
+	progressTime = time.Second
+	// longWait is the time after which a waiting command shows an overload. It is far above the
+	// time of an fsync, and far below the timeout of Ask.
+	longWait = 200 * time.Millisecond
+)
+
+var errTooLate = fmt.Errorf("%w: commands arrive faster than the group commits them: wait for "+
+	"earlier results", raftpb.ErrOverloaded)
+
+// reasonToWait decides whether a waiting or queued request may be sent. It changes nothing.
+func (l *requestList) reasonToWait(o *clientRequest) waitReason {
+	if o.state == waiting {
+		return noRoom
+	}
+	if o.isPaused() {
+		return paused
+	}
+	lowest, verdict := l.lowestSequence(), l.paceVerdict(o)
+	distance := o.id.Sequence - lowest
+	switch {
+	case verdict == tooLate:
+		return tooLate
+	case l.lacksSession(o):
+		return noSession
+	case l.hasSessions && !l.results.hasRoom(distance):
+		return sessionFull
+	case !o.isOrdered:
+		return noReason
+	case o.predecessor(lowest) > l.order.sent:
+		return noPredecessor
+	case l.order.overloadLimit > 0 && distance >= l.order.overloadLimit:
+		return memberOverloaded
+	}
+	return verdict
+}
+
+func (o *clientRequest) isPaused() bool { return o.dueAt > o.list.client.now() || o.isDropped }
+
+// paceVerdict returns noReason, paced or tooLate.
+func (l *requestList) paceVerdict(o *clientRequest) waitReason {
+	// The outcome of a command that was sent may be unknown already.
+	if !o.isOrdered || !l.client.isPaced || o.wasSent() {
+		return noReason
+	}
+	ahead, waited := l.inState[inFlight], o.waited()
+	if !isJudged(ahead, waited) || o.isUnawaited() || o.id.Sequence < l.order.lastExpiring {
+		return noReason // timeouts.go has the reasons
+	}
+	deadline, hasDeadline := o.effectiveContext().Deadline()
+	if d := l.client.drain; !d.deadline.IsZero() && (!hasDeadline || d.deadline.Before(deadline)) {
+		// A closing client ends the command, and counts it. A later command without a callback
+		// would end together with this one.
+		waited = min(waited, time.Since(d.began))
+		if o.id.Sequence < l.order.lastUnawaited ||
+			l.pace.judge(ahead, l.stalled(), waited, time.Until(d.deadline)) == noReason {
+			return noReason
+		}
+		return paced
+	}
+	if !hasDeadline {
+		return noReason
+	}
+	if o.HasDefaultTimeout && l.hasProgress() {
+		return l.pace.judgeWithGrace(ahead, l.stalled(), waited, time.Until(deadline))
+	}
+	verdict := l.pace.judge(ahead, l.stalled(), waited, time.Until(deadline))
+	switch {
+	case verdict == noReason || l.hasProgress():
+		return verdict
+	case ahead < backlogMin: // an outage is no overload, and has an error of its own
+		return noReason
+	}
+	return paced
+}
+
+// isJudged reports whether the pace concerns a command. A few new ones always pass.
+func isJudged(ahead int, waited time.Duration) bool {
+	return ahead >= backlogMin || waited >= longWait
+}
+
+// waited returns the time since the call of an ordered command that has not been sent.
+func (o *clientRequest) waited() time.Duration { return o.list.client.since(o.dueAt) }
+
+// stalled returns the time for which the requests in flight have seen no result.
+func (l *requestList) stalled() time.Duration { return l.client.since(l.progressAt) }
+
+func (l *requestList) hasProgress() bool { return l.hasResult && l.stalled() <= progressTime }
+
+// explainExpiry returns the error of a request's context. If the request was never sent, the error
+// names the reason, unless a rejection will.
+func (l *requestList) explainExpiry(o *clientRequest) error {
+	err := o.Context.Err()
+	isListed := o.state == queued || o.waitEnded != nil
+	switch {
+	case o.wasSent() || o.state == finished:
+	case o.isOrdered && errors.Is(err, context.DeadlineExceeded) && o.waited() >= longWait &&
+		l.hasProgress():
+		return fmt.Errorf("%w: %w", err, errTooLate)
+	case isListed && (l.obstacle == nil || o.state == waiting):
+		if what, ok := waitsFor[l.reasonToWait(o)]; ok {
+			return fmt.Errorf("%w: the request was waiting for %s", err, what)
+		}
+	}
+	return err
+}
