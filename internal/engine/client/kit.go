@@ -8,6 +8,15 @@ import (
 	"example.com/raftactor/internal/engine/request"
 )
 
+// InterceptSharedRead returns the error with which the test kit fails a read that is about to share
+// a request. It returns nil outside of the kit.
+func (c *Client) InterceptSharedRead(ctx context.Context) error {
+	if c.kit == nil {
+		return nil
+	}
+	return c.kit.OnSharedRead(ctx)
+}
+
 // A kitRequest implements [hooks.Request].
 type kitRequest struct {
 	o       *clientRequest

@@ -51,6 +51,9 @@ type ClientKit interface {
 	Run(Request) (machine.Result, error)
 	// Start starts an ordered command.
 	Start(Request) error
+	// OnSharedRead returns the error with which the kit fails a read that is about to share a
+	// request, or nil.
+	OnSharedRead(context.Context) error
 }
 
 // A Request is a client's request that has not started. The kit calls either Start, or Admit and

@@ -77,6 +77,17 @@ func (k *clientKit) Start(request hooks.Request) error {
 	return k.start(r)
 }
 
+// OnSharedRead implements [hooks.ClientKit]. The shared request belongs to no caller, so each read
+// gets its fate before it joins. The kit does not see the outcome of a read that it lets pass.
+func (k *clientKit) OnSharedRead(ctx context.Context) error {
+	fate, report := k.chooser.OnRequest(ctx, Request{Class: Read, Group: k.group})
+	if fate == Untouched {
+		return nil
+	}
+	report(NotApplied)
+	return fmt.Errorf("raft: querying: %w: %w", raftpb.ErrNotApplied, errRequestTimeout)
+}
+
 func (k *clientKit) choose(request hooks.Request) fatedRequest {
 	r := Request{Class: Command, Group: k.group, Command: request.Command()}
 	switch kind := request.Kind(); {
