@@ -39,14 +39,16 @@ func (c *Client) mayShare(payload []byte) bool {
 	callers, route := c.shared.Callers(), c.route.Load()
 	fits := len(payload) <= sharedBytesMax && callers <= c.queries.countMax &&
 		callers*sharedBytesMax <= c.queries.bytesMax
-	return fits && route != nil && route.isLocal && c.kit == nil && c.worker.isRealTime &&
-		querybatch.Len(payload) == 0
+	return fits && route != nil && route.isLocal && querybatch.Len(payload) == 0
 }
 
 // queryShared returns the outcome of a query, unless it needs a request of its own.
 func (c *Client) queryShared(
 	ctx context.Context, payload []byte,
 ) (r machine.Result, isDone bool, err error) {
+	if err := c.InterceptSharedRead(ctx); err != nil {
+		return machine.Result{}, true, err
+	}
 	q := c.shared.unused.Get().(*request.BatchedQuery)
 	q.Payload = payload
 	if isAnswered, err := c.shared.ShareUntil(ctx, q, q.Done); !isAnswered {
