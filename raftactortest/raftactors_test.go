@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -126,4 +127,30 @@ func TestADurableStateMachinePassesUnderFaults(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The concurrent queries of a client share requests, as they do in production.
+func TestConcurrentQueriesSeeTheirCommandsUnderFaults(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	raftactortest.Explore(t, 1, func(t *testing.T) raftactortest.Scenario[*server] {
+		work := func(ctx context.Context, s *server, _ *rand.Rand) error {
+			written, err := s.client.Propose(ctx, nil)
+			if err != nil {
+				return err
+			}
+			var callers sync.WaitGroup
+			for range 16 {
+				callers.Go(func() {
+					got, err := s.client.Query(ctx, nil)
+					if err == nil && got.Index < written.Index {
+						t.Errorf("got the index %d, want at least %d", got.Index, written.Index)
+					}
+				})
+			}
+			callers.Wait()
+			return nil
+		}
+		return raftactortest.Scenario[*server]{Program: openServer, Work: work}
+	})
 }

@@ -32,6 +32,9 @@ func (b *batches) answer(ctx context.Context, c *call) ([]byte, error) {
 	if len(c.encoded) > batchedBytesMax || c.query.isLarge.Load() || b.isPaused.Load() {
 		return nil, nil
 	}
+	if err := b.client().InterceptSharedRead(ctx); err != nil {
+		return nil, err
+	}
 	answers, position, err := b.Share(ctx, c)
 	if position >= len(answers) {
 		return nil, err

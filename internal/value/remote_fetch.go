@@ -40,6 +40,9 @@ func newFetches(r *reader) *fetches {
 func (f *fetches) fetch(ctx context.Context) (stateCopy, error) {
 	defer f.queue.Exit()
 	if f.queue.Enter(ctx) && f.isSmall.Load() {
+		if err := f.reader.group.Client().InterceptSharedRead(ctx); err != nil {
+			return stateCopy{}, err
+		}
 		shared, _, err := f.queue.Share(ctx, struct{}{})
 		if err != nil {
 			return stateCopy{}, err

@@ -25,7 +25,6 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/tracing"
-	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/raftpb"
 )
 
@@ -91,11 +90,9 @@ type requestContext struct {
 func (c requestContext) Deadline() (time.Time, bool) { return c.deadline, !c.deadline.IsZero() }
 
 // Enter counts a call until Exit, and reports whether it should share a request. A traced call
-// needs its own, whose retries are the events of its span. So does a call whose fate the test kit
-// chooses.
+// needs its own, whose retries are the events of its span.
 func (q *Queue[Call, Reply]) Enter(ctx context.Context) bool {
-	return q.Count() > aloneMax && ctx.Err() == nil && !tracing.IsTraced(ctx) &&
-		persystem.CallerOf(ctx) == persystem.OtherCaller
+	return q.Count() > aloneMax && ctx.Err() == nil && !tracing.IsTraced(ctx)
 }
 
 // Count is Enter for a caller that decides by itself. It returns the number of calls with this one.

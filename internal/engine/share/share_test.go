@@ -386,3 +386,53 @@ func TestTheKitCanFailEachConcurrentRead(t *testing.T) {
 		})
 	})
 }
+
+// A countingKit lets all requests pass, and counts the reads that are about to share one.
+type countingKit struct {
+	fatetest.Kit
+	hooks.ClientKit
+	sharedReads atomic.Int64
+}
+
+func (k *countingKit) NewClient(string) hooks.ClientKit { return k }
+
+func (*countingKit) Run(r hooks.Request) (raft.Result, error) {
+	if err := r.Start(); err != nil {
+		return raft.Result{}, err
+	}
+	return r.Await()
+}
+
+func (k *countingKit) OnSharedRead(context.Context) error {
+	k.sharedReads.Add(1)
+	return nil
+}
+
+func TestTheReadsOfAWorkloadShareRequestsUnderTheKit(t *testing.T) {
+	simulate(t, func(f *fixture) {
+		kit, p, follower := new(countingKit), f.world.Process(), f.processes[1]
+		for _, p := range []*simtest.Process{p, follower} {
+			hooks.SetKit(p.System, kit)
+			p.SetLink(simtest.Link{Delay: 2 * time.Millisecond})
+		}
+		f.client = f.closing(raftactor.Connect(p.System, "g", f.processes[0].Address,
+			raftactor.Options{Insecure: true}, resize))
+		f.must(f.read(f.Context(), 0))
+		local := raft.NewClient(follower.System, f.members[1].PID())
+		defer local.Close()
+		for name, call := range map[string]func(context.Context, int) error{
+			"Read": f.read, "Get": f.query,
+			"Client.Query": func(ctx context.Context, _ int) error {
+				_, err := local.Query(ctx, nil)
+				return err
+			},
+		} {
+			f.crowd(func(ctx context.Context, n int) error {
+				return call(persystem.WithCaller(ctx, persystem.Workload), n)
+			})
+			if got := kit.sharedReads.Swap(0); got < callers/2 {
+				t.Errorf("%s: got %d shared calls of %d, want most", name, got, callers)
+			}
+		}
+	})
+}
