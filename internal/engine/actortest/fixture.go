@@ -52,6 +52,8 @@ type Fixture struct {
 	// Founders are the members that the group starts with; Configure changes every member's Config.
 	Founders  []node.Member
 	Configure func(*config.Config)
+	// BeforeTick is called before each tick of Pass, unless it is nil.
+	BeforeTick func()
 	// Held are names of actors that get no turn.
 	Held map[string]bool
 	// Trace has a line for every turn, if KeepTrace is set.
@@ -113,10 +115,18 @@ func (f *Fixture) Config(id node.ID) config.Config {
 		Timer:  f.Clock,
 		Logger: hclog.NewNullLogger(), Limits: config.Limits{SnapshotEntries: node.Unlimited},
 		Seed: f.Seed<<16 + f.starts, Scheduler: f.Scheduler,
-		WallClock: func() int64 { return int64(f.Clock.Now()) },
+		Clocks: f.ClocksAhead(0),
 	}
 	f.Configure(&cfg)
 	return cfg
+}
+
+// ClocksAhead returns the clocks of a member whose wall clock is ahead by a constant error.
+func (f *Fixture) ClocksAhead(by time.Duration) func() (wall, monotonic int64) {
+	return func() (wall, monotonic int64) {
+		now := f.Clock.Now()
+		return int64(now + by), int64(now)
+	}
 }
 
 // Store returns a member's store, and creates it at the first call.
@@ -224,6 +234,9 @@ func (f *Fixture) Settle() {
 func (f *Fixture) Pass(ticks int) {
 	f.Helper()
 	for range ticks {
+		if f.BeforeTick != nil {
+			f.BeforeTick()
+		}
 		f.Clock.Advance(Step)
 		f.Settle()
 	}

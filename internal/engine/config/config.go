@@ -48,8 +48,9 @@ type Config struct {
 	Seed uint64
 	// ChecksumEntries is the number of entries between two checksums of the results.
 	ChecksumEntries node.Index
-	// WallClock is the member's clock under the scheduler, in nanoseconds since 1970.
-	WallClock func() int64
+	// Clocks replaces the clocks from which commands get their time. Both count nanoseconds, wall
+	// since 1970.
+	Clocks func() (wall, monotonic int64)
 	// IsDiskQuick: under the scheduler, all writes count as quick.
 	IsDiskQuick bool
 	// Scheduler runs the member's actors in tests.

@@ -54,14 +54,14 @@ func (c *children) spawnMeter(status func() *raftpb.Status, clock stats.Clock) {
 
 // childProps returns the props of an actor of this package, other than the raft actor.
 func childProps(c config.Config, producer actor.Producer) *actor.Props {
-	if c.Scheduler != nil {
+	if c.Scheduler != nil { // the test chooses the order of turns
 		return actor.PropsFromProducer(producer, actor.WithMailbox(c.Scheduler.NewSingleLane()))
 	}
 	return actor.PropsFromProducer(producer, actor.WithSpawnFunc(async.Spawn), async.WithAddress())
 }
 
 // queueGo returns the field Go of a member's [async.Queue]. Under a test's scheduler, an actor
-// takes the place of each goroutine.
+// takes the place of each goroutine, so that the test chooses when it runs.
 func queueGo(c config.Config, system *actor.ActorSystem, name string) func(func()) {
 	if c.Scheduler == nil {
 		return nil

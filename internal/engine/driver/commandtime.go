@@ -30,8 +30,6 @@ const (
 // All times are in nanoseconds since 1970.
 type commandTime struct {
 	*core
-	// ticks is a copy of the member's clock, which a status reads on any goroutine.
-	ticks atomic.Int64
 
 	start time.Time // the zero of the monotonic clock
 	// log has the time of an entry, and leader that of the last heartbeat.
@@ -70,18 +68,13 @@ func (r *clockReading) add(nanoseconds int64) {
 	}
 }
 
-// clocks returns this member's clock and the monotonic one. Under a test's scheduler, they count
-// ticks.
+// clocks returns this member's clock and the monotonic one. It is safe for concurrent use.
 func (t *commandTime) clocks() (wall, monotonic int64) {
-	if t.cfg.Scheduler == nil {
-		now := time.Now()
-		return now.UnixNano() + persystem.ClockError(t.system), int64(now.Sub(t.start))
+	if t.cfg.Clocks != nil { // a test's ticks do not follow the real time
+		return t.cfg.Clocks()
 	}
-	monotonic = t.ticks.Load() * int64(t.cfg.TickInterval)
-	if t.cfg.WallClock == nil {
-		return monotonic, monotonic
-	}
-	return t.cfg.WallClock(), monotonic
+	now := time.Now()
+	return now.UnixNano() + persystem.ClockError(t.system), int64(now.Sub(t.start))
 }
 
 // undoSlew keeps the readings from falling behind in the time that a simulation has skipped, which
@@ -156,9 +149,6 @@ func (t *commandTime) trustedTime(wall, monotonic int64) (trusted int64, isKnown
 
 // stamp puts the time into a message for another member, if that has a field for it.
 func (t *commandTime) stamp(m node.Message) {
-	if t.cfg.Scheduler != nil && t.cfg.WallClock == nil {
-		return // the ticks of two members are not comparable
-	}
 	switch m := m.(type) {
 	case *node.Heartbeat:
 		if m.Round > 0 {
@@ -207,7 +197,7 @@ func (t *commandTime) addTo(s *raftpb.Status) {
 	_, monotonic := t.clocks()
 	s.TimeUnixNano = monotonic + t.offset.Load()
 	skew := time.Duration(t.skew.Load())
-	if skew.Abs() < clockSkewMax || t.cfg.Scheduler != nil && t.cfg.WallClock == nil {
+	if skew.Abs() < clockSkewMax {
 		return
 	}
 	relation := "ahead of the time of commands (%s): correct the clock that is wrong"

@@ -24,7 +24,7 @@ func newTimedGroup(t *testing.T, errors map[node.ID]time.Duration, ids ...node.I
 	g := &timedGroup{Fixture: actortest.NewFixture(t, ids...), errors: errors}
 	g.Clock.Advance(24 * time.Hour)
 	g.Configure = func(c *config.Config) {
-		c.WallClock = func() int64 { return int64(g.Clock.Now() + g.errors[c.ID]) }
+		c.Clocks = func() (wall, monotonic int64) { return g.ClocksAhead(g.errors[c.ID])() }
 	}
 	for _, id := range ids {
 		g.start(id)

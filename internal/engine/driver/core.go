@@ -33,8 +33,7 @@ type core struct {
 	// link is set at the start. ownLink has its optional abilities, or is nil.
 	link    node.Link
 	ownLink hooks.Link
-	// entry lists the member in its actor system. It is nil before the start, and under a
-	// scheduler.
+	// entry lists the member in its actor system. It is nil before the start.
 	entry *registry.Member
 	// machine is nil until the applier has created it. Use only what is safe for concurrent use.
 	machine *hooks.Machine

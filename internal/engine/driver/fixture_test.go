@@ -18,3 +18,18 @@ func clientOf(f *actortest.Fixture, cfg client.Config, ids ...node.ID) *client.C
 	}
 	return c
 }
+
+// spawnSleepless spawns the founders, has them woken at each tick, and returns the leader. It is
+// for tests that count ticks in a status, which has the times of its member's last turn.
+func spawnSleepless(f *actortest.Fixture) (leader node.ID) {
+	var members []*raftActor
+	for _, m := range f.Founders {
+		members = append(members, spawnMember(f, m.ID))
+	}
+	f.BeforeTick = func() {
+		for _, r := range members {
+			r.ticks.wakeAfter(1)
+		}
+	}
+	return f.Elect()
+}

@@ -72,7 +72,8 @@ func TestALeaderNamesTheVoterThatIsSilent(t *testing.T) {
 }
 
 func TestAMachineThatDoesNotApplyIsStalled(t *testing.T) {
-	f, leader := actortest.NewGroup(t)
+	f := actortest.NewFixture(t, 1, 2, 3)
+	leader := spawnSleepless(f)
 	f.Hold(leader, "/applier")
 	f.Pass(200)
 	f.Unwell(leader) // there is nothing to apply

@@ -48,9 +48,7 @@ func (r *raftActor) recoverPanic(hasReturned *bool) {
 func (r *raftActor) start(ctx actor.Context) {
 	defer close(r.started)
 	r.self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
-	if r.cfg.Scheduler == nil {
-		r.beginRunning()
-	}
+	r.beginRunning()
 	r.logger, r.reporter.recorded = newMemberLogger(r.cfg, r.system, &r.stats)
 	r.events = newPublisher(r.cfg, r.system, &r.stats, r.logger)
 	r.history.start()

@@ -121,7 +121,9 @@ func memberKey3(values func(id node.ID) int64) map[string]int64 {
 
 // Gauges tell what the status tells, of every member at the moment of the collection.
 func TestMetricsTellWhatTheStatusTells(t *testing.T) {
-	f, c, leader := newMeteredGroup(t)
+	c := newCollector()
+	f := actortest.NewFixtureIn(t, c.system, 1, 2, 3)
+	leader := spawnSleepless(f)
 	f.Apply(leader, "a", "b")
 	f.Ask(leader, &raftpb.Subscribe{})
 	f.Settle()

@@ -167,7 +167,7 @@ func (s *schedule) draw() {
 	s.isDurable = s.Rng.IntN(3) == 0
 	s.Configure = func(c *config.Config) {
 		if c.Version = s.version; c.ID == fast {
-			c.WallClock = func() int64 { return int64(s.Clock.Now() + fiftyYears) }
+			c.Clocks = s.ClocksAhead(fiftyYears)
 		}
 		c.RetainEntries, c.SnapshotEntries, c.UnappliedBytesMax = retain, entries, unapplied
 		c.IsDiskQuick = c.ID%2 == 1

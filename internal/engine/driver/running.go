@@ -36,7 +36,8 @@ func (c *core) beginRunning() {
 		c.entry = &registry.Member{Group: c.cfg.Group, ID: c.cfg.ID}
 	}
 	registry.Of(c.system).Set(c.entry, registry.Spawned|registry.Running, true)
-	if key, ok := storageKeyOf(c.cfg); ok {
+	// Tests with a scheduler drop thousands of members without a stop, which storages would keep.
+	if key, ok := storageKeyOf(c.cfg); ok && c.cfg.Scheduler == nil {
 		storages.Store(key, c)
 	}
 }

@@ -28,6 +28,7 @@ func Spawn(
 	defer cancel()
 	for range async.Attempts(ctx, respawnPauseMin, respawnPauseMax) {
 		pid, err = trySpawn(parent, cfg, newMachine)
+		// Under a test's scheduler, the earlier actor has no turn in which to end during a pause.
 		if !errors.Is(err, node.ErrInUse) || cfg.Scheduler != nil ||
 			isRunning(parent.ActorSystem(), cfg) {
 			break
@@ -58,7 +59,7 @@ func trySpawn(
 		}
 		return nil, fmt.Errorf("raft: spawning member %d of group %q: %w", cfg.ID, cfg.Group, err)
 	}
-	if cfg.Scheduler == nil {
+	if cfg.Scheduler == nil { // a test's scheduler runs the first turn only after this call
 		awaitClosed(r.started, r.cfg.RequestTimeout) // from then on, other systems find the member
 	}
 	return pid, nil
@@ -95,7 +96,7 @@ func (r *raftActor) spawnSelf(
 	system *actor.ActorSystem, _ string, props *actor.Props, parent actor.SpawnerContext,
 ) (*actor.PID, error) {
 	r.system, r.time.idle = system, persystem.IdleGate(system)
-	if r.cfg.Scheduler == nil {
+	if r.cfg.Scheduler == nil { // the sender's goroutines would change a test's order of messages
 		async.Start(system) // the mailbox may reject requests before the first turn
 	}
 	// The application's middleware may have set another mailbox.
@@ -120,7 +121,7 @@ func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 		PeerBytesMax:  r.cfg.PeerBytesMax,
 		RequestsMax:   r.cfg.RequestsMax, RequestBytesMax: r.cfg.RequestBytesMax,
 	}
-	if r.cfg.Scheduler != nil {
+	if r.cfg.Scheduler != nil { // the test chooses the order of turns
 		return r.cfg.Scheduler.New(options)
 	}
 	return mailbox.New(options)

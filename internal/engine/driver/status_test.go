@@ -110,7 +110,8 @@ func TestStatusTellsWhomTheMemberReaches(t *testing.T) {
 }
 
 func TestTheLeadersStatusTellsOfEveryMember(t *testing.T) {
-	f, leader := actortest.NewGroup(t)
+	f := actortest.NewFixture(t, 1, 2, 3)
+	leader := spawnSleepless(f)
 	actortest.Done[*raftpb.MembersChanged](f, leader, actortest.AddLearner(7, "there"))
 	near, far := f.Others(leader)[0], f.Others(leader)[1]
 	f.Pass(3)
@@ -213,7 +214,8 @@ func TestStatusTellsWhomLeadershipIsHandedTo(t *testing.T) {
 
 // A machine that hangs does not prevent a status.
 func TestStatusTellsWhatTheMachineHasApplied(t *testing.T) {
-	f, leader := actortest.NewGroup(t)
+	f := actortest.NewFixture(t, 1, 2, 3)
+	leader := spawnSleepless(f)
 	before := f.Status(leader)
 	if before.AppliedIndex != before.CommitIndex || before.Queues.UnappliedBytes != 0 || before.MachineStalledMs != 0 {
 		t.Fatalf("got %v", before)
@@ -246,8 +248,7 @@ func TestStatusTellsWhatTheMachineHasApplied(t *testing.T) {
 // A machine that gets on is slow, and not stalled, however much waits for it.
 func TestASlowMachineIsNotStalled(t *testing.T) {
 	f := actortest.NewFixture(t, 1)
-	f.SpawnFounders()
-	f.Elect()
+	spawnSleepless(f)
 	f.Hold(1, "/applier")
 	for range 10 {
 		f.Propose(1, "a")

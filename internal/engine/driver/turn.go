@@ -157,8 +157,9 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 func (r *raftActor) ticksUntilDue() int64 {
 	hasLeader := r.addresses.reachesLeader()
 	isBusy := !r.waiting.isEmpty() || r.yielding.term != 0 || r.transfers.isBusy() ||
-		hasLeader && r.catchUp.needsTicks() || !hasLeader && len(r.admitted.open) > 0
-	if isBusy || r.isStopped() || r.cfg.Scheduler != nil {
+		hasLeader && r.catchUp.needsTicks() || !hasLeader && len(r.admitted.open) > 0 ||
+		r.admitted.isOverloaded // only a tick ends that problem
+	if isBusy || r.isStopped() {
 		return 1
 	}
 	sleep := config.SleepMax
@@ -194,7 +195,6 @@ func (r *raftActor) handleTicks(elapsed, events int64) {
 	}
 	r.clock += elapsed
 	r.fitness.now += events
-	r.time.ticks.Store(r.clock)
 	r.stepApplied()
 	r.tick = node.Tick{Elapsed: int(elapsed), Collected: int(events - 1), Time: r.time.now()}
 	if !r.founding.isDelayed() {

@@ -97,9 +97,8 @@ func TestAMemberThatStaysWithoutALeaderWakesOnlyToCampaign(t *testing.T) {
 	f.Pass(4 * timeout)
 	for range 2 * timeout {
 		f.Pass(1)
-		alone.cfg.Scheduler = nil // with which each tick is due
 		got, want := alone.ticksUntilDue(), int64(alone.node.TicksUntilDue())
-		if alone.cfg.Scheduler = f.Scheduler; got != want {
+		if got != want {
 			t.Fatalf("got %d ticks, want %d", got, want)
 		}
 	}
