@@ -1,4 +1,4 @@
-package tracing
+package tracing_test
 
 import (
 	"context"
@@ -8,20 +8,23 @@ import (
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace/noop"
+
+	"example.com/raftactor/internal/engine/tracing"
 )
 
+// unsetProvider is the global provider of a program that has set none. If package tracing no longer
+// recognizes it, a request allocates.
+var unsetProvider = otel.GetTracerProvider()
+
 func TestWithoutAProviderARequestAllocatesNothing(t *testing.T) {
-	if unsetProvider == nil {
-		t.Fatal("the placeholder of package otel has another type now")
-	}
 	otel.SetTextMapPropagator(propagation.TraceContext{})
 	otel.SetTracerProvider(noop.NewTracerProvider()) // or otel logs the next call as an error
 	otel.SetTracerProvider(unsetProvider)
 	message := &actor.MessageEnvelope{}
 	message.SetHeader("traceparent", "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01")
 	allocations := testing.AllocsPerRun(100, func() {
-		ctx := WithHeaders(WithMessage(context.Background(), nil), message.Header)
-		_, span := Begin(ctx, Propose, "group", "")
+		ctx := tracing.WithHeaders(tracing.WithMessage(context.Background(), nil), message.Header)
+		_, span := tracing.Begin(ctx, tracing.Propose, "group", "")
 		span.End(1, nil)
 	})
 	if allocations > 0 {
