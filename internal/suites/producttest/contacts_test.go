@@ -1,7 +1,6 @@
-package group_test
+package producttest
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -10,34 +9,17 @@ import (
 	"example.com/raftactor/internal/harness/simtest"
 )
 
-func add(sum *int, n int) (int, error) {
-	*sum += n
-	return *sum, nil
+func openContact(t *testing.T, p *simtest.Process) *sumValue {
+	return closing(t)(raftactor.Open(p.System, "g", p.Options, addUp))
 }
 
-type sum = raftactor.Value[int, int, int]
-
-func closing(t *testing.T, v *sum, err error) *sum {
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = v.Close(context.Background()) })
-	return v
-}
-
-func open(t *testing.T, p *simtest.Process) *sum {
-	v, err := raftactor.Open(p.System, "g", p.Options, add)
-	return closing(t, v, err)
-}
-
-// connect opens a group, and returns a client whose contacts are the first two processes.
-func connect(t *testing.T, w *simtest.World, p []*simtest.Process) *sum {
+// connectToTwo opens a group, and returns a client whose contacts are the first two processes.
+func connectToTwo(t *testing.T, w *simtest.World, p []*simtest.Process) *sumValue {
 	for _, process := range p {
-		open(t, process)
+		openContact(t, process)
 	}
 	contacts, o := p[0].Address+","+p[1].Address, raftactor.Options{Insecure: true}
-	client, err := raftactor.Connect(w.System(), "g", contacts, o, add)
-	closing(t, client, err)
+	client := closing(t)(raftactor.Connect(w.System(), "g", contacts, o, addUp))
 	if _, err := client.Propose(t.Context(), 1); err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +30,7 @@ func connect(t *testing.T, w *simtest.World, p []*simtest.Process) *sum {
 func TestASilentContactDelaysAStatusByItsHeadStart(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
-		client := connect(t, w, p)
+		client := connectToTwo(t, w, p)
 		if s, err := client.Status(t.Context()); s.GetId() != 1 {
 			t.Errorf("got member %d, %v, want that of the first contact", s.GetId(), err)
 		}
@@ -64,7 +46,7 @@ func TestASilentContactDelaysAStatusByItsHeadStart(t *testing.T) {
 func TestAStatusPrefersAContactThatKnowsALeader(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
-		client := connect(t, w, p)
+		client := connectToTwo(t, w, p)
 		p[0].Cut(p[1], p[2])
 		time.Sleep(time.Minute)
 		if s, err := client.Status(t.Context()); s.GetId() != 2 {
@@ -76,7 +58,7 @@ func TestAStatusPrefersAContactThatKnowsALeader(t *testing.T) {
 func TestTheLastContactHasAllTheTimeForAStatus(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
-		client := connect(t, w, p)
+		client := connectToTwo(t, w, p)
 		p[0].Silence()
 		p[1].SetLink(simtest.Link{Delay: 700 * time.Millisecond})
 		if s, err := client.Status(t.Context()); s.GetId() != 2 {
@@ -88,7 +70,7 @@ func TestTheLastContactHasAllTheTimeForAStatus(t *testing.T) {
 func TestAForcedDeletionSparesAnotherGroupAtTheAddressOfAMember(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
-		first, _, third := open(t, p[0]), open(t, p[1]), open(t, p[2])
+		first, _, third := openContact(t, p[0]), openContact(t, p[1]), openContact(t, p[2])
 		if _, err := first.Propose(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
@@ -98,7 +80,7 @@ func TestAForcedDeletionSparesAnotherGroupAtTheAddressOfAMember(t *testing.T) {
 		p[2].Restart()
 		p[2].Cut(p[0], p[1]) // until it has founded its own group
 		p[2].Options.Dir, p[2].Options.Founders = t.TempDir(), "3="+p[2].Address
-		stranger := open(t, p[2])
+		stranger := openContact(t, p[2])
 		if _, err := stranger.Propose(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
