@@ -1,6 +1,6 @@
 //go:build !race
 
-package raftremote_test
+package remotetest
 
 import (
 	"context"

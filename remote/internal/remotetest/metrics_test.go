@@ -1,4 +1,4 @@
-package raftremote_test
+package remotetest
 
 import (
 	"fmt"
@@ -48,7 +48,7 @@ func TestTheTableOfMetricsIsTrue(t *testing.T) {
 			exported[m.Name] = fmt.Sprintf("%s | `%s` | %s", kindOf(t, m), m.Unit, m.Description)
 		}
 	}
-	text, err := os.ReadFile("../docs/reference/metrics.md")
+	text, err := os.ReadFile("../../../docs/reference/metrics.md")
 	check(t, err)
 	row := regexp.MustCompile("(?m)^\\| `(raftactor\\.(?:link|tls)\\.[a-z]+)` \\| (.*) \\| `(.*?)` \\| .* \\| (.*) \\|$")
 	documented := map[string]string{}

@@ -1,4 +1,4 @@
-package raftremote_test
+package remotetest
 
 import (
 	"context"

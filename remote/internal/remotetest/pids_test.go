@@ -3,7 +3,7 @@
 
 //go:build !race
 
-package raftremote_test
+package remotetest
 
 import (
 	"cmp"
