@@ -36,8 +36,6 @@ type Tree[K cmp.Ordered, V any] struct {
 // An item hides the methods of a value from package btree, which would call one named Copy.
 type item[V any] struct{ value V }
 
-var _ codec.Collection = (*Tree[int, int])(nil)
-
 // Len returns the number of keys.
 func (t *Tree[K, V]) Len() int {
 	if t == nil {
