@@ -12,9 +12,9 @@ import (
 // makes another attempt after a retry timeout, but leaves the late one open at its member. The
 // first result of any attempt finishes the request.
 const (
-	// retryTimeoutMin is the retry timeout of a first attempt: two default election timeouts, in
-	// which the group has replaced a silent leader. It doubles with each late attempt, up to
-	// retryTimeoutMax.
+	// retryTimeoutMin is the retry timeout of a first attempt. It is twice the longest default
+	// election timeout, so a silent leader has been replaced by then. It doubles with each late
+	// attempt, up to retryTimeoutMax.
 	retryTimeoutMin, retryTimeoutMax = 2 * time.Second, 32 * time.Second
 	// timePerByte is added for a command, and assumes a link of 100 KB/s. A second copy of a large
 	// command would make a slow link slower.

@@ -20,14 +20,16 @@
 //		               ^           │
 //		               └───────────┘  the attempt was rejected, or its reply is late
 //
-//	  - A waiting request has found no room within InFlightMax and InFlightBytesMax, and its caller
-//	    waits with it. These limits count the requests in all later states.
-//	  - A queued request is admitted: it has room and a sequence. [requestList.reasonToWait] is the
-//	    one function that decides whether it may be sent. It returns the reason if not, and the error
-//	    of a request that was never sent names that reason.
-//	  - A request in flight awaits the reply to its last attempt. If that attempt ends a moment
-//	    before the deadline, the request awaits the end of its context instead.
-//	  - A finished request has its outcome. It leaves the list at once, or just before its callback.
+// The states differ in what the request waits for:
+//
+//   - A waiting request has found no room within InFlightMax and InFlightBytesMax, and its caller
+//     waits with it. These limits count the requests in all later states.
+//   - A queued request is admitted: it has room and a sequence. [requestList.reasonToWait] is the
+//     one function that decides whether it may be sent. It returns the reason if not, and the error
+//     of a request that was never sent names that reason.
+//   - A request in flight awaits the reply to its last attempt. If that attempt ends a moment
+//     before the deadline, the request awaits the end of its context instead.
+//   - A finished request has its outcome. It leaves the list at once, or just before its callback.
 //
 // A request can finish in any state: its context may end, or a late attempt may bring the result.
 // It does not move when its state changes. Two cursors mark where the work continues:
@@ -90,4 +92,18 @@
 //   - [Client.Applied]: applied.go; its choice of a member: choice.go; loops that share a
 //     subscription: taps.go.
 //   - What raftactortest may do to a request: kit.go.
+//
+// # Known gaps
+//
+//   - When the leader changes, commands that a follower has forwarded, or that have been in flight
+//     for 100 ms, may be sent again. They take effect once, but have two entries in the log.
+//   - Many commands in flight can evict their own session if their results are much larger than the
+//     recent ones. The client continues in a new session, in order, but a command whose reply is
+//     lost at that moment fails with ErrUnknown.
+//   - If InFlightMax commands wait for an upgrade, further commands wait or fail, even if they need
+//     no new version.
+//   - A shared request of queries is admitted as a whole, so it can exceed InFlightMax, or a
+//     member's PendingMax, by all but one of its queries.
+//   - A client that is idle while the last group of its members' processes is deleted gets
+//     ErrUnreachable instead of ErrDeleted, because the processes close their ports.
 package client

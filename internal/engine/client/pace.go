@@ -13,16 +13,20 @@ import "time"
 // other senders before its next step.
 
 const (
-	// backlogMin is the number of commands that are sent without any measurement.
+	// backlogMin is the number of commands that are sent without any measurement. So many finish
+	// within the 5 s of Ask even if each takes 300 ms.
 	backlogMin = 16
-	// The commands in flight grow by quickGrowth with each round trip, and by slowGrowth once they
-	// take turns.
+	// The commands in flight grow by quickGrowth with each round trip, which reaches the default
+	// InFlightMax in two steps: 16, 256, 4,096. Once they take turns, they grow by slowGrowth.
 	quickGrowth, slowGrowth = 16, 2
-	// A command with less than tightTime skips these steps, unless it has room for tripsToMeasure.
+	// A command with less than tightTime skips these steps, unless it has room for tripsToMeasure:
+	// twice the three round trips that the steps take.
 	tightTime, tripsToMeasure = 2 * time.Second, 6
-	// A command plans to spend one part in backlogShare of its time behind its client's others.
+	// A command plans to spend one part in backlogShare of its time behind its client's others. The
+	// other parts are for senders that add their backlogs before the client has measured them.
 	backlogShare = 3
-	// reserveMax is the time that a command keeps for unforeseen delays after a long wait.
+	// reserveMax is the time that a command keeps for unforeseen delays after a long wait. It is a
+	// quarter of askGrace.
 	reserveMax = 125 * time.Millisecond
 )
 
@@ -76,8 +80,12 @@ func (p *pace) record(sentAt, now time.Duration, depth int) {
 func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason {
 	// Only a latency that two round trips have shown is more than a single delay.
 	usual := min(p.latency, p.earlierLatency)
+	// The margins are not exact: they are shares with which the cases of paceModel end without an
+	// unknown outcome. The reserve allows for a latency that varies by a quarter, and costs at most
+	// an eighth of the time that the command has waited, so a new command keeps all of its time.
 	reserve := min(max(reserveMax, usual/4), waited/8)
-	// With two reserves here, a lasting overload leaves room for a backlog of several commands.
+	// A latency may grow by an eighth until the next result. With two reserves here, a lasting
+	// overload leaves room for a backlog of several commands.
 	exceeds := func(latency time.Duration) bool { return latency+latency/8+2*reserve > left }
 	backlog := p.cost * time.Duration(ahead+1)
 	switch {

@@ -40,7 +40,7 @@ var waitsFor = map[waitReason]string{
 
 const (
 	// progressTime is the time after a result for which the group counts as working. It is the
-	// default election timeout, after which the group would replace a silent leader.
+	// longest default election timeout, after which the group would replace a silent leader.
 	progressTime = time.Second
 	// longWait is the time after which a waiting command shows an overload. It is far above the
 	// time of an fsync, and far below the timeout of Ask.
