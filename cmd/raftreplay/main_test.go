@@ -47,7 +47,7 @@ func TestTheReportOfARun(t *testing.T) {
 	}
 }
 
-// This is the round of CONTRIBUTING.md, in a module outside of the checkout.
+// This is the round of internal/suites/README.md, in a module outside of the checkout.
 func TestARareFailureIsFoundRepeatedAndFixed(t *testing.T) {
 	sampletest.SkipUnlessAll(t)
 	supportedToolchain(t)
