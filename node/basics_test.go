@@ -2,38 +2,28 @@ package node
 
 import "testing"
 
-// What the tests of the seed (raft_io_node_rs.txt, from line 1601) pin down, test by test. It
-// differs from the seed in these points, each for the reason given:
+// These tests show the basic behaviour of a member, one rule at a time. Their figures follow from
+// these decisions:
 //
-//   - A member knows its group from a configuration entry at index 1 and term 1 that every founder
-//     writes, or knows no member; the seed's configuration always includes the member itself, so that a
-//     lone joiner elects itself (PITFALLS 1.4). So terms here start at 1 where the seed's start at 0,
-//     and indices are one higher.
-//   - A leader begins with an empty entry (PITFALLS 1.8), which shifts indices by one again.
-//   - A write is staged, and a Sync action asks for it to be made durable; the seed syncs inside of
-//     step (PITFALLS 1.16). What promises something stands behind the Sync.
-//   - Who asks for pre-votes has a role of its own, PreCandidate; the seed calls it a follower.
-//   - A pre-vote is not granted at an equal term, and grants carry a round (PITFALLS 1.6).
-//   - A higher term in a request is heeded from any sender, as in the seed, but a member that hears
-//     from its leader does not heed a RequestVote (PITFALLS 1.10).
-//   - Heartbeats are messages of their own and carry no entries; the seed's are AppendEntries that
-//     repeat whatever is outstanding (PITFALLS 1.20).
-//   - A hint names the highest index that can match and its term; the seed's names the first index of a
-//     term, or the length (DESIGN section 3, conflict hints by term on both sides).
-//   - A proposal or a change that is turned down is an action, Rejected; the seed returns an error
-//     from step (DESIGN section 3: an outcome for every proposal).
-//   - AddMember adds a learner, to be promoted later: the seed's AddServer adds a voter, dead or not
-//     (PITFALLS 1.13). So adding a second member to one does not make the change uncommittable, and
-//     what shows "one change at a time" is a change that is not synced.
-//   - A change needs a committed entry of the leader's term (PITFALLS 1.1).
-//   - Adding a member that is there already is Accepted where it stands; in the seed nothing is said.
-//   - A snapshot's state never passes through the node: an offer is accepted, and SnapshotReceived
-//     comes when its state is durable; the seed installs what the message holds.
-//   - A leader sends a snapshot only to a member that it has heard from in its term.
-//   - TimeoutNow names the transfer and the end of the log (PITFALLS 1.11, 2.14); in the seed any
-//     TimeoutNow starts an election.
-//   - Leadership passes only to a voter that has answered, and the rejection is reported; in the seed a
-//     transfer to a stranger is ignored silently (PITFALLS 1.11).
+//   - Every founder writes the configuration at index 1 and term 1, so terms start at 1. A member
+//     without that entry knows no voter, because a lone joiner would otherwise elect itself.
+//   - A leader begins with an empty entry, because it commits earlier entries only through one of
+//     its own term (§3.6.2). A change of the members also needs such a committed entry: otherwise
+//     two changes of different terms could have quorums that do not overlap.
+//   - A write is staged, and a Sync action makes it durable. A message that promises something
+//     follows that Sync.
+//   - A pre-vote is not granted at an equal term, and a grant carries its round, so that a late one
+//     counts for no other election.
+//   - A member that hears from its leader ignores a RequestVote, so that a removed member cannot
+//     depose the leader (§4.2.3).
+//   - Heartbeats carry no entries, so they never wait behind large ones.
+//   - The hint of a rejection names the highest index that can match, and its term.
+//   - A rejected proposal or change is an action, so each has exactly one outcome.
+//   - AddMember adds a learner, because a dead voter would leave a lone member without a quorum.
+//   - The state of a snapshot never passes through the node. SnapshotReceived comes when it is
+//     durable. A leader offers a snapshot only to a member that has answered in its term.
+//   - TimeoutNow names its transfer and the end of the log, so a late one starts no election. The
+//     leadership passes only to a voter that has answered.
 
 func single(t *testing.T, cfg Config) *subject {
 	t.Helper()

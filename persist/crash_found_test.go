@@ -9,7 +9,7 @@ import (
 	"example.com/raftactor/persist/internal/simfs"
 )
 
-// What the exploration of crashes has found, each by itself.
+// Each test here pins one crash that the random tests reach only rarely.
 
 func quietOn(disk *simfs.FS) Options {
 	opts := quiet()
