@@ -30,6 +30,13 @@
 //	GET /groups        JSON: one verdict, and a summary of each group, the worst first
 //	GET /groups/events server-sent events: "groups" and "tables" when they change, or "alive"
 //	GET /tables        JSON: the tables of [Options.Tables]
+//
+// # Known gaps
+//
+//   - If one member's state machine hangs while all other ready members are unfit to lead, /readyz
+//     of that process passes until another member is fit.
+//   - If a different group hangs in each process, every /readyz fails, although all groups work. A
+//     probe with ?group=NAME is right in both cases.
 package admin
 
 // # Where to start

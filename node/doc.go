@@ -195,6 +195,26 @@
 // A member cannot run a program that is older than the version in the group's configuration, and
 // that version never falls. It therefore rises only when a command needs it, and not as soon as all
 // members are upgraded (version.go). Until that command, a release can be rolled back.
+//
+// # Known gaps
+//
+//   - In a partial network partition, all members may reach only one member, whose log is behind.
+//     No leader is elected, because members do not relay entries.
+//   - No leader is elected if the quorum needs a voter whose round trip exceeds the election
+//     timeout.
+//   - A leader is not replaced if it is partitioned from some voters, and the disks of the others
+//     hang or are full. Commands wait, although another voter may reach a working quorum. A
+//     transfer to that voter helps.
+//   - If exactly half of the voters have full disks, and the leader restarts within seconds, no new
+//     leader can commit, so reads time out, too. Reads may also wait if a new leader has an
+//     uncommitted command for which no quorum has space.
+//   - The leader accepts a removal that makes the quorum depend on a disk that is slow or nearly
+//     full, and any change while the quorum already depends on a full disk or a slow link. Only
+//     raftctl warns.
+//   - If the state machines of all voters are stalled, a removal times out. A forced removal times
+//     out, too, but takes effect.
+//   - A member that joins again with its old ID soon after its removal, or whose leader is lost
+//     during the join, may report REMOVED. It has to be added again, best with a new ID.
 package node
 
 // # Where to start
@@ -217,7 +237,8 @@ package node
 //     /internal/engine/driver/addresses.go, /internal/engine/driver/removal.go.
 //   - Lost or copied storage: incarnation.go, starts.go, memo.go,
 //     /internal/engine/driver/incarnation.go.
-//   - Sending snapshots: install.go, /internal/engine/driver/transfers.go, /internal/engine/transfer.
+//   - Sending snapshots: install.go, /internal/engine/driver/transfers.go,
+//     /internal/engine/transfer.
 //   - Linearizable reads: read.go, /internal/engine/driver/reads.go, /internal/member/ready.go.
 //   - Which messages are accepted: receive.go, validate.go, groupid.go.
 //   - A lost majority: recover.go, descent.go, /internal/host/rescue/recover.go.

@@ -85,6 +85,19 @@
 // membership changes, deletions and restarts (logroom.go). This reserve has no room for a snapshot.
 // A larger reserve would reject commands on volumes that are nearly full and still work. If a
 // backup finds no room for a snapshot, the member streams it from the machine instead.
+//
+// # Known gaps
+//
+//   - On a full volume of only a few MiB, restarts and elections use up the last reserve. All
+//     writes then wait, and the store does not open again until the volume has more space.
+//   - On ext4 and XFS, older entries cannot be read from a segment while a direct write to it
+//     hangs. A follower that is far behind then waits for the next leader.
+//   - On Windows, the store may fail if another program, such as a virus scanner, keeps one of its
+//     files open for more than two seconds.
+//   - Before Windows 11, the store rejects a group whose name begins with that of a device and a
+//     dot, as "aux.users" does. In a directory from another system, Windows may not find the ID
+//     file or the tombstones of a group whose name is that of a device, or ends with a dot. A
+//     backup moves such groups.
 package persist
 
 // # Where to start

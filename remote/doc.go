@@ -64,6 +64,16 @@
 // constraints of its own type, and never checks the subject. But a pattern matches the text of any
 // name, so a common name could pass for a host that the CA may not certify. A name must therefore
 // also satisfy the constraints of its pattern's type (constraints.go).
+//
+// # Known gaps
+//
+//   - If the bandwidth of a link suddenly drops while one group saturates it, the other groups may
+//     wait a few seconds, and may elect new leaders. The congestion control BBR shortens the wait.
+//   - Behind a buffering proxy, the sender throttles a busy group only on Linux, and the first
+//     backlog still delays the other groups. If other traffic keeps the route behind the proxy
+//     slow, the busy group may be limited to 64 KiB per round trip.
+//   - If a member cannot dial the sender of a request that came over plain remoting, the request is
+//     not applied, and the other messages on that connection are delayed once, by 3 s.
 package raftremote
 
 // # Where to start

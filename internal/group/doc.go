@@ -50,4 +50,24 @@
 //   - Deleting a group, and a member that has missed the deletion: delete*.go, roster.go,
 //     /internal/member/delete.go, /internal/member/erase.go, /internal/member/deletionprobe.go.
 //   - Asking several members for their status: survey.go, survey_leader.go, round.go, timeouts.go.
+//
+// # Known gaps
+//
+//   - A deletion waits or fails, even with force, while the quorum needs a disk that hangs or has
+//     no space for a tombstone. It may also fail if the directories of a quorum are unmounted, or
+//     if a backlog delays each commit by seconds.
+//   - If the apply function hangs, the data of a deleted group stays until the process restarts.
+//     Its entries keep the shared log from shrinking, Close waits, and Open of the name fails.
+//   - If a deletion ends with ErrUnknown because too many members have failed, the others may keep
+//     the group running. So does a quorum that is unreachable during a forced deletion, until it
+//     loses its leader and finds a tombstone. Repeating the deletion there helps.
+//   - If the caller of a deletion dies in its last step, and the last member's process has no other
+//     group, that process closes its port. The other members find no tombstone, and report REMOVED
+//     until a forced deletion at each of them.
+//   - If a deletion is interrupted by a crash of the leader's process, or its leader runs release
+//     0.5, the removed members report REMOVED, but DELETING may be missing.
+//   - A founder that is down while its group is deleted and opened again first opens its old
+//     member, which ends with ErrDeleted. The new group waits for it.
+//   - If more than a second passes between the removal of a member and the deletion of its data,
+//     its streams may end with REMOVED instead of ErrDeleted.
 package group

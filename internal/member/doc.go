@@ -78,4 +78,32 @@
 //     /internal/host/rescue/loss.go.
 //   - Requests to a whole process: agent.go, /actor/process.proto, /internal/group/agentclient.go.
 //   - The report of an interrupted deletion: unfinished.go.
+//
+// # Known gaps
+//
+//   - If members have exchanged their addresses, the group works, but ADDRESS_CHANGED lasts, and
+//     the removal of a process fails. Starting one of them at an unused address first ends the
+//     problem.
+//   - A member that loses its directory after all members in Founders and Join have moved or left
+//     waits for ten seconds, or reports GROUP_CONFLICT. Heal finds no quorum in that case. Both
+//     need the address of a running member in Join.
+//   - If corruption makes the name of a group unreadable, and no running process in Founders or
+//     Join has that group, Heal empties its member without checking the quorum, and StoredGroups
+//     lacks the group.
+//   - After corruption has made names unreadable, a process cannot know whether it has all its
+//     groups back. The marker DIR/repaired then stays, and may keep a new group from starting. It
+//     also keeps a repaired founder from bootstrapping a group that still waits for its founders.
+//     The operator deletes the marker when all other groups have their data.
+//   - A process forgets a member that a repair has emptied if its group is deleted meanwhile. If
+//     the program has already opened that member, it ends with ErrDeleted.
+//   - An import needs its founders' disks. If at least half of the founders lose their data during
+//     the import, the group elects no leader, and all have to start again with empty directories.
+//     If the first founder loses its disk, it imports again only if all other founders answer that
+//     they have no data.
+//   - Imported data gets the version of the first founder. If that is higher than the others', the
+//     import waits until a quorum of the founders has it, and the remaining older founders fail.
+//   - No status shows the import of a group with only one founder, because the member starts after
+//     it.
+//   - After a recovery, the first Open of each group waits about 2 s for connections to the lost
+//     hosts.
 package member

@@ -15,4 +15,26 @@
 //   - The flag --all: statusall.go and the like; survey.go and processes.go find the groups.
 //   - Whether a group can do without a process: stopcheck.go, /actor/checkstop.proto,
 //     /node/change_remainder.go.
+//
+// # Known gaps
+//
+//   - If --at mixes two clusters, and one of them does not answer in time or lists no ID for the
+//     group, raftctl may act on either. An advertised address that leads to another cluster's
+//     failed member may likewise be taken for the group's own.
+//   - A drain or a removal gives no warning of a disk that has filled up, or a route that has
+//     broken, in the last few seconds.
+//   - "wal clean" deletes the files that were set aside without --force if a group was bootstrapped
+//     anew and has compacted its log, because it looks like a restored one.
+//   - If no snapshot fits on a member's disk, a backup comes directly from the state, for one
+//     caller at a time. A caller that has died holds up the next one for a minute.
+//   - A salvage keeps the entries after the last snapshot in memory. With --all, a group that is
+//     missing from the first directory gets another member ID, so the process may be unable to open
+//     it. A salvage with --group avoids that.
+//   - "recover --all" with several directories leaves each group in only one of them. Without
+//     Founders, Open fails until the group runs there.
+//   - "recover" mistakes a copy for the stopped member's own directory if the copy lacks the file
+//     LOCK, or if only release 0.5 has used the original. It then needs --force or --into. It does
+//     not notice a working group that has moved to unknown addresses.
+//   - On Windows, "certs" fails for an IPv6 address, because the name of a file cannot have a
+//     colon.
 package raftctl

@@ -93,4 +93,22 @@
 //   - Changes of a Map during a snapshot: ordered/view.go, codec/frozen.go, codec/escrow.go.
 //   - A client's batches of queries: remote_batch.go, machine_batch.go.
 //   - A client's shared fetches: remote_fetch.go, package share.
+//
+// # Known gaps
+//
+//   - A client that reaches no member within 250 ms does not know the limit on commands. It then
+//     encodes an oversized command fully before that is rejected, as does any value with its own
+//     Codec.
+//   - A client's subscription ends with ErrCompacted if only some members have HistoryBytes and
+//     none of these is available, or if a member fails while it sends the state, and the client has
+//     written meanwhile.
+//   - A client's subscription that fetches a new copy of the state discards the copy of an ended
+//     subscription, whose actor then resumes with a gap.
+//   - A client with an older version checks a series of commands by their final state. It misses a
+//     different result, and a difference that a later command overwrites. After its first mismatch,
+//     Watch yields mostly states under load.
+//   - A client that has begun a Watch with the state of a member that is outvoted later goes on
+//     applying commands to that state.
+//   - The answers of a client's batch of queries travel in one reply, so a slow query delays the
+//     others in its batch.
 package value

@@ -25,4 +25,20 @@
 // of two (statehash.go), and members with different costs still have indices in common. The raft
 // actor also requests a hash when commands pause, because all members are then probably at the same
 // index (../driver/comparisons.go).
+//
+// Members also compare a checksum of their results, which leaves out the answers to retries: these
+// may come from an earlier version of the program. Different results make all members hash their
+// states at once. A member is outvoted only if a majority with the same executable and version has
+// a different hash. Results alone outvote no member.
+//
+// # Known gaps
+//
+//   - A leader that needs more than 100 ms to capture its state hashes it only when results differ.
+//     While it leads, a wrong state alone goes unnoticed.
+//   - A restarted member whose durable state machine has already applied a command knows only the
+//     results in its snapshot. A retry of a later command is not applied again, but fails with
+//     ErrSessionExpired and ErrUnknown.
+//   - If the snapshot of a program's own state machine does not restore at a start, the member
+//     replays the log into a new state machine, unless that is durable. The member fails if the log
+//     lacks entries, or has commands of different versions.
 package apply

@@ -122,8 +122,34 @@
 //
 // # Known gaps
 //
-// The first plain command that a follower forwards to a leader can get an unknown outcome if that
-// leader closes within the same round trip, because only a leader that has had such commands waits
-// for its followers. A plain subscription gets the group ID zero, which stands for an unknown one,
-// in its start from an index at a new group, and in the old commands at a new member.
+//   - The first plain command that a follower forwards to a leader can get an unknown outcome if
+//     that leader closes within the same round trip, because only a leader that has had such
+//     commands waits for its followers.
+//   - A plain subscription gets the group ID zero, which stands for an unknown one, in its start
+//     from an index at a new group, and in the old commands at a new member.
+//   - If the leader's raft actor hangs while the connections of its process work, the others
+//     replace it only after up to 8.5 s.
+//   - If the leader's state machine hangs and all other disks are slow, the leader is replaced only
+//     after a dozen or more fsyncs of those disks.
+//   - Commands that have waited for a voter to catch up may take seconds on its link. The leader
+//     reports REPLICATION_STALLED until it has committed them.
+//   - Only the leader measures round trips, and a new leader needs about ten seconds for that. So
+//     no status shows a slow route between two followers, or whose link is slow if most voters are
+//     far from the leader.
+//   - On a link of a few KB/s, or with a delay of 750 ms, a member can be ready while its requests
+//     time out.
+//   - No status shows a hanging disk until the group writes. A backup at that member waits until
+//     its context ends.
+//   - A member that crashes and starts again without a quorum may not know that its last commands
+//     are committed. It waits three election timeouts for a leader, and its local reads then miss
+//     these commands.
+//   - A plain Subscribe from now on can deliver older commands at a founder's first start, and at a
+//     member that has not caught up three election timeouts after its start.
+//   - A snapshot of release 0.6 or earlier may end with an entry that is no command. After a
+//     restart, a subscriber that has the last command can then get ErrCompacted.
+//   - An outvoted member serves no snapshots. It keeps its log until the disk is nearly full, or in
+//     memory back to its eighth-last snapshot. It reports REPLICATION_STALLED if a voter needs
+//     older entries, and no correct member runs.
+//   - No member reports DISK_MISSING if all processes lose Dir at the same time, or if the peers
+//     run release 0.6.
 package driver

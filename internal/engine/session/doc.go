@@ -26,6 +26,11 @@
 // late. With these machines, the data of results counts under neither rule: the table drops it
 // instead ([Table.DropsData]).
 //
-// Known gaps: a well-formed table in a snapshot takes the memory of its results, however small the
-// compressed file is. A limit would refuse the data of some program.
+// # Known gaps
+//
+//   - A well-formed table in a snapshot takes the memory of its results, however small the
+//     compressed file is. A limit would refuse the data of some program.
+//   - A member exceeds the limit on results until it has applied the entry that evicts, and for as
+//     long as its program has larger results than the leader's. Even then, one session holds at
+//     most the limit or 64 MiB, whichever is more, plus one result.
 package session

@@ -4,4 +4,10 @@
 // OpenTelemetry's SDK limits the series of each instrument in a scope, and merges all further ones.
 // The program sets that limit, and this library cannot raise it. Every 200 members therefore get an
 // instrumentation scope of their own (registry.go).
+//
+// # Known gaps
+//
+//   - If several actor systems share a meter provider, and one has more than 200 members, a group
+//     that moves between them can have its counters in two scopes. That fails the scrape of an
+//     exporter without scope labels.
 package stats

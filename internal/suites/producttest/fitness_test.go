@@ -542,9 +542,9 @@ func TestALearnerIsNotReadyWhileItsLeaderHangs(t *testing.T) {
 func TestALeaderThatAloneDoesNotRecoverIsReplaced(t *testing.T) {
 	const (
 		tick, heartbeat = 50 * time.Millisecond, 100 * time.Millisecond // the default Limits
-		// The successor must have had no delay for 2.5 s (docs/reference/timings.md). Its apply
-		// function needs up to a tick to return. The member notices the end of the 2.5 s at a tick,
-		// and reports it after the next heartbeat. The leader hands over at its next tick.
+		// The successor must have had no delay for 2.5 s. Its apply function needs up to a tick to
+		// return. The member notices the end of the 2.5 s at a tick, and reports it after the next
+		// heartbeat. The leader hands over at its next tick.
 		takeOverMax = 2500*time.Millisecond + 3*tick + heartbeat
 		// The client asks who leads at least once in a second. It then repeats the command after
 		// a pause of up to 100 ms, with as much jitter.
