@@ -16,9 +16,9 @@
 // list of the same type, and the opening of a session has a third. A request has one of four
 // states:
 //
-//		waiting ──> queued ──> in flight ──> finished
-//		               ^           │
-//		               └───────────┘  the attempt was rejected, or its reply is late
+//	waiting ──> queued ──> in flight ──> finished
+//	               ^           │
+//	               └───────────┘  the attempt was rejected, or its reply is late
 //
 // The states differ in what the request waits for:
 //
