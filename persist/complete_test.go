@@ -97,3 +97,29 @@ func TestManyWaitersAreNotifiedInOrder(t *testing.T) {
 		}
 	}
 }
+
+// Member 1 ends with a record that asks for no notification, which must not hide its last sync.
+func TestAMemberIsNotifiedOfItsLastSyncInABatch(t *testing.T) {
+	_, s := inMemory(t)
+	members := []node.Storage{mustMember(t, s, "g", 1), mustMember(t, s, "g", 2)}
+	notified := make([][]uint64, len(members))
+	for seq := range uint64(3) {
+		for k, m := range members {
+			appendSome(t, m, 1, 1, 10, node.EntryCommand)
+			m.Sync(seq+1, func(seq uint64, err error) {
+				must(t, err)
+				notified[k] = append(notified[k], seq)
+			})
+		}
+	}
+	first := members[0].(*member)
+	must(t, first.beginWrite(first.appendCommit))
+	for s.writeNext() {
+	}
+	for k, got := range notified {
+		if want := []uint64{3}; !slices.Equal(got, want) {
+			t.Errorf("member %d: got the syncs %v, want %v", k+1, got, want)
+		}
+	}
+	must(t, s.Close())
+}

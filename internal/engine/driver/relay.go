@@ -17,7 +17,7 @@ import (
 // goroutine sends them after the sync. If nothing else waits for the disk, the raft actor learns of
 // the sync only in its next turn. There is one at the latest when a disk would count as slow.
 
-// relayedMax limits the envelopes in a relay. Further replies stay among the held messages.
+// relayedMax limits the replies in a relay. Further replies stay among the held messages.
 const relayedMax = 64
 
 // A syncRelay is shared by the raft actor and the goroutine that completes its syncs.
@@ -37,25 +37,31 @@ type syncRelay struct {
 }
 
 type relayedReply struct {
-	seq      uint64
-	address  string
-	envelope *node.PeerEnvelope
+	heldMessage
+	address string
 }
 
-// onSynced sends the replies that have waited for a sync, and reports whether it needs a turn. It
-// sends them under the lock, so that none follows close.
+// onSynced sends the replies that have waited for a sync, except superseded ones, and reports
+// whether the sync needs a turn. It sends them under the lock, so that none follows close.
 func (s *syncRelay) onSynced(seq uint64, at time.Duration) (needsTurn bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if seq > s.seq {
 		s.seq, s.at = seq, at
 	}
-	sent := 0
-	for ; sent < len(s.replies) && s.replies[sent].seq <= seq; sent++ {
-		r := s.replies[sent]
-		s.outbox.sendTo(r.envelope.To, r.address, r.envelope)
+	durable := 0
+	for durable < len(s.replies) && s.replies[durable].seq <= seq {
+		durable++
 	}
-	s.replies = slices.Delete(s.replies, 0, sent)
+	for k, r := range s.replies[:durable] {
+		if k+1 < durable && supersedes(s.replies[k+1].message, r.message) {
+			continue
+		}
+		e := newEnvelope(r.message.Head().To)
+		e.Messages = append(e.Messages, r.message)
+		s.outbox.sendTo(e.To, r.address, e)
+	}
+	s.replies = slices.Delete(s.replies, 0, durable)
 	return !s.isQuiet
 }
 
@@ -84,10 +90,8 @@ func (s *syncRelay) endTurn(held *heldMessages, isQuiet bool) {
 		if _, isAcknowledgement := m.message.(*node.AppendEntriesReply); !isAcknowledgement {
 			break
 		}
-		to := m.message.Head().To
-		e := newEnvelope(to)
-		e.Messages = append(e.Messages, m.message)
-		s.replies = append(s.replies, relayedReply{m.seq, s.outbox.addresses.addressOf(to), e})
+		address := s.outbox.addresses.addressOf(m.message.Head().To)
+		s.replies = append(s.replies, relayedReply{m, address})
 	}
 	held.messages = slices.Delete(held.messages, 0, taken)
 	s.isQuiet = isQuiet && len(held.messages) == 0

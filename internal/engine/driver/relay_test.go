@@ -41,6 +41,24 @@ func TestAFollowerAcknowledgesEachEntryWithItsSync(t *testing.T) {
 	}
 }
 
+// The entry after the sync is not durable, so its acknowledgement supersedes none.
+func TestAFollowerSendsOneAcknowledgementForTheEntriesOfASync(t *testing.T) {
+	f, leader := newQuickGroup(t)
+	f.Store(leader).Slow = false
+	follower, before := f.Others(leader)[0], node.Index(f.Status(leader).LastIndex)
+	proposeInTurns(f, leader, "a", "b", "c")
+	f.Store(follower).Complete(2)
+	var got []node.Index
+	for _, e := range f.Network.Take() {
+		for _, m := range e.Messages {
+			got = append(got, m.(*node.AppendEntriesReply).Match)
+		}
+	}
+	if want := []node.Index{before + 2}; !slices.Equal(got, want) {
+		t.Errorf("got acknowledgements of %v, want %v", got, want)
+	}
+}
+
 func TestAStoppedFollowerAcknowledgesNothing(t *testing.T) {
 	f, leader := newQuickGroup(t)
 	follower := f.Others(leader)[0]
