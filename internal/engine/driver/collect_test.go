@@ -65,10 +65,10 @@ func TestALeaderCollectsCommandsWhileItWrites(t *testing.T) {
 
 func TestEnoughCollectedCommandsDoNotWaitForTheWrite(t *testing.T) {
 	f, leader := newQuickGroup(t)
-	asked := proposeInTurns(f, leader, slices.Repeat([]string{"a"}, collectedMin)...)
+	asked := proposeInTurns(f, leader, slices.Repeat([]string{"a"}, batchMin)...)
 	expectUncommitted(f, leader, 1)
 	asked = append(asked, proposeInTurns(f, leader, "b", "c")...)
-	expectUncommitted(f, leader, 1+collectedMin)
+	expectUncommitted(f, leader, 1+batchMin)
 	finishWrites(f, 1, 2, 3)
 	expectInOrder(f, asked...)
 }

@@ -35,8 +35,8 @@ type dispatcher struct {
 	// leadsAlone: the member leads, and no other one writes to its store. isCollecting: the
 	// commands of this turn wait for the next batch.
 	leadsAlone, isCollecting bool
-	gatherer                 gatherer
-	// timer ends the wait of gathered commands at deadline, unless that is zero.
+	batcher                  batcher
+	// timer ends the wait of a lingering leader at deadline, unless that is zero.
 	timer    *time.Timer
 	deadline time.Duration
 }

@@ -40,7 +40,7 @@
 // A sync and a message to each peer cost too much to spend them on a single proposal. The raft
 // actor therefore handles all messages that have arrived in one turn (turn.go). Under load, one
 // sync and one message per peer serve many proposals. A leader also keeps the proposals of several
-// turns for one batch, as long as that pays (collect.go, gather.go).
+// turns for one batch, until that has its target size (batcher.go, collect.go).
 //
 // With few proposals, most of the CPU time goes into waking goroutines. The end of a sync therefore
 // gets no turn if the store's goroutine can send the acknowledgements (relay.go).

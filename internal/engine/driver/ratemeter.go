@@ -12,6 +12,9 @@ type pipeline struct {
 	commit, last node.Index
 	// held counts the commands that are not in the log yet.
 	held int
+	// isWritingQuickly reports that the leader's disk writes an uncommitted batch, and that neither
+	// this write nor the previous one has taken longer than quickWriteMax.
+	isWritingQuickly bool
 }
 
 // open returns the number of commands that are not committed.

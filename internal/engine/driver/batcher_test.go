@@ -9,8 +9,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A gatherModel is a leader whose follower makes one write at a time, and needs no CPU.
-type gatherModel struct {
+// A batchModel is a leader whose follower makes one write at a time, and needs no CPU.
+type batchModel struct {
 	roundTrip, writeTime time.Duration
 	// callers await their results, and pause for up to pauseMax. Besides, commands arrive at
 	// random, with the mean time spacing between them, unless that is zero.
@@ -24,9 +24,9 @@ type modelCommand struct {
 }
 
 // run returns the median and the p99 of the latencies in five seconds.
-func (m gatherModel) run(mayGather bool) (median, p99 time.Duration) {
+func (m batchModel) run(mayLinger bool) (median, p99 time.Duration) {
 	const step = 10 * time.Microsecond
-	var g gatherer
+	var b batcher
 	var held, inflight []modelCommand
 	var latencies []time.Duration
 	var commit node.Index
@@ -55,9 +55,10 @@ func (m gatherModel) run(mayGather bool) (median, p99 time.Duration) {
 			nextArrival += time.Duration(random.ExpFloat64() * float64(m.spacing))
 		}
 		state := func() pipeline {
-			return pipeline{now, commit, commit + node.Index(len(inflight)), len(held)}
+			last := commit + node.Index(len(inflight))
+			return pipeline{now: now, commit: commit, last: last, held: len(held)}
 		}
-		if !g.isGathering() || g.release(state()) {
+		if !b.holds(state()) {
 			for _, c := range held {
 				if writeStart < now {
 					writeStart = max(now, writeStart+m.writeTime)
@@ -67,17 +68,17 @@ func (m gatherModel) run(mayGather bool) (median, p99 time.Duration) {
 			}
 			held = held[:0]
 		}
-		if mayGather && !g.isGathering() {
-			g.measure(state(), m.writeTime)
+		if mayLinger {
+			b.endTurn(state(), m.writeTime)
 		}
 	}
 	slices.Sort(latencies)
 	return latencies[len(latencies)/2], latencies[len(latencies)*99/100]
 }
 
-func TestGatheringMakesNoLoadSlower(t *testing.T) {
+func TestLingeringMakesNoLoadSlower(t *testing.T) {
 	const µs = time.Microsecond
-	loads := map[string]gatherModel{
+	loads := map[string]batchModel{
 		"callers that return at once": {callers: 64, pauseMax: 100 * µs},
 		"callers that pause":          {callers: 64, pauseMax: 3000 * µs},
 		"independent arrivals":        {spacing: 200 * µs},
@@ -99,9 +100,9 @@ func TestGatheringMakesNoLoadSlower(t *testing.T) {
 	}
 }
 
-func TestGatheredCallersWaitForOneWrite(t *testing.T) {
-	for _, writeTime := range []time.Duration{500 * time.Microsecond, collectingWriteMax} {
-		m := gatherModel{
+func TestCallersOfALingeringLeaderWaitForOneWrite(t *testing.T) {
+	for _, writeTime := range []time.Duration{500 * time.Microsecond, quickWriteMax} {
+		m := batchModel{
 			roundTrip: 200 * time.Microsecond, writeTime: writeTime, callers: 64,
 			pauseMax: writeTime / 5,
 		}
