@@ -80,6 +80,11 @@ func (r Ranking) Tally() Tally {
 // Successors returns the voters besides a leader that may lead, in the order in which to try them:
 // by their faults, then the fit ones by priority. Equals are in a random order, so that the groups
 // of a process do not all move to the same other one.
+//
+// This order serves all transfers that are requested. Callers only leave voters out, or move those
+// of older releases. A leader that gives way by itself uses the rank in /node/choice.go, so a new
+// preference belongs in both places. They share no code, because their inputs differ: a status has
+// faults that the node does not rank, and has only one bit of the node's four conditions.
 func (r Ranking) Successors(leader uint64) Ranking {
 	r = slices.DeleteFunc(r.Without(leader), func(m Ranked) bool {
 		return !m.Voter || m.neverLeads()
