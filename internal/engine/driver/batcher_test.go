@@ -111,3 +111,36 @@ func TestCallersOfALingeringLeaderWaitForOneWrite(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTargetOfABatch(t *testing.T) {
+	const deadline = time.Millisecond
+	lingering := batcher{trial: trial{callers: 32, deadline: deadline}}
+	for name, test := range map[string]struct {
+		batcher  batcher
+		pipeline pipeline
+		want     int
+	}{
+		"no write":               {batcher{}, pipeline{last: 40}, 0},
+		"a write":                {batcher{}, pipeline{last: 40, isWritingQuickly: true}, 20},
+		"a write of one command": {batcher{}, pipeline{last: 1, isWritingQuickly: true}, batchMin},
+		"a trial":                {lingering, pipeline{held: 5}, 32},
+		"a write in a trial":     {lingering, pipeline{last: 32, isWritingQuickly: true}, 32},
+		"an eighth more callers": {lingering, pipeline{last: 32, held: 4}, 36},
+		"independent arrivals":   {lingering, pipeline{last: 32, held: 5}, 0},
+		"the deadline":           {lingering, pipeline{now: deadline, held: 5}, 0},
+	} {
+		if got := test.batcher.target(test.pipeline); got != test.want {
+			t.Errorf("%s: got %d, want %d", name, got, test.want)
+		}
+	}
+}
+
+// A leader appends some entries at once, such as those that open sessions.
+func TestOtherEntriesDoNotPostponeTheDeadlineOfHeldCommands(t *testing.T) {
+	const deadline = time.Millisecond
+	b := batcher{trial: trial{callers: 32, peak: 32, deadline: deadline, spacing: deadline}}
+	b.endTurn(pipeline{now: deadline / 2, last: 1, held: 5}, 0)
+	if b.holds(pipeline{now: deadline, last: 1, held: 5}) {
+		t.Error("the commands wait beyond their deadline")
+	}
+}
