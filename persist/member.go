@@ -25,8 +25,8 @@ type member struct {
 	log stagedLog
 	// snapshotBytes is the size of the last snapshot that was saved since the store was opened.
 	snapshotBytes atomic.Int64
-	// lastWaiter is the index of the member's last waiter with a callback, in the batch that is being
-	// completed. Owned by the writer.
+	// lastWaiter is the index of the member's last waiter with a callback, in the batch that is
+	// being completed. Owned by the writer.
 	lastWaiter int
 
 	mu sync.Mutex

@@ -19,7 +19,7 @@ func TestAnEnvelopeDropsOnlySupersededMessages(t *testing.T) {
 	}{
 		"a higher match":      {&ack{Success: true, Match: 1}, &ack{Success: true, Match: 2}, true},
 		"the same match":      {&ack{Success: true, Match: 2}, &ack{Success: true, Match: 2}, true},
-		"a lower match":       {&ack{Success: true, Match: 2}, &ack{Success: true, Match: 1}, false},
+		"a lower match":       {&ack{Success: true, Match: 1}, &ack{Success: true}, false},
 		"after a rejection":   {&ack{Rejected: 1}, &ack{Success: true, Match: 2}, false},
 		"before a rejection":  {&ack{Success: true}, &ack{Rejected: 1}, false},
 		"of the next term":    {&ack{Success: true}, &ack{Header: nextTerm, Success: true}, false},
