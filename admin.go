@@ -6,8 +6,8 @@ import (
 	"io"
 )
 
-// AddLearner adds a member that receives all commands, but does not vote. Its process starts with
-// Options.Join, ID and Learner, or as a raft actor.
+// AddLearner adds a member that receives all commands, but does not vote. Start its process with
+// Options.Join, ID and Learner, or spawn it as a raft actor.
 func (h *handle) AddLearner(ctx context.Context, id uint64, address string) error {
 	return h.group.AddLearner(ctx, id, address)
 }
@@ -17,21 +17,24 @@ func (h *handle) AddVoter(ctx context.Context, id uint64, address string) error 
 	return h.group.AddVoter(ctx, id, address)
 }
 
-// Remove removes a member from the group. Its process runs until it is stopped. If that member
-// leads, transfer the leadership first, or plain Propose messages may get unknown outcomes.
+// Remove removes a member from the group. The member's process keeps running until you stop it. If
+// the member leads, transfer the leadership first. Otherwise plain Propose messages may get unknown
+// outcomes.
 func (h *handle) Remove(ctx context.Context, id uint64) error {
 	return h.self.Remove(ctx, id)
 }
 
-// Leave removes this member from the group, deletes its data, and closes it. If it is opened again
-// with Options.Join, it is a new member. Otherwise it stays removed, and founds no second group.
-// It first waits for the accepted commands, as Close does, and transfers its leadership.
+// Leave removes this member from the group, deletes its data, and closes it. It first waits for the
+// accepted commands, as Close does, and transfers its leadership.
 //
-// If ctx ends after the removal, as beside a hanging disk, Leave returns the error of ctx, and the
-// rest continues in the background. Call it again to wait for that.
+// If you open the member again with Options.Join, it joins as a new member. Without Join it stays
+// removed, and does not bootstrap a second group.
 //
-// A member that knows of its removal asks nobody. If it was added again and has not heard of that
-// yet, the group keeps it as an unreachable member, until the next Remove.
+// If ctx ends after the removal, for example because the disk hangs, Leave returns the error of ctx
+// and finishes in the background. Call it again to wait for the end.
+//
+// A member that knows that it was removed does not contact the group. If it has been added again in
+// the meantime, the group lists it as unreachable until you call Remove.
 func (h *handle) Leave(ctx context.Context) error {
 	if h.member == nil {
 		return errors.New("raftactor: leaving: this process has no member: use Close")
@@ -46,11 +49,10 @@ func (h *handle) Leave(ctx context.Context) error {
 }
 
 // Discard closes this member and deletes its data, as if its directory were lost. Other groups in
-// the directory keep theirs. It needs no leader, and the group still counts the member.
+// the directory keep their data. Discard needs no leader, and the group still counts the member.
 //
-// Use it only for data that is obsolete, such as that of a group that was founded again elsewhere.
-// If a majority discards its data, the group is lost. To take a member out of a working group, use
-// Leave.
+// Use it only for obsolete data, for example if the group was bootstrapped again elsewhere. If a
+// quorum discards its data, the group is lost. To take a member out of a working group, use Leave.
 func (h *handle) Discard(ctx context.Context) error {
 	if h.member == nil {
 		return errors.New("raftactor: discarding: this process has no member: use Close")
@@ -58,15 +60,15 @@ func (h *handle) Discard(ctx context.Context) error {
 	return h.member.Discard(ctx)
 }
 
-// TransferLeadership makes another voter the leader, and returns when it leads. The processes do
-// not move that leader when they spread the leaders of their groups.
+// TransferLeadership makes the voter with this ID the leader, and returns when it leads. Automatic
+// leader balancing does not move a leader that you have chosen.
 func (h *handle) TransferLeadership(ctx context.Context, id uint64) error {
 	return h.group.TransferLeadership(ctx, id)
 }
 
-// StepDown transfers the leadership to another voter, if this member leads. Until it is opened
-// again, the member does not ask for the leadership when the processes spread their leaders. After
-// [Connect], it does nothing.
+// StepDown transfers the leadership to another voter, if this member leads. The member then takes
+// no part in leader balancing until it is opened again. For a value of [Connect], StepDown does
+// nothing.
 func (h *handle) StepDown(ctx context.Context) error {
 	if h.member == nil {
 		return nil
@@ -74,16 +76,19 @@ func (h *handle) StepDown(ctx context.Context) error {
 	return h.member.StepDown(ctx)
 }
 
-// Snapshot saves the state now, so that the log can be shortened. Members also do so by themselves.
+// Snapshot takes a snapshot of the state now, so that the log can be compacted. Members also take
+// snapshots automatically.
 func (h *handle) Snapshot(ctx context.Context) error {
 	return h.group.Snapshot(ctx)
 }
 
-// Backup writes a copy of the group's state, with all commands that were acknowledged before. The
-// group continues meanwhile. "raftctl restore" founds a new group from the copy. If the member in
-// this process is not ready, is late or has no room, the copy comes from the soundest member. It
-// is compressed if that member and this process have Options.Compress. With TLS, a client needs a
-// member's certificate.
+// Backup writes the group's state to w, with all commands that were acknowledged before the call.
+// The group keeps working meanwhile. "raftctl restore" bootstraps a new group from the backup.
+//
+// The data comes from the member in this process. If that member is not ready, is slow or lacks
+// disk space, the data comes from the healthiest member. The backup is compressed if both the
+// sending member and this process set Options.Compress. With TLS, a client needs a member's
+// certificate.
 func (h *handle) Backup(ctx context.Context, w io.Writer) error {
 	return h.group.Backup(ctx, w)
 }

@@ -6,14 +6,20 @@ import (
 	"time"
 )
 
-// An Alarmer is a state that asks for a command at a time, for example to end a lease. Implement it
-// on the pointer to the state, with the type of its commands.
+// An Alarmer is a state that schedules a command for a certain time, for example to end a lease.
+// Implement it on the pointer to the state. C is the type of the commands.
 //
-// The leader proposes the command when it is due, also after a failover or a restart, and again as
-// long as Alarm returns it. So the command may be applied late, and more than once: the apply
-// function compares [Meta].Time with the state, and does what is due.
+// The leader proposes the command when it is due, even after a failover or a restart. The command
+// may be applied late, and more than once. The apply function must therefore compare [Meta].Time
+// with the times in the state, and do only the work that is due.
+//
+// Only one alarm is in flight at a time, so let one command do all the work that is due. If Alarm
+// still returns the same alarm afterwards, the leader repeats the command with pauses of up to a
+// second, and logs "alarm failed". No alarm fires while the group has no quorum.
 type Alarmer[C any] interface {
-	// Alarm returns the earliest command, if there is one. The rules of [Value.Read] apply.
+	// Alarm returns the earliest command and its time. ok is false if there is none. The leader
+	// calls Alarm again when the state has changed, so it must be fast. It must only read the
+	// state, as the function of [Value.Read] does.
 	Alarm() (at time.Time, command C, ok bool)
 }
 

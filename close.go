@@ -12,19 +12,24 @@ import (
 	"example.com/raftactor/internal/platform/reenter"
 )
 
-// Poison stops an actor gracefully, and waits for its end. It ends the actor's subscriptions, and
-// stops it after the messages in its mailbox and after its callbacks, also those that callbacks
-// have asked for. Later messages become dead letters, and a mailbox that drops messages can drop
-// the request to stop.
+// Poison stops an actor gracefully, and waits until it has stopped. It ends the actor's
+// subscriptions. The actor then handles the messages in its mailbox and its pending callbacks,
+// including those of requests that a callback makes. Later messages become dead letters.
 //
-// Poison serves an actor without children. It waits neither for children, which stop with the actor
-// and lose their callbacks, nor for continuations of ReenterAfter, and it rejects a router. To shut
-// a program down, stop accepting requests, wait for the open ones, and then call [Value.Shutdown].
+// Use Poison only for an actor without children. Children stop with the actor, and lose their
+// callbacks. Poison does not wait for continuations of ReenterAfter either, and it rejects a
+// router. To shut a program down, stop accepting requests, wait for the open ones, and then call
+// [Value.Shutdown].
 //
-// When ctx ends, Poison stops the actor at once, and returns an error. It also returns one if the
-// actor fails or stops itself before its last callback. It returns nil if there is no such actor.
+// When ctx ends, Poison stops the actor at once, and returns an error. It also returns an error if
+// the actor fails or stops itself before its last callback. It returns nil if the actor does not
+// exist. Poison blocks, so an actor must call it on another goroutine.
 //
-// Poison blocks, so an actor calls it on another goroutine.
+// # Custom mailboxes
+//
+// A mailbox that drops messages can drop the request to stop. If the mailbox neither is nor wraps
+// one of Proto.Actor's own, the actor gets an [*actor.Touch]. It also handles the messages that
+// arrive after the call, and stops as soon as no callback is pending.
 func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) error {
 	if system == nil || pid == nil {
 		return errors.New("raftactor: stopping an actor: the actor system or the PID is nil")
@@ -35,28 +40,40 @@ func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) erro
 	return nil
 }
 
-// Close stops this member. The others continue: if it leads, they elect another leader at once. The
-// error is that of ctx, or of the store. If ctx ends first, the member stops in the background.
+// Close stops this member or client. The other members continue, and if this one leads, they elect
+// a new leader at once. To transfer the leadership beforehand, call [Drain].
 //
-// Close first rejects new commands, and waits for the outcomes of the accepted ones, but not for
-// their callbacks. It gives them up after half of the time of ctx, or after 5 s without an applied
-// command or without a leader, and then logs their number. The values and clients of an actor
-// system spend such a wait only once for the same processes.
+// Close first rejects new commands with [raft.ErrClosed]. It then waits for the outcomes of the
+// accepted commands, but not for their callbacks. It gives up after half of the time that ctx
+// allows, or after 5 s without an applied command or without a leader. The unfinished commands then
+// fail, and those in flight may still be applied. Close only logs their number: call Shutdown
+// instead to get an error.
 //
-// If ctx has a deadline and commands are being applied, Options.Limits.RequestTimeout does not end
-// the commands of Ask that have no callback, or whose actor has stopped.
+// So give ctx twice the time that your commands need. If ctx has a deadline and the group is
+// applying commands, Options.Limits.RequestTimeout does not end a command of Ask that has no
+// callback, or whose actor has stopped.
 //
-// A member then rejects the new commands of other senders, too, and answers the accepted ones. That
-// takes at most one election timeout, and no time if the member knows that it has no quorum.
+// Next, a member rejects new commands from other senders, too, and answers those that it has
+// accepted. This takes at most one election timeout, and no time if the member knows that it has no
+// quorum. Followers keep the rejected commands for the next leader, so their callers see no error.
+//
+// Closing several values whose members are all unreachable takes 5 s in total, not 5 s each, if
+// their groups run in the same processes.
+//
+// Close returns the error of ctx or of the store. If ctx ends first, the member stops in the
+// background.
 func (h *handle) Close(ctx context.Context) error {
 	h.self.FinishCommands(ctx, timeoutsFor(ctx))
 	return h.self.Close(ctx)
 }
 
-// Shutdown is Close, with an error that matches [raft.ErrUnknown] if it has given commands up. It
-// also returns an error if a command of Ask has failed since Open, and no callback has got the
-// error. Errors of the apply function and commands of a [Leadership] do not count. Even without a
-// deadline, it keeps the commands that no caller awaits while the group applies them.
+// Shutdown is like Close, but reports lost commands. If it gives up on unfinished commands, its
+// error matches [raft.ErrUnknown]. It also returns an error if any command of Ask has failed since
+// Open without a callback to receive the failure. Use it to end a fire-and-forget job.
+//
+// Shutdown does not report errors of the apply function, or earlier failures of Submit or of a
+// [Leadership]. Unlike Close, it needs no deadline to wait for commands without a callback for as
+// long as the group is applying them.
 func (h *handle) Shutdown(ctx context.Context) error {
 	left := h.self.FinishCommands(ctx, engineclient.LiftTimeouts)
 	closeErr := h.self.Close(ctx)

@@ -1,9 +1,10 @@
-// Package raftactor keeps a Go value identical in several processes, also if some of them fail.
+// Package raftactor replicates a Go value across processes with Raft. The value keeps working while
+// a quorum runs, which is more than half of the voting members.
 //
 // Most programs need five names:
 //
 //   - [Open] starts a member of a group in an actor system, and returns its [Value].
-//   - [Options] say where the member keeps its data, and who the other members are.
+//   - [Options] name the member's data directory and the other members.
 //   - [Value.Propose] changes the value on all members. Actors call [Value.Ask].
 //   - [Value.Read] shows the value with all acknowledged changes. Actors call [Value.AskRead].
 //   - [Value.Watch] follows the changes. Actors call [Value.Subscribe].
@@ -19,22 +20,22 @@
 //	balance, err := bank.Propose(ctx, Transfer{"ann", "bob", 30})
 //	err = bank.Read(ctx, func(b *Bank) { fmt.Println(b.Accounts) })
 //
-// With Options.Founders, the same program runs as a group of several processes. Each change is
-// acknowledged when a majority of them has it on disk.
+// With Options.Founders, the same program runs as a group of several processes. A change is
+// acknowledged when a quorum has it on disk.
 //
 // # When you need more
 //
-//   - [Connect] uses a group from a process that has no member.
-//   - A [Map] keeps a large state, and [NewQuery] reads or watches a part of it.
-//   - A command that embeds [Meta] has its index and the leader's time. An [Alarmer] asks for a
-//     command at a certain time.
+//   - [Connect] uses a group from a process that runs no member.
+//   - A [Map] holds a large state, and [NewQuery] reads or watches a part of it.
+//   - A command that embeds [Meta] gets its index and the leader's time. An [Alarmer] schedules a
+//     command for a certain time.
 //   - [Value.WhileLeading] keeps one actor alive on the leader.
-//   - [NewImport] founds a group from existing data.
+//   - [NewImport] bootstraps a group from existing data.
 //   - [Drain] moves all leaderships away before a process stops.
 //   - [OpenMachine] runs your own state machine, for example one on disk.
 //
-// This package builds on package raft ("example.com/raftactor/actor"), which has the raft actor and
-// its messages. docs/start/concepts.md in the repository explains the terms.
+// This package builds on package raft ("example.com/raftactor/actor"), which declares the raft
+// actor, its messages and the errors. docs/start/concepts.md in the repository explains the terms.
 package raftactor
 
 // # Where to start
@@ -43,7 +44,7 @@ package raftactor
 //
 //   - What a member and a client do differently: handle.go, admin.go, /internal/group/outsider.go,
 //     /internal/value/local.go, /internal/value/remote.go.
-//   - Founding a group from existing data: import.go, /internal/member/import.go,
+//   - Bootstrapping a group from existing data: import.go, /internal/member/import.go,
 //     /internal/host/import.go.
 //   - An actor that runs only on the leader: leading.go, /internal/member/whileleading.go.
 //   - The fence of such an actor: /internal/member/fence.go.

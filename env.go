@@ -19,17 +19,27 @@ import (
 // "raftactor", such as RAFTACTOR_KV_SERVICE_HOST and RAFTACTOR_KV_PORT_7001_TCP.
 var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)`)
 
-// OptionsFromEnv returns the options in the environment: RAFTACTOR_DIR, RAFTACTOR_HEAL,
-// RAFTACTOR_COMPRESS, RAFTACTOR_ID, RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS,
-// RAFTACTOR_LISTEN, RAFTACTOR_SKIP, RAFTACTOR_PRIORITY (a number, or "never"),
-// RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS and RAFTACTOR_INSECURE, and for TLSCert and the like
-// RAFTACTOR_TLS_CERT and so on. PeerTimeout, QueueBytesMax, InFlightMax, InFlightBytesMax,
-// HistoryBytes and all Limits have a variable, too: RAFTACTOR_ELECTION_TIMEOUT=2s, or
-// RAFTACTOR_COMMAND_BYTES_MAX=4MiB. An unknown variable with this prefix is an error, except for
-// those that Kubernetes sets for a service. Spaces and quotes around a value are ignored, and so is
-// a comment after the patterns for TLS. A comment or an inner carriage return in RAFTACTOR_DIR is
-// an error, unless a directory of exactly that name exists. A # before a digit counts as a comment
-// only if the directory before it exists.
+// OptionsFromEnv reads the options from environment variables. A variable's name is RAFTACTOR_
+// followed by the field's name, in capitals and with underscores:
+//
+//	RAFTACTOR_DIR=/var/lib/app
+//	RAFTACTOR_FOUNDERS=1=db1:7001,2=db2:7001,3=db3:7001
+//	RAFTACTOR_ELECTION_TIMEOUT=2s
+//	RAFTACTOR_COMMAND_BYTES_MAX=4MiB
+//
+// These fields have a variable: Dir, Heal, Compress, ID, Founders, Join, Address, Listen, Skip,
+// Priority (a number, or "never"), TimeZones, Insecure, all fields that begin with TLS,
+// PeerTimeout, QueueBytesMax, InFlightMax, InFlightBytesMax, HistoryBytes, and all fields of
+// Limits.
+//
+// An unknown variable with the prefix is an error, except for those that Kubernetes sets for a
+// service. An empty variable counts as unset. Spaces and quotes around a value are ignored.
+//
+// Tools such as "docker --env-file" make a trailing comment part of the value. OptionsFromEnv
+// ignores a comment after the patterns for TLS. In RAFTACTOR_DIR, a comment or a carriage return is
+// an error, because the member would start with an empty directory. A # counts as part of the path
+// if the value is quoted, or if that directory contains data. Before a digit, as in "shard #2", it
+// also counts as part of the path unless the directory "shard" exists.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error

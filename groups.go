@@ -16,16 +16,24 @@ import (
 	"example.com/raftactor/internal/member"
 )
 
-// ErrDeleted is the Err of a member whose group was deleted. It is no failure of the process.
+// ErrDeleted is the Err of a member whose group was deleted. The process has not failed, and can
+// continue with its other groups.
+//
+// A client learns of a deletion from a process that had a member of the group. Its commands, reads
+// and streams then fail with ErrDeleted, too. If those processes have closed their ports by then,
+// the client gets [raft.ErrUnreachable] instead. If a new group takes the same name, the client's
+// later calls go to the new group.
 var ErrDeleted = group.ErrDeleted
 
-// Groups returns the names of the groups that have a member in an actor system, in order. A member
+// Groups returns the sorted names of the groups that have a member in an actor system. A member
 // that has failed counts until it is closed or deleted.
 func Groups(system *actor.ActorSystem) []string { return registry.Of(system).Names() }
 
-// GroupsAt returns the [Groups] of the process at an address. It uses the options for connections,
-// as [Connect] does. The other process may have missed a deletion, so GroupsAt omits the groups
-// whose tombstones are in Options.Dir, or in a store that this actor system has used.
+// GroupsAt returns the [Groups] of the process at an address. It connects with the given options,
+// as [Connect] does. The list is incomplete while that process starts or stops.
+//
+// The other process may have missed a deletion. GroupsAt therefore omits each group that has a
+// tombstone in Options.Dir, or in a store that this actor system has used.
 func GroupsAt(
 	ctx context.Context, system *actor.ActorSystem, address string, o Options,
 ) ([]string, error) {
@@ -48,12 +56,13 @@ func GroupsAt(
 	return names, nil
 }
 
-// StoredGroups returns the names of the groups with data in Options.Dir or Options.Store, in order,
-// so that a program can open them again after a restart. Groups of this actor system may be using
-// the directory. One that does not exist has no groups.
+// StoredGroups returns the sorted names of the groups that have data in Options.Dir or
+// Options.Store, so that a program can open them again after a restart. The directory may be in use
+// by this actor system. A directory that does not exist has no groups.
 //
-// Pass the options of [Open]. With Options.Heal, StoredGroups heals a damaged directory. The result
-// includes the groups that a repair has emptied, unless another process shows them to be deleted.
+// Pass the same options as to [Open]. With Options.Heal, StoredGroups repairs a corrupted
+// directory. The result includes the groups that a repair has emptied, unless another process
+// reports that they were deleted.
 func StoredGroups(system *actor.ActorSystem, o Options) ([]string, error) {
 	if (o.Dir == "") == (o.Store == nil) {
 		return nil, errors.New("raftactor: listing the stored groups: set either Dir or Store")
@@ -78,12 +87,22 @@ func StoredGroups(system *actor.ActorSystem, o Options) ([]string, error) {
 	return slices.DeleteFunc(names, registry.Of(system).IsErasing), nil
 }
 
-// Delete deletes the group with its data, in all processes, and closes this value. The group needs
-// a leader, unless it has none because too many members have failed. All members end with
-// [ErrDeleted]: one that is down or cut off does so when it reaches another process of the group
-// again. Until then, it can neither continue the group nor disturb a new one of this name.
+// Delete deletes the group with its data in all processes, and closes this value. Call it on any
+// member, even a failed one, or on a client with a member's certificate. The group needs a leader,
+// unless it has lost its leader because too many members have failed.
+//
+// All members end with [ErrDeleted]. Each process keeps a tombstone, a small file in the
+// subdirectory "deleted" of Options.Dir. A member that is down or partitioned learns of the
+// deletion from these files when it returns. Until then, it can neither continue the group nor
+// disturb a new group of the same name. You can remove a tombstone when no member of its group is
+// left.
 //
 // If Delete returns nil, the member of this value has ended. After an error that matches
-// [raft.ErrUnknown], the group may run with fewer members: call Delete again. If ctx ends when the
-// group is deleted already, the remaining members are deleted in the background.
+// [raft.ErrUnknown], the group may still run with fewer members. When all processes answer, call
+// Delete again in a process that still has its member. If ctx ends after the group is deleted, the
+// remaining members are deleted in the background.
+//
+// Delete is not a secure erasure: the commands stay in the shared log until its files are reused.
+// It does not delete the files of your own state machine. A custom Options.Store needs the method
+// Delete(group string, id raft.ID) error.
 func (h *handle) Delete(ctx context.Context) error { return h.self.Delete(ctx) }

@@ -69,8 +69,13 @@ func (h *handle) Name() string {
 	return h.group.Name()
 }
 
-// PID returns the raft actor. It accepts the messages Propose, Query and Subscribe of package raft,
-// also from other systems. After [Connect], it is the member at the first address, running or not.
+// PID returns the PID of the raft actor. It accepts the messages of package raft, such as
+// [raft.Propose], also from other actor systems. For a value of [Connect], PID returns the member
+// at the first address, whether or not it is running.
+//
+// If Proto.Actor's remoting has a port of its own and was started first, the PID has the address of
+// remoting, and only systems with remoting can use it. Otherwise it has the member's address, which
+// works both with raftactor and with remoting. [raft.Spawn] follows the same rule.
 func (h *handle) PID() *actor.PID {
 	return h.self.PID()
 }
@@ -80,11 +85,12 @@ func (h *handle) Done() <-chan struct{} {
 	return h.group.Done()
 }
 
-// Err returns the reason of the failure after Done, or nil. A member fails when it could otherwise
-// have wrong data: apply has panicked, or the disk has failed. Its process should then end, and
-// start again. If the program has stopped the member's actor, the reason matches [raft.ErrStopped].
-// [ErrDeleted] is no failure: the process can continue with its other groups. It replaces the
-// reason of a failed member whose group is deleted later.
+// Err returns the cause of the member's failure after Done is closed, and otherwise nil. A member
+// fails when its data could otherwise become wrong, for example after a panic in the apply function
+// or a disk error. Its process should then exit and start again.
+//
+// If the program has stopped the member's actor, the error matches [raft.ErrStopped]. If the group
+// was deleted, the error is [ErrDeleted], even if the member had failed before.
 func (h *handle) Err() error {
 	return h.group.Err()
 }

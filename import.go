@@ -13,26 +13,60 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// An Import is existing data with which a new group begins. Make one with [NewImport], and set it
-// as Options.Import.
+// An Import is existing data from which a new group is bootstrapped. Create it with [NewImport],
+// and set it as Options.Import.
 type Import struct {
 	// load takes a value of the type target.
 	load   func(into any) (raft.Index, error)
 	target reflect.Type
 }
 
-// NewImport returns the import of the data that load reads, for example from another system.
+// NewImport returns an import of the data that load reads, for example from another system.
 //
-// For [Open], T is *S, and load fills an empty state. For [OpenMachine], T is the type of the
-// machine, and load fills a new one. A durable machine may have the data of an interrupted import,
-// which load must replace. load returns an index up to 2^52, or 0. The commands of the group get
-// higher indices, so revisions that the data has taken from another log keep growing.
+// For [Open], T is *S, and load fills an empty state. For [OpenMachine], T is the type of the state
+// machine, and load fills a new one. A durable state machine may still contain data from an
+// interrupted import, which load must replace.
 //
-// Only the founder with the lowest ID calls load, within Open, and only if no founder has the group
-// yet. To learn that, it waits up to a minute for the other founders. It stores the state as the
-// group's first snapshot, which all other members receive, and keeps that snapshot only if a trial
-// restores it. After an error or a crash before that, the next Open calls load again. So keep the
-// old data until the group runs.
+// load returns the highest revision in the data, at most 2^52, or 0. The group's commands get
+// higher indices, so revisions from another log keep growing.
+//
+// Set the import on all founders. Only the first founder, the one with the lowest ID, calls load.
+// It does so within Open, and only if no founder has the group yet. It stores the state as the
+// group's first snapshot, tests that the snapshot restores, and sends it to the other members. A
+// member that has data ignores the import.
+//
+// An import works with Options.Dir, with a Store of package persist, and in memory. A group of
+// [OpenLocal] needs it at every start.
+//
+// # Failures
+//
+// An import is atomic. If load fails or the process crashes, the directory contains all of the data
+// or none. If it contains none, the next Open calls load again, so keep the old data until the
+// group runs.
+//
+//   - The first founder's Open waits up to a minute for all founders to run with the option. It
+//     then fails with the names of the missing ones. The other founders do not wait in Open.
+//   - If a founder lacks the option, set it, and restart that founder with the same directory.
+//   - If the first founder has a higher Options.Version, the data gets that version. The import
+//     waits until a quorum of the founders has the version, and the remaining older founders fail.
+//   - A founder whose directory was repaired prevents the import. Its problem FOUNDING names the
+//     remedy.
+//   - If the group was bootstrapped without the import, Open returns an error. If that group
+//     already has a snapshot, Open only logs that the import is unused. To import, empty the
+//     directories of all members.
+//
+// # Importing twice
+//
+// A first founder that has lost its disk looks for the group at the other founders and at
+// Options.Join. It imports again if all other founders answer that they have no data, which brings
+// back the old data. So remove the option if there is only one founder, or before you remove the
+// other founders. Open rejects the option for a single founder with Join.
+//
+// If members have moved, add their addresses to Join. If the first founder loses its disk before
+// any other founder has received the data, restart the others, too.
+//
+// A group also imports again if you open it after its deletion, or if it is in memory and all its
+// founders have been down at once.
 func NewImport[T any](load func(into T) (raft.Index, error)) *Import {
 	i := &Import{target: reflect.TypeFor[T]()}
 	if load != nil {
@@ -133,7 +167,7 @@ func (m *importedMachine) fill() (raft.View, raft.Index, error) {
 	}
 	view, err := machine.Snapshot()
 	if err == nil && view == nil {
-		err = errors.New("the machine's Snapshot has returned no view")
+		err = errors.New("the state machine's Snapshot has returned no view")
 	}
 	return view, index, err
 }
@@ -146,7 +180,7 @@ func (m *importedMachine) check(snapshot io.Reader) (err error) {
 			err = fmt.Errorf("panic in Restore: %v\n%s", reason, debug.Stack())
 		}
 		if err != nil {
-			err = fmt.Errorf("the machine cannot restore its own snapshot, so nothing is "+
+			err = fmt.Errorf("the state machine cannot restore its own snapshot, so nothing is "+
 				"imported: correct its Snapshot or Restore: %w", err)
 		}
 	}()

@@ -12,29 +12,34 @@ import (
 	"example.com/raftactor/internal/value"
 )
 
-// A Leadership is the time in which a member leads, as the actor of [Value.WhileLeading] gets it.
-// Its commands have the type C, and results of type R. They are fenced: each is applied before any
-// command of a later leader, or never. All methods are safe for concurrent use.
+// A Leadership is one period in which a member leads. The actor of [Value.WhileLeading] writes
+// through it, with commands of type C and results of type R. These commands are fenced: each is
+// applied before any command of a later leader, or never. All methods are safe for concurrent use.
 type Leadership[C, R any] struct {
 	fence    *member.Fence
 	proposer proposer[C, R]
 }
 
-// WhileLeading keeps an actor alive whenever this member leads. Call it in each process, and the
-// group has one such actor. It is spawned when the member has applied all commands of earlier
-// leaders, and stopped when the leadership ends. A leader that is cut off notices that late, so its
-// actor may overlap with the next one: write through the [Leadership].
+// WhileLeading keeps an actor alive whenever this member leads. Call it in every process, so that
+// the group always has one such actor. The actor is spawned when the member has applied all
+// commands of earlier leaders, and is stopped when the leadership ends.
+//
+// A paused or partitioned leader notices late that it was replaced, so its actor may overlap with
+// the next one. Write through the [Leadership] to make the overlap harmless.
 //
 // After a panic, the actor restarts. If it stops during the leadership, props is called again after
-// a pause of up to a second. stop and Close end the Leadership at once, and do not wait for the
-// actor. A value of [Connect] never leads, and returns an error.
+// a pause of up to a second. If this member leads again later, the new actor waits up to a second
+// for its predecessor to end.
+//
+// stop and Close end the Leadership at once, and do not wait for the actor. A value of [Connect]
+// never leads, so WhileLeading returns an error.
 func (v *Value[S, C, R]) WhileLeading(
 	props func(*Leadership[C, R]) *actor.Props,
 ) (stop func(), err error) {
 	return whileLeading(&v.handle, v.proposer, props)
 }
 
-// WhileLeading is [Value.WhileLeading] for the program's own machine.
+// WhileLeading is [Value.WhileLeading] for your own state machine.
 func (m *Member) WhileLeading(
 	props func(*Leadership[[]byte, raft.Result]) *actor.Props,
 ) (stop func(), err error) {
@@ -74,23 +79,29 @@ func (h *handle) checkLeading(hasProps bool) (err error) {
 	return fmt.Errorf("raftactor: WhileLeading of %q: %w", h.Name(), err)
 }
 
-// Token returns the leader's term. Each later leadership of the group has a higher one, so another
-// system can reject a predecessor by it. A recovered or restored group continues from the term of
-// its data, which may be lower than the last token of the old group.
+// Token returns a fencing token, which is the leader's term. Each later leadership of the group has
+// a higher token, so another system can reject the writes of an earlier leader. An actor that
+// restarts within one leadership keeps its token.
+//
+// Tokens may decrease after a recovery or a restore, because the new group continues from the term
+// of its data. Both also change Status.GroupId.
 func (l *Leadership[C, R]) Token() uint64 { return uint64(l.fence.Term()) }
 
 // Context returns a context that ends with the leadership.
 func (l *Leadership[C, R]) Context() context.Context { return l.fence.Context() }
 
-// Propose is [Value.Propose] with a fence. If the end of the leadership has kept the command from
-// being applied, the error matches [raft.ErrFenced] and [raft.ErrNotApplied]. After
-// [raft.ErrUnknown], the state with which the next leader's actor starts shows the outcome. Without
-// a deadline in ctx, a command in the log times out after Options.Limits.RequestTimeout.
+// Propose is [Value.Propose] with a fence. If the leadership has ended and the command was not
+// applied, the error matches [raft.ErrFenced] and [raft.ErrNotApplied]. After [raft.ErrUnknown],
+// the next leader's actor can read the outcome from the state.
+//
+// If ctx has no deadline, a command that is in the log times out after
+// Options.Limits.RequestTimeout.
 func (l *Leadership[C, R]) Propose(ctx context.Context, command C) (result R, err error) {
 	return l.proposer.propose(ctx, command)
 }
 
-// Ask is [Value.Ask] with the fence of [Leadership.Propose].
+// Ask is [Value.Ask] with the fence of [Leadership.Propose]. The commands of one Leadership are
+// applied in the order of the calls.
 func (l *Leadership[C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	l.proposer.ask(ctx, command, done)
 }

@@ -11,18 +11,28 @@ import (
 	"example.com/raftactor/internal/value/ordered"
 )
 
-// A Map is an ordered map for large states. Commands continue while a snapshot reads it, and a
-// watcher of a [Query] wakes only for the keys that it has read. The zero value is empty and ready
-// to use. After the first Set, copies of a Map are the same map, as those of a Go map are. A copy
-// of the zero value is another map: after Set, store it where it came from.
+// A Map is an ordered map for large states. It is copy-on-write, so commands continue while a
+// snapshot reads it. A watcher of a [Query] wakes only for the keys that it has read.
 //
-// It is encoded as a map[K]V is. So a program can change one into the other, and keep its data.
+// The zero value is empty and ready to use. After the first Set, copies of a Map share their
+// entries, like copies of a Go map. A copy of the zero value is a separate map, so after Set, store
+// it back where it came from.
 //
-// The apply function may change a value in place, for example through a pointer, as in a Go map.
-// While a snapshot is being written, the Map copies such a value before it returns it, or has the
-// snapshot encode it first. So two entries must not share memory that apply changes. If the state's
-// type has the same pointers in another place, such as an index, they may be shared, and commands
-// wait for snapshots.
+// A Map has the same encoding as a map[K]V. You can change one into the other in a group that has
+// data.
+//
+// # Rules for entries
+//
+// The apply function may change an entry in place, for example through a pointer. While a snapshot
+// is being written, the Map first copies the entry, or has the snapshot encode it. So keep each
+// entry small, and let no two entries share memory that the apply function changes.
+//
+// Refer to entries by their keys. If the state also holds their pointers in a second place, such as
+// an index, snapshots preserve the sharing, but commands wait for each snapshot. [Open] logs a
+// warning for such a type.
+//
+// A Map may be anywhere in the state. Watchers track single keys only if the Map is a field of the
+// state, or of a nested struct with no pointer in between.
 type Map[K cmp.Ordered, V any] struct{ slot[K, V] }
 
 type slot[K cmp.Ordered, V any] = codec.Slot[ordered.Tree[K, V], *ordered.Tree[K, V]]

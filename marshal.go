@@ -15,16 +15,18 @@ var stateSettings = codec.Settings{Zones: codec.ZonesFixed, IsStrict: true}
 // checkedStates has the error of each type, or nil, by its reflect.Type.
 var checkedStates sync.Map
 
-// MarshalState encodes a state as the snapshot of a [Value] does: a protobuf message as protobuf,
-// and other types as JSON, extended by what plain JSON would lose. Equal states have equal bytes.
-// It fails for a type that [UnmarshalState] could not restore. Use the two for the snapshots of
-// your own machine.
+// MarshalState encodes a state as the snapshot of a [Value] does. Use it with [UnmarshalState] for
+// the snapshots of your own state machine.
+//
+// A protobuf message is encoded as protobuf. Other types are encoded as JSON, with extensions for
+// what plain JSON would lose. Equal states have equal bytes. MarshalState fails for a type that
+// UnmarshalState could not restore.
 func MarshalState[S any](state *S) ([]byte, error) {
 	return marshalState(state, reflect.TypeFor[S]())
 }
 
-// UnmarshalState replaces a state by one that [MarshalState] has encoded. A field that the type
-// lacks is an error unless it is zero, so that an older program drops no data.
+// UnmarshalState replaces a state with one that [MarshalState] has encoded. An unknown field is an
+// error unless it is zero, so that an older program never drops data.
 func UnmarshalState[S any](data []byte, state *S) error {
 	*state = *new(S)
 	if _, err := stateSettings.Decode(bytes.NewReader(data), state, false); err != nil {

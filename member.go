@@ -9,16 +9,19 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// A Member is a member with the program's own [raft.Machine]. It joins, heals and is administered
-// as that of a [Value] is. All methods are safe for concurrent use.
+// A Member is a member that runs your own state machine, a [raft.Machine]. It joins, repairs itself
+// and is administered like the member of a [Value]. All methods are safe for concurrent use.
 type Member struct {
 	handle
 	askTimeout        time.Duration
 	hasDefaultTimeout bool
 }
 
-// OpenMachine starts a member of the group called name. newMachine returns a machine in its initial
-// state, as for [raft.Spawn]. All options apply, except Codec.
+// OpenMachine starts a member of the group called name. newMachine must return a state machine in
+// its initial state, as for [raft.Spawn].
+//
+// The options are those of [Open], with five exceptions. Setting Codec is an error.
+// DeterministicCodec, Strict, TimeZones and HistoryBytes have no effect.
 func OpenMachine(
 	system *actor.ActorSystem, name string, o Options, newMachine func() raft.Machine,
 ) (*Member, error) {
@@ -27,7 +30,8 @@ func OpenMachine(
 		faults = errors.New("newMachine is nil")
 	}
 	if o.Codec != nil {
-		faults = errors.Join(faults, errors.New("a machine has its own encoding: set no Codec"))
+		faults = errors.Join(faults,
+			errors.New("a state machine has its own encoding: set no Codec"))
 	}
 	m, err := o.open(system, name, faults, machineSource(newMachine, o.Import))
 	if err != nil {

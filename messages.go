@@ -12,8 +12,11 @@ import (
 )
 
 // Messages converts between the commands and results of a [Value] and the plain messages of its
-// raft actor. It is for actors that have only the PID, for example in a system with nothing but
-// Proto.Actor's remoting. The zero value fits a value without Options.Codec.
+// raft actor. Use it in an actor that knows only the PID, for example in a system with nothing but
+// Proto.Actor's remoting. The zero value works for a value without Options.Codec.
+//
+// A program in another language encodes a command as JSON or protobuf. A result is the byte 0
+// followed by the encoded result, or the byte 1 followed by the text of an error.
 type Messages[C, R any] struct {
 	// Codec is the Options.Codec of the members.
 	Codec Codec
@@ -35,8 +38,8 @@ func (m Messages[C, R]) Result(reply *raft.Proposed) (R, error) {
 	return decodeResult[R](value.EncodingOf(m.Codec), cells, encoded, nil)
 }
 
-// Command returns the command in a message to a subscriber. The apply function may have refused it,
-// which [Messages.AppliedResult] shows.
+// Command returns the command in a message to a subscriber. The apply function may have returned an
+// error for it, which [Messages.AppliedResult] shows.
 func (m Messages[C, R]) Command(applied *raft.Applied) (command C, err error) {
 	err = value.EncodingOf(m.Codec).DecodeCommand(
 		applied.GetCommand(), encodedPart(&command), codec.OriginNew)
@@ -51,8 +54,8 @@ func (m Messages[C, R]) Command(applied *raft.Applied) (command C, err error) {
 }
 
 // AppliedResult returns the result in a message to a subscriber. An error of the apply function is
-// a [*CommandError]. Only a subscription with WithResults has results, and only at a member with
-// Options.HistoryBytes.
+// a [*CommandError]. Messages contain results only if the subscription sets WithResults, and the
+// member sets Options.HistoryBytes.
 func (m Messages[C, R]) AppliedResult(applied *raft.Applied) (R, error) {
 	if len(applied.GetResult()) == 0 {
 		return *new(R), fmt.Errorf("raftactor: decoding the result of command %d: the message has "+

@@ -9,22 +9,29 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// Meta is what the group knows about a command. Embed it in the type of the command, and the apply
-// function gets it filled in, the same on all members. A caller cannot set it, and it is not in the
-// log: so a program can add it to a command that has stored data.
+// Meta contains the index, the time and the version of a command. Embed it in your command type,
+// and every member fills in the same values before it calls the apply function. A Meta in a nested
+// field is not filled in.
+//
+// A caller cannot set these values. Meta is not part of the encoded command, so you can add it to
+// the commands of a group that has data.
 type Meta struct {
 	// Index is the position in the log. It grows with each command, so it serves as a fencing token
 	// or as an ID.
 	Index uint64 `json:"meta.index,omitzero"`
 	// Time is the leader's time when it accepted the command, in UTC. It never decreases.
+	//
+	// The leader uses its own clock only if the clocks of a quorum are within a second of it, and
+	// otherwise the quorum's time. With a single voter, a wrong clock can move the time ahead. The
+	// time then stays ahead and advances from there, so durations remain correct.
 	Time time.Time `json:"meta.time,omitzero"`
-	// Version is the highest Options.Version that a command has needed, up to this one. A release
-	// that corrects the apply function takes the new path from its own version on.
+	// Version is the highest Options.Version that any command up to this one has needed. To change
+	// the effect of a command, take the new code path only from the new version on.
 	Version uint32 `json:"meta.version,omitzero"`
 }
 
-// WithMeta is a command that cannot embed [Meta], such as a protobuf message or a string. It is
-// encoded as its Command alone.
+// WithMeta adds [Meta] to a command type that cannot embed it, such as a protobuf message or a
+// string. It has the same encoding as its Command alone.
 type WithMeta[C any] struct {
 	Meta
 	Command C

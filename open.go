@@ -20,15 +20,20 @@ import (
 )
 
 // Open starts a member of the group called name. The state begins as the zero value of S, or as the
-// data of Options.Import. All members call apply with the same commands in the same order.
+// data of Options.Import. Open may return before the group has a leader, and requests then wait for
+// one.
 //
-// apply must be deterministic: the same state and command always have the same effect and result,
-// in every process. It must not use the time, random numbers or the order of a map. An error is a
-// result like any other. It does not undo changes, so check the command before you change anything.
+// All members call apply with the same commands in the same order, so apply must be deterministic.
+// It must not use the clock, random numbers or the iteration order of a map, and must have no side
+// effects.
 //
-// S, C and R are protobuf messages, or types that JSON restores completely. With Options.Codec,
-// they are types that it restores. An encoded command has at most 1 MiB, unless Options.Limits
-// allow more.
+// An error from apply is a result like any other. It does not undo changes, so validate the command
+// before you change the state. A panic in apply stops all members at the same command, and so does
+// runtime.Goexit.
+//
+// S, C and R must be protobuf messages, or types that JSON restores completely. With Options.Codec,
+// they can be any types that the codec restores. An encoded command is limited to 1 MiB, unless
+// Options.Limits allow more.
 func Open[S, C, R any](
 	system *actor.ActorSystem, name string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
@@ -103,8 +108,8 @@ func (o Options) spawn(
 	return own, nil
 }
 
-// OpenLocal starts a group of several members in one process, for tests and examples. With
-// Options.Dir, each member has a directory in it.
+// OpenLocal starts a group of count members in one process, for tests and examples. It accepts no
+// ID and no network options. With Options.Dir, each member gets a subdirectory.
 func OpenLocal[S, C, R any](
 	system *actor.ActorSystem, name string, count int, o Options, apply func(*S, C) (R, error),
 ) (all []*Value[S, C, R], err error) {
@@ -162,12 +167,16 @@ func (p *program) openLocal(
 	return all, nil
 }
 
-// Connect returns a value of a group without a member in this process. members is the address of
-// one of its members, or of several, separated by commas. The client finds the others. Read and
-// Watch fetch the whole state, and a [Query] only its answer. Of the options, only TLS, Insecure,
-// Version, Codec, Strict, TimeZones, Remote, PeerTimeout, QueueBytesMax, InFlightMax,
-// InFlightBytesMax, NoPacing, OrderPerActor, Compress, Limits and Logger apply, and this process
-// needs no port.
+// Connect returns a client of a group: a value without a member in this process. members is the
+// address of one member, or several addresses with commas. The client discovers the other members
+// and fails over to them. It needs no port of its own.
+//
+// Read and Watch fetch the whole state, while a [Query] fetches only its answer.
+//
+// These options apply: TLS and its related options, Insecure, Version, Codec, Strict, TimeZones,
+// Remote, PeerTimeout, QueueBytesMax, InFlightMax, InFlightBytesMax, NoPacing, OrderPerActor,
+// Compress, Limits and Logger. Dir, Store, ID, Founders, Join, Address, Listen and Learner are
+// errors. The other options are ignored.
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {

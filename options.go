@@ -10,122 +10,174 @@ import (
 	raftremote "example.com/raftactor/remote"
 )
 
-// Options configure a member. The zero value is a group of one member, in memory.
+// Options configure a member or a client. The zero value is a group of one member, in memory.
+// [OptionsFromEnv] reads the options from environment variables.
 //
-// The groups in an actor system share its connections, whose settings come from the first group. A
-// later group with another Address gets an error. So does one with TLS, unless the connections have
-// TLS with the same authorities and cluster. Other differences in Listen, TLS and Insecure are
-// ignored with a warning: docs/programming/groups.md has the cases in which they are an error, too.
+// A member with an address needs exactly one of TLS, Insecure and Remote.
+//
+// # Options that groups share
+//
+// All groups and clients of an actor system share its connections. If the program has started a
+// [raftremote.Remote], they use its connections. Otherwise the first [Open] or [Connect] configures
+// them, and the last member to close frees the port. Each further call follows these rules:
+//
+//   - Address must be the same for all members.
+//   - With TLS, Open fails if the connections are Insecure, or have different CAs or a different
+//     cluster name. Other differences in TLS, and all differences in Connect, are ignored with a
+//     warning.
+//   - A different Insecure or Listen is ignored with a warning.
+//   - Connect may omit TLS and Insecure.
+//   - TLSMembers and its related options must be the same, or omitted.
+//   - Limits.CommandBytesMax may be up to 3 MiB, or up to the value of the first group or of the
+//     Remote.
+//
+// A client in a member's process uses the member's certificate, and has the member's rights. Open
+// the members before any client with a different certificate, because they cannot open after it.
+// Groups that need different settings must use different actor systems.
 type Options struct {
-	// Dir is the directory of the member's data, which survives restarts. Groups in one actor
-	// system can share it. Empty: the data is in memory.
+	// Dir is the member's data directory. If it is empty, the data is only in memory, and a restart
+	// loses it. The groups of one actor system can share a directory, and then share one store and
+	// its fsyncs.
 	Dir string
-	// Heal lets a process whose Dir is damaged repair it at the start, and get its data from the
-	// other processes. That happens only if each affected group has a working majority without this
-	// member, or is deleted. The former files stay in Dir, and the problem REPAIRED names them. The
-	// call of Open or StoredGroups that opens the Dir decides, and reads all files once more.
+	// Heal lets a process repair a corrupted Dir at its start, and fetch its data from the other
+	// processes. It does so only if each affected group has a working quorum without this member,
+	// or is deleted. The corrupted files stay in Dir, and the problem REPAIRED names them.
+	//
+	// The first call of Open or StoredGroups for the Dir decides, and reads all files once more.
+	// Heal is an error together with Store, and OpenLocal ignores it.
 	Heal bool
-	// Compress compresses snapshots with zstd: in Dir, on their way to other members with this
-	// option, and in the backups that this member or client writes. Members may differ in it.
-	// Release 0.6 cannot open a compressed snapshot or backup.
+	// Compress compresses snapshots with zstd: in Dir, on the way to other members that set this
+	// option, and in the backups that this member or client writes. It also covers durable grains.
+	// The log is never compressed.
+	//
+	// Members may differ in this option. After you turn it off, the next snapshots need their full
+	// size on disk. Release 0.6 cannot open a compressed snapshot or backup.
 	Compress bool
 
-	// ID is the number of this member. Default: that of the founder at Address, or with Join that
-	// of a restored Dir or one that the group gives, or 1.
+	// ID identifies this member in its group. If ID is zero, a founder takes the ID that Founders
+	// lists for its Address. A joining member takes the ID in a restored Dir, or gets a free one
+	// above 100. A lone member is 1.
 	ID uint64
-	// Founders are all members of a new group with their addresses:
-	// "1=db1:7001,2=db2:7001,3=db3:7001". They are the same on all members, and at every start, but
-	// their addresses may change. A member with data stays in the group of its data, and an empty
-	// one that finds its group joins it. Without Founders and Join, this member founds the group
-	// alone.
+	// Founders lists the initial voters of a new group with their addresses:
+	// "1=db1:7001,2=db2:7001,3=db3:7001". All of them must be up at once to bootstrap the group.
+	// Use the same IDs on all members and at every start. The addresses may change.
+	//
+	// A member with data stays in the group of its data, and an empty member that finds its group
+	// joins it. Without Founders and Join, this member bootstraps a group alone.
 	Founders string
-	// Join is the address of a member of an existing group: "db1:7001", or several with commas. The
-	// new member becomes a voter when it has caught up, and the group has fewer than five. With
-	// Founders, only the other processes join. Use the same options at every start.
+	// Join is the address of a member of an existing group, such as "db1:7001", or several
+	// addresses with commas. The new member becomes a voter when it has caught up, if the group has
+	// fewer than five. If Founders is set too, only the processes that are not founders join. Use
+	// the same options at every start.
+	//
+	// Join needs Address or Remote. Together with Store, it also needs ID.
 	Join string
-	// Import gives a new group existing data to begin with. Set it on all founders: the one with
+	// Import bootstraps a new group from existing data. Set it on all founders. The founder with
 	// the lowest ID imports the data, once. See [NewImport].
 	Import *Import
-	// Learner keeps the member from voting. It receives all commands.
+	// Learner keeps the member from voting. It still receives all commands. Learner needs Join.
 	Learner bool
-	// Priority says which processes lead: the fit ones with the highest priority, from 0 to 1,000.
-	// With [NeverLeads], the member votes, and passes each leadership on if it can. A client
-	// ignores it.
+	// Priority chooses the leader: the healthy member with the highest priority leads. The range is
+	// 0 to 1,000. With [NeverLeads], the member votes, but passes on each leadership if it can. A
+	// client ignores Priority.
 	Priority int
-	// Address is the address at which the others reach this member, as HOST:PORT. Default: that in
-	// Founders. Required for a member that joins, unless Remote is set.
+	// Address is the HOST:PORT at which the others reach this member. The default is its address in
+	// Founders. A joining member needs it, unless Remote is set.
 	Address string
-	// Listen is the address to listen on, if it differs: ":7001" means all interfaces.
+	// Listen is the address to listen on, if it differs from Address. ":7001" means all interfaces.
 	Listen string
-	// TLS is the certificate of this process. "certs/db1" means the files certs/db1.crt and
-	// certs/db1.key, and the authorities in certs/ca.crt. Changed files are read again. Required
-	// for members with addresses, unless Insecure allows everyone who reaches the port to speak for
-	// any member. "raftctl certs" creates a CA and certificates.
-	TLS      string
+	// TLS names the certificate of this process. "certs/db1" means the files certs/db1.crt and
+	// certs/db1.key, and the CAs in certs/ca.crt. Changed files are read again. "raftctl certs"
+	// creates a CA and certificates.
+	TLS string
+	// Insecure turns off encryption and authentication. Any program that reaches the port can then
+	// act as a member.
 	Insecure bool
 	// TLSCert, TLSKey and TLSCA each replace one of the three files of TLS. With TLSCert, TLS may
 	// be empty.
 	TLSCert, TLSKey, TLSCA string
-	// TLSMembers and TLSClients accept certificates without a raft:// URI by their names. They are
-	// patterns with commas: "db-*.example.com" or "spiffe://example.com/db/*". TLSCluster is the
-	// cluster of these certificates, by default "raftactor". See [raftremote.TLS].
+	// TLSMembers and TLSClients accept certificates without a raft:// URI by their names. Each is a
+	// list of patterns with commas, such as "db-*.example.com" or "spiffe://example.com/db/*".
+	// TLSCluster is the cluster name for these certificates, by default "raftactor". See
+	// [raftremote.TLS].
 	TLSMembers, TLSClients, TLSCluster string
-	// TLSShared allows one certificate for all members. Each holder can then speak for all of them.
+	// TLSShared allows one certificate for all members. Each holder can then act as any member.
 	TLSShared bool
 
 	// Version is the version of the apply function. Raise it when older programs cannot apply all
-	// commands. Commands of this process then wait until all members have this version, unless they
-	// are a [VersionedCommand]. Older programs can be members until a command has needed it.
+	// of your commands. The commands of this process then wait until all members have this version,
+	// unless a [VersionedCommand] needs only an older one. Once a command has needed the version,
+	// older programs can no longer be members.
 	Version uint32
-	// OrderPerActor lets a command that waits for a Version hold up only the later commands of its
-	// own actor, or those of Submit. Without it, all commands of Ask and Submit have one order, and
-	// such a command fails after a second if it holds up another one.
+	// OrderPerActor changes what happens to a command that waits for a newer Version. By default,
+	// all commands of Ask and Submit share one order. If the waiting command blocks a command that
+	// could run now, or if the commands behind it fill the session, it fails after a second with
+	// [raft.ErrChangeInProgress].
+	//
+	// With OrderPerActor, the command waits until its timeout, and blocks only the later commands
+	// of its own actor. All calls of Submit count as one actor. The option also applies to a
+	// [Leadership] and to [Member.Client].
 	OrderPerActor bool
-	// Skip are commands at which apply fails, each as GROUP:INDEX, with commas: "bank:4711". Set it
-	// on all members, and keep it until the problem SKIPPING has ended on each. Other groups and
-	// clients ignore it. An index without a group is skipped only where its command fails.
+	// Skip lists commands that the members do not apply, because the apply function fails at them.
+	// Each is GROUP:INDEX, as in "bank:4711", with commas between them. Set it on all members, and
+	// keep it until the problem SKIPPING has ended on each. Other groups and clients ignore it. An
+	// index without a group is skipped only where its command fails.
 	Skip string
-	// Codec encodes the state, the commands and their results. It is the same on all members.
-	// Default: protobuf for protobuf messages, and JSON for everything else.
+	// Codec encodes the state, the commands and their results. It must be the same on all members.
+	// The default is protobuf for protobuf messages, and JSON for everything else.
 	Codec Codec
 	// DeterministicCodec promises that Codec gives equal states equal bytes in every process.
-	// Members then compare these bytes, and one whose state differs from the majority's stops
-	// serving.
+	// Members then compare these bytes, and a member whose state differs from the quorum's stops
+	// serving. It must be the same on all members.
 	DeterministicCodec bool
-	// Strict turns these warnings into errors: a command that its MarshalJSON or MarshalText
-	// changes is rejected, a snapshot fails if the methods of a type would restore another state, a
-	// member does not restore a snapshot of which UnmarshalJSON drops a part, and Open refuses a
-	// method Alarm that is not that of an [Alarmer].
+	// Strict turns four warnings into errors:
+	//
+	//   - A command is rejected if its MarshalJSON or MarshalText changes it.
+	//   - A snapshot fails if the methods of a type would restore a different state.
+	//   - A member does not restore a snapshot if UnmarshalJSON drops a part of it.
+	//   - Open rejects a method Alarm whose signature does not match [Alarmer].
 	Strict bool
-	// TimeZones is for a group that release 0.2 or 0.3 has begun outside UTC. It is the same on all
-	// members and clients, for as long as the group exists. Default: LocalZones in such a group.
+	// TimeZones matters only outside UTC, for the groups that the type [TimeZones] describes. Their
+	// default is LocalZones. The setting must be the same on all members and clients, for as long
+	// as the group exists.
 	TimeZones TimeZones
 	// Store is an open store to use instead of Dir. Close does not close it.
 	Store raft.Store
-	// Remote connects the actor system already, so that Listen, TLS and Insecure are empty. Close
-	// does not stop it.
+	// Remote is a running connection layer of this actor system. With it, leave Listen, TLS and
+	// Insecure empty. Close does not stop it.
 	Remote *raftremote.Remote
-	// PeerTimeout is the silence after which another process counts as unreachable. QueueBytesMax
-	// limits the messages that wait for one connection. Defaults 1 s and 16 MiB. A Remote has its
-	// own settings: see [raftremote.Config].
-	PeerTimeout   time.Duration
+	// PeerTimeout is the silence after which another process counts as unreachable. The default is
+	// 1 s, and processes may differ in it. A Remote has its own setting.
+	PeerTimeout time.Duration
+	// QueueBytesMax limits the send queue of each of the up to four connections to a process.
+	// Groups with few waiting messages may fill it to twice this size. The default is 16 MiB. A
+	// Remote has its own setting.
 	QueueBytesMax int
 	// InFlightMax and InFlightBytesMax limit the commands that this value or member has sent, and
-	// that have no result yet: see [raft.ClientConfig]. Defaults 4,096 and 64 MiB. Further commands
-	// of Ask wait, up to InFlightBytesMax again. If InFlightMax is set, they fail at once instead.
+	// that have no result yet. The defaults are 4,096 and 64 MiB, and InFlightMax is at most
+	// 65,535. At the limit, Propose and Submit block.
+	//
+	// Ask cannot block, so it queues up to another InFlightBytesMax. A queued command counts with
+	// its size plus 64 bytes, or plus 320 bytes if it has a callback. If you set InFlightMax, Ask
+	// does not queue, and fails at once with [raft.ErrOverloaded].
 	InFlightMax, InFlightBytesMax int
-	// NoPacing sends the commands of Ask and Submit even if they may not finish in time: see
-	// [raft.ClientConfig].
+	// NoPacing sends the commands of Ask and Submit even if they may not finish in time. A burst
+	// can then use its whole timeout, but the commands that are in flight at their deadline fail
+	// with [raft.ErrUnknown]. [Value.Ask] describes pacing.
 	NoPacing bool
 	// HistoryBytes is the size of the latest commands and results that the member of a value keeps
-	// in memory for [Value.SubscribeAfter], with 128 bytes more for each. Set it on all members:
-	// clients then subscribe without a copy of the state. A client ignores it. Default: a member
-	// keeps only the commands that the subscribers in its process need.
+	// in memory for [Value.SubscribeFrom]. Each command counts with its encoded size, the size of
+	// its result, and 128 bytes. By default, a member keeps only the commands that the subscribers
+	// in its own process need.
+	//
+	// Set it on all members. A subscriber can then resume in any process, and clients subscribe
+	// without a copy of the state. After a restart, a member refills its history from the log after
+	// its latest snapshot. A client ignores the option.
 	HistoryBytes int
-	// Limits are times and sizes that few programs change. They are the same on all members.
+	// Limits are timeouts and sizes that few programs change. They must be the same on all members.
 	Limits raft.Limits
-	// Logger gets the log records. Default: the actor system's logger. A shared store or connection
-	// logs to the logger of the group that has opened it.
+	// Logger receives the log records. The default is the actor system's logger. A shared store or
+	// connection logs to the logger of the group that opened it.
 	Logger hclog.Logger
 }
 

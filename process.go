@@ -9,15 +9,15 @@ import (
 )
 
 // Drain transfers the leaderships of all groups in an actor system to other processes, so that this
-// one can stop without an election. Its members keep voting and serving, and ask for no
-// leadership until [Resume] or a restart, also after an error. They pass on one that they get all
-// the same, as soon as another member is fit.
+// process can stop without an election. Its members keep voting and serving. Until [Resume] or a
+// restart, they ask for no leadership, even if Drain has returned an error. If one of them is
+// elected anyway, it passes the leadership on as soon as another member is healthy.
 //
-// If a member has lost its leadership in the last 30 s, Drain waits for the next leader, unless no
-// majority of the voters replies within 3 s.
+// If a member has lost its leadership in the last 30 s, Drain waits for the next leader. It stops
+// waiting if no quorum replies within 3 s.
 //
-// A member of release 0.2 or 0.3 may take a leadership although its apply function hangs. Drain
-// logs an error if such a member reports the stall, which takes it up to ten seconds.
+// A member of release 0.2 or 0.3 may accept a leadership although its apply function hangs. Drain
+// logs an error when that member reports the stall, which can take ten seconds.
 func Drain(ctx context.Context, system *actor.ActorSystem) error {
 	return member.Drain(ctx, system)
 }
@@ -26,11 +26,14 @@ func Drain(ctx context.Context, system *actor.ActorSystem) error {
 func Resume(system *actor.ActorSystem) { member.Resume(system) }
 
 // RemoveProcess removes the members at an address from all groups that run in an actor system. The
-// process there may be lost for good, or be this one. Its members keep their data.
+// process at that address may be lost for good, or may be this one. Its members keep their data.
 //
-// A group that fails does not keep the others from the change: repeat the call for the rest. If no
-// group has a member at the address, the error matches [raft.ErrFailedPrecondition]. So it does if
-// a group knows one member at the address, but that one runs elsewhere, or another one runs there.
+// If the removal fails in one group, RemoveProcess continues with the others. Call it again for the
+// rest.
+//
+// If no group has a member at the address, the error matches [raft.ErrFailedPrecondition]. The same
+// error is returned if a group's record of the address is out of date, because the listed member
+// runs elsewhere or a different member runs there.
 func RemoveProcess(ctx context.Context, system *actor.ActorSystem, address string) error {
 	return member.RemoveProcess(ctx, system, address)
 }

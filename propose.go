@@ -9,29 +9,64 @@ import (
 	"example.com/raftactor/internal/value"
 )
 
-// Propose has all members apply a command, and returns the result. The command is applied at most
-// once, however often it has to be sent. An error of the apply function is a [*CommandError]. Any
-// other error matches [raft.ErrNotApplied] or [raft.ErrUnknown].
+// Propose replicates a command, and returns the result of the apply function. It works on any
+// member or client. It blocks, so actors use [Value.Ask].
+//
+// Propose retries until ctx is done, so set a deadline: without a quorum, it would wait forever.
+// The group deduplicates these retries, and applies the command at most once. [raft.Client]
+// describes their timing. A call has one of four outcomes:
+//
+//   - The error is nil. A quorum has stored the command, and it was applied.
+//   - The error is a [*CommandError]. The command was applied, and the apply function returned this
+//     error.
+//   - The error matches [raft.ErrNotApplied]. The command had no effect, and never will.
+//   - The error matches [raft.ErrUnknown]. The command may have been applied, or may be applied
+//     later. If you propose it again, both commands may be applied.
+//
+// Concurrent calls may be applied in any order, and do not wait for an earlier [Value.Submit].
 func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err error) {
 	return v.proposer.propose(ctx, command)
 }
 
-// Ask is [Value.Propose] for actors. It returns at once. done is called in a later turn of the same
-// actor, with the present message and sender in ctx. If the actor has stopped or restarted by then,
-// done is not called; the command may be applied nevertheless. The command times out after
-// Options.Limits.RequestTimeout. done may be nil. A failure that reaches no callback is logged and
-// counted. An error of the apply function is a result, and no such failure.
+// Ask is [Value.Propose] for actors. It returns at once. done runs in a later turn of the same
+// actor, where ctx has the message and the sender of the present turn again. The command times out
+// after Options.Limits.RequestTimeout.
 //
-// After a panic of the actor, done waits for the supervisor's decision. [Poison] stops an actor
-// after its callbacks.
+// The commands share the order of [Value.Submit]. The callbacks of one actor run in the order of
+// its calls, including callbacks with an error.
 //
-// A burst of commands waits for room, up to Options.InFlightBytesMax. Those that cannot finish in
-// time are not sent, and fail with [raft.ErrOverloaded]. A command without a callback is sent if it
-// finds room in time. With the default timeout, a command that leaves such a backlog may take half
-// a second longer.
+// done may be nil, which is faster. A failure that reaches no callback is logged, at most once a
+// second, and counted in the metric raftactor.client.unhandled_failures. Errors from the apply
+// function are neither logged nor counted.
 //
-// The commands have the order of [Value.Submit], and the callbacks of one actor run in the order of
-// its calls.
+// # Supervision
+//
+// If the actor stops or restarts, its pending callbacks are dropped, although their commands may be
+// applied. [Poison] stops an actor after its callbacks. An actor of PropsFromFunc keeps its
+// callbacks if it restarts only because a sibling has failed.
+//
+// After a panic, the actor gets no callbacks until its supervisor resumes it. They then continue in
+// order, within 64 ms.
+//
+// The library sees panics through Proto.Actor's own mailboxes, even if your mailbox wraps one in a
+// field of the type [actor.Mailbox]. With any other mailbox, it sees only the panics in its own
+// callbacks and messages, after which the actor gets an [*actor.Touch]. After other panics,
+// callbacks continue until the supervisor decides.
+//
+// # Bursts and pacing
+//
+// An actor cannot block, so a burst of commands waits in a queue of up to Options.InFlightBytesMax.
+// A command that times out in flight would have an unknown outcome. The value therefore measures
+// how fast results arrive, and holds back a command that would miss its deadline. That command
+// fails with [raft.ErrOverloaded], and has no effect. Options.NoPacing turns this off.
+//
+// With the default timeout, a command is only delayed, and does not fail before its 5 s are over.
+// If it leaves the queue just before, it waits up to half a second more for its result. During an
+// outage the timeout is exact. A RequestTimeout that you set is always exact, and pacing keeps a
+// part of it in reserve.
+//
+// A command without a callback is not paced, because no caller could repeat it. It is sent as soon
+// as the limits allow, so a flood of such commands delays all others.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	v.proposer.ask(ctx, command, done)
 }

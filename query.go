@@ -10,9 +10,26 @@ import (
 	"example.com/raftactor/internal/value"
 )
 
-// A Query is a function that reads a state of type S. It has an argument of type A, and an answer
-// of type T. It runs at a member, so only the answer is copied, and only the answer travels to a
-// value of [Connect]. All methods are safe for concurrent use.
+// A Query is a function that reads a state of type S. It takes an argument of type A, and returns
+// an answer of type T. It runs at a member, so a client of [Connect] receives only the answer
+// instead of the whole state. All methods are safe for concurrent use.
+//
+// # Queries from a client
+//
+// If more than four calls of Get and Ask are in progress, a client sends them in batches of up to
+// 128. A call joins only a batch that has not been sent yet, so it stays linearizable. It waits at
+// most a millisecond for that, and keeps its own deadline and its own error. Local reads, watchers,
+// traced calls, and calls with an argument or an answer above 2 kB are sent separately.
+//
+// The answers of a batch travel in one reply, so a slow query delays the others. If a query in a
+// batch panics or its answer is too large, the client retries it alone, so its function runs twice.
+//
+// Options.InFlightMax, Limits.PendingMax and the metrics count each query of a batch.
+// raftremote.Config.Authorize sees the batch as a [*raft.Query], and then each query in it. If
+// Authorize denies any of them, the client retries the queries one by one, and sends no batch for a
+// minute.
+//
+// An answer above 64 KiB travels in pages, which takes at least one more round trip.
 type Query[S, A, T any] struct {
 	core *value.Query
 }
@@ -25,17 +42,22 @@ type Queryable[S any] interface {
 
 func (v *Value[S, C, R]) queried(*S) *value.Value { return v.core }
 
-// NewQuery returns a query, and makes it known to the members in this process, which answer their
-// clients by its name. So keep it in a variable of a package that members and clients share.
+// NewQuery returns a query, and registers it with the members in this process. Members find a
+// client's query by its name, so keep the query in a variable of a package that both programs
+// import.
 //
-// The rules of [Value.Read] apply to answer, except that it may return parts of the state. Its
-// error arrives as a [*CommandError]. A and T are encoded as commands and results are, and each
-// call fails for a type that [Open] would refuse.
+// answer must follow the rules of [Value.Read], except that it may return parts of the state. It
+// must always return, because its member applies no command meanwhile. A client retries a slow
+// query at other members, so a call that hangs can stop all of them.
 //
-// NewQuery panics if answer is nil, or if another function has the name for a state of type S. The
-// same function may have it again, also with another receiver, other variables or other type
-// arguments. The name is then ambiguous: a client gets the whole state for each call, with a
-// warning, and answers the query itself.
+// An error from answer arrives as a [*CommandError]. A panic fails only that call, and so does
+// runtime.Goexit if the call came from a client. A and T are encoded like commands and results,
+// even within one process. If [Open] would reject one of these types, each call fails.
+//
+// NewQuery panics if answer is nil, or if a different function is registered under the name for the
+// state type S. Registering two closures, method values or instantiations of one function under one
+// name does not panic, but makes the name ambiguous. A client then logs a warning, fetches the
+// whole state for each call, and runs the query itself.
 func NewQuery[S, A, T any](name string, answer func(*S, A) (T, error)) *Query[S, A, T] {
 	return &Query[S, A, T]{value.NewQuery(name, answer, func(state, argument any) (any, error) {
 		result, err := answer(state.(*S), *argument.(*A))
@@ -43,8 +65,8 @@ func NewQuery[S, A, T any](name string, answer func(*S, A) (T, error)) *Query[S,
 	})}
 }
 
-// Get returns the answer for a state with all commands that were acknowledged to any client before
-// (it is linearizable).
+// Get runs the query as a linearizable read: it sees all commands that were acknowledged to any
+// client before the call.
 func (q *Query[S, A, T]) Get(
 	ctx context.Context, v Queryable[S], argument A,
 ) (answer T, err error) {
@@ -53,8 +75,8 @@ func (q *Query[S, A, T]) Get(
 	return decodeResult[T](core.Encoding(), q.core.Answers(), reply, err)
 }
 
-// Ask is [Query.Get] for actors. It returns at once, and done is called as by [Value.Ask], but the
-// callbacks of several calls may run in any order.
+// Ask is [Query.Get] for actors. It returns at once, and done runs like the callback of
+// [Value.Ask]. The callbacks of several calls may run in any order.
 func (q *Query[S, A, T]) Ask(ctx actor.Context, v Queryable[S], argument A, done func(T, error)) {
 	core := v.queried(nil)
 	q.core.Ask(ctx, core, &argument, func(reply raft.Result, err error) {
@@ -62,8 +84,9 @@ func (q *Query[S, A, T]) Ask(ctx actor.Context, v Queryable[S], argument A, done
 	})
 }
 
-// GetLocal is [Query.Get] for a state as [Value.ReadLocal] shows it: it needs no majority, and may
-// be out of date. It returns the index of that state, also with a [*CommandError].
+// GetLocal runs the query as a local read, like [Value.ReadLocal]. It needs no quorum, and the
+// answer may be stale. It returns the index of the state that the query saw, even with a
+// [*CommandError].
 func (q *Query[S, A, T]) GetLocal(
 	ctx context.Context, v Queryable[S], argument A, minIndex uint64,
 ) (answer T, index uint64, err error) {
@@ -73,7 +96,7 @@ func (q *Query[S, A, T]) GetLocal(
 	return answer, uint64(reply.Index), err
 }
 
-// AskLocal is [Query.GetLocal] for actors. It returns at once, and done is called as by
+// AskLocal is [Query.GetLocal] for actors. It returns at once, and done runs like the callback of
 // [Query.Ask].
 func (q *Query[S, A, T]) AskLocal(
 	ctx actor.Context, v Queryable[S], argument A, minIndex uint64,
@@ -86,12 +109,17 @@ func (q *Query[S, A, T]) AskLocal(
 	})
 }
 
-// Watch yields the answer of [Query.Get], and then a new one whenever it differs from the last. A
-// slow loop skips answers, and never gets an older one. A [*CommandError] is an answer, too. Any
+// Watch yields the answer of [Query.Get], and then each answer that differs from the last one. A
+// slow loop skips answers, but never gets an older one. A [*CommandError] counts as an answer. Any
 // other error ends the loop: ctx is done, the value is closed, or the query has failed.
 //
-// A watcher has no copy of the state. If the query reads only keys of [Map] fields, the commands
-// for other keys cost it nothing.
+// A watcher keeps no copy of the state. If the query reads only keys of [Map] fields, it runs again
+// only when a command changes one of those keys. Len counts as reading all keys. A change outside a
+// Map makes all watchers run again together. After each such round, they pause for twenty times as
+// long as the round took.
+//
+// In a client, each watcher keeps one request waiting at a member, and renews it every 1.5 s. A
+// member keeps at most 65,536 of these requests.
 func (q *Query[S, A, T]) Watch(
 	ctx context.Context, v Queryable[S], argument A,
 ) iter.Seq2[T, error] {

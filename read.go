@@ -8,18 +8,26 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// Read calls see with the state, which contains all commands that were acknowledged to any client
-// before (it is linearizable). see must not change the state, or keep a part that apply changes. It
-// holds up further commands on this member, so it must be quick. An error means that see was not
-// called. A value of [Connect] fetches the whole state: use a [Query] for a part of a large one.
+// Read calls see with the state. The read is linearizable: the state contains all commands that
+// were acknowledged to any client before the call. Without a leader, Read waits until ctx is done.
+// If it returns an error, see was not called.
+//
+// see gets the member's live state. It must not change the state, or keep any part that the apply
+// function changes. It must be quick, because the member applies no commands meanwhile.
+//
+// A value of [Connect] fetches the whole state, so use a [Query] to read a part of a large one. If
+// more than four reads of a state up to 64 KiB are in progress, they share a fetch. Each still gets
+// its own copy, and stays linearizable.
 func (v *Value[S, C, R]) Read(ctx context.Context, see func(*S)) error {
 	return v.core.Read(ctx, func(state any) { see(state.(*S)) })
 }
 
-// AskRead is [Value.Read] for actors. It returns at once, and see is called as by [Value.Ask]: with
-// the state, or with nil and an error. The rules of Read apply to see: no command is applied on
-// this member until it returns. A [Value.Subscribe] in see begins with the first command after this
-// state. The callbacks of several calls may run in any order.
+// AskRead is [Value.Read] for actors. It returns at once. see runs like the callback of
+// [Value.Ask], with the state, or with nil and an error. The callbacks of several calls may run in
+// any order.
+//
+// The rules of Read apply to see: the member applies no command until it returns. If see calls
+// [Value.Subscribe], the subscription begins with the first command after this state.
 func (v *Value[S, C, R]) AskRead(ctx actor.Context, see func(*S, error)) {
 	v.core.AskRead(ctx, func(state any, err error) {
 		s, _ := state.(*S) // nil with an error
@@ -27,14 +35,29 @@ func (v *Value[S, C, R]) AskRead(ctx actor.Context, see func(*S, error)) {
 	})
 }
 
-// ReadLocal is [Value.Read] without the leader: it also works without a majority, and the state may
-// be out of date. It waits until the member has applied minIndex, which may be zero, and returns
-// the index of the state that see got. Pass [Value.WriteIndex] to read your own writes, or the
-// index of an earlier read to get no older state, also from another process.
+// ReadLocal is [Value.Read] without the leader. It works without a quorum, but the state may be
+// stale, without any bound. It waits until the member has applied minIndex, which may be zero, and
+// returns the index of the state that see got.
 //
-// A member shows no state while it replays its log after a start, or catches up after joining, nor
-// after its removal. ReadLocal then waits until ctx is done, and its error names the cause. A value
-// of [Connect] fetches the state of any member that can answer.
+// To read your own writes, pass [Value.WriteIndex]. To get no older state than before, pass the
+// index that an earlier read returned, in any process. Until a member restarts, its local reads
+// never go back, even without an index.
+//
+// A value of [Connect] asks the member that gets its other requests, and tries the next member if
+// that one cannot answer. Two reads may therefore come from different members.
+//
+// # After a start
+//
+// ReadLocal waits while the member joins, replays its log or catches up for the first time. It also
+// waits at a member that was removed. If ctx ends first, the error names the cause.
+//
+// A member that restarts without a quorum shows all commands that it knows to be committed. If it
+// knows of none, reads wait, because only a leader can confirm an empty state. After a crash, the
+// member may not know that its last commands were committed. It waits three election timeouts for a
+// leader, and then shows the state before those commands. Pass minIndex to rule that out.
+//
+// A member that has served a local read holds two states in memory while it catches up from a
+// snapshot.
 func (v *Value[S, C, R]) ReadLocal(
 	ctx context.Context, minIndex uint64, see func(*S),
 ) (index uint64, err error) {
@@ -42,8 +65,9 @@ func (v *Value[S, C, R]) ReadLocal(
 	return uint64(at), err
 }
 
-// AskReadLocal is [Value.ReadLocal] for actors. see is called as by [Value.AskRead], with the index
-// of the state.
+// AskReadLocal is [Value.ReadLocal] for actors. see runs like the callback of [Value.AskRead], and
+// also gets the index of the state. The callbacks may run in any order, so an actor that keeps the
+// answers should compare their indices.
 func (v *Value[S, C, R]) AskReadLocal(
 	ctx actor.Context, minIndex uint64, see func(state *S, index uint64, err error),
 ) {
@@ -53,7 +77,7 @@ func (v *Value[S, C, R]) AskReadLocal(
 	})
 }
 
-// WriteIndex returns an index that covers all commands whose results this value has returned, also
-// through a [Proposal] or a [Leadership]. It is zero before the first one. A local read with this
-// index sees these commands, in any process.
+// WriteIndex returns an index that covers all commands whose results this value has returned,
+// including those of a [Proposal] or a [Leadership]. It is zero before the first result. A local
+// read with this index sees these commands, in any process.
 func (v *Value[S, C, R]) WriteIndex() uint64 { return uint64(v.core.WriteIndex()) }

@@ -8,9 +8,11 @@ import (
 	"example.com/raftactor/internal/value/result"
 )
 
-// CommandError is an error that the apply function, or that of a [Query], has returned. It has only
-// the text of the original, and comes with the zero result.
+// CommandError is an error that the apply function or a [Query] has returned. The caller may be in
+// another process, so a CommandError carries the text of the original error, but not its type. It
+// comes with the zero result.
 type CommandError struct {
+	// Reason is the text of the original error.
 	Reason string
 	// detail identifies the errors that the original has wrapped.
 	detail string
@@ -19,9 +21,17 @@ type CommandError struct {
 // Error implements error.
 func (e *CommandError) Error() string { return e.Reason }
 
-// Is matches an error with the text of the original, of one that the original has wrapped, or of a
-// part of the original between colons. It matches no error of package raft, such as
-// [raft.ErrNotApplied], because the command was applied.
+// Is lets errors.Is find your sentinel errors by their text. It compares the text of target with:
+//
+//   - the text of the original error, and each part of it between colons, as after fmt.Errorf("%v:
+//     %s", ErrMissing, name)
+//   - the texts of up to 31 different errors that the original has wrapped with %w
+//
+// Snapshots do not store the wrapped errors. If a member answers a retry from a restored snapshot,
+// only the first rule applies.
+//
+// Is never matches an error of package raft, such as [raft.ErrNotApplied], because the command was
+// applied. It matches the error of a context only if the original has wrapped that error with %w.
 func (e *CommandError) Is(target error) bool {
 	return !isRaftError(target) && result.Matches(e.Reason, e.detail, target)
 }

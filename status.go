@@ -12,7 +12,7 @@ func (h *handle) Status(ctx context.Context) (*raft.Status, error) {
 }
 
 // LeaderStatus returns the group's status as the leader sees it. Only the leader knows which
-// members are reachable, and how far they are.
+// members are reachable, and how far they lag.
 func (h *handle) LeaderStatus(ctx context.Context) (*raft.Status, error) {
 	return h.group.LeaderStatus(ctx)
 }
@@ -23,10 +23,12 @@ func (h *handle) MemberStatus(ctx context.Context, id uint64) (*raft.Status, err
 	return h.group.MemberStatus(ctx, id)
 }
 
-// Health returns nil if the member in this process has no problems, and [raft.Health]'s error
-// otherwise. A liveness probe fails if it matches [raft.ErrNotLive], and a readiness probe if it
-// matches [raft.ErrNotReady]. After [Connect], it is the health of the leader, and without one the
-// error matches [raft.ErrNotReady].
+// Health returns nil if the member in this process has no problems, and otherwise the error of
+// [raft.Health]. Fail a liveness probe if the error matches [raft.ErrNotLive], and a readiness
+// probe if it matches [raft.ErrNotReady].
+//
+// For a value of [Connect], Health reports the health of the leader. Without a leader, the error
+// matches [raft.ErrNotReady].
 func (h *handle) Health(ctx context.Context) error {
 	return h.self.Health(ctx)
 }

@@ -7,15 +7,19 @@ import (
 	"example.com/raftactor/internal/value"
 )
 
-// Submit is [Value.Propose] without the wait for the result, so that one goroutine can have many
-// commands in flight. It waits only at Options.InFlightMax or InFlightBytesMax, or while a client's
-// subscription fixes its start. The caller may change the command as soon as Submit has returned.
+// Submit is like [Value.Propose], but does not wait for the result, so one goroutine can have many
+// commands in flight. It blocks only at the limits Options.InFlightMax and InFlightBytesMax, or
+// while a client's subscription starts. The caller may change the command as soon as Submit
+// returns. For an endless stream, pass the proposals through a channel to a goroutine that reads
+// their results.
 //
-// ctx applies until the command has its outcome, which follows within about 10 ms when ctx is done.
+// ctx applies until the command has its outcome, so do not cancel it when Submit returns. When ctx
+// is done, the outcome follows within about 10 ms. If ctx has a deadline, a command that would miss
+// it is not sent, and fails with [raft.ErrOverloaded]. Options.NoPacing turns this off.
 //
-// The commands of Submit and [Value.Ask] are applied in the order of the calls, also through
-// failovers. A command that fails does not stop the later ones, and is never applied after them.
-// With Options.OrderPerActor, each actor has its own order, and so has Submit.
+// The commands of Submit and [Value.Ask] are applied in the order of the calls, even across a
+// failover. A command that fails does not stop the later ones, and is never applied after them.
+// With Options.OrderPerActor, each actor has its own order, and so does Submit.
 func (v *Value[S, C, R]) Submit(ctx context.Context, command C) *Proposal[R] {
 	p := &Proposal[R]{decode: v.proposer.decode}
 	encoded, err := v.proposer.encode(command)
@@ -24,8 +28,8 @@ func (v *Value[S, C, R]) Submit(ctx context.Context, command C) *Proposal[R] {
 }
 
 // A Proposal is a command of [Value.Submit], with a result of type R. It gets exactly one outcome,
-// at the latest when its context is done or its value is closed. A caller that needs no outcome may
-// drop it. All methods are safe for concurrent use.
+// at the latest when its context is done or its value is closed. A caller that does not need the
+// outcome may drop the Proposal. All methods are safe for concurrent use.
 type Proposal[R any] struct {
 	core   value.Proposal
 	decode func(raft.Result, error) (R, error)

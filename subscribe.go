@@ -7,7 +7,7 @@ import (
 	"example.com/raftactor/internal/value"
 )
 
-// Applied is a message of [Value.Subscribe]: a command that the group has applied.
+// Applied is the message that a subscriber gets for each command. See [Value.Subscribe].
 type Applied[C, R any] struct {
 	// Group is the name of the value.
 	Group string
@@ -16,11 +16,11 @@ type Applied[C, R any] struct {
 	// Command and Result belong to the subscriber.
 	Command C
 	Result  R
-	// Err is a [*CommandError] if the apply function has refused the command.
+	// Err is a [*CommandError] if the apply function has returned an error.
 	Err error
-	// Cursor is the position for [Value.SubscribeFrom]. Unlike Index, it also names the group, so
-	// it stays safe across a restore. It is an opaque text of 33 ASCII characters, which is the
-	// same in all processes. Save it together with the work for this command.
+	// Cursor is the position from which [Value.SubscribeFrom] resumes. Unlike Index, it also
+	// identifies the group, so it stays safe across a restore. It is an opaque string of 33 ASCII
+	// characters, and is valid in all processes. Save it together with the work for this command.
 	Cursor string
 }
 
@@ -29,61 +29,115 @@ type Applied[C, R any] struct {
 type SubscriptionEnded struct {
 	// Group is the name of the value.
 	Group string
-	// Err is the cause. It matches [raft.ErrCompacted] if the next command is not available any
-	// more, or if the cursor is of another group: read the state, and subscribe again. If it also
-	// has a [*raft.CompactedError], that names the oldest available index. It matches
-	// [raft.ErrClosed] if the value has ended.
+	// Err is the cause. It matches [raft.ErrCompacted] if the next command is no longer
+	// available, or if the cursor belongs to a different group. Then read the state, and subscribe
+	// again. If errors.As finds a [*raft.CompactedError], that names the oldest available index.
+	//
+	// Err matches [raft.ErrClosed] if the value has ended, and [ErrDeleted] if the group was
+	// deleted. At a removed member, it is a [*raft.UnhealthyError] with the problem REMOVED.
 	Err error
 }
 
-// Subscribe sends the actor an [*Applied] for each command from now on, in order and without a gap,
-// or a last [*SubscriptionEnded]. That includes all commands that this value proposes after the
-// call. At a member, it includes those of other processes, too. A member that is still catching up
-// may also send commands from shortly before the call. To begin with the state, call Subscribe in
-// the function of [Value.AskRead].
+// Subscribe sends the actor an [*Applied] for each command from now on, in order and without a gap.
+// If the subscription cannot continue, the last message is a [*SubscriptionEnded].
 //
-// The actor gets one message at a time, so a slow one holds up no other. It may fall 64 MiB behind
-// a member in this process, or Options.HistoryBytes if that is more.
+// No message follows after stop, after the actor subscribes to this value again, or after the actor
+// stops or restarts. So subscribe when the actor gets Started, and use [Value.SubscribeFrom] to
+// miss nothing during a restart.
 //
-// A value of [Connect] continues at another member after a failure. Unless the members have
-// Options.HistoryBytes, it keeps a copy of the state for each subscription, as [Value.Watch] does.
-// Outside AskRead, it begins when a leader has answered, and may lack the commands of other
-// processes until then. If the transfer of the state has to begin again after a command of this
-// value, the subscription ends with [raft.ErrCompacted].
+// The actor gets one message at a time, and a slow actor holds up no other. It may fall 64 MiB
+// behind a member in this process, or Options.HistoryBytes if that is more.
 //
-// No message follows after stop, after another subscription of the actor to this value, or after
-// the actor has stopped or restarted. So subscribe when the actor gets Started, and use
-// [Value.SubscribeFrom] to miss nothing in a restart.
+// # Where a subscription begins
+//
+// In the callback of [Value.AskRead], the subscription begins exactly after the state that the
+// callback sees. Elsewhere, it waits for a leader without a timeout. It includes all commands that
+// this value proposes after the call, and at a member also those of other processes.
+//
+// A member that is still catching up decides by the time of each command, and may also deliver
+// commands from shortly before the call. It can miss a command if the group's clocks jump forward
+// before it reaches a leader.
+//
+// # In a client
+//
+// A value of [Connect] continues at another member after a failure. Unless the members set
+// Options.HistoryBytes, each subscription fetches a copy of the state, and applies the commands to
+// it. With HistoryBytes, the members send the results, and the subscription ends with
+// [raft.ErrTooLarge] if a command and its result are too large for the connection.
+//
+// Outside AskRead, the subscription begins when a leader has answered, so it may lack the commands
+// that other processes propose until then. The client's own commands wait meanwhile, but not for
+// the transfer of the state. The subscription ends with [raft.ErrCompacted] if it cannot include
+// one of them. That happens if the transfer has to begin again after the command, or if the
+// command's outcome is unknown.
+//
+// # Mailboxes and supervision
+//
+// The messages do not wait in the actor's mailbox, so they take no space in a bounded one. They
+// restart the receive timeout. They pass through the receiver middleware, unless the actor has a
+// context decorator or is a generated grain. After a panic they wait for the supervisor, like the
+// callbacks of [Value.Ask].
+//
+// A subscription with a backlog lets the mailbox have a turn after 256 messages or a quarter of a
+// millisecond. The actor may therefore get further messages after Proto.Actor's Poison was sent to
+// it.
+//
+// Do not Stash a message if you resume from a cursor. Both replay it after a restart, so the actor
+// would handle the command twice.
 func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
 	return v.core.Subscribe(ctx, v.subscriptionMessages())
 }
 
-// SubscribeFrom is [Value.Subscribe] for the commands after a cursor: that of the last [Applied]
-// that the actor has handled, or one of [Value.Cursor]. With the empty cursor, it begins at the
+// SubscribeFrom is [Value.Subscribe] for the commands after a cursor. Pass the cursor of the last
+// [Applied] that the actor has handled, or the result of [Value.Cursor]. The empty cursor means the
 // group's first command.
 //
-// When a subscription ends, this value keeps the commands that the actor has not handled for a
-// minute, so an actor that restarts needs no option. The ended subscriptions of an actor system
-// share 64 MiB for that. To resume later, further back or in another process, set
-// Options.HistoryBytes on all members. The commands then come from any member that has them.
+// The subscription ends with [raft.ErrCompacted] if the next command is no longer available. It
+// ends the same way if the cursor belongs to a different group, as it does after a restore, a
+// recovery or a deletion. A restored or imported group begins with a state instead of commands, so
+// the empty cursor is a gap there. A string that is not a cursor ends the subscription with a
+// different error.
 //
-// The actor gets a [*SubscriptionEnded] with [raft.ErrCompacted] if a command is not available, or
-// if the cursor is of another group, as it is after a restore, a recovery or a deletion. A text
-// that is no cursor ends the subscription with another error.
+// A new group gets its ID when all founders have elected their leader. Subscriptions and
+// linearizable reads wait until then.
+//
+// # How far back an actor can resume
+//
+// An actor that has handled the group's last command can resume after any time. Elections and
+// snapshots alone cause no gap.
+//
+// When a subscription ends, this value keeps the unhandled commands and 256 KiB of earlier ones for
+// a minute, so an actor that restarts needs no option. To resume later, further back or in another
+// process, set Options.HistoryBytes on all members. The commands then come from any member that has
+// them. Without that option, a subscription also ends with a gap if its member skips commands by
+// installing a snapshot from the leader.
+//
+// The ended subscriptions of an actor system share 64 MiB. In a client, each keeps its copy of the
+// state, which counts as at most 48 MiB, so one copy always fits. At the limit, the value that
+// keeps the most drops its oldest commands or its oldest copy. A new subscription that fetches the
+// state also discards the copy of an ended one. An ended subscription counts only after a second,
+// so an actor that subscribes again in Started loses nothing to the limit.
 func (v *Value[S, C, R]) SubscribeFrom(ctx actor.Context, cursor string) (stop func()) {
 	return v.core.SubscribeFrom(ctx, cursor, v.subscriptionMessages())
 }
 
-// Cursor returns the cursor of the state that the actor is reading, for [Value.SubscribeFrom]. An
-// actor that saves it with its copy of the state can resume before it has got any command. Outside
-// the function of this value's [Value.AskRead] or [Value.AskReadLocal], it returns an error.
+// Cursor returns the cursor of the state that the actor is reading, for [Value.SubscribeFrom]. Save
+// it with your copy of the state, so that the actor can resume before it has received any command.
+// Call it in the callback of this value's [Value.AskRead] or [Value.AskReadLocal]. Elsewhere, it
+// returns an error.
 func (v *Value[S, C, R]) Cursor(ctx actor.Context) (string, error) { return v.core.Cursor(ctx) }
 
 // SubscribeAfter is [Value.SubscribeFrom] for the commands after an index. With 0, it begins at the
-// group's first command. An index that the group has not reached is [raft.ErrCompacted].
+// group's first command. If the group has not reached the index, the subscription ends with
+// [raft.ErrCompacted].
 //
-// After a restore, a recovery or a deletion, an earlier index may mean another command, and
-// SubscribeAfter cannot notice that. So save a cursor instead of an index.
+// Prefer cursors. After a restore, a recovery or a deletion, an old index may mean a different
+// command, and SubscribeAfter cannot notice that. If your program has saved an index, use
+// SubscribeAfter until the first [Applied] arrives, and save cursors from then on.
+//
+// To skip a gap, pass FirstAvailable - 1 from the [*raft.CompactedError]. Without
+// Options.HistoryBytes, call [Value.Subscribe] instead, because no member keeps commands for a
+// client.
 func (v *Value[S, C, R]) SubscribeAfter(ctx actor.Context, index uint64) (stop func()) {
 	return v.core.SubscribeAfter(ctx, raft.Index(index), v.subscriptionMessages())
 }

@@ -6,10 +6,12 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// TimeZones says which zone a time in a command gets if its offset is that of the process. It
-// matters only outside UTC, and only for a group that release 0.2 or 0.3 has begun:
-// those decode such a time differently, and their data looks alike. docs/operating/upgrading.md has
-// the step. docs/reference/encoding.md lists the later groups that look like these.
+// TimeZones chooses the zone of a time in a command, if the time's offset equals that of the
+// process. It matters only outside UTC, and only for two kinds of group:
+//
+//   - A group that release 0.2 or 0.3 has bootstrapped. These releases decode such a time
+//     differently, and their data looks alike. See docs/operating/upgrading.md.
+//   - A later group that cannot be told apart from those. See docs/reference/encoding.md.
 type TimeZones string
 
 const (

@@ -14,4 +14,12 @@
 //
 // Releases 0.3 and 0.4 send pages of 1 MiB, one at a time, but accept any size. So a smaller first
 // page shows a reader that the member knows the other requests.
+//
+// Only the first page waits for the member's apply function. The others come as fast as the
+// connection carries them, and the readers of a connection take turns. A member sends a limited
+// number of large answers at a time (sender.go). A canceled read frees its slot at once.
+//
+// If the connection is lost, a read waits for its member for as long as it has run so far, but at
+// most a minute. The member keeps the answer for only idleMax without a request. The read continues
+// if the connection is back within both limits, and otherwise begins again.
 package paging
