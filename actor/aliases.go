@@ -14,14 +14,19 @@ type (
 	Term = node.Term
 )
 
-// Unlimited switches off a limit of [Config], if its comment says so.
+// Unlimited turns off a limit in [Limits], where the limit's comment allows it.
 const Unlimited = node.Unlimited
 
 // ErrFounding matches a [*FoundingError].
 var ErrFounding = node.ErrFoundersMismatch
 
-// FoundingError reports that [Config].Members differ from the founders in the member's storage.
+// FoundingError reports that [Config].Members differ from the founders in the member's storage. It
+// is an alias of [node.FoundersMismatchError], with these fields:
+//
+//   - ID is the member.
+//   - Bootstrap contains the founders in the Config.
+//   - Stored contains the founders in the storage. It is empty if the member joined its group.
 type FoundingError = node.FoundersMismatchError
 
-// NeverLeads is the [Config].Priority of a voter that passes each leadership on if it can.
+// NeverLeads is the [Config].Priority of a voter that passes on each leadership if it can.
 const NeverLeads = node.NeverLeads

@@ -10,28 +10,36 @@ import (
 // ErrCompacted matches every [*CompactedError].
 var ErrCompacted = raftpb.ErrCompacted
 
-// CompactedError ends a stream of applied commands when no member's log has the next command any
-// more. Query the machine for the state before FirstAvailable, and continue the stream from there.
+// CompactedError ends a stream of applied commands when the next command is no longer in any
+// member's log. Query the state machine for its state, and continue after the index of the answer.
 //
-// [raftpb.CompactedError] has its fields.
+// It is an alias of [raftpb.CompactedError], with these fields:
+//
+//   - Requested is the first index that was not delivered.
+//   - FirstAvailable is the oldest index that is still available.
 type CompactedError = raftpb.CompactedError
 
-// Applied yields the applied commands from an index, in order, each once and without a gap. From
-// index 0 it yields the commands from now on, without those that a member applies again after its
-// start. They come from the first of the client's members. When that stops or is not ready, they
-// come from another one whose log has the next command.
+// Applied yields the applied commands from an index on, in order and without a gap. With index 0,
+// it yields the commands from now on, without those that a member replays after its start.
 //
-// The last element is an error: the context's, wrapped; [ErrClosed] when the client is closed; or a
-// [*CompactedError] when no available member has the next command in its log. Leaving the loop ends
-// the subscription. A slow loop delays no other subscriber: the stream buffers up to 1,024
-// commands, or 4 MiB of them and one more, and the others stay in the log until that is compacted.
-// For members in other processes, it buffers twice as much, and the loops of one client share a
-// subscription while they keep pace with each other.
+// The commands come from the client's first member. If that member stops or is not ready, they come
+// from another member whose log contains the next command.
 //
-// A stream does not continue in a restored or recovered group. Its error matches [ErrCompacted].
+// The last element is an error. It wraps the context's error, or is [ErrClosed] if the client is
+// closed. It is a [*CompactedError] if no available member has the next command. A stream does not
+// continue in a restored or recovered group, and ends with an error that matches [ErrCompacted]. If
+// you save an index, also save Status.GroupId, and discard the index when the ID changes.
 //
-// The data of a command is shared with the log and must not be changed. To keep many commands, copy
-// the parts that you need. Each loop over the sequence is a stream of its own.
+// Each loop over the sequence is a separate stream, and leaving the loop ends it. A slow loop
+// delays no other subscriber. Its stream buffers up to 1,024 commands or about 4 MiB, and further
+// commands stay in the log until it is compacted.
+//
+// For members in other processes, the buffer is twice as large. The loops of one client then share
+// a subscription, so each command crosses the network once. A loop that falls 1,024 commands or 4
+// MiB behind the others gets its own subscription.
+//
+// Do not change the data of a command, because the log shares it. To keep many commands, copy the
+// parts that you need.
 func (c *Client) Applied(ctx context.Context, from Index) iter.Seq2[Command, error] {
 	return c.internal().Applied(ctx, from)
 }

@@ -4,20 +4,23 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// Ask is [Client.Propose] for actors, with a timeout of 5 s. It returns at once. done is called in
-// a later turn of the same actor, with the present message and sender in ctx. If the actor has
-// stopped or restarted by then, done is not called; the command may be applied nevertheless. After
-// a panic, done waits for the supervisor. raftactor.Poison stops an actor after its callbacks.
-// done may be nil, and the caller may reuse command at once. A failure that reaches no callback is
-// logged and counted.
+// Ask is [Client.Propose] for actors, with a timeout of 5 s. It returns at once, and the caller may
+// reuse command. done runs in a later turn of the same actor, where ctx has the message and the
+// sender of the present turn again. done may be nil. A failure that reaches no callback is logged
+// and counted.
 //
-// A burst of commands waits for room, up to [ClientConfig].InFlightBytesMax. Those that
-// cannot finish in time are not sent, and fail with [ErrOverloaded]. A command without a callback
-// is sent if it finds room in time. A command that leaves such a backlog may take half a second
-// longer.
+// The commands share the order of [Client.ProposeAsync], and the callbacks of one actor run in the
+// order of its calls. During an upgrade, a command that waits for a newer version holds up the
+// whole client, so give each actor its own client if that matters.
 //
-// The commands have the order of [Client.ProposeAsync], and the callbacks of one actor run in the
-// order of its calls.
+// If the actor stops or restarts, its pending callbacks are dropped, although their commands may be
+// applied. After a panic, the callbacks wait until the supervisor resumes the actor.
+// raftactor.Poison stops an actor after its callbacks.
+//
+// A burst of commands waits in a queue of up to [ClientConfig].InFlightBytesMax. A command that
+// cannot finish in time is not sent, and fails with [ErrOverloaded]. A command that leaves the
+// queue just before its timeout waits up to half a second more for its result. A command without a
+// callback is sent as soon as the limits allow.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(Result, error)) {
 	c.internal().Ask(ctx, command, done)
 }

@@ -9,32 +9,36 @@ import (
 
 // ClientConfig configures a client. The zero value of a field means its default.
 type ClientConfig struct {
-	// Members are raft actors of the group. One is enough. With more, the client also finds a
-	// leader when the first one has stopped. Required.
+	// Members are raft actors of the group. At least one is required. With more, the client finds a
+	// leader even if the first one has stopped.
 	Members []*actor.PID
-	// NoSession proposes commands without a session: a command of unknown outcome is not sent
-	// again, since it could be applied twice. It may also be applied after later commands.
+	// NoSession proposes commands without a session. The client then does not retry a command whose
+	// outcome is unknown, because it could be applied twice. Such a command may also be applied
+	// after later ones.
 	NoSession bool
-	// Term fences the commands: they are applied before any command of a later leader, or never.
-	// Members is one member in the client's actor system. While that does not lead in this term,
-	// commands fail with [ErrFenced]. No other member gets them, so they have no session, as with
-	// NoSession. Default: no fence.
+	// Term fences the commands: each is applied before any command of a later leader, or never.
+	// Members must then be one member in the client's actor system. While that member does not lead
+	// in this term, commands fail with [ErrFenced]. They go to no other member, so they have no
+	// session, as with NoSession. By default, there is no fence.
 	Term Term
-	// Version is the [Config].Version of this program. Default: that of the member that gets a
-	// command.
+	// Version is the [Config].Version of this program. The default is the version of the member
+	// that receives a command.
 	Version *uint32
-	// InFlightMax limits the proposals in flight, and also the other requests. Further ones wait.
-	// Default 4,096, at most 65,535. If it is set, a further command of [Client.Ask] fails at once
-	// with [ErrOverloaded].
+	// InFlightMax limits the proposals in flight, and separately the other requests. Further ones
+	// wait. The default is 4,096, and the maximum is 65,535. If you set it, a further command of
+	// [Client.Ask] does not wait, but fails at once with [ErrOverloaded].
 	InFlightMax int
-	// InFlightBytesMax limits the bytes of the commands in flight, and also those of other
-	// requests. Further ones wait. A larger one is sent alone. The commands of [Client.Ask] that
-	// wait may take as much memory again. Default 64 MiB.
+	// InFlightBytesMax limits the size of the commands in flight, and separately the size of the
+	// other requests. Further ones wait, and a larger request is sent alone. The queued commands of
+	// [Client.Ask] may take as much memory again. The default is 64 MiB.
 	InFlightBytesMax int
-	// NoPacing sends each command of [Client.Ask] and [Client.ProposeAsync] as soon as there is
-	// room. A burst can then use all of its time, but if that is too short, the commands in flight
-	// fail with [ErrUnknown]. By default, those that may be too late fail with [ErrOverloaded]
-	// instead, if they have a callback.
+	// NoPacing turns off the pacing of [Client.Ask] and [Client.ProposeAsync]. By default, the
+	// client holds back a command with a callback that would miss its deadline. That command fails
+	// with [ErrOverloaded], and has no effect. Commands without a deadline are paced only during a
+	// Shutdown with a deadline, and calls of [Client.Propose] never are.
+	//
+	// Without pacing, a burst can use its whole timeout, but the commands that are in flight at
+	// their deadline fail with [ErrUnknown].
 	NoPacing bool
 	// Logger gets the client's log records. Default: the actor system's logger.
 	Logger hclog.Logger
@@ -42,7 +46,7 @@ type ClientConfig struct {
 	_ struct{} // literals name their fields, so that a release can add one
 }
 
-// Validate reports all errors of the configuration, and changes nothing.
+// Validate returns an error that lists everything that is wrong with the configuration.
 func (c ClientConfig) Validate() error {
 	return c.internal().Validate()
 }

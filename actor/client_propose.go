@@ -8,51 +8,59 @@ import (
 	"example.com/raftactor/actor/machine"
 )
 
-// Result is the result of a command, or the answer to a query.
+// Result is the result of a command, or the answer to a query. It is an alias of [machine.Result],
+// with these fields:
 //
-// [machine.Result] has its fields.
+//   - Data is the state machine's result. It may be shared, so do not change it.
+//   - Index is the command's index in the log. For a query, it is the last index that the state
+//     machine had applied. Pass it to [Client.QueryLocal] as minIndex to read this state or a newer
+//     one.
+//   - Term is the command's term.
+//   - Detail is a further part of the result of a raftactor.Value, and otherwise nil.
 type Result = machine.Result
 
-// Propose has the machines of all members apply a command, and returns the machine's result. The
-// command is copied.
+// Propose replicates a command, and returns the state machine's result. It copies the command, and
+// retries until ctx is done. [Client] describes the errors.
 func (c *Client) Propose(ctx context.Context, command []byte) (Result, error) {
 	return c.internal().Propose(ctx, command)
 }
 
-// ProposeAsync is Propose without waiting for the result: done is called with the results of
-// Propose, exactly once, unless ProposeAsync returns an error. Then nothing was proposed, and done
-// is not called.
+// ProposeAsync is like [Client.Propose], but passes the outcome to done instead of waiting for it.
+// done is called exactly once. If ProposeAsync returns an error, nothing was proposed, and done is
+// not called.
 //
-// ProposeAsync waits while InFlightMax proposals are in flight, which slows a fast producer down.
-// The command is copied.
+// ProposeAsync copies the command. It blocks while InFlightMax proposals are in flight, which slows
+// a fast producer down.
 //
-// The commands are applied in the order of the calls, also if they have to be sent again. A command
-// that fails does not stop the later ones, and is never applied after one of them. A command that
-// needs an upgrade of the group fails after a second if it holds up another one.
+// The commands are applied in the order of the calls, even if they are retried. A command that
+// fails does not stop the later ones, and is never applied after them. A command that needs an
+// upgrade of the group fails after a second if it holds up another command.
 //
-// All calls of done come from one goroutine of the client, one at a time, in the order of the
-// commands. They must not block, because all answers wait for them: in particular they propose with
-// [Client.TryProposeAsync]. A panic in one is logged and otherwise ignored, and runtime.Goexit
-// closes the client. When ctx is done, done is called within some 10 ms, even if an earlier command
-// is still in flight.
+// One goroutine of the client makes all calls of done, in the order of the commands. When ctx is
+// done, done is called within about 10 ms, even if an earlier command is still in flight.
+//
+// done must not block, because all other results wait for it. To propose from done, use
+// [Client.TryProposeAsync]. A panic in done is logged and otherwise ignored, and runtime.Goexit
+// closes the client.
 func (c *Client) ProposeAsync(ctx context.Context, command []byte, done func(Result, error)) error {
 	return c.internal().ProposeAsync(ctx, command, done)
 }
 
-// TryProposeAsync is ProposeAsync for callers that must not wait: if there is no room, it returns
-// an error that matches [ErrOverloaded]. In a callback, the room of its proposal is free again, but
-// a waiting caller may already have it.
+// TryProposeAsync is [Client.ProposeAsync] for callers that must not block. At the limit of
+// commands in flight, it returns an error that matches [ErrOverloaded]. During a callback, its own
+// proposal no longer counts towards the limit, but a waiting caller may already have taken its
+// place.
 func (c *Client) TryProposeAsync(
 	ctx context.Context, command []byte, done func(Result, error),
 ) error {
 	return c.internal().TryProposeAsync(ctx, command, done)
 }
 
-// ProposeFuture is ProposeAsync for actors, which continue with ctx.ReenterAfter. The future has a
-// [Result], or an error if the proposal failed.
+// ProposeFuture is [Client.ProposeAsync] for actors that continue with ctx.ReenterAfter. The future
+// yields a [Result], or an error if the proposal failed.
 //
-// Deprecated: Use [Client.Ask]. Since 2025, actor.Future is an interface, and the result here is a
-// pointer to it.
+// Deprecated: Use [Client.Ask]. In newer versions of protoactor-go, actor.Future is an interface,
+// so this method returns a pointer to an interface.
 func (c *Client) ProposeFuture(ctx context.Context, command []byte) *actor.Future {
 	return c.internal().ProposeFuture(ctx, command)
 }

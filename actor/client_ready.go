@@ -8,17 +8,15 @@ import (
 	"example.com/raftactor/internal/engine/client"
 )
 
-// Ready waits until a member is up to date: it knows a leader, and its machine has applied all
-// commands that were acknowledged to any client before the call. It returns the index up to which
-// the machine had applied then.
+// Ready waits until a member is up to date. The member then knows a leader, and has applied all
+// commands that were acknowledged to any client before the call. Ready returns the member's applied
+// index at that time.
 func (c *Client) Ready(ctx context.Context, member *actor.PID) (Index, error) {
 	return c.internal().Ready(ctx, member)
 }
 
-// Ready waits until a member is up to date, as [Client.Ready] does, and returns the index up to
-// which its machine had applied then. It also waits for an actor that does not exist yet, until ctx
-// is done. So a process that starts again spawns its members, waits for them with a timeout, and
-// then reports that it accepts requests:
+// Ready is like [Client.Ready], but needs no client. It also waits for an actor that does not exist
+// yet, until ctx is done. Call it after a start, before the process accepts requests:
 //
 //	pid, err := raft.Spawn(system.Root, cfg, newMachine)
 //	...

@@ -2,9 +2,9 @@
 //
 //	import raft "example.com/raftactor/actor"
 //
-// Spawn the members of a group in several actor systems, or all in one, each with its own machine.
-// Propose commands to any of them. The machines of all members apply the same commands in the same
-// order. The group continues as long as a majority of its members is running.
+// Spawn the members of a group in one or several actor systems, each with its own state machine,
+// and propose commands to any of them. All state machines apply the same commands in the same
+// order. The group works while a quorum runs, which is more than half of its voters.
 //
 //	pid, err := raft.Spawn(system.Root, raft.Config{
 //		Group:     "counter",
@@ -14,15 +14,14 @@
 //		Transport: transport, // raft.NewMemoryTransport()
 //	}, newMachine)
 //
-// A member is an actor. It receives these requests: [OpenSession], [Propose], [Query],
-// [ChangeMembers], [TransferLeadership], [TakeSnapshot], [ReadSnapshot], [AwaitReady] and
-// [GetStatus]. Each gets exactly one reply: the one in its documentation, or [Rejected]. The reply
-// to [Subscribe] is a stream of [Applied], which ends with [Unsubscribe] or when the member stops.
-// [GrantCredit] requests more of the stream, and has no reply.
+// A member is an actor. It accepts the requests [Propose], [Query], [OpenSession], [ChangeMembers],
+// [TransferLeadership], [TakeSnapshot], [ReadSnapshot], [AwaitReady] and [GetStatus]. Each gets
+// exactly one reply: the message that its comment names, or [Rejected]. [Subscribe] starts a stream
+// of [Applied] messages, [GrantCredit] asks for more of them, and [Unsubscribe] ends the stream.
+// All messages travel as pointers.
 //
-// Goroutines use a [Client]. It proposes in a session, so that a command is applied once even if it
-// is sent several times. [Client.Applied] iterates over the applied commands. For typed
-// commands and a typed state, use package raftactor instead.
+// Goroutines use a [Client], which retries and deduplicates commands. For typed commands and a
+// typed state, use package raftactor instead.
 //
 // # One member
 //
@@ -46,22 +45,22 @@
 //	  | subscriptions | -----> subscribers, as far as their credit goes
 //	  +---------------+
 //
-// The raft actor never waits for the disk, the network or the machine, except for a
-// [CommandChecker]. Heartbeats and elections continue, however long the machine takes.
+// The raft actor never waits for the disk, the network or the state machine, except for a
+// [CommandChecker]. Heartbeats and elections continue, however long the state machine takes.
 //
-// A member is never restarted in place. After a panic in the machine's Apply or Restore, a broken
-// invariant or a failure of the storage, it publishes [Failed] on the actor system's EventStream,
+// A member is never restarted in place. It fails after a panic in Apply or Restore, a broken
+// invariant or a storage error. It then publishes [Failed] on the actor system's EventStream,
 // rejects all requests, and stops. Spawn it again to restart it with its storage.
 //
 // # Monitoring
 //
-// [GetStatus] returns a member's view of the group, and [Health] its problems, for probes. Both
-// need no turn of the member. Metrics use OpenTelemetry and the actor system's meter provider. Logs
-// use hclog (see also [NewSlogHandler]). Neither a logger nor an event handler can block a member.
-// See docs/operating/monitoring.md and docs/reference/metrics.md.
+// [GetStatus] returns a member's view of the group, and [Health] returns its problems, for probes.
+// Both work even while the member's actor hangs. Metrics use OpenTelemetry and the actor system's
+// meter provider. Logs use hclog (see also [NewSlogHandler]). Neither a logger nor an event handler
+// can block a member. See docs/operating/monitoring.md and docs/reference/metrics.md.
 //
 // # Design
 //
-// This package has only the API. The raft actor is in internal/engine/driver, and the client is in
+// This package is only the API. The raft actor is in internal/engine/driver, and the client is in
 // internal/engine/client. The comments of these packages give the reasons for the design.
 package raft

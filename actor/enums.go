@@ -4,7 +4,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// Consistency of a query.
+// Consistency is the consistency of a [Query]:
+//
+//   - LINEARIZABLE sees every command that was acknowledged before the query was sent.
+//   - LOCAL sees the commands that the receiving member has applied, and needs no quorum.
 type Consistency = raftpb.Consistency
 
 // [raftpb.Consistency] describes these values.
@@ -13,7 +16,12 @@ const (
 	Consistency_LOCAL        = raftpb.Consistency_LOCAL
 )
 
-// Code is the reason of a rejection.
+// Code is the reason in a [Rejected]. Each code means the same as the error with its name:
+// OVERLOADED is [ErrOverloaded], for example. OUT_OF_ORDER concerns only requests that set
+// Propose.After.
+//
+// Do not retry a request after INVALID, TOO_LARGE, DENIED or SESSION_EXPIRED. A member that has not
+// started yet replies STOPPED.
 type Code = raftpb.Code
 
 // [raftpb.Code] describes these values.
@@ -40,7 +48,10 @@ const (
 	Code_NO_SPACE            = raftpb.Code_NO_SPACE
 )
 
-// Outcome reports whether a rejected request may have an effect.
+// Outcome reports whether a rejected request may have an effect:
+//
+//   - NOT_APPLIED: it has no effect, now or later. You can safely send it again.
+//   - UNKNOWN: it may have been applied, or may be applied later.
 type Outcome = raftpb.Outcome
 
 // [raftpb.Outcome] describes these values.
@@ -50,7 +61,14 @@ const (
 	Outcome_UNKNOWN             = raftpb.Outcome_UNKNOWN
 )
 
-// SubscriptionEnded_Reason is the reason in a [SubscriptionEnded].
+// SubscriptionEnded_Reason is the reason in a [SubscriptionEnded]:
+//
+//   - UNSUBSCRIBED: the subscriber has sent [Unsubscribe].
+//   - STOPPED: the member has stopped, or is no longer in the group. Subscribe at another member.
+//   - SNAPSHOT: the next command was compacted. Read the state with a [Query], and subscribe again.
+//   - DISCONNECTED: Proto.Actor's remoting has lost the connection, and perhaps commands with it.
+//     Subscribe again after the last command that has arrived.
+//   - TOO_LARGE: a command is too large for the subscriber's remoting. Detail names the remedy.
 type SubscriptionEnded_Reason = raftpb.SubscriptionEnded_Reason
 
 // [raftpb.SubscriptionEnded_Reason] describes these values.
@@ -63,7 +81,12 @@ const (
 	SubscriptionEnded_TOO_LARGE          = raftpb.SubscriptionEnded_TOO_LARGE
 )
 
-// TransferLeadership_Purpose is the purpose in a [TransferLeadership].
+// TransferLeadership_Purpose is the purpose in a [TransferLeadership]:
+//
+//   - PLACE: the target is meant to lead. Neither priorities nor balancing move it during its term.
+//   - YIELD: the leader steps down, and any other voter may lead.
+//   - BALANCE: the target leads fewer groups. The leader rejects the request if it was placed, or
+//     if the target would be a worse leader.
 type TransferLeadership_Purpose = raftpb.TransferLeadership_Purpose
 
 // [raftpb.TransferLeadership_Purpose] describes these values.
@@ -73,7 +96,13 @@ const (
 	TransferLeadership_BALANCE = raftpb.TransferLeadership_BALANCE
 )
 
-// ChangeMembers_Change is the change in a [ChangeMembers].
+// ChangeMembers_Change is the change in a [ChangeMembers]:
+//
+//   - ADD adds a learner, which receives the log, but does not vote.
+//   - PROMOTE makes a learner a voter, if it has caught up.
+//   - DEMOTE makes a voter a learner.
+//   - REMOVE removes a member, which may be the leader.
+//   - REPLACE turns a member that has lost its storage into a learner with the new incarnation.
 type ChangeMembers_Change = raftpb.ChangeMembers_Change
 
 // [raftpb.ChangeMembers_Change] describes these values.
@@ -97,7 +126,8 @@ const (
 	Status_LEADER        = raftpb.Status_LEADER
 )
 
-// Problem_Kind is the kind in a [Problem].
+// Problem_Kind is the code of a [Problem]. docs/operating/troubleshooting.md lists the remedy for
+// each.
 type Problem_Kind = raftpb.Problem_Kind
 
 // [raftpb.Problem_Kind] describes these values.

@@ -9,8 +9,8 @@ import (
 var (
 	// ErrNotApplied: the request has no effect, now or later. It is safe to send it again.
 	ErrNotApplied = raftpb.ErrNotApplied
-	// ErrUnknown: the request may have had its effect, or may still have it. To send it again,
-	// other than in its session, may apply it twice.
+	// ErrUnknown: the request may have had its effect, or may still have it. If you send it again
+	// outside its session, it may be applied twice.
 	ErrUnknown = raftpb.ErrUnknown
 )
 
@@ -41,7 +41,7 @@ var (
 	ErrStopped = raftpb.ErrStopped
 	// ErrInvalid: the request is invalid.
 	ErrInvalid = raftpb.ErrInvalid
-	// ErrQueryFailed: the machine returned an error for the query.
+	// ErrQueryFailed: the state machine returned an error for the query.
 	ErrQueryFailed = raftpb.ErrQueryFailed
 	// ErrSessionExpired: the group has evicted the session. A client returns it only together with
 	// [ErrUnknown]. Otherwise it opens a new session, and proposes the command there.
@@ -50,17 +50,23 @@ var (
 	ErrUnreachable = raftpb.ErrUnreachable
 	// ErrDenied: the client's system may not send this request to the member's system.
 	ErrDenied = raftpb.ErrDenied
-	// ErrSkipped: the operator has had the members skip the command, with Config.Skip.
+	// ErrSkipped: the members have skipped the command, because Config.Skip lists it.
 	ErrSkipped = raftpb.ErrSkipped
 	// ErrFenced: the command belongs to a leadership that has ended.
 	ErrFenced = raftpb.ErrFenced
-	// ErrNoSpace: the store lacks the room for further commands. Reads and deletions go on.
+	// ErrNoSpace: the store lacks the space for further commands. Reads and deletions still work.
 	ErrNoSpace = raftpb.ErrNoSpace
 )
 
 // ErrClosed: the client was closed.
 var ErrClosed = client.ErrClosed
 
-// RejectedError is a [Rejected] as an error. It matches [ErrNotApplied] or [ErrUnknown], and the
-// reason of its code. [raftpb.RejectedError] has its fields.
+// RejectedError is a [Rejected] as an error. It matches [ErrNotApplied] or [ErrUnknown], and also
+// the error for its code, such as [ErrOverloaded]. It is an alias of [raftpb.RejectedError], with
+// these fields:
+//
+//   - Code, Outcome, Detail, Reason and Failure are as in [Rejected].
+//   - Leader is the leader's ID, or zero. LeaderPID is its raft actor, or nil if this system cannot
+//     reach it.
+//   - RetryAfter is the time to wait before the next attempt.
 type RejectedError = raftpb.RejectedError

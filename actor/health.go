@@ -14,17 +14,17 @@ import (
 
 // Errors that an [*UnhealthyError] matches.
 var (
-	// ErrNotLive: the member has stopped, or has had no turn for an election timeout. If a process
-	// has no live member, restart it.
+	// ErrNotLive: the member has stopped, or its actor has not run for an election timeout. If a
+	// process has no live member, restart it.
 	ErrNotLive = errors.New("raft: the member is not live")
 	// ErrNotReady: the member cannot serve requests now, or its state is old. A member that is not
 	// live is not ready either.
 	ErrNotReady = errors.New("raft: the member is not ready")
 )
 
-// UnhealthyError has the problems of a member. It matches [ErrNotLive] and [ErrNotReady] if they
-// keep the member from its work. It matches neither if all are warnings, for example that a voter
-// is silent, or that a queue is nearly full.
+// UnhealthyError lists the problems of a member. It matches [ErrNotLive] or [ErrNotReady] if they
+// keep the member from working. It matches neither if all of them are warnings, such as a silent
+// voter or a queue that is nearly full.
 type UnhealthyError struct {
 	Member *actor.PID
 	// Problems has at least one element. The error's text omits those that are effects of others.
@@ -46,15 +46,16 @@ func (e *UnhealthyError) Is(target error) bool {
 		target == ErrNotReady && !raftstatus.IsReady(s)
 }
 
-// Health returns nil if a member has no problems, and an [*UnhealthyError] with its problems
-// otherwise. It needs no turn of the member, so a member that hangs replies, too. Without a reply
-// before the context is done, the error matches [ErrNotReady] and the context's error.
+// Health returns nil if a member has no problems, and otherwise an [*UnhealthyError] that lists
+// them. Even a member whose actor hangs replies. If no reply arrives before ctx is done, the error
+// matches [ErrNotReady] and the context's error.
 //
-// For a liveness probe, use errors.Is(err, ErrNotLive), and errors.Is(err, ErrNotReady) for a
-// readiness probe. Let both fail several times before they have an effect: a member is not ready
-// during an election, and seems to hang for a moment after its process was suspended. A member in
-// another actor system that cannot be reached is not ready, and the error matches [ErrUnreachable].
-// Whether it is live is unknown then.
+// Use errors.Is(err, ErrNotLive) for a liveness probe, and errors.Is(err, ErrNotReady) for a
+// readiness probe. Let a probe fail several times before it takes effect. A member is not ready
+// during an election, and seems to hang for a moment after its process was suspended.
+//
+// If a member in another actor system cannot be reached, the error matches [ErrNotReady] and
+// [ErrUnreachable]. Whether that member is live is unknown.
 func Health(ctx context.Context, system *actor.ActorSystem, member *actor.PID) error {
 	if member == nil {
 		return stoppedError(nil, "its PID is nil: it was never started")

@@ -5,14 +5,15 @@ import (
 	"example.com/raftactor/node"
 )
 
-// ErrInUse is the error of a store for a member that is open already.
+// ErrInUse is the error that a store returns for a member that is already open.
 var ErrInUse = node.ErrInUse
 
-// A Store has the storages of the members in one actor system. It outlives their actors, and is
-// safe for concurrent use. [MemoryStore] is a store in memory, and package persist has a durable
-// one.
+// A Store holds the storage of each member in one actor system. It outlives their actors, and is
+// safe for concurrent use. [MemoryStore] is a store in memory, and package persist provides a
+// durable one.
 //
-// A wrapper of the library's stores keeps their further abilities with a method Unwrap() Store.
+// If you wrap one of the library's stores, give the wrapper a method Unwrap() Store. The library
+// then still finds the optional features of the wrapped store.
 type Store interface {
 	// Open returns the storage of a member, and creates it at the first call. It returns [ErrInUse]
 	// if the member is open, or if its last writes are not complete. Open may wait for the disk.
@@ -20,7 +21,7 @@ type Store interface {
 }
 
 // MemoryStore is a [Store] in memory. It survives the actors that use it, but not the process. Use
-// it if the loss of all members at once may lose the state.
+// it only if you can afford to lose the state when all members stop at once.
 type MemoryStore = memory.Store
 
 // NewMemoryStore returns an empty store.

@@ -127,7 +127,7 @@ const (
 	Code_SKIPPED Code = 20
 	// The member does not lead in the command's term: see ClientConfig.Term.
 	Code_FENCED Code = 21
-	// The store lacks the room for further commands. Enlarge the volume.
+	// The store lacks the space for further commands. Enlarge the volume.
 	Code_NO_SPACE Code = 22
 	// The leader has not appended the command that Propose.after names. Send both again, in order.
 	Code_OUT_OF_ORDER Code = 23
@@ -396,7 +396,7 @@ const (
 	TransferLeadership_PLACE TransferLeadership_Purpose = 0
 	// The leader gives way, and any other may lead. A fit voter with a higher priority than the
 	// target takes the leadership from it. A distant target is rejected with FAILED_PRECONDITION,
-	// unless the distant voters are a majority.
+	// unless the distant voters are a quorum.
 	TransferLeadership_YIELD TransferLeadership_Purpose = 1
 	// The target leads fewer groups. A leader that was placed rejects it as FAILED_PRECONDITION,
 	// and so does any leader if the target is unfit or distant, has a lower priority, or reaches
@@ -521,7 +521,7 @@ const (
 	Problem_QUEUE_NEARLY_FULL Problem_Kind = 7
 	// The oldest write has taken longer than Config.DiskStallTimeout.
 	Problem_STORAGE_STALLED Problem_Kind = 8
-	// The founding waits for founders that have not started.
+	// The bootstrap waits for founders that have not started.
 	Problem_FOUNDING Problem_Kind = 9
 	// The member's storage is a copy or an old backup, or has lost durable writes. The member does
 	// not count.
@@ -533,12 +533,12 @@ const (
 	// The group has another address for this member.
 	Problem_ADDRESS_CHANGED Problem_Kind = 13
 	// The machine's last snapshot has failed or hangs, so the log keeps growing, or the stored
-	// snapshot is damaged. The member tries again, unless the snapshot hangs.
+	// snapshot is corrupted. The member tries again, unless the snapshot hangs.
 	Problem_SNAPSHOT_FAILED Problem_Kind = 14
 	// The group has removed the member. Stop it, or add it again.
 	Problem_REMOVED Problem_Kind = 15
 	// The group expects another incarnation of this member, because its storage was lost or
-	// replaced. The member does not vote, lead or count towards a majority until the group has
+	// replaced. The member does not vote, lead or count towards a quorum until the group has
 	// removed it and added it again.
 	Problem_INCARNATION_REJECTED Problem_Kind = 16
 	// The transport cannot carry an entry to a member, so this member receives nothing after it.
@@ -548,7 +548,7 @@ const (
 	Problem_OVERLOADED Problem_Kind = 18
 	// The machines of this member and another one have different results or states after the same
 	// commands, or only one of them has skipped a command. If the problem names no other member, a
-	// majority of the voters has another state, and this member is not ready.
+	// quorum has a different state, and this member is not ready.
 	Problem_DIVERGED Problem_Kind = 19
 	// The transport has a problem, for example a certificate that expires soon.
 	Problem_TRANSPORT Problem_Kind = 20
@@ -563,13 +563,13 @@ const (
 	// The group was recovered or restored without this member, which keeps its data and serves no
 	// requests any more.
 	Problem_SUPERSEDED Problem_Kind = 24
-	// This leader's entries reach no majority although its heartbeats do, or it has stepped down
+	// This leader's entries reach no quorum although its heartbeats do, or it has stepped down
 	// for that reason. On a follower: its entries have waited for their commit for eight election
 	// timeouts.
 	Problem_REPLICATION_STALLED Problem_Kind = 25
-	// The store is about to lack room for its log or its snapshots.
+	// The store is about to lack space for its log or its snapshots.
 	Problem_DISK_NEARLY_FULL Problem_Kind = 30
-	// The store has too little room for commands, so the member refuses them with NO_SPACE.
+	// The store has too little space for commands, so the member rejects them with NO_SPACE.
 	Problem_DISK_FULL Problem_Kind = 31
 	// The member's store heals itself, and its directory has the former files of a repair. Or a
 	// repair has emptied groups in the store that the program has not opened again.
@@ -866,7 +866,7 @@ const (
 	Failure_COMMAND Failure_Kind = 1
 	// The machine has failed elsewhere, for example at the restore of a snapshot.
 	Failure_MACHINE Failure_Kind = 2
-	// The machine's results differ from those of a majority.
+	// The machine's results differ from those of a quorum.
 	Failure_DIVERGED Failure_Kind = 3
 )
 
@@ -1992,7 +1992,7 @@ type ChangeMembers struct {
 	// The incarnation of the storage of a member to add or replace, from its Status. 0: the one that
 	// the leader meets first. REMOVE is rejected if the member has another one, unless this is 0.
 	Incarnation uint64 `protobuf:"fixed64,4,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	// Allow DEMOTE and REMOVE although no majority of the voters is running afterwards. The group
+	// Allow DEMOTE and REMOVE although no quorum of the voters is running afterwards. The group
 	// then stops until enough of them have started again.
 	Force bool `protobuf:"varint,5,opt,name=force,proto3" json:"force,omitempty"`
 	// Reject PROMOTE if the group has this many voters. 0: no limit.
@@ -2503,7 +2503,7 @@ func (x *ReadSnapshot) GetAcceptsCompressed() bool {
 }
 
 // SnapshotPart has the data of a snapshot from an offset on. The member keeps the snapshot for a
-// minute after each request, also if there is a newer one.
+// minute after each request, even if there is a newer one.
 type SnapshotPart struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Index              uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`

@@ -16,8 +16,8 @@ type LeaderChanged struct {
 	Term   node.Term
 }
 
-// MembershipChanged is published when a member receives a configuration, and again when it is
-// committed.
+// MembershipChanged is published when a member receives a new membership, and again when that
+// membership is committed.
 type MembershipChanged struct {
 	Group         string
 	Member        node.ID
@@ -34,9 +34,9 @@ type SnapshotSaved struct {
 	Index  node.Index
 }
 
-// SnapshotFailed is published when a machine has not delivered a snapshot: Snapshot returned an
-// error or nil, or a method of the machine or its View panicked, or the store could not write it.
-// The member continues with a longer log, and takes the next snapshot after another
+// SnapshotFailed is published when a member could not take a snapshot. Snapshot may have returned
+// an error or nil, the state machine or its View may have panicked, or the store could not write
+// the data. The member continues with a longer log, and tries again after another
 // Config.SnapshotEntries entries.
 type SnapshotFailed struct {
 	Group  string
@@ -46,8 +46,8 @@ type SnapshotFailed struct {
 	Err   error
 }
 
-// SnapshotRestored is published when a member's machine has restored a snapshot, at its start or
-// from the leader.
+// SnapshotRestored is published when a member's state machine has restored a snapshot, at its start
+// or from the leader.
 type SnapshotRestored struct {
 	Group  string
 	Member node.ID
@@ -55,8 +55,8 @@ type SnapshotRestored struct {
 }
 
 // DiskStalled is published when a member's oldest write has taken longer than
-// raft.Config.DiskStallTimeout. A leader then hands over to a voter whose disk is much faster.
-// [DiskRecovered] follows.
+// Config.DiskStallTimeout. A leader then transfers its leadership to a voter whose disk is much
+// faster. [DiskRecovered] follows.
 type DiskStalled struct {
 	Group  string
 	Member node.ID
@@ -81,39 +81,41 @@ type Failed struct {
 	Err    error
 }
 
-// IncarnationRejected is published when another member expects another incarnation of this member's
-// storage, because the storage was lost or replaced. The member does not count until the leader has
-// removed it and added it again.
+// IncarnationRejected is published when a peer finds that this member's storage was lost or
+// replaced. The member does not count towards a quorum until the leader has removed it and added it
+// again.
 type IncarnationRejected struct {
 	Group      string
 	Member, By node.ID
-	// Address is that of By, if the transport has addresses.
+	// Address is the address of By, if the transport has addresses.
 	Address string
 }
 
-// StorageOutdated is published when the group has newer information about a member than the
-// member's storage: the storage is a copy or an old backup, or has lost durable writes. The member
-// keeps its data, but does not count until the leader has accepted it again. A member of package
-// raftactor asks for that by itself. After raft.Spawn, have the leader remove it and add it again.
+// StorageOutdated is published when a member's storage is older than the group remembers it. The
+// storage is a copy or an old backup, or has lost durable writes. The member keeps its data, but
+// does not count towards a quorum until the leader has accepted it again.
+//
+// A member of package raftactor asks for that by itself. After raft.Spawn, remove the member and
+// add it again.
 type StorageOutdated struct {
 	Group  string
 	Member node.ID
 	Reason string
 }
 
-// GroupConflict is published when a peer belongs to another group of the same name, or contradicts
-// committed entries. The member ignores the peer, and keeps its data. The event is repeated once a
-// minute.
+// GroupConflict is published when a peer belongs to a different group of the same name, or
+// contradicts committed entries. The member ignores the peer, and keeps its data. The event is
+// repeated once a minute.
 type GroupConflict struct {
 	Group        string
 	Member, Peer node.ID
 	Detail       string
 }
 
-// Diverged is published when the machines of two members have returned different results for the
-// same commands. A machine is not deterministic, the members run different versions of it, or
-// memory is damaged. It is also published for different states. A member stops serving if a
-// majority of the voters runs the same program and has another state.
+// Diverged is published when two members have different results or states after the same commands.
+// The state machine is not deterministic, the members run different versions of it, or memory is
+// corrupted. A member stops serving if a quorum runs the same program and agrees on a different
+// state.
 type Diverged struct {
 	Group        string
 	Member, Peer node.ID
@@ -122,16 +124,16 @@ type Diverged struct {
 	First, Last node.Index
 }
 
-// Removed is published when the group has removed a member, and the removal is committed. Stop the
-// member, or add it again. A member that was down receives the event soon after its next start, if
-// it can reach the leader.
+// Removed is published when the group has committed the removal of a member. Stop the member, or
+// add it again. A member that was down publishes the event soon after its next start, if it can
+// reach the leader.
 type Removed struct {
 	Group  string
 	Member node.ID
 }
 
-// EventsDropped is published after a slow event handler has made a member drop events. [Failed] and
-// the last [LeaderChanged] are never dropped.
+// EventsDropped is published after a member has dropped events, which it does once 4,096 are
+// waiting for a slow handler. [Failed] and the last [LeaderChanged] are never dropped.
 type EventsDropped struct {
 	Group  string
 	Member node.ID

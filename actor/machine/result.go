@@ -6,12 +6,12 @@ import (
 
 // Result is the result of a command, or the answer to a query.
 type Result struct {
-	// Index is the command's index in the log. For a query it is the index up to which the machine
-	// had applied: a query of any member with that as its least index sees at least the same.
+	// Index is the command's index in the log. For a query, it is the last index that the state
+	// machine had applied. Pass it to QueryLocal as minIndex to read this state or a newer one.
 	Index node.Index
-	// Term is that of the command.
+	// Term is the command's term.
 	Term node.Term
-	// Data is the machine's result. It may be shared, and must not be changed.
+	// Data is the state machine's result. It may be shared, so do not change it.
 	Data []byte
 	// Detail is a further part of the result of a raftactor.Value, and otherwise nil.
 	Detail []byte
