@@ -25,22 +25,25 @@ const (
 // strict makes it an error if the methods of a type change a value.
 var strict = codec.Settings{IsStrict: true}
 
-// Check applies commands in their order, and returns the first reason why members would lose data
-// or disagree:
+// Check tests an apply function without a group. It applies the commands in order to several copies
+// of the state, with and without snapshots in between. It returns the first reason why members
+// would lose data or disagree:
 //
 //   - The default encoding does not restore a type, or a command cannot be encoded.
 //   - apply panics, or is not deterministic.
-//   - A snapshot fails, or a member that has restored it has another state or other results.
-//   - A command that is applied while a snapshot is being written changes that snapshot, or has
-//     another effect than at other times.
-//   - A result has a nil protobuf message that its caller would get as an empty one. With Strict,
-//     that includes a result that is nil as a whole, which releases up to 0.4 get wrong.
+//   - A snapshot fails, or a member that has restored it gets a different state or different
+//     results.
+//   - A command changes a snapshot that is being written, or has a different effect during that
+//     time.
+//   - A result contains a nil protobuf message that its caller would receive as an empty one. With
+//     Strict, this includes a result that is nil as a whole, which releases up to 0.4 get wrong.
 //   - The command of a [raftactor.Alarmer] does not end its alarm.
 //
-// An error of apply is a result like any other. The commands are one second apart in
-// [raftactor.Meta].Time. Alarms are applied when they are due, also after the last command. Of the
-// options, only Codec, Version and Strict apply. Snapshots are always strict. The time for each
-// command grows with the state.
+// An error from apply is a result like any other. The commands are one second apart in
+// [raftactor.Meta].Time. Alarms are applied when they are due, also after the last command.
+//
+// Of the options, only Codec, Version and Strict apply. Snapshots are always checked strictly. The
+// time for each command grows with the size of the state.
 func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), commands ...C) error {
 	if o.Codec == nil {
 		err := errors.Join(

@@ -21,10 +21,24 @@
 //
 // # Fake time
 //
-// The test and its processes run in a bubble of testing/synctest, whose clock advances when all
-// its goroutines wait. So timeouts are exact, and a busy machine changes none. A goroutine that
-// waits for a real socket or for a sync.Mutex stops that clock. Replace other services by fakes in
-// memory, and hold no sync.Mutex during a call that takes time.
+// The test and its processes run in a bubble of testing/synctest. Its clock begins in the year
+// 2000, and jumps to the next timer whenever all goroutines wait. Timeouts are therefore exact,
+// even on a busy host. Use time.Sleep for up to three hours in a test, and [Fleet.Advance] for
+// longer times.
+//
+// A goroutine that waits for a real socket or for a sync.Mutex stops the clock, which the kit
+// reports after 30 s of real time. Replace other services with fakes in memory, and hold no
+// sync.Mutex during a call that takes time. Make channels within the test's function, and use the t
+// that this function gets. Parallel tests have separate clocks.
+//
+// # Limits of the simulation
+//
+//   - There are no power failures, no clock skew and no memory limit.
+//   - The processes have no TLS, and cannot share a port with remoting through Options.Remote.
+//   - Grains use a simulated remoting, without the frame limit of 4 MiB. Gossip stays within each
+//     process.
+//   - With -race, the test binary uses one processor while a fleet runs. That avoids a crash of the
+//     race detector in Go 1.26.
 //
 // # Design
 //

@@ -22,42 +22,92 @@ const seedsVariable = "RAFTACTORTEST_SEEDS"
 
 // A Scenario is a program with its workload and its check, for [Explore].
 type Scenario[A any] struct {
-	// Processes is their number. Default 3.
+	// Processes is the number of processes. Default 3.
 	Processes int
-	Program   Program[A]
-	// Upgrade, unless it is nil, replaces the program in one process after the other, between the
+	// Program starts each process.
+	Program Program[A]
+	// Upgrade, if it is set, replaces the program in one process after the other, between the
 	// faults.
 	Upgrade Program[A]
 	// Canary has one process try Upgrade before the upgrade begins. That process takes the
-	// leadership, serves for a while, saves snapshots, and is rolled back to Program. It needs at
+	// leadership, serves for 4 s, compacts its logs, and is rolled back to Program. Canary needs at
 	// least two processes.
 	Canary bool
-	// Work makes one request, or a few. Each process that runs has a goroutine that calls it again
-	// and again, so it must be safe for concurrent use. ctx ends after 10 s, or with the process.
-	// The seed determines the random numbers.
+	// Work makes one request, or a few. Each running process calls it in a loop on a goroutine of
+	// its own, so it must be safe for concurrent use. Pass ctx on to the requests. It ends after 10
+	// s, or with the process. The seed determines the random numbers.
 	//
-	// Requests fail under faults, so an error fails the test only if no call at all has succeeded.
-	// For a wrong answer, Work calls t.Error.
+	// Requests fail under faults, so a returned error fails the test only if no call at all has
+	// succeeded. For a wrong answer, call t.Error.
 	Work func(ctx context.Context, app A, random *rand.Rand) error
-	// Check, unless it is nil, runs when the faults and the work have ended, and all processes have
-	// been ready for 20 s.
+	// Check, if it is set, runs after the faults and the work, when all processes have been ready
+	// for 20 s.
 	Check func(f *Fleet[A])
 }
 
-// Explore runs a scenario under random faults, in a subtest for each seed from 1 to seeds, until
-// one fails. At the first start, one founder's network or disk is slow. Then processes are killed,
-// stopped, cut off and wiped, their disks and links become slow, and they fall so far behind that
-// they get snapshots. Requests with a timeout of up to a minute fail with each outcome that the API
-// allows, and turns of durable grains are discarded and repeated. Try at least three seeds, because
-// each of three in a row has another emphasis.
+// Explore runs a scenario under random faults. It runs one subtest for each seed from 1 to seeds,
+// and stops at the first that fails. It calls scenario for each seed, in fake time, so each run has
+// its own variables and fakes.
 //
-// Explore calls scenario for each seed, in fake time, so that each run has its own variables and
-// fakes. A run logs what the program has met. It fails as one of [Run] does, and then prints its
-// schedule, the fault and the requests before the failure, and the command that repeats its seed.
+// Use at least three seeds. A check that allows for unknown outcomes could miss a doubled or a lost
+// command, so Explore tries both extremes. Nearly all requests that fail with ErrUnknown take
+// effect in seed 1, nearly none in seed 2, and some in seed 3.
 //
-// The environment variable RAFTACTORTEST_SEEDS replaces the seeds by one, as in "7", or by a range,
-// as in "1-1000". A seed repeats the faults and the random numbers of the work. It repeats neither
-// the order of goroutines nor the timeouts of elections, so a failure may need several attempts.
+// A run fails for the same reasons as a test of [Run], and also if no call of Work succeeds. It
+// then prints its schedule, the last fault, the last failed requests, and the command that repeats
+// its seed.
+//
+// The environment variable RAFTACTORTEST_SEEDS selects one seed, as in "7", or a range, as in
+// "1-1000". A seed repeats the faults and the random numbers of Work. It does not repeat the order
+// of goroutines or the election timeouts, so a failure may need several attempts. The command
+// raftreplay repeats a run exactly.
+//
+// # Faults
+//
+// Each run has ten faults, one at a time and in a random order. They last for up to 6 s, and hit a
+// leader at least half of the time. A run includes every fault for which it has enough processes:
+//
+//   - With one process: it is stopped, or killed while its disk is slow. A leader is killed just
+//     before a command. A process takes a snapshot while commands go on, and is killed just after a
+//     command.
+//   - With two: all processes are killed. A process is partitioned, or killed while its network is
+//     slow. A leader is partitioned until it is replaced.
+//   - With three: one link is cut. A process loses its disk, unless its program calls raft.Spawn,
+//     whose members would not rejoin by themselves.
+//
+// A run also provokes four things that these faults would rarely cause:
+//
+//   - An uneven first start. One founder has a slow network or disk until all processes are ready.
+//   - Snapshots in running members. Each process is partitioned until the others have compacted
+//     their logs. For the first process, this takes longer than the deadline of Work.
+//   - Late results. For 6 s before the ten faults, commands with the context of Work get their
+//     results up to 2 s late.
+//   - Failed requests. During the ten faults, the kit causes each outcome that the API allows, and
+//     then fails about one request in six. The error comes at once, and looks like a timeout. The
+//     kit fails only requests with a timeout of at most a minute, and none while the program
+//     starts. It neither fails nor counts plain messages such as raft.Propose.
+//
+// # Counters
+//
+// With "go test -v", each run logs how often the program has met these events:
+//
+//   - not-applied: a command or a read fails with ErrNotApplied, or a call of a grain with
+//     ErrNotDelivered or ErrDiscarded.
+//   - unknown-applied: a request fails with ErrUnknown, and takes effect. Some take effect only
+//     after the error, so that a read misses them.
+//   - unknown-not-applied: a request fails with ErrUnknown, and has no effect.
+//   - unknown-other: a request fails with ErrUnknown during a fault, with or without an effect.
+//   - restored-snapshots: a snapshot replaces the state of a running member.
+//   - compacted-streams: a subscription or a stream of commands ends with ErrCompacted.
+//   - lost-leaderships: a leader steps down.
+//   - repeated-alarms: the command of an alarm is proposed twice.
+//   - discarded-turns: the code of a durable grain has run, and its turn fails.
+//   - repeated-messages: a turn loses its effects, as in a crash. The grain starts again, and gets
+//     the same call, message or reminder.
+//   - moved-grains: a grain starts in a different process than before.
+//
+// A zero means that the test proves nothing about that event. None of these events loses an
+// acknowledged command, so a correct program passes with every seed.
 func Explore[A any](t *testing.T, seeds int, scenario func(t *testing.T) Scenario[A]) {
 	t.Helper()
 	first, last, err := chooseSeeds(seeds, os.Getenv(seedsVariable))

@@ -29,20 +29,24 @@ const (
 	disconnectTime = 2 * time.Second
 )
 
-// A Program starts one process of an application, and returns what a test needs to use it: often
-// just the [raftactor.Value]. It opens its groups in the given actor system. The options have ID,
-// Founders or Join, Address, Dir and Insecure, and the program adds its own, such as Version.
+// A Program starts one process of an application, and returns what a test needs to use it, often
+// just the [raftactor.Value]. It opens its groups in the given actor system. The options contain
+// ID, Founders or Join, Address, Dir and Insecure. The program adds its own, such as Version.
+//
+// The disk of the process is the parent directory of Options.Dir. Keep the files of a durable state
+// machine there, for example in o.Dir + ".db", so that [Process.Wipe] removes them with the log.
+// All processes share the test's global variables, so keep the state of a process in A.
 //
 // ctx ends when the process is stopped or killed. The goroutines of the process must end then, or
-// in the method Close of A, which may take a context, and may return an error. The fleet closes the
-// remaining members, and stops the remaining actors. A program that calls raft.Spawn stops its
-// members, and closes their store and their connections, in Close.
+// in a method Close of A, which may take a context and may return an error. The fleet closes the
+// remaining members, and stops the remaining actors. A program that calls raft.Spawn must stop its
+// members in Close, and close their store and their connections.
 type Program[A any] func(
 	ctx context.Context, system *actor.ActorSystem, o raftactor.Options,
 ) (A, error)
 
-// A Fleet has the processes of a test. Its methods and those of its processes fail the test after
-// an error, so they belong to the test's goroutine.
+// A Fleet holds the processes of a test. Its methods, and the methods of its processes, fail the
+// test after an error. Call them only on the test's goroutine.
 type Fleet[A any] struct {
 	// t is a placedT, except while a function of the user's test runs.
 	t         testing.TB
@@ -54,14 +58,25 @@ type Fleet[A any] struct {
 	tally     tally
 }
 
-// Run starts so many processes of a program, which found their groups together. When they are
-// ready, it calls test in fake time. test must use the t that it gets, and cannot call t.Run or
-// t.Parallel: call those before Run.
+// Run starts the given number of processes of a program, which bootstrap their groups together.
+// When they are ready, it calls test in fake time. test must use the t that it gets. It cannot call
+// t.Run or t.Parallel, so call those before Run.
 //
-// The test also fails if members have diverged, if it waits for 15 minutes in which nothing
-// happens, or if it ends while a process runs with a member that has failed. After a failure, Run
-// prints what has happened to the processes, and their last warnings. With -v, it prints more of
-// their logs.
+// Run also fails the test in these cases:
+//
+//   - Two members with the same Options.Version have different results or states, or one member has
+//     a different result after a restart. To compare the states, Run heals all network partitions
+//     at the end. Without DeterministicCodec for a custom Codec, or without HashState for a custom
+//     state machine, it compares only the results.
+//   - A program returns an error, or the test ends while a process runs with a failed member. A
+//     test that expects a member to fail must stop its process afterwards.
+//   - The test is blocked for 15 minutes of fake time, outside time.Sleep and Advance, and no
+//     member applies a command. The usual cause is a request without a deadline while there is no
+//     quorum.
+//   - A goroutine of a process has not ended.
+//
+// After a failure, Run prints what has happened to the processes, and their last warnings. With -v,
+// it prints more of their logs.
 func Run[A any](
 	t *testing.T, processes int, program Program[A], test func(t *testing.T, f *Fleet[A]),
 ) {
@@ -121,7 +136,7 @@ func (f *Fleet[A]) checkFounding() {
 	}
 }
 
-// Process returns the process with a number, from 1 on. That of a founder is also its Options.ID.
+// Process returns the process with a number, from 1 up. A founder's number is also its Options.ID.
 func (f *Fleet[A]) Process(number int) *Process[A] {
 	f.t.Helper()
 	if count := len(f.processes); number < 1 || number > count {
@@ -130,15 +145,21 @@ func (f *Fleet[A]) Process(number int) *Process[A] {
 	return f.processes[number-1]
 }
 
-// Processes returns all processes in the order of their numbers, also those that are down.
+// Processes returns all processes in the order of their numbers, including those that are down.
 func (f *Fleet[A]) Processes() []*Process[A] { return slices.Clone(f.processes) }
 
 func (f *Fleet[A]) running() []*Process[A] {
 	return slices.DeleteFunc(f.Processes(), func(p *Process[A]) bool { return p.current() == nil })
 }
 
-// Add starts a new process. Its options have the addresses of the others in Join. A client passes
-// those to [raftactor.Connect], with options of its own that have Insecure.
+// Add starts a new process. Its Options.Join lists the addresses of the others.
+//
+// To add a client, let the program pass only these addresses to [raftactor.Connect], which rejects
+// the other options of a member:
+//
+//	return raftactor.Connect(system, "bank", o.Join, raftactor.Options{Insecure: true}, apply)
+//
+// To upgrade a client, call Stop, Install and Start on its [Process].
 func (f *Fleet[A]) Add(program Program[A]) *Process[A] {
 	f.t.Helper()
 	var addresses []string
@@ -152,7 +173,7 @@ func (f *Fleet[A]) Add(program Program[A]) *Process[A] {
 	return p
 }
 
-// Leader waits until a group has a leader that reaches a majority, and returns its process.
+// Leader waits until a group has a leader that reaches a quorum, and returns the leader's process.
 func (f *Fleet[A]) Leader(group string) (leader *Process[A]) {
 	f.t.Helper()
 	f.await(fmt.Sprintf("a leader of the group %q", group), func() (err error) {
@@ -184,7 +205,7 @@ func (f *Fleet[A]) findLeader(group string) (*Process[A], error) {
 			return p, nil
 		}
 	}
-	return nil, errors.New("a majority of its voters must run, and reach each other")
+	return nil, errors.New("a quorum of its voters must run, and reach each other")
 }
 
 // groups returns the names of the groups with a member in a process that runs, in order.
@@ -196,8 +217,8 @@ func (f *Fleet[A]) groups() (names []string) {
 	return slices.Compact(names)
 }
 
-// AwaitReady waits until all processes that run are ready, as a deployment does before it stops the
-// next one: each member has a leader, has caught up, and votes if it is meant to.
+// AwaitReady waits until all running processes are ready, as a deployment does before it stops the
+// next one. Each member then has a leader, has caught up, and votes if it is meant to.
 func (f *Fleet[A]) AwaitReady() {
 	f.t.Helper()
 	f.await("the processes to be ready", func() error {
@@ -219,10 +240,11 @@ func (f *Fleet[A]) AwaitReady() {
 	})
 }
 
-// Upgrade gives all processes another program, in a rolling upgrade. It stops and starts one at a
-// time, and waits until all are ready. The last process first saves a snapshot, so that the members
-// diverge if the new program changes the effect of old commands. A client, which is an added
-// process without a member, keeps its program: see [Process.Install].
+// Upgrade installs a new program in a rolling upgrade. It restarts one process at a time, and waits
+// until all are ready. The last process takes a snapshot first, so the members diverge if the new
+// program changes the effect of old commands.
+//
+// A client, which is an added process without a member, keeps its program. See [Process.Install].
 func (f *Fleet[A]) Upgrade(program Program[A]) {
 	f.t.Helper()
 	for _, p := range f.processes {
@@ -255,12 +277,12 @@ func (f *Fleet[A]) deploy(p *Process[A], program Program[A]) {
 	f.AwaitReady()
 }
 
-// Compact has the members in all processes that run save snapshots, and drop their logs, as they do
-// after many commands. A member that has missed commands, behind a cut or while it was down, then
-// gets a snapshot, and a stream that needs those commands ends with raft.ErrCompacted.
+// Compact makes the members in all running processes take snapshots and compact their logs, as they
+// do after many commands. A member that has missed commands then receives a snapshot, and a stream
+// that needs those commands ends with [raft.ErrCompacted].
 //
-// Compact first lets 2 s pass. The connections across a cut end in that time, and would otherwise
-// still deliver the commands that they hold.
+// Compact first lets 2 s pass, so that the connections across a network partition end. Otherwise
+// they would still deliver the commands that they hold.
 func (f *Fleet[A]) Compact() {
 	f.t.Helper()
 	time.Sleep(disconnectTime)
@@ -269,9 +291,13 @@ func (f *Fleet[A]) Compact() {
 	}
 }
 
-// Advance lets time pass, as time.Sleep does, but a month takes about as little real time as a
-// minute. Alarms, reminders and the program's own timers come at their times, and time.Now moves
-// on. While no process sends or writes anything, they all skip their heartbeats and renewals.
+// Advance lets time pass, like time.Sleep, but a month takes about as little real time as a minute.
+// It skips the heartbeats and lease renewals while no process sends or writes anything, and no
+// leader or lease changes because of that.
+//
+// Alarms, reminders and the program's own timers fire at their times, and the real time grows with
+// their number. During skipped time, the timeouts of raftactor's own requests stand still, but the
+// deadlines of contexts do not.
 func (f *Fleet[A]) Advance(d time.Duration) {
 	f.t.Helper()
 	if d < 0 {

@@ -19,8 +19,8 @@ import (
 // only when the test has started further processes.
 const startWait = 5 * time.Second
 
-// A Process is one process of a [Fleet], on a machine of its own. It keeps its address and its disk
-// when it starts again.
+// A Process is one process of a [Fleet], on a simulated host of its own. It keeps its address and
+// its disk when it restarts.
 type Process[A any] struct {
 	fleet   *Fleet[A]
 	number  int
@@ -43,7 +43,8 @@ func (p *Process[A]) isClient() bool {
 	return p.machine.Options.Join != "" && len(raftactor.Groups(p.current().system)) == 0
 }
 
-// App returns the result of the program, and waits for it if necessary. Each start has a new one.
+// App returns the result of the program, and waits for it if necessary. Each start returns a new
+// result.
 func (p *Process[A]) App() A {
 	t := p.fleet.t
 	t.Helper()
@@ -58,8 +59,11 @@ func (p *Process[A]) App() A {
 	return in.app
 }
 
-// Kill ends the process as kill -9 does: from this instant, its members can neither send nor write.
-// Go cannot kill goroutines, so its context still ends, and Close is still called.
+// Kill ends the process like kill -9. From this instant, its members can neither send nor write,
+// and everything that they have written stays on the disk.
+//
+// Go cannot kill goroutines, so the program's context still ends, and its Close is still called.
+// Until then, your own code can still reach its files and your fakes.
 func (p *Process[A]) Kill() {
 	p.fleet.t.Helper()
 	p.mustRun("killing")
@@ -67,8 +71,8 @@ func (p *Process[A]) Kill() {
 	p.end(true)
 }
 
-// Stop ends the process in order, as after SIGTERM, and waits for that. An error of Close fails the
-// test.
+// Stop ends the process gracefully, as after SIGTERM, and waits until it has ended. An error from
+// Close fails the test.
 func (p *Process[A]) Stop() {
 	t := p.fleet.t
 	t.Helper()
@@ -117,8 +121,9 @@ func (p *Process[A]) Wipe() {
 	}
 }
 
-// Cut holds all traffic between the process and the others, or all processes if none is named. As
-// after the failure of a switch, no connection is refused. A cut outlasts restarts, until Heal.
+// Cut partitions the process from the others, or from all processes if you name none. The traffic
+// is held and no connection is refused, as after the failure of a switch. A cut outlasts restarts,
+// and ends with [Process.Heal].
 func (p *Process[A]) Cut(others ...*Process[A]) {
 	if len(others) == 0 {
 		p.fleet.journal.addFault("cut %v off", p)
@@ -133,14 +138,16 @@ func (p *Process[A]) Cut(others ...*Process[A]) {
 	p.fleet.journal.addFault("cut %v from %s", p, strings.Join(names, " and "))
 }
 
-// Heal ends the cuts that this process has called for or is named in. The held traffic arrives.
+// Heal ends the cuts that involve this process, as the receiver of Cut or as an argument. The held
+// traffic then arrives.
 func (p *Process[A]) Heal() {
 	p.fleet.journal.add("heal %v", p)
 	p.machine.Heal()
 }
 
 // LoseReply loses the reply to the next command of the process, or to its next call of a grain. The
-// request has its effect, and then fails with ErrUnknown, without waiting for its timeout.
+// request takes effect, and then fails with ErrUnknown without waiting for its timeout. LoseReply
+// does not apply to plain messages such as raft.Propose.
 func (p *Process[A]) LoseReply() {
 	p.fleet.t.Helper()
 	in := p.mustRun("losing a reply in")
