@@ -3,6 +3,7 @@ package raftactor_test
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -27,6 +28,46 @@ func ExampleValue_Ask() {
 	}))
 	<-done
 	// Output: 70 <nil>
+}
+
+// Poison waits for the callback, which Proto.Actor's own Poison would drop.
+func ExamplePoison() {
+	system := newSystem()
+	v, err := raftactor.Open(system, "bank", raftactor.Options{}, apply)
+	check(err)
+	defer v.Close(context.Background())
+	teller := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		if t, ok := ctx.Message().(transfer); ok {
+			v.Ask(ctx, t, func(balance int, err error) { fmt.Println(balance, err) })
+		}
+	}))
+	system.Root.Send(teller, transfer{"ann", "bob", 30})
+	fmt.Println("stopped:", raftactor.Poison(context.Background(), system, teller))
+	// Output:
+	// 70 <nil>
+	// stopped: <nil>
+}
+
+type receipt struct {
+	Balance int
+	Err     error
+}
+
+// The callback can respond to the sender of the message that has caused the command.
+func ExampleValue_Ask_respond() {
+	system := newSystem()
+	v, err := raftactor.Open(system, "bank", raftactor.Options{}, apply)
+	check(err)
+	defer v.Close(context.Background())
+	teller := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		if t, ok := ctx.Message().(transfer); ok {
+			v.Ask(ctx, t, func(balance int, err error) {
+				ctx.Respond(&receipt{Balance: balance, Err: err})
+			})
+		}
+	}))
+	fmt.Println(system.Root.RequestFuture(teller, transfer{"ann", "bob", 30}, time.Minute).Result())
+	// Output: &{70 <nil>} <nil>
 }
 
 // An actor reads the state, and then gets each later command with its result.

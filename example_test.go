@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 )
 
 type bank struct{ Accounts map[string]int }
@@ -22,7 +25,7 @@ type transfer struct {
 var errFunds = errors.New("insufficient funds")
 
 func apply(b *bank, t transfer) (balance int, err error) {
-	if b.Accounts == nil {
+	if b.Accounts == nil { // the state begins as the zero value
 		b.Accounts = map[string]int{"ann": 100}
 	}
 	if b.Accounts[t.From] < t.Amount {
@@ -31,6 +34,17 @@ func apply(b *bank, t transfer) (balance int, err error) {
 	b.Accounts[t.From] -= t.Amount
 	b.Accounts[t.To] += t.Amount
 	return b.Accounts[t.From], nil
+}
+
+func add(total *int, n int) (int, error) {
+	*total += n
+	return *total, nil
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
 }
 
 func newSystem() *actor.ActorSystem {
@@ -56,6 +70,46 @@ func Example() {
 	// <nil>
 }
 
+// A call has one of four outcomes.
+func ExampleValue_Propose() {
+	v, err := raftactor.Open(newSystem(), "bank", raftactor.Options{}, apply)
+	check(err)
+	defer v.Close(context.Background())
+	tooLarge := transfer{From: strings.Repeat("long", 1<<20)}
+	for _, t := range []transfer{{"ann", "bob", 30}, {"bob", "eve", 1000}, tooLarge} {
+		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		defer cancel()
+		balance, err := v.Propose(ctx, t)
+		switch commandErr := new(raftactor.CommandError); {
+		case err == nil:
+			fmt.Println("applied:", balance)
+		case errors.As(err, &commandErr):
+			fmt.Println("applied, with the error:", commandErr)
+		case errors.Is(err, raft.ErrNotApplied):
+			fmt.Println("not applied, now or later")
+		default: // raft.ErrUnknown
+			fmt.Println("may have been applied, or may still be")
+		}
+	}
+	// Output:
+	// applied: 70
+	// applied, with the error: insufficient funds
+	// not applied, now or later
+}
+
+func ExampleValue_Read() {
+	v, err := raftactor.Open(newSystem(), "bank", raftactor.Options{}, apply)
+	check(err)
+	ctx := context.Background()
+	defer v.Close(ctx)
+	_, err = v.Propose(ctx, transfer{"ann", "bob", 30})
+	check(err)
+	var balance int
+	err = v.Read(ctx, func(b *bank) { balance = b.Accounts["bob"] })
+	fmt.Println(balance, err)
+	// Output: 30 <nil>
+}
+
 func ExampleValue_ReadLocal() {
 	members, err := raftactor.OpenLocal(newSystem(), "bank", 2, raftactor.Options{}, apply)
 	if err != nil {
@@ -71,7 +125,7 @@ func ExampleValue_ReadLocal() {
 	if err != nil {
 		panic(err)
 	}
-	writer.Close(ctx) // the group loses its majority
+	writer.Close(ctx) // the group loses its quorum
 	_, err = reader.ReadLocal(ctx, index, show)
 	fmt.Println(err)
 	// Output:

@@ -1,0 +1,99 @@
+package raftactor_test
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/remote"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	raftremote "example.com/raftactor/remote"
+)
+
+// The PID of a value is a raft actor, which takes commands and returns results as bytes.
+func ExampleMessages() {
+	system := newSystem()
+	sum, err := raftactor.Open(system, "sum", raftactor.Options{}, add)
+	check(err)
+	defer sum.Close(context.Background())
+
+	var messages raftactor.Messages[int, int] // the types of commands and results
+	request, err := messages.Propose(5)
+	check(err)
+	reply, err := system.Root.RequestFuture(sum.PID(), request, 10*time.Second).Result()
+	check(err)
+	switch m := reply.(type) {
+	case *raft.Proposed:
+		fmt.Println(messages.Result(m))
+	case *raft.Rejected:
+		fmt.Println(m.Code, m.Outcome, m.Detail)
+	}
+	// Output: 5 <nil>
+}
+
+// A subscriber with plain messages grants more credit when it has used half of it.
+func ExampleMessages_Command() {
+	system, done := newSystem(), make(chan struct{})
+	sum, err := raftactor.Open(system, "sum", raftactor.Options{}, add)
+	check(err)
+	defer sum.Close(context.Background())
+	for n := range 1100 {
+		sum.Submit(context.Background(), n)
+	}
+	member := sum.PID()
+	handle := func(m *raft.Applied) {
+		if m.Number == 1100 {
+			fmt.Println(raftactor.Messages[int, int]{}.Command(m))
+			close(done)
+		}
+	}
+	system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			ctx.Request(member, &raft.Subscribe{FromIndex: 1})
+		case *raft.Applied:
+			handle(m)
+			if m.Number%512 == 0 {
+				ctx.Request(member, &raft.GrantCredit{UpTo: m.Number + 1024})
+			}
+		}
+	}))
+	<-done
+	// Output: 1099 <nil>
+}
+
+// A member shares the port of Proto.Actor's remoting. A system with nothing but remoting then
+// sends it a command.
+func Example_remoting() {
+	system, address := newSystem(), freeAddress()
+	host, port := "127.0.0.1", int(netip.MustParseAddrPort(address).Port())
+
+	conns, err := raftremote.New(raftremote.Config{Listen: address, Insecure: true}) // or TLS
+	check(err)
+	remoting := remote.NewRemote(system, remote.Configure(host, port, conns.Options()...))
+	check(conns.Attach(system)) // before remoting starts
+	remoting.Start()
+	sum, err := raftactor.Open(system, "sum", raftactor.Options{Remote: conns}, add)
+	check(err)
+
+	sender := newSystem()
+	sendersRemoting := remote.NewRemote(sender, remote.Configure(host, 0))
+	sendersRemoting.Start()
+	member := actor.NewPID(address, raft.Name("sum", 1))
+	future := sender.Root.RequestFuture(member, &raft.Propose{Command: []byte("5")}, time.Minute)
+	reply, err := future.Result()
+	check(err)
+	fmt.Println(raftactor.Messages[int, int]{}.Result(reply.(*raft.Proposed)))
+	sendersRemoting.Shutdown(false)
+
+	ctx := context.Background()
+	fmt.Println(sum.Close(ctx), conns.Stop(ctx)) // shut down in this order
+	remoting.Shutdown(false)
+	// Output:
+	// 5 <nil>
+	// <nil> <nil>
+}
