@@ -25,7 +25,7 @@ const (
 //
 // When the leader fails, the outcome of some commands is unknown. The incrementer sends them again.
 // They have numbers in a session, so the group applies each one once. The incrementer stays with
-// its member: "Across processes" in docs/programming/protoactor.md shows an actor that survives the
+// its member: "Across processes" in docs/programming/protoactor.md shows how an actor survives the
 // loss of any member.
 type incrementer struct {
 	member *actor.PID

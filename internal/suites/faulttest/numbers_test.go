@@ -63,9 +63,8 @@ func runNumbersMember(o raftactor.Options) error {
 // unansweredMax limits the commands of a numberer that have no result yet.
 const unansweredMax = 1024
 
-// A numberer is an actor like the one in "Across processes" of docs/programming/protoactor.md. It
-// proposes numbers, and checks that their results and its subscription have each one once, in
-// order.
+// A numberer is an actor like the one in "A value in actors" of docs/start/actors.md. It proposes
+// numbers, and checks that their results and its subscription have each one once, in order.
 type numberer struct {
 	value *numbersValue
 	// marks gets each number of results that is a multiple of markInterval, and complete the number

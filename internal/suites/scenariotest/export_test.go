@@ -67,7 +67,7 @@ func (e *export) run(ctx context.Context) {
 	}
 }
 
-// An exporter is the actor of docs/start/actors.md. It panics before or after some commands, and in
+// An exporter is the actor of ExampleValue_Cursor. It panics before or after some commands, and in
 // some callbacks and messages of its own.
 type exporter struct {
 	*export
