@@ -23,7 +23,8 @@ var (
 	number       = regexp.MustCompile(`\d+`)
 )
 
-// A testingGuide has the blocks of docs/programming/testing.md.
+// A testingGuide has the blocks of docs/programming/testing.md, and those of the further mistakes
+// that the page only describes.
 type testingGuide struct {
 	// files have the blocks of Go. One with a package clause begins a file.
 	files []string
@@ -38,8 +39,12 @@ func readTestingGuide(t *testing.T) testingGuide {
 	if err != nil {
 		t.Fatal(err)
 	}
+	mistakes, err := os.ReadFile("testdata/mistakes.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	g := testingGuide{failures: map[string]string{}}
-	for _, block := range fencedBlock.FindAllStringSubmatch(string(text), -1) {
+	for _, block := range fencedBlock.FindAllStringSubmatch(string(text)+string(mistakes), -1) {
 		switch language, content := block[1], block[2]; {
 		case language == "go" && strings.HasPrefix(content, "package "):
 			g.files = append(g.files, content)
