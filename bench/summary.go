@@ -7,40 +7,54 @@ import (
 	"strings"
 )
 
-// A headline is a row of the table in the project's README.md. Its cells have a figure of raftactor
-// for each of headlineColumns, and in brackets what it is compared with.
+// A headline is a row of the table in the project's README.md. It shows one figure of raftactor
+// beside that of the best other library in the same run. The table's last row, for a lost host,
+// comes from a test instead, and is copied from RESULTS.md.
 type headline struct {
 	title, workload, contender string
-	// comparison is nil if no other library has such a call.
-	own, comparison showSeries
+	outstanding                int
+	// cells returns the cells after the title, or nil if the run has no library to compare with.
+	cells func(own *series, all []*series) []string
 }
-
-var headlineColumns = []int{1, 64, 1024}
 
 func headlines() []headline {
-	rate := medianOf(perSecond, significant)
 	return []headline{
-		{"`Value.Propose` at the leader", "W3", openJSON.name, rate, ratioToLikePeer},
-		{"`Value.Ask` with `Subscribe`", "W3", ourAsk.name, rate, ratioToLikePeer},
-		{"`Value.Propose` at a follower", "W3", openFollower.name, rate, ratioToLikePeer},
-		{"`Value.Propose` through `Connect`", "W3", openClient.name, rate, nil},
-		{"`raft.Propose` from an actor", "W3", ourMessages.name, rate, ratioToLikePeer},
-		{"`raft.Propose` through remoting", "W3", ourRemoting.name, rate, nil},
-		{"`Value.Propose` in memory", "W1", openJSON.name, rate, ratioToLikePeer},
-		{"`Value.Read` at the leader", "R3", openJSON.name, rate, ratioToLikePeer},
-		{"`Client.Query` at the leader", "R3", ours.name, rate, ratioToLikePeer},
-		{
-			"failover after `kill -9`", "failover", ours.name,
-			medianOf(failoverMicros, asMicros), shortestFailoverOfPeers,
-		},
+		{"writes per second, 1 in flight", "W3", openJSON.name, 1, rateCells},
+		{"writes per second, 64 in flight", "W3", openJSON.name, 64, rateCells},
+		{"writes per second, 1,024 in flight", "W3", openJSON.name, 1024, rateCells},
+		{"the same with protobuf", "W3", openProtobuf.name, 1024, rateCells},
+		{"linearizable reads per second, 1,024 in flight", "R3", openJSON.name, 1024, rateCells},
+		{"failover when the leader's process is killed", "failover", ours.name, 1, failoverCells},
 	}
 }
 
-func shortestFailoverOfPeers(_ *series, others []*series) string {
-	if peer := lowest(failoverMicros, isLibrary)(others); peer != nil {
-		return asMicros(figureOf(peer.Rounds, failoverMicros).median)
+func rateCells(own *series, all []*series) []string {
+	peer, rate := fastest(own.isLikePeer)(all), medianOf(perSecond, significant)
+	if peer == nil {
+		return nil
 	}
-	return ""
+	return []string{rate(own, all), withLibrary(rate(peer, all), peer), ratioToLikePeer(own, all)}
+}
+
+// failoverCells has no ratio, which would mostly show the election timeout of the other library.
+func failoverCells(own *series, all []*series) []string {
+	peer, pause := lowest(failoverMicros, isLibrary)(all), medianOf(failoverMicros, asMicros)
+	if peer == nil {
+		return nil
+	}
+	return []string{pause(own, all), withLibrary(pause(peer, all), peer), ""}
+}
+
+// withLibrary adds the name of a peer's library to its figure, without the variant.
+func withLibrary(figure string, peer *series) string {
+	for prefix, library := range map[string]string{
+		"etcd-io/raft": "etcd-io/raft", "hashicorp-": "hashicorp/raft", "dragonboat-": "dragonboat",
+	} {
+		if strings.HasPrefix(peer.Contender, prefix) {
+			return figure + " (" + library + ")"
+		}
+	}
+	return figure + " (" + peer.Contender + ")"
 }
 
 // writeSummary replaces those rows of a page's table for which a report has figures.
@@ -52,34 +66,31 @@ func writeSummary(name string, r report) error {
 	lines := strings.Split(string(page), "\n")
 	for _, h := range headlines() {
 		texts, start := h.texts(good(r)), "| "+h.title+" |"
-		if slices.Max(texts) == "" {
+		if texts == nil {
 			continue
 		}
-		k := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, start) })
+		isRow := func(line string) bool { return strings.HasPrefix(line, start) }
+		k := slices.IndexFunc(lines, isRow)
 		if k < 0 {
-			return fmt.Errorf("-summary: %s lacks a row: add a line that begins with %q", name, start)
+			return fmt.Errorf("-summary: %s lacks a row: add a line that begins with %q",
+				name, start)
 		}
 		lines[k] = start + " " + strings.Join(texts, " | ") + " |"
 	}
 	return os.WriteFile(name, []byte(strings.Join(lines, "\n")), 0o644)
 }
 
-// texts returns a text for each column, from the first cell that fits. It is empty without one,
-// or without the peer for its comparison.
+// texts returns the texts of the row from the first cell of the run that fits, or nil.
 func (h headline) texts(all []*series) []string {
-	texts := make([]string, len(headlineColumns))
 	for _, others := range groupBy(all, func(s *series) cell { return s.Cell }) {
-		c, s := others[0].Cell, seriesNamed(others, h.contender)
-		k := slices.Index(headlineColumns, c.Outstanding)
-		if s == nil || k < 0 || texts[k] != "" ||
-			c.Workload != h.workload || c.PayloadBytes != commandBytesMin {
+		c, own := others[0].Cell, seriesNamed(others, h.contender)
+		if own == nil || c.Workload != h.workload || c.Outstanding != h.outstanding ||
+			c.PayloadBytes != commandBytesMin {
 			continue
 		}
-		if h.comparison == nil {
-			texts[k] = h.own(s, others)
-		} else if comparison := h.comparison(s, others); comparison != "" {
-			texts[k] = h.own(s, others) + " (" + comparison + ")"
+		if texts := h.cells(own, others); texts != nil {
+			return texts
 		}
 	}
-	return texts
+	return nil
 }

@@ -3,34 +3,73 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
 
-func TestASummaryReplacesOnlyTheRowsThatWereMeasured(t *testing.T) {
-	const row, other = "| `Value.Propose` in memory |", "| `Value.Read` at the leader | 5 |\n"
+func TestASummaryReplacesOnlyTheRowsThatWereCompared(t *testing.T) {
+	const (
+		compared = "| writes per second, 1 in flight |"
+		alone    = "| writes per second, 1,024 in flight | 4 | 5 | 6 |\n"
+		failover = "| failover when the leader's process is killed |"
+	)
 	name := filepath.Join(t.TempDir(), "README.md")
-	if err := os.WriteFile(name, []byte(row+" 1 | 2 | 3 |\n"+other), 0o600); err != nil {
+	page := compared + " 1 | 2 | 3 |\n" + alone + failover + " 7 | 8 | 9 |\n"
+	if err := os.WriteFile(name, []byte(page), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	writes := func(contender string, outstanding int, perSecond float64) *series {
+		s := seriesOf(contender, outstanding, perSecond)
+		s.Cell.Workload = "W3"
+		return s
+	}
+	pause := func(contender string, millis float64) *series {
+		s := seriesOf(contender, 1, 1)
+		s.Cell.Workload, s.Rounds[0].FailoverMillis = "failover", millis
+		return s
+	}
 	err := writeSummary(name, report{Series: []*series{
-		seriesOf(openJSON.name, 1, 500), seriesOf("etcd-io/raft-json", 1, 1000),
-		seriesOf(openJSON.name, 1024, 90_000),
+		writes(openJSON.name, 1, 500), writes("etcd-io/raft-json", 1, 1000),
+		writes("etcd-io/raft", 1, 2000), // it decodes no commands
+		writes(openJSON.name, 1024, 90_000),
+		pause(ours.name, 7), pause("etcd-io/raft", 1500), pause("dragonboat-pebble", 1240),
 	}})
 	got, _ := os.ReadFile(name)
-	if want := row + " 500 (0.50 ~) |  |  |\n" + other; string(got) != want || err != nil {
+	want := compared + " 500 | 1,000 (etcd-io/raft) | 0.50 ~ |\n" + alone +
+		failover + " 7.00 ms | 1.24 s (dragonboat) |  |\n"
+	if string(got) != want || err != nil {
 		t.Errorf("got %q and %v, want %q", got, err, want)
 	}
 }
 
 func TestTheProjectsReadmeHasARowForEachHeadline(t *testing.T) {
-	page, err := os.ReadFile("../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	page := readPage(t, "../README.md")
 	for _, h := range headlines() {
-		if !strings.Contains(string(page), "\n| "+h.title+" |") {
+		if !strings.Contains(page, "\n| "+h.title+" |") {
 			t.Errorf("README.md has no row for %s", h.title)
 		}
 	}
+}
+
+// publish does not measure the loss of a host, so that row is kept by hand.
+func TestTheReadmeHasTheMeasuredFailoverOfALostHost(t *testing.T) {
+	median := regexp.MustCompile(`(?m)^\| busy \| (\S+ s) \|`)
+	measured := median.FindStringSubmatch(readPage(t, "RESULTS.md"))
+	if measured == nil {
+		t.Fatal("RESULTS.md has no failover of a busy group whose leader falls silent")
+	}
+	row := "| failover when the leader's host is lost | " + measured[1] + " |"
+	if !strings.Contains(readPage(t, "../README.md"), row) {
+		t.Errorf("README.md has no row that begins with %q", row)
+	}
+}
+
+func readPage(t *testing.T, name string) string {
+	t.Helper()
+	page, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(page)
 }

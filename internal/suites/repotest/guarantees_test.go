@@ -37,7 +37,7 @@ var guarantees = map[string][]string{
 		"internal/suites/producttest TestAnOutvotedMemberOnlyPassesItsLogOn",
 		"internal/engine/driver TestOtherResultsWithAnEqualStateOnlyWarn",
 	},
-	"Damaged data is never used": {
+	"Corrupted data is never used": {
 		"persist TestDamageIsNeverSilent",
 		"internal/suites/scenariotest TestOneDamagedDiskLosesNothing",
 	},
