@@ -66,8 +66,7 @@ func ExampleMessages_Command() {
 	// Output: 1099 <nil>
 }
 
-// A member shares the port of Proto.Actor's remoting. A system with nothing but remoting then
-// sends it a command.
+// A member shares the port of Proto.Actor's remoting.
 func Example_remoting() {
 	system, address := newSystem(), freeAddress()
 	host, port := "127.0.0.1", int(netip.MustParseAddrPort(address).Port())
@@ -80,20 +79,25 @@ func Example_remoting() {
 	sum, err := raftactor.Open(system, "sum", raftactor.Options{Remote: conns}, add)
 	check(err)
 
-	sender := newSystem()
-	sendersRemoting := remote.NewRemote(sender, remote.Configure(host, 0))
-	sendersRemoting.Start()
-	member := actor.NewPID(address, raft.Name("sum", 1))
-	future := sender.Root.RequestFuture(member, &raft.Propose{Command: []byte("5")}, time.Minute)
-	reply, err := future.Result()
-	check(err)
-	fmt.Println(raftactor.Messages[int, int]{}.Result(reply.(*raft.Proposed)))
-	sendersRemoting.Shutdown(false)
-
 	ctx := context.Background()
+	fmt.Println(sum.Propose(ctx, 5))
 	fmt.Println(sum.Close(ctx), conns.Stop(ctx)) // shut down in this order
 	remoting.Shutdown(false)
 	// Output:
 	// 5 <nil>
 	// <nil> <nil>
+}
+
+// A system with nothing but Proto.Actor's remoting sends a command to a member.
+func Example_plainRemoting() {
+	sender := newSystem()
+	remote.NewRemote(sender, remote.Configure("app1", 7100)).Start() // the member replies there
+
+	member := actor.NewPID("db1:7001", raft.Name("sum", 1))
+	future := sender.Root.RequestFuture(member, &raft.Propose{Command: []byte("5")}, time.Minute)
+	reply, err := future.Result()
+	check(err)
+	if proposed, ok := reply.(*raft.Proposed); ok {
+		fmt.Println(raftactor.Messages[int, int]{}.Result(proposed))
+	}
 }

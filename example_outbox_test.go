@@ -61,6 +61,9 @@ func (w *warehouse) ship(orders []order) error {
 	return nil
 }
 
+// retry wakes the exporter after a failure.
+type retry struct{}
+
 type exporter struct {
 	shop      *raftactor.Value[shop, shopCommand, int]
 	warehouse *warehouse
@@ -73,7 +76,7 @@ func (e *exporter) Receive(ctx actor.Context) {
 	case *actor.Started:
 		e.shop.Subscribe(ctx)
 		e.export(ctx)
-	case *raftactor.Applied[shopCommand, int], *actor.ReceiveTimeout:
+	case *raftactor.Applied[shopCommand, int], retry:
 		e.export(ctx)
 	case *raftactor.SubscriptionEnded:
 		ctx.Stop(ctx.Self()) // WhileLeading starts another exporter
@@ -89,7 +92,8 @@ func (e *exporter) export(ctx actor.Context) {
 	finish := func(_ int, err error) {
 		e.isBusy = false
 		if err != nil {
-			ctx.SetReceiveTimeout(200 * time.Millisecond) // tries again
+			root, self := ctx.ActorSystem().Root, ctx.Self()
+			time.AfterFunc(200*time.Millisecond, func() { root.Send(self, retry{}) })
 		} else if e.isDue {
 			e.export(ctx)
 		}
