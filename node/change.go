@@ -166,7 +166,7 @@ func (n *Node) checkNewVoter(p *progress) error {
 		n.broadcastHeartbeat()
 		return ErrNoContact
 	case !isSound(p.id):
-		return membershipError(p.id, "the majority would need it, but its disk is full or "+
+		return membershipError(p.id, "the quorum would need it, but its disk is full or "+
 			"stalled, or its replies are too late for an election: repair that first")
 	}
 	return nil

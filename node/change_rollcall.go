@@ -139,7 +139,7 @@ func (n *Node) checkMajorityWithout(
 		n.endPause() // the replies to heartbeats keep the list of the impaired current
 		return ErrNoContact
 	}
-	return needed(need, id, "the majority would need a voter with a full disk or late replies: "+
+	return needed(need, id, "the quorum would need a voter with a full disk or late replies: "+
 		"make space on the disks or speed up the links of %v, remove those members first, or "+
 		"force the change", impaired)
 }

@@ -167,7 +167,7 @@ func (n *Node) expireTransfer() {
 	case n.transfer.sent:
 		reason = "no reply within an election timeout"
 	case !n.members.voters.hasMajority(n.mayHaveLog) && n.mayHaveLog(n.transfer.target):
-		reason = "no majority has stored the log within an election timeout"
+		reason = "no quorum has stored the log within an election timeout"
 	default:
 		reason = "its log has not caught up within an election timeout"
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // errTooFewDeleted is the error of a deletion whose tombstones are not known to be enough.
-var errTooFewDeleted = fmt.Errorf("some members are deleted, but a majority has not confirmed it, "+
+var errTooFewDeleted = fmt.Errorf("some members are deleted, but a quorum has not confirmed it, "+
 	"and could continue the group, so repeat the deletion where a member is left: %w",
 	raft.ErrUnknown)
 

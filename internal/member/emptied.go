@@ -43,12 +43,12 @@ func (m *Member) repairProblem() *raft.Problem {
 	if names := m.host.Repair.Unopened(); len(names) > 0 {
 		detail = describeUnopened(names)
 	} else if dirs := m.host.KeptFiles(); len(dirs) > 0 {
-		detail = fmt.Sprintf("the store was damaged, and its former files are kept in %s: check "+
+		detail = fmt.Sprintf("the store was corrupted, and its former files are kept in %s: check "+
 			"the disk, and when all groups of this process are ready, delete them",
 			strings.Join(dirs, ", "))
 		if m.host.Repair.LacksNames() {
 			detail += fmt.Sprintf(" and the file %q in Dir; until then no new group starts, "+
-				"because the damage may hide names", persist.RepairedFile)
+				"because the corruption may hide names", persist.RepairedFile)
 		}
 	} else {
 		return nil

@@ -62,8 +62,8 @@ func (p Peers) CheckHealing(loss rescue.Loss, kept []string) error {
 			return p.awaitMajorities(hidden)
 		}
 	}
-	return errors.New("the damage hides the groups, and no process in Founders or Join has one " +
-		"with this member: " + startOthers)
+	return errors.New("the corruption hides the groups, and no process in Founders or Join has " +
+		"one with this member: " + startOthers)
 }
 
 // awaitMajorities waits until the group of each lost member works, or is deleted.
@@ -72,7 +72,7 @@ func (p Peers) awaitMajorities(lost []rescue.Survivor) error {
 	defer fail(nil)
 	parallel.Each(len(lost), majorityChecksMax, func(k int) {
 		if err := p.awaitMajority(ctx, p.Config.trace(lost[k].MemberInfo)); err != nil {
-			fail(fmt.Errorf("the group %q has no working majority without this member (%v): %s",
+			fail(fmt.Errorf("the group %q has no working quorum without this member (%v): %s",
 				lost[k].Group, err, remedyFor(lost[k])))
 		}
 	})
@@ -95,7 +95,7 @@ func (p Peers) awaitMajority(ctx context.Context, trace group.Trace) (err error)
 }
 
 const startOthers = "start its other members, and then this one again; if they are lost or " +
-	"damaged, too, see raftctl recover --into"
+	"corrupted, too, see raftctl recover --into"
 
 // remedyFor returns the advice for a lost member whose group has shown no majority.
 func remedyFor(lost rescue.Survivor) string {

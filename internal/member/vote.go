@@ -49,7 +49,7 @@ func checkVoteUnder(leader *raft.Status) error {
 		}
 	}
 	if majority := (len(voters)+1)/2 + 1; lost != 0 && storing < majority {
-		return fmt.Errorf("voter %d is down or behind, so the majority would need this member: "+
+		return fmt.Errorf("voter %d is down or behind, so the quorum would need this member: "+
 			"if that lasts, repair or remove that voter", lost)
 	}
 	return nil

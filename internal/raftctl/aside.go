@@ -56,7 +56,7 @@ func (c *setAsideCommand) Run(out *printer) error {
 type cleanCommand struct {
 	Dir   string `arg:"" help:"Directory of the store. It may be in use."`
 	Yes   bool   `help:"Delete the files. Without it, the command only describes them."`
-	Force bool   `help:"Also if they may be the only copy of a group."`
+	Force bool   `help:"Delete them even if they may be the only copy of a group."`
 }
 
 // Help implements [kong.HelpProvider].
@@ -127,9 +127,9 @@ func (c *cleanCommand) delete(out *printer, leftovers, paths []string, names str
 // checkUnneeded returns an error if the leftovers may have the only copy of a group.
 func (c *cleanCommand) checkUnneeded(leftovers []string, names string) error {
 	if _, err := os.Stat(c.marker()); err == nil {
-		return fmt.Errorf("a member that a repair has emptied may still wait for its data, as %s "+
-			"shows: if status --all shows that each of your groups works and has its data in "+
-			"other members, add --force", c.marker())
+		return fmt.Errorf("not deleting: a repaired member may not have its data back yet (%s "+
+			"exists). If raftctl status --all shows every group working with its data, add "+
+			"--force", c.marker())
 	}
 	const remedy = "first restore the data or let the process join its groups, or add --force"
 	if !rescue.HasStore(c.Dir) || rescue.CheckFinished(c.Dir) != nil {

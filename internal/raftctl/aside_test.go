@@ -152,7 +152,7 @@ func TestCleanDeletesOnlyFormerFilesThatNoMemberAwaits(t *testing.T) {
 	want = slices.DeleteFunc(want, func(name string) bool { return filepath.Ext(name) == ".spare" })
 	timed(t, exitOK, "Nothing has been changed", "wal", "clean", dir)
 	must(t, os.WriteFile(filepath.Join(dir, persist.RepairedFile), nil, 0o600))
-	timed(t, exitFailed, "may still wait", "wal", "clean", dir, "--yes")
+	timed(t, exitFailed, "may not have its data back", "wal", "clean", dir, "--yes")
 	timed(t, exitOK, "old-1", "wal", "clean", dir, "--yes", "--force")
 	timed(t, exitOK, "no former files", "wal", "clean", dir, "--yes")
 	if got := namesIn(t, dir); !slices.Equal(got, want) {

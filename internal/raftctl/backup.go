@@ -33,6 +33,20 @@ type backupCommand struct {
 	Keep *int   `placeholder:"N" help:"With --all: add to the directory, and keep N backups."`
 }
 
+// Help returns the long help of the command.
+func (*backupCommand) Help() string {
+	return "The command copies the state of the first member in --at, or with --all the state of " +
+		"each leader. It falls back to another member if that one is not ready, is slow or lacks " +
+		"disk space. The backup is compressed if the member's snapshots are. Otherwise you may " +
+		"compress it with gzip.\n\n" +
+		"If --all cannot copy a group, it fails, and leaves the other backups in " +
+		"DIR.incomplete-NUMBER. It also fails if an advertised address leads to a process with " +
+		"only other groups. If that process belongs to the cluster, add it to --at.\n\n" +
+		"--keep deletes older backups only after a success. It never deletes the last backup of " +
+		"a group that was replaced by a restore, a recovery or a new bootstrap, and each run " +
+		"names that backup. The backups of a group that is no longer open expire as usual."
+}
+
 // Validate checks the flags. The parser calls it.
 func (c *backupCommand) Validate() error {
 	switch {

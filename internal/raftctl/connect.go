@@ -22,7 +22,7 @@ import (
 
 // A connection is how a command reaches running processes.
 type connection struct {
-	At []string `required:"" placeholder:"HOST:PORT" env:"RAFTCTL_AT" help:"Any members."`
+	At []string `required:"" placeholder:"HOST:PORT" env:"RAFTCTL_AT" help:"Member addresses."`
 
 	Timeout     time.Duration `default:"10s" help:"Longest time to wait."`
 	credentials `embed:""`
@@ -32,16 +32,16 @@ type connection struct {
 
 // credentials are the flags with which processes accept a command.
 type credentials struct {
-	TLS      string `placeholder:"FILE" env:"RAFTACTOR_TLS" help:"Certificate."`
-	Insecure bool   `env:"RAFTACTOR_INSECURE" help:"The members use no TLS."`
+	TLS      string `placeholder:"FILE" env:"RAFTACTOR_TLS" help:"Certificate and key: certs/db1."`
+	Insecure bool   `env:"RAFTACTOR_INSECURE" help:"Connect without TLS."`
 
-	TLSCert string `placeholder:"FILE" env:"RAFTACTOR_TLS_CERT" help:"Certificate of any name."`
-	TLSKey  string `placeholder:"FILE" env:"RAFTACTOR_TLS_KEY" help:"Its private key."`
-	TLSCA   string `name:"tls-ca" placeholder:"FILE" env:"RAFTACTOR_TLS_CA" help:"Authorities."`
+	TLSCert string `placeholder:"FILE" env:"RAFTACTOR_TLS_CERT" help:"Certificate file."`
+	TLSKey  string `placeholder:"FILE" env:"RAFTACTOR_TLS_KEY" help:"Private key file."`
+	TLSCA   string `name:"tls-ca" placeholder:"FILE" env:"RAFTACTOR_TLS_CA" help:"CA file."`
 
-	TLSMembers string `placeholder:"NAMES" env:"RAFTACTOR_TLS_MEMBERS" help:"As at the members."`
-	TLSClients string `placeholder:"NAMES" env:"RAFTACTOR_TLS_CLIENTS" help:"As at the members."`
-	TLSCluster string `placeholder:"NAME" env:"RAFTACTOR_TLS_CLUSTER" help:"As at the members."`
+	TLSMembers string `placeholder:"NAMES" env:"RAFTACTOR_TLS_MEMBERS" help:"Member name patterns."`
+	TLSClients string `placeholder:"NAMES" env:"RAFTACTOR_TLS_CLIENTS" help:"Client name patterns."`
+	TLSCluster string `placeholder:"NAME" env:"RAFTACTOR_TLS_CLUSTER" help:"Cluster name in URIs."`
 }
 
 // A SystemFactory returns a new actor system.
@@ -64,7 +64,7 @@ type oneGroup struct {
 
 // A selection has the flags of a command for one group or for all.
 type selection struct {
-	Group string `required:"" xor:"groups" placeholder:"G" help:"Name of the group."`
+	Group string `required:"" xor:"groups" placeholder:"G" help:"Name of the group, unless --all."`
 	All   bool   `required:"" xor:"groups" help:"All open groups, instead of --group."`
 }
 

@@ -116,7 +116,7 @@ func readContents(dir string) (*contents, error) {
 		err = errors.New("missing group or file")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the list %s is damaged: %w", name, err)
+		return nil, fmt.Errorf("the list %s is corrupted: %w", name, err)
 	}
 	return &c, nil
 }

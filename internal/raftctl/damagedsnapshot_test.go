@@ -33,11 +33,11 @@ func TestADrainWarnsOfADamagedSnapshot(t *testing.T) {
 		must(t, g.values[0].Snapshot(withDeadline(t)))
 		damageSnapshot(t, g.processes[0])
 		g.expect(exitOK, "passed over", "backup", "--all", filepath.Join(t.TempDir(), "b"))
-		g.expect(exitOK, "damaged snapshot would not start again: g", "process", "drain")
+		g.expect(exitOK, "corrupted snapshot would not start again: g", "process", "drain")
 
 		time.Sleep(time.Second) // the entry of the new leader has caused a new snapshot
 		damageSnapshot(t, g.processes[0])
-		g.expect(exitFailed, "is damaged", "backup", "--group=g", filepath.Join(t.TempDir(), "b"))
+		g.expect(exitFailed, "is corrupted", "backup", "--group=g", filepath.Join(t.TempDir(), "b"))
 		g.expect(exitOK, `which would not start again: group "g"`, "process", "drain")
 		g.expect(exitOK, "leads no group", "process", "drain", "--wait")
 		g.expect(exitOK, "", "backup", "--group=g", filepath.Join(t.TempDir(), "b"))

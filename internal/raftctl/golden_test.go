@@ -114,7 +114,7 @@ func TestLookingAtAnEarlyStoreChangesNothing(t *testing.T) {
 		expectOutput(t, exitOK, "member journal/1", "wal", "ls", dir)
 		expectOutput(t, exitOK, "command once", "wal", "dump", "--commands", dir)
 		expectOutput(t, exitOK, "sound", "wal", "verify", dir)
-		expectOutput(t, exitOK, "is not damaged", "wal", "repair", "--yes", dir)
+		expectOutput(t, exitOK, "is not corrupted", "wal", "repair", "--yes", dir)
 		expectOutput(t, exitOK, "unknown", "recover", "--group", "journal", dir)
 		if snapshotOf(t, dir) != before {
 			t.Error("the store has changed")
@@ -140,7 +140,7 @@ func TestSalvageCombinesEarlyAndMigratedStores(t *testing.T) {
 	want, into := lastCommands(t, early), t.TempDir()
 	must(t, rescue.WithStore(migrated, func(*persist.Store) error { return nil }))
 	damageEntry(t, early, want[10])
-	expectOutput(t, exitFailed, "damaged", "wal", "verify", early)
+	expectOutput(t, exitFailed, "corrupted", "wal", "verify", early)
 	args := []string{"recover", "--group", "journal", "--into", into, early}
 	expectOutput(t, exitOK, "LOST", args...)
 	expectOutput(t, exitOK, "only member", append(args, migrated, "--yes")...)

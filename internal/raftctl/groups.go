@@ -52,7 +52,7 @@ func (c *storedGroupsCommand) Run(out *printer) error {
 	if host.IsRepaired(c.Dir) {
 		loss := rescue.OpenLoss(c.Dir)
 		if loss.HiddenIn != "" {
-			out.note("groups may be missing: the damage in %s may hide names", loss.HiddenIn)
+			out.note("groups may be missing: the corruption in %s may hide names", loss.HiddenIn)
 		}
 		for _, v := range loss.Members {
 			if !slices.Contains(names, v.Group) {
@@ -67,7 +67,7 @@ func (c *storedGroupsCommand) Run(out *printer) error {
 		out.line("%s", name)
 	}
 	if !store.OK() {
-		return fmt.Errorf("%s is damaged, so groups may be missing: see raftctl wal verify", c.Dir)
+		return fmt.Errorf("%s is corrupted, so groups may be missing: see raftctl wal verify", c.Dir)
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (c *storedGroupsCommand) Run(out *printer) error {
 type deleteCommand struct {
 	oneGroup `embed:""`
 	Yes      bool `help:"Delete the group. Without it, the command only describes it."`
-	Force    bool `help:"Need no leader, and delete only the members that reply."`
+	Force    bool `help:"Delete the members that reply, even without a leader."`
 }
 
 // Help implements [kong.HelpProvider].
@@ -83,8 +83,9 @@ func (*deleteCommand) Help() string {
 	return "The group must have a leader, unless it has none because too many members have " +
 		"failed. A member that is down deletes its data when it reaches another process of the " +
 		"group again.\n\n" +
-		"--force is for a group that was never bootstrapped, or has lost its majority for good. " +
-		"If a majority is only cut off, it continues the group for some time."
+		"--force is for a group that was never bootstrapped, or has lost its quorum for good. " +
+		"If a quorum is only cut off, it continues the group for some time. To delete a member " +
+		"that is left over from a recovery, a restore or a deletion, name only its address in --at."
 }
 
 func (c *deleteCommand) Run(out *printer) error {

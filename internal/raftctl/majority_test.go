@@ -51,7 +51,7 @@ func TestADrainWarnsOfGroupsThatNeedTheProcess(t *testing.T) {
 		}
 		must(t, hosts[2].values["g0001"].Close(t.Context()))
 		hosts[0].expectTotals(0, 7)
-		const want = "1 group would have no majority: g0001\n"
+		const want = "1 group would have no quorum: g0001\n"
 		if code, _, stderr := ctl(drain...); code != exitOK || !strings.HasSuffix(stderr, want) {
 			t.Errorf("got %d and %q, want %q", code, stderr, want)
 		}
@@ -170,7 +170,7 @@ func TestADrainWarnsOfAGroupWithFullDisks(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 			_, _, got := ctl("process", "drain", "--insecure", "--at", g.processes[0].Address)
 			// A new leader has not heard from the hanging disk, and counts its member as absent.
-			if !strings.Contains(got, "in time: g") && !strings.Contains(got, "no majority: g") {
+			if !strings.Contains(got, "in time: g") && !strings.Contains(got, "no quorum: g") {
 				t.Errorf("got %q, want a warning about g", got)
 			}
 		})
@@ -264,7 +264,7 @@ func TestADrainWarnsIfTheMajorityWouldNeedAHangingDisk(t *testing.T) {
 			g := startSickGroup(t, simtest.Of(t).Processes(3))
 			g.processes[test.hanging].Disk.SetSyncTime(simtest.Forever)
 			test.before(g)
-			timed(t, exitOK, "1 group would have no majority: g", "process", "drain", "--insecure",
+			timed(t, exitOK, "1 group would have no quorum: g", "process", "drain", "--insecure",
 				"--at", g.processes[test.drained].Address)
 		})
 	}
@@ -309,7 +309,7 @@ func TestADrainOfAnIdleFollowerWarnsOfAFaultThatHasJustBegun(t *testing.T) {
 			simulateAs(t, fmt.Sprint(name, voters), func(t *testing.T) {
 				g := startSickGroup(t, simtest.Of(t).Processes(voters))
 				fail(g.processes[1])
-				timed(t, exitOK, "1 group would have no majority: g", "process", "drain",
+				timed(t, exitOK, "1 group would have no quorum: g", "process", "drain",
 					"--insecure", "--at", g.processes[2].Address)
 				status, err := g.values[0].Status(t.Context())
 				if err != nil || len(status.Members) != voters {

@@ -37,7 +37,7 @@ func (c *membersCommand) Run(out *printer) error {
 
 type addCommand struct {
 	oneGroup `embed:""`
-	ID       uint64 `arg:"" help:"Number of the new member."`
+	ID       uint64 `arg:"" help:"ID of the new member."`
 	Address  string `arg:"" help:"Its address, as HOST:PORT."`
 }
 
@@ -49,7 +49,7 @@ func (c *addCommand) Run(*printer) error {
 
 type promoteCommand struct {
 	oneGroup `embed:""`
-	ID       uint64 `arg:"" help:"Number of the member."`
+	ID       uint64 `arg:"" help:"ID of the member."`
 }
 
 func (c *promoteCommand) Run(*printer) error {
@@ -60,8 +60,8 @@ func (c *promoteCommand) Run(*printer) error {
 
 type removeCommand struct {
 	oneGroup `embed:""`
-	ID       uint64 `arg:"" help:"Number of the member."`
-	Force    bool   `help:"Also if the group then waits for voters to start."`
+	ID       uint64 `arg:"" help:"ID of the member."`
+	Force    bool   `help:"Remove it even if the group then has no quorum."`
 }
 
 func (c *removeCommand) Run(out *printer) error {

@@ -41,7 +41,7 @@ func TestADrainCountsOnlyVotersThatAnswerIfTheLeaderIsOlder(t *testing.T) {
 		t.Errorf("got %+v, want no warning", got)
 	}
 	delete(answers, 2) // the leader has not noticed the loss
-	if got := checkStopAtOlderLeader(t, answers).describeLack(); got != "no majority" {
+	if got := checkStopAtOlderLeader(t, answers).describeLack(); got != "no quorum" {
 		t.Errorf("got %q, want no majority", got)
 	}
 }

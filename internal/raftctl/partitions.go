@@ -134,7 +134,7 @@ func (p *partitions) askLeader(
 
 // paging has the flags of a command whose output can be long.
 type paging struct {
-	Limit uint32 `default:"100" placeholder:"N" help:"Most rows to show: 100, or 0 for all."`
+	Limit uint32 `default:"100" placeholder:"N" help:"Row limit: 100, or 0 for no limit."`
 	After string `placeholder:"POSITION" help:"Continue an earlier output."`
 }
 

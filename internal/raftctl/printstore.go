@@ -88,7 +88,7 @@ func (p *printer) faults(i *persist.Inspection) error {
 			t.File, t.Offset, t.Bytes, t.Sequence, reason)
 	}
 	for _, d := range i.Damage {
-		p.line("damaged: %s offset=%d: %s; affected members: %s", d.File, d.Offset, d.Detail,
+		p.line("corrupted: %s offset=%d: %s; affected members: %s", d.File, d.Offset, d.Detail,
 			cmp.Or(names(d.Members), "unknown"))
 	}
 	for _, err := range i.Unreadable {
@@ -123,8 +123,8 @@ func (p *printer) verdict(i *persist.Inspection) {
 		return
 	}
 	p.line("not sound: %s, %s; the rest has %s. If its process is running, back up its groups "+
-		"before you stop it. If no working majority has its data, run: raftctl recover %s --all "+
+		"before you stop it. If no working quorum has its data, run: raftctl recover %s --all "+
 		"--into NEW-DIR. Otherwise, run: raftctl wal repair %[4]s",
-		count(len(i.Damage), "damaged place"), count(len(i.Unreadable), "unreadable place"), counts,
-		i.Dir)
+		count(len(i.Damage), "corrupted place"), count(len(i.Unreadable), "unreadable place"),
+		counts, i.Dir)
 }

@@ -44,11 +44,11 @@ type drainCommand struct {
 
 // Help implements [kong.HelpProvider].
 func (*drainCommand) Help() string {
-	return "The process at --at asks for no leadership until it is resumed or restarted, also " +
+	return "The process at --at asks for no leadership until it is resumed or restarted, even " +
 		"after an error. Its members keep voting and serving. A warning names the groups that " +
-		"would lose their majority if the process stopped now, and those whose member " +
+		"would lose their quorum if the process stopped now, and those whose member " +
 		"reports SNAPSHOT_FAILED or TRANSPORT. --wait also fails if the process would not start " +
-		"again, because of its certificate files, a damaged snapshot or an unwritable directory."
+		"again, because of its certificate files, a corrupted snapshot or an unwritable directory."
 }
 
 func (c *drainCommand) Run(out *printer) error {

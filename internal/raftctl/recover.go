@@ -15,11 +15,11 @@ import (
 )
 
 type recoverCommand struct {
-	Dirs      []string `arg:"" name:"dir" help:"Directories of members that are left, and stopped."`
+	Dirs      []string `arg:"" name:"dir" help:"Directories of the stopped, surviving members."`
 	selection `embed:""`
 	Yes       bool   `help:"Make the changes. Without it, the command only describes them."`
-	Force     bool   `help:"Also if a majority survived, or the group still works."`
-	Into      string `placeholder:"NEW-DIR" help:"Salvage damaged directories into this new one."`
+	Force     bool   `help:"Recover even if a quorum survived, or the group works."`
+	Into      string `placeholder:"NEW-DIR" help:"Salvage corrupted directories into this new one."`
 
 	credentials `embed:""`
 	newSystem   SystemFactory
@@ -27,12 +27,12 @@ type recoverCommand struct {
 
 // Help implements [kong.HelpProvider].
 func (*recoverCommand) Help() string {
-	return "If a majority of a group is lost for good, the group accepts no more commands. This " +
+	return "If a group has lost its quorum for good, it accepts no more commands. This " +
 		"command bootstraps a new group with one member: the surviving one with the newest log. " +
 		"The other groups in the directories stay as they are. --all does so for each group " +
-		"without a majority in the directories. The command first asks the other members, and " +
+		"without a quorum in the directories. The command first asks the other members, and " +
 		"leaves a group alone that still works. If they use TLS, it needs --tls for that.\n\n" +
-		"With --into, the directories may be damaged, or the former files of a repair. The " +
+		"With --into, the directories may be corrupted, or the former files of a repair. The " +
 		"command only reads them, and combines their intact snapshots and entries."
 }
 
@@ -132,7 +132,7 @@ func (c *recoverCommand) recoverInPlace(
 			"all groups, use --all.", count(len(others), "other group"), firstNames(others))
 	}
 	if c.Yes && plan.hasMajority() && !c.Force {
-		return errors.New("a majority survived: use --force to bootstrap a new group all the same")
+		return errors.New("a quorum survived: use --force to bootstrap a new group all the same")
 	}
 	deleted, err := c.executeIfConfirmed(out, []recoveryPlan{plan}, unlock)
 	if err != nil || !c.Yes {
@@ -177,8 +177,8 @@ func checkIntact(store *persist.Inspection) error {
 	if store.OK() {
 		return nil
 	}
-	return fmt.Errorf("%s is damaged: add --into NEW-DIR to salvage its intact parts, or leave it "+
-		"out", store.Dir)
+	return fmt.Errorf("%s is corrupted: add --into NEW-DIR to salvage its intact parts, or leave "+
+		"it out", store.Dir)
 }
 
 // describePlan prints the survivors of one group, and the missing entries.
@@ -197,7 +197,7 @@ func (p *printer) describePlan(plan recoveryPlan) {
 	p.line("\nThe group has %s, of which %d survived.", count(plan.voters, "voter"),
 		plan.surviving)
 	if plan.hasMajority() {
-		p.line("That is a majority: just start these members, and the group continues.")
+		p.line("That is a quorum: just start these members, and the group continues.")
 		p.line("Only if they report SUPERSEDED or elect no leader, recover them with --force.")
 	}
 	p.line("Member %d has the newest log, and becomes the only member of a new group.", newest.ID)

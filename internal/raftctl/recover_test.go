@@ -222,7 +222,7 @@ func TestRecoverTakesTheNewestLog(t *testing.T) {
 		t.Errorf("without -yes: got %d, %q, or changes", code, errs)
 	}
 	for _, want := range []string{
-		"\na/2    10         5         9 ", "3 voters, of which 2 survived", "That is a majority",
+		"\na/2    10         5         9 ", "3 voters, of which 2 survived", "That is a quorum",
 		"Member 2 has the newest log", "Entries after 10 are missing", "Entries 10 to 10 are kept", "repeat the command with --yes",
 	} {
 		if !strings.Contains(out, want) {
@@ -263,7 +263,7 @@ func TestRecoverRejectsWrongDirectories(t *testing.T) {
 	for want, args := range map[string][]string{
 		"it has members of: a, b": {dir, "-group", "c"},
 		"different groups":        {dir, other, "-group", "a"},
-		"is damaged":              {damaged, "-group", "a"},
+		"is corrupted":            {damaged, "-group", "a"},
 		"has no store":            {t.TempDir(), "-group", "a"},
 		"named twice":             {dir, dir + "/.", "-group", "a"},
 		`"a": leave it out`:       {dir, makeMember(t, 3, 0, 1, 1), "-group", "a"},
@@ -279,7 +279,7 @@ func TestRecoverRejectsWrongDirectories(t *testing.T) {
 
 func TestRepair(t *testing.T) {
 	dir := makeStore(t)
-	if code, out, _ := ctl("wal", "repair", dir, "-yes"); code != exitOK || !strings.Contains(out, "not damaged") {
+	if code, out, _ := ctl("wal", "repair", dir, "-yes"); code != exitOK || !strings.Contains(out, "not corrupted") {
 		t.Errorf("undamaged store: got %d and %q", code, out)
 	}
 	file := spoil(t, dir)

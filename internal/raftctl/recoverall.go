@@ -62,7 +62,7 @@ func (c *recoverCommand) warnOfUnnamed(out *printer) error {
 				return fmt.Errorf("reading the former files of a repair: %w", err)
 			}
 			if unnamed > 0 {
-				out.note("%s has entries of a group whose name is damaged, so the plan may lack "+
+				out.note("%s has entries of a group whose name is corrupted, so the plan may lack "+
 					"it: compare the plan with the groups of your program", former)
 			}
 		}
@@ -105,7 +105,7 @@ func (c *recoverCommand) planAll(
 			continue
 		}
 		plan, err := planRecovery(found.survivors)
-		newest, action := plan.newest(), "skipped: a majority survived"
+		newest, action := plan.newest(), "skipped: a quorum survived"
 		if fate := fates[name]; fate.Leader != nil {
 			action = "skipped: it " + describeWorking(fate)
 		} else if err == nil && (c.Force || !plan.hasMajority()) {
@@ -141,7 +141,7 @@ func (c *recoverCommand) describeRecovered(out *printer, groups, deleted int) {
 func checkFailures(failures int) error {
 	if failures > 0 {
 		return fmt.Errorf("%s cannot be recovered: see FAILED above, and act on that before the "+
-			"start, because a program bootstraps a missing group empty", count(failures, "group"))
+			"start, or these groups start without their data", count(failures, "group"))
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func mayNeedSickVoter(
 
 func warnOfSickVoters(out *printer, groups []string) {
 	if len(groups) > 0 {
-		out.note("check the status of %s whose majority may need a voter that is slow, reports "+
+		out.note("check the status of %s whose quorum may need a voter that is slow, reports "+
 			"DISK_NEARLY_FULL, or has not answered raftctl: %s", count(len(groups), "group"),
 			firstNames(groups))
 	}

@@ -29,7 +29,7 @@ func (c *repairCommand) repair(out *printer) error {
 		return err
 	}
 	if found.OK() {
-		out.line("%s is not damaged. Nothing has been changed.", c.Dir)
+		out.line("%s is not corrupted. Nothing has been changed.", c.Dir)
 		return nil
 	}
 	var noSpace error
@@ -62,11 +62,11 @@ func (c *repairCommand) describeLoss(out *printer, loss rescue.Loss) {
 		}
 	}
 	if loss.HiddenIn != "" {
-		lost = append(lost, "all whose names the damage hides")
+		lost = append(lost, "all whose names the corruption hides")
 	}
 	out.line("These members start again from nothing: %s", cmp.Or(strings.Join(lost, ", "), "none"))
 	if len(needed) > 0 {
-		out.line("These groups have no majority without this store, so a repair brings NO DATA "+
+		out.line("These groups have no quorum without this store, so a repair brings NO DATA "+
 			"back: %s. To keep their data, run: raftctl recover %s --all --into NEW-DIR",
 			firstNames(needed), c.Dir)
 	}
@@ -90,7 +90,7 @@ func (c *repairCommand) describeNextSteps(out *printer, aside string) {
 	marker := filepath.Join(c.Dir, persist.RepairedFile)
 	out.line("\nThe store is repaired. All former files are in %[1]s.\n"+
 		"Next, start the process as before. Members without data get it from their groups again, "+
-		"if a majority of the voters still has its data.\n"+
+		"if a quorum of the voters still has its data.\n"+
 		"Otherwise, stop all members, and salvage the group from the files of all of them: "+
 		"raftctl recover %[1]s OTHER-DIR... --group G --into NEW-DIR\n"+
 		"To bootstrap the group without its data, delete %[2]s.", aside, marker)

@@ -95,7 +95,7 @@ func TestHealingOfHiddenGroupsNeedsTheirMajorities(t *testing.T) {
 		h.stop()
 		flipInLog(t, h.options.Dir, "raftwal")
 		h.options.Heal = true
-		for k, want := range []string{"has no working majority", "the damage hides the groups"} {
+		for k, want := range []string{"has no working quorum", "the corruption hides the groups"} {
 			hosts[k].stop()
 			_, err := raftactor.StoredGroups(newSystem(), h.options)
 			if !strings.Contains(fmt.Sprint(err), want) {

@@ -15,7 +15,7 @@ type restoreCommand struct {
 	ID   node.ID `default:"1" placeholder:"N" help:"ID of the member."`
 	All  bool    `help:"The file is a directory from backup --all: restore all its groups."`
 
-	Partial bool `help:"With --all: restore the usable backups, also if others are not."`
+	Partial bool `help:"With --all: restore the usable backups, even if others are not."`
 }
 
 // Validate is called by kong.
@@ -28,7 +28,7 @@ func (c *restoreCommand) Validate() error {
 
 // Help implements [kong.HelpProvider].
 func (*restoreCommand) Help() string {
-	return "The group has one member, with the state in the backup. It is a new group, also if " +
+	return "The group has one member, with the state in the backup. It is a new group, even if " +
 		"the old one still exists. Started with the ID and address of an old member, it stops " +
 		"the old group. Other groups in the directory stay as they are."
 }

@@ -23,17 +23,17 @@ type commands struct {
 	WAL struct {
 		Ls     listCommand   `cmd:"" help:"List the segments, the members and the snapshots."`
 		Dump   dumpCommand   `cmd:"" help:"List every record of the log."`
-		Verify verifyCommand `cmd:"" help:"Read everything, and report damage."`
-		Repair repairCommand `cmd:"" help:"Move damaged files aside, so that the store opens."`
+		Verify verifyCommand `cmd:"" help:"Read everything, and report corruption."`
+		Repair repairCommand `cmd:"" help:"Move corrupted files aside, so that the store opens."`
 
 		SetAside setAsideCommand `cmd:"" help:"Move all files aside, so that the store is empty."`
 		Clean    cleanCommand    `cmd:"" help:"Delete the former files, such as old-1."`
-	} `cmd:"" name:"wal" help:"Look at the directory of a store, or repair it."`
+	} `cmd:"" name:"wal" help:"Inspect or repair the directory of a store."`
 	Status  statusCommand `cmd:"" help:"Show whether a running group works, and its members."`
 	Members struct {
 		List    membersCommand `cmd:"" help:"List the members."`
-		Add     addCommand     `cmd:"" help:"Add a member, without a vote."`
-		Promote promoteCommand `cmd:"" help:"Give a member a vote when it has caught up."`
+		Add     addCommand     `cmd:"" help:"Add a member as a learner."`
+		Promote promoteCommand `cmd:"" help:"Promote a learner when it has caught up."`
 		Remove  removeCommand  `cmd:"" help:"Remove a member."`
 	} `cmd:"" help:"Change the members of a running group."`
 	Groups struct {
@@ -56,16 +56,16 @@ type commands struct {
 		Retry    messageCommand      `cmd:"" help:"Run a failing or hanging message again now."`
 		Skip     messageCommand      `cmd:"" help:"Drop a message, or one tick of a reminder."`
 		Drop     messageCommand      `cmd:"" help:"Drop a message, or a reminder with all ticks."`
-	} `cmd:"" help:"Look at durable grains, or mend one."`
-	Transfer transferCommand `cmd:"" help:"Make another member the leader."`
-	Snapshot snapshotCommand `cmd:"" help:"Make a member save its state now."`
+	} `cmd:"" help:"Inspect or repair durable grains."`
+	Transfer transferCommand `cmd:"" help:"Transfer the leadership to a member."`
+	Snapshot snapshotCommand `cmd:"" help:"Make a member take a snapshot now."`
 	Backup   backupCommand   `cmd:"" help:"Copy the state of a running group to a file."`
 	Events   eventsCommand   `cmd:"" help:"Show the latest events of all members."`
-	Recover  recoverCommand  `cmd:"" help:"Bootstrap a group again after the loss of a majority."`
+	Recover  recoverCommand  `cmd:"" help:"Bootstrap a group again after the loss of a quorum."`
 	Restore  restoreCommand  `cmd:"" help:"Bootstrap a group from a backup."`
 	Certs    certsCommand    `cmd:"" help:"Create or renew certificates, and their CA."`
 
-	Verify verifyBackupCommand `cmd:"" help:"Read a backup, and report damage."`
+	Verify verifyBackupCommand `cmd:"" help:"Read a backup, and report corruption."`
 
 	Completion kongplete.InstallCompletions `cmd:"" help:"Show how to complete arguments."`
 }
@@ -79,7 +79,7 @@ const (
 
 const description = `raftctl is for operators of raftactor.
 
-Exit code: 0 success, 1 failure or damage, 2 wrong usage.`
+Exit code: 0 success, 1 failure or corruption, 2 wrong usage.`
 
 // errReported ends a command whose output already has the reason.
 var errReported = errors.New("reported")
@@ -89,7 +89,7 @@ var errReported = errors.New("reported")
 func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 	isHelp := false
 	parser := kong.Must(&commands{}, kong.Name("raftctl"), kong.Description(description),
-		kong.Vars{"version": version()}, kong.Bind(newSystem),
+		kong.Vars{"version": version()}, kong.Bind(newSystem), kong.Help(printHelp),
 		kong.Writers(stdout, stderr), kong.Exit(func(int) { isHelp = true }))
 	readVariablesAsMembersDo(parser)
 	kongplete.Complete(parser)
@@ -117,6 +117,18 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 		return exitFailed
 	}
 	return exitOK
+}
+
+// printHelp leaves flags that exclude each other out of the usage line. kong would list them all as
+// required, as in "--group=G --all". No command runs after its help, so the model may change.
+func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
+	_ = kong.Visit(ctx.Model, func(part kong.Visitable, next kong.Next) error { // never fails
+		if flag, ok := part.(*kong.Flag); ok && len(flag.Xor) > 0 {
+			flag.Required = false
+		}
+		return next(nil)
+	})
+	return kong.DefaultHelpPrinter(options, ctx)
 }
 
 // explainUsage prints one line for a wrong command, flag or argument. Only if the command is

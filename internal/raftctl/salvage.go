@@ -65,9 +65,9 @@ func (c *recoverCommand) describeSalvage(
 		out.line("Only the former files of a repair have this group%s.", note)
 	}
 	if others := known.namesBesides(append(storedGroups(c.Into), c.Group)...); len(others) > 0 {
-		out.line("%s lacks %s of these directories: %s. A program bootstraps a missing group "+
-			"empty. Before the start, repeat the command for each one with the same --into, or "+
-			"use --all.",
+		out.line("%s lacks %s of these directories: %s. If you start the program now, these "+
+			"groups start without their data. First repeat the command for each group with the "+
+			"same --into, or use --all.",
 			c.Into, count(len(others), "other group"), firstNames(others))
 	}
 	return []*rescue.SalvagedLog{log}, nil
@@ -90,16 +90,16 @@ func (p *printer) describeLog(log *rescue.SalvagedLog) {
 	p.line("Entries up to %d are intact, %d of them in a snapshot. The last ones may never "+
 		"have been acknowledged.", log.Last, log.Snapshot)
 	if log.Newest > log.Last {
-		p.line("Entries %d to %d are LOST: entry %[1]d is damaged or in doubt in all "+
+		p.line("Entries %d to %d are LOST: entry %[1]d is corrupted or in doubt in all "+
 			"directories.", log.Last+1, log.Newest)
 	}
-	p.line("Entries after %d are missing, if only other members or damaged parts had any.",
+	p.line("Entries after %d are missing, if only other members or corrupted parts had any.",
 		max(log.Last, log.Newest))
 }
 
 func (p *printer) describeUnnamed(all *rescue.Salvages) {
 	if all.Unnamed > 0 {
-		p.line("Entries that are ignored because the name of their group is damaged: %d.",
+		p.line("Entries that are ignored because the name of their group is corrupted: %d.",
 			all.Unnamed)
 	}
 }

@@ -46,7 +46,7 @@ func (c *recoverCommand) describeSalvages(
 		table = append(table, []string{name, action})
 	}
 	out.table(table)
-	out.line("\nLater entries are missing, if only other members or damaged parts had any.")
+	out.line("\nLater entries are missing, if only other members or corrupted parts had any.")
 	out.describeUnnamed(all)
 	if len(logs) == 0 {
 		return nil, errors.New("the directories have no group to salvage: name more directories, " +

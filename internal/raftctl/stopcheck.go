@@ -108,7 +108,7 @@ func reliesOnMissingDisk(g *verdict.Group) bool {
 func (c stopCheck) describeLack() string {
 	switch {
 	case c.lack == raftpb.StopChecked_MAJORITY:
-		return "no majority"
+		return "no quorum"
 	case c.lack == raftpb.StopChecked_MACHINE:
 		return "no member that applies commands"
 	case c.lack != raftpb.StopChecked_NOTHING:

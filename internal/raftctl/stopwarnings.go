@@ -91,7 +91,7 @@ func (w *stopWarnings) addNextStart(address string, members []*raftpb.Status) {
 				firstNames(names))
 		}
 	}
-	warn(raftpb.Problem_SNAPSHOT_FAILED, "a damaged snapshot")
+	warn(raftpb.Problem_SNAPSHOT_FAILED, "a corrupted snapshot")
 	warn(raftpb.Problem_TRANSPORT, "unusable certificate files")
 	for _, s := range members {
 		for _, p := range s.GetProblems() {

@@ -4,7 +4,7 @@ import raft "example.com/raftactor/actor"
 
 type transferCommand struct {
 	oneGroup `embed:""`
-	ID       uint64 `arg:"" help:"Number of the next leader."`
+	ID       uint64 `arg:"" help:"ID of the next leader."`
 }
 
 // Help implements [kong.HelpProvider].

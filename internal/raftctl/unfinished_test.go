@@ -86,7 +86,7 @@ func TestAStoreThatHasLostItsLogOrItsEndFileIsRepaired(t *testing.T) {
 		removeFiles(t, dir, pattern)
 		expectOutput(t, exitFailed, want, "wal", "verify", dir)
 		expectOutput(t, exitOK, filepath.Join(dir, "old-2"), "wal", "repair", dir, "--yes")
-		expectOutput(t, exitOK, "not damaged", "wal", "repair", dir)
+		expectOutput(t, exitOK, "not corrupted", "wal", "repair", dir)
 	}
 }
 
@@ -113,5 +113,5 @@ func TestARecoveryReportsEntriesWhoseGroupHasLostItsName(t *testing.T) {
 		return err
 	}))
 	mustCtl(t, "wal", "repair", dir, "--yes")
-	timed(t, exitFailed, "of a group whose name is damaged", "recover", "--all", dir)
+	timed(t, exitFailed, "of a group whose name is corrupted", "recover", "--all", dir)
 }

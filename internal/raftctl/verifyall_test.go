@@ -125,11 +125,11 @@ func TestBackupsAreComparedWithTheirList(t *testing.T) {
 		},
 		"a truncated list": {
 			func(c backupCopy) { c.write(contentsName, c.read(contentsName)[:200]) },
-			contentsName + " is damaged", "ann bob eve",
+			contentsName + " is corrupted", "ann bob eve",
 		},
 		"an empty list": {
 			func(c backupCopy) { c.write(contentsName, []byte("{}")) },
-			contentsName + " is damaged", "ann bob eve",
+			contentsName + " is corrupted", "ann bob eve",
 		},
 		"a link to no list": {func(c backupCopy) {
 			c.remove(contentsName)

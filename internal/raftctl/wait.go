@@ -81,7 +81,7 @@ func checkJoined(g surveyed, at []string) error {
 	if partitionName.MatchString(g.name) {
 		got, want := len(raftstatus.Voters(g.Best)), min(partitionCopies, len(at))
 		if got < want {
-			return fmt.Errorf("it has %d of %d copies", got, want)
+			return fmt.Errorf("it has %d of %d replicas", got, want)
 		}
 		return nil
 	}

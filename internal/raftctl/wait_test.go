@@ -133,7 +133,7 @@ func TestJoinedWantsThreeCopiesOfEachPartitionInAnyProcesses(t *testing.T) {
 			openIn(t, p, "shop")
 			all = append(all, p)
 		}
-		timed(t, exitFailed, "it has 2 of 3 copies", status()...)
+		timed(t, exitFailed, "it has 2 of 3 replicas", status()...)
 		openIn(t, all[2], "shop.durable.0-of-2")
 		openIn(t, all[3], "shop.durable.1-of-2")
 		timed(t, exitOK, "", status()...)

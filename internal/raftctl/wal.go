@@ -12,7 +12,7 @@ import (
 )
 
 type listCommand struct {
-	Dir string `arg:"" help:"Directory of the store. It may be in use, a copy, or damaged."`
+	Dir string `arg:"" help:"Directory of the store. It may be in use, a copy, or corrupted."`
 }
 
 func (c *listCommand) Run(out *printer) error {
@@ -25,7 +25,7 @@ func (c *listCommand) Run(out *printer) error {
 }
 
 type dumpCommand struct {
-	Dir      string `arg:"" help:"Directory of the store. It may be in use, a copy, or damaged."`
+	Dir      string `arg:"" help:"Directory of the store. It may be in use, a copy, or corrupted."`
 	Group    string `placeholder:"G" help:"List only the records of this group."`
 	Commands bool   `help:"Also show the commands, which may be confidential."`
 }
@@ -68,7 +68,7 @@ func readable(command []byte) string {
 }
 
 type verifyCommand struct {
-	Dir string `arg:"" help:"Directory of the store. It may be in use, a copy, or damaged."`
+	Dir string `arg:"" help:"Directory of the store. It may be in use, a copy, or corrupted."`
 }
 
 func (c *verifyCommand) Run(out *printer) error {

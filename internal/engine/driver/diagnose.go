@@ -210,7 +210,7 @@ func lateLeaderProblems(
 			sendDelay.Round(time.Millisecond))}
 	case commitDelay/commitStallTimeouts >= c.ElectionTimeout:
 		return []*raftpb.Problem{newProblem(raftpb.Problem_REPLICATION_STALLED, 0,
-			"this member's entries have waited for a majority for %v: check the load, and the "+
+			"this member's entries have waited for a quorum for %v: check the load, and the "+
 				"disks and the network of the others",
 			commitDelay)}
 	case isTooLate(c, leaderDelay):

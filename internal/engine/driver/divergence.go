@@ -128,8 +128,7 @@ func (s *results) reportDivergence(theirs memberSum, c *node.ResultChecksum) {
 	causes := "a machine is not deterministic, the members run different versions of it, or a " +
 		"result is encoded in a random order"
 	if s.machine.HasOwnCodec {
-		causes = "a likely cause is Options.Codec, which must encode equal results as equal " +
-			"bytes in all processes, as gob does not; otherwise " + causes
+		causes = "check that Options.Codec is deterministic (gob is not); otherwise " + causes
 	}
 	s.logger.Warn("machines have returned different results for the same commands",
 		"peer", uint64(peer), "first-index", uint64(c.First), "last-index", uint64(c.Last))

@@ -66,15 +66,15 @@ func (f *founding) tick() {
 		"all run, keep their stores, and see their own status: another group may list them"
 	switch {
 	case hasData: // a migrated group has commands before its founding ends
-		remedy = ", remove it with raftctl members remove, or without a majority use raftctl " +
+		remedy = ", remove it with raftctl members remove, or without a quorum use raftctl " +
 			"recover; keep all stores"
 	case isContacted:
 		remedy = " or has moved, add the address of a running member to Join: a group of this " +
 			"name exists, and contacts this member"
 	}
 	f.problems.report(raftpb.Problem_FOUNDING, uint64(missing[0]),
-		"the group is not founded yet: it waits for the founders %s; all founders must be up "+
-			"once. If one of them is gone for good%s", names, remedy)
+		"bootstrap is waiting for the founders %s: start them. If one of them is gone for good%s",
+		names, remedy)
 }
 
 // hearsExistingGroup reports whether the member ignores a group of its name, or still examines one.

@@ -41,11 +41,11 @@ func (s *standing) update(now *node.Status) {
 		s.problems.resolve(raftpb.Problem_REPLICATION_STALLED)
 		return
 	}
-	detail := "this member's entries reach no majority, although its heartbeats do: check " +
+	detail := "this member's entries reach no quorum, although its heartbeats do: check " +
 		"the notes of its status, the disks of the others, and the bandwidth and the MTU of its " +
 		"network"
 	if s.isOutvoted.Load() && now.FirstIndex > 1 {
-		detail = "this member's entries reach no majority, and it sends no snapshot to a voter " +
+		detail = "this member's entries reach no quorum, and it sends no snapshot to a voter " +
 			"that is far behind, because it is outvoted: start a voter that has the right state"
 	}
 	s.logger.Error("replication stalled: "+detail, "stepped-down", now.Role != node.Leader)

@@ -78,7 +78,7 @@ func (r *Receiver) onChunk(ctx actor.Context, c *node.SnapshotChunk) {
 	case !isLast(c):
 		r.acknowledge()
 	case r.checksum != c.Checksum:
-		r.end(ctx, nil, errors.New("it arrived damaged"))
+		r.end(ctx, nil, errors.New("it arrived corrupted"))
 	default:
 		handle, err := r.writer.Commit()
 		r.end(ctx, handle, err)

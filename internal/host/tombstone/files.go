@@ -118,7 +118,7 @@ func parse(text, file, name string) (list List, err error) {
 		var t Tombstone
 		_, err := fmt.Sscanf(line, lineFormat, &t.Group, &t.Incarnation, &t.HasLeft)
 		if err != nil {
-			return nil, fmt.Errorf("%s is damaged (%w): remove it, when no member of a deleted "+
+			return nil, fmt.Errorf("%s is corrupted (%w): remove it, when no member of a deleted "+
 				"group %q is left", file, err, name)
 		}
 		list = append(list, t)

@@ -23,7 +23,7 @@ type Data interface {
 // store finds does.
 type DamageError struct{ Detail string }
 
-func (e *DamageError) Error() string { return "the compressed data is damaged: " + e.Detail }
+func (e *DamageError) Error() string { return "the compressed data is corrupted: " + e.Detail }
 
 // Is implements the matching of [errors.Is].
 func (e *DamageError) Is(target error) bool { return target == syscall.EBADMSG }

@@ -30,7 +30,7 @@ func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) erro
 	case !exists:
 		return nil
 	case !isActor:
-		return errors.New("the PID is that of no actor: for a router, stop the intake, wait for " +
+		return errors.New("the PID is not an actor: for a router, stop the intake, wait for " +
 			"the open requests, and then call Shutdown: see " + shutdownGuide)
 	}
 	ctx, cancel := context.WithCancel(ctx)

@@ -274,7 +274,7 @@ func TestPoisonRefusesWhatItCannotStop(t *testing.T) {
 		system := newSilentSystem(t)
 		for want, pid := range map[string]*actor.PID{
 			"another actor system": actor.NewPID("db2:7001", "service"),
-			"no actor":             system.NewLocalPID("eventstream"),
+			"not an actor":         system.NewLocalPID("eventstream"),
 			"#graceful-shutdown":   system.NewLocalPID("eventstream"),
 		} {
 			if err := Poison(t.Context(), system, pid); err == nil ||

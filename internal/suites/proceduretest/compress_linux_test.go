@@ -102,8 +102,10 @@ func (g *tills) ctl(name string, args ...string) *exec.Cmd {
 func (g *tills) expectOutput(want string, cmd *exec.Cmd) {
 	g.Helper()
 	out, err := cmd.CombinedOutput()
-	text := strings.ReplaceAll(string(out), " 0 damaged places", "")
-	if !strings.Contains(text, want) || strings.Contains(text, "damaged") {
+	text := strings.NewReplacer(" 0 damaged places", "", " 0 corrupted places", "").
+		Replace(string(out)) // releases up to 0.7 use the first word
+	isCorrupted := strings.Contains(text, "damaged") || strings.Contains(text, "corrupted")
+	if !strings.Contains(text, want) || isCorrupted {
 		g.Fatalf("%v: got %v and\n%s\nwant %q", cmd.Args, err, out, want)
 	}
 }

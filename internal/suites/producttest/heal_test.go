@@ -198,7 +198,7 @@ func TestHealingTouchesNothingWithoutAMajority(t *testing.T) {
 				before := contentsOf(t, dir)
 				p[2].Restart()
 				_, err := raftactor.Open(p[2].System, "sum", p[2].Options, addUp)
-				expectText(t, err, group+" has no working majority")
+				expectText(t, err, group+" has no working quorum")
 				if !errors.Is(err, persist.ErrDamaged) {
 					t.Errorf("got %v, want %v", err, persist.ErrDamaged)
 				}
@@ -253,7 +253,7 @@ func TestAnUnhealedSnapshotFailsOnlyItsOwnGroup(t *testing.T) {
 		if got := add(t, openSumsAt(t, "other", p[2])[0], 1); got != 6 {
 			t.Errorf("got the sum %d, want 6", got)
 		}
-		expectRecord(t, logs, `the store stays damaged.*sum.*no working majority`)
+		expectRecord(t, logs, `the store stays damaged.*sum.*no working quorum`)
 	})
 }
 

@@ -130,7 +130,7 @@ func stepsToUnit(steps []step) []step {
 // doubt returns an error if a field may have been misplaced since the previous encoding of a state.
 func (w *keptWriter) doubt(state reflect.Type) error {
 	if fields := first(w.written, w.mayBeReplaced); fields != nil {
-		return fields.errorf("stays in a struct that has changed, and may be another one now")
+		return fields.errorf("was kept, but this turn may have replaced its struct")
 	}
 	mayHaveMoved := map[reflect.Type]bool{}
 	if len(w.unwritten) > 0 {

@@ -38,7 +38,7 @@ func TestAFieldThatMayBeMisplacedIsDoubted(t *testing.T) {
 		Open    *I
 		Archive A
 	}
-	const none, stays, dropped = "<nil>", "stays in a struct", "is dropped with"
+	const none, stays, dropped = "<nil>", "was kept, but", "is dropped with"
 	gift := newerItem{1, "a"}
 	withLines := &open[newerItem]{order[newerItem]{Item: gift}}
 	withLines.Open.Lines.set(1, 1)

@@ -65,7 +65,7 @@ func newReader(file vfs.File) (*reader, error) {
 	r.size = int64(binary.LittleEndian.Uint64(footer[len(footerMagic):]))
 	want := appendFooter(nil, r.header.Salt, r.size)
 	if !bytes.Equal(footer[:], want) || at-r.headerBytes != r.size+chunksOf(r.size)*checksumBytes {
-		return nil, damaged(at, "the footer is wrong: the file is cut off, or its end is damaged")
+		return nil, damaged(at, "the footer is wrong: the file is cut off, or its end is corrupted")
 	}
 	return r, nil
 }
