@@ -21,7 +21,7 @@ func TestStartingTheProcessesWithTheCopiesBringsThePartitionsBack(t *testing.T) 
 		e.growTo(6)
 		e.stopInTurn(e.machines...) // the copies move to the last three
 		e.start(e.machines[:3]...)
-		e.running()[0].awaitProblem(e.T, "start the processes that have their copies")
+		e.running()[0].awaitProblem(e.T, "start the processes that have their replicas")
 		e.start(e.machines[3:]...)
 		e.awaitHealth()
 		e.expectFilled()

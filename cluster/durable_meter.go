@@ -38,11 +38,11 @@ func newDurableMeter(of *meter) (*durableMeter, error) {
 		turns:          counter("turns", "The turns of durable grains in this process."),
 		discardedTurns: counter("turns.discarded", "Its turns that have had no effect."),
 		doubtfulTurns:  counter("turns.doubtful", "Its turns that may have misplaced a field."),
-		stored:         gauge("stored", "By", "The memory of this process's copies."),
-		room:           gauge("stored.limit", "By", "The size at which its copies cannot grow."),
-		copies:         gauge("copies", "{copy}", "The running copies of a partition."),
+		stored:         gauge("stored", "By", "The memory of this process's replicas."),
+		room:           gauge("stored.limit", "By", "The size at which its replicas cannot grow."),
+		copies:         gauge("copies", "{copy}", "The running replicas of a partition."),
 		grains:         gauge("grains", "{grain}", "Its grains that have a state."),
-		size:           gauge("size", "By", "The memory of one of its copies."),
+		size:           gauge("size", "By", "The memory of one of its replicas."),
 		waiting:        gauge("waiting", "{message}", "Its messages and due reminders."),
 	}
 	var err error

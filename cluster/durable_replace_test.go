@@ -127,7 +127,7 @@ func TestANewProcessAsksTheCopiesThemselves(t *testing.T) {
 		m.Cut(silent.Process)
 		time.Sleep(10 * time.Second)
 		err = adminGroup{m.node.provider}.Health(e.Context())
-		if err == nil || !strings.Contains(err.Error(), "waits for the copy at "+silent.Address) {
+		if err == nil || !strings.Contains(err.Error(), "waits for the replica at "+silent.Address) {
 			e.Errorf("got %v, want a wait for %s", err, silent.Address)
 		}
 		m.Heal()
@@ -232,7 +232,7 @@ func TestADeploymentThatAddsTheFirstDurableKindGoesOn(t *testing.T) {
 }
 
 func TestFewerThanThreeCopiesAreAProblemInEveryProcess(t *testing.T) {
-	const want = "the partitions [0 1 2 3] have fewer than three copies"
+	const want = "the partitions [0 1 2 3] have fewer than three replicas"
 	simulateWith(t, 1, durableOptions, func(e *estate) {
 		e.awaitHealth() // one process alone is meant to have one copy
 		e.growTo(2)
@@ -253,7 +253,7 @@ func TestACopyThatDoesNotWorkIsAProblemInEveryProcess(t *testing.T) {
 		sick := e.besides(e.leaderOf("ann"))
 		sick.Disk.SetSyncTime(simtest.Forever)
 		e.call("ann", "add 1")
-		e.client().awaitProblem(e.T, sick.Address+" runs, but has copies")
+		e.client().awaitProblem(e.T, sick.Address+" runs, but has replicas")
 		sick.Disk.Heal()
 		e.awaitHealth()
 	})

@@ -115,7 +115,7 @@ func TestAProcessWithoutRoomTakesNoFurtherCopy(t *testing.T) {
 		e.crash(small)
 		small.memoryLimit = 1 << 20
 		e.start(small)
-		small.node.awaitProblem(e.T, "taking a copy: the durable grains in the process")
+		small.node.awaitProblem(e.T, "taking a replica: the durable grains in the process")
 	})
 }
 

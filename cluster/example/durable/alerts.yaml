@@ -12,7 +12,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Partition {{ $labels.partition }} has only {{ $value }} copies in running processes.
+          summary: Partition {{ $labels.partition }} has only {{ $value }} replicas in running processes.
           description: Start the process that is away, or a new one. Stop no other process until then.
 
       - alert: DurableMemoryNearlyFull

@@ -171,10 +171,10 @@ func (k *keeper) open(p Partition) error {
 	case p.IsNew:
 		o.Join = ""
 	case join == "": // the process would found an empty partition alone
-		return errors.New("its only copy was in this process, whose directory lacks it now")
+		return errors.New("its only replica was in this process, whose directory lacks it now")
 	default: // never with Founders, so that it is not founded again
 		if err := k.Service.CheckRoom(); err != nil {
-			return fmt.Errorf("taking a copy: %w", err)
+			return fmt.Errorf("taking a replica: %w", err)
 		}
 		o.Founders, o.Join = "", join
 	}
@@ -224,7 +224,7 @@ func (k *keeper) failingCopies(v View, status *raft.Status) (problems []string) 
 		}
 		failingSince[address] = cmp.Or(k.failingSince[address], time.Now())
 		if time.Since(failingSince[address]) > leaderlessTime {
-			problems = append(problems, fmt.Sprintf("the process at %s runs, but has copies of "+
+			problems = append(problems, fmt.Sprintf("the process at %s runs, but has replicas of "+
 				"durable grains that are not up to date: see the status of that process", address))
 		}
 	}

@@ -91,7 +91,7 @@ func (a *arrival) checkPartitions(ctx context.Context, v View) error {
 			continue
 		}
 		if err := a.checkPartition(ctx, v, k, needed); err != nil {
-			return fmt.Errorf("partition %d of the durable grains, whose copies are at %v, %w",
+			return fmt.Errorf("partition %d of the durable grains, whose replicas are at %v, %w",
 				k, partition.Voters, err)
 		}
 		a.isComplete[k] = true
@@ -105,9 +105,9 @@ func (a *arrival) checkPartition(ctx context.Context, v View, k, needed int) err
 	case !v.IsLed(partition):
 		return errors.New("has no leader")
 	case away >= 0:
-		return fmt.Errorf("has yet to replace the copy at %s", partition.Voters[away])
+		return fmt.Errorf("has yet to replace the replica at %s", partition.Voters[away])
 	case len(partition.Voters) < needed:
-		return fmt.Errorf("needs %d copies", needed)
+		return fmt.Errorf("needs %d replicas", needed)
 	}
 	ctx, cancel := context.WithTimeout(ctx, idlePause)
 	defer cancel()
@@ -116,7 +116,7 @@ func (a *arrival) checkPartition(ctx context.Context, v View, k, needed int) err
 		status, err := a.client.Status(ctx, actor.NewPID(address, member))
 		if err != nil || !raftstatus.IsReady(status) || status.GroupId != partition.GroupID ||
 			!slices.Equal(votersIn(status), partition.Voters) {
-			return fmt.Errorf("waits for the copy at %s", address)
+			return fmt.Errorf("waits for the replica at %s", address)
 		}
 	}
 	return nil

@@ -21,7 +21,7 @@ func (v View) Problems(founders int) (problems []string) {
 	if len(v.Partitions) == 0 {
 		if v.hasSeenData() {
 			return append(problems, "no partition of the durable grains has a leader: start the "+
-				"processes that have their copies; only if those are lost, restore a backup")
+				"processes that have their replicas; only if those are lost, restore a backup")
 		}
 		return append(problems, "the durable grains wait for their first start: it needs all "+
 			"founders, with the same Durable and Partitions")
@@ -47,7 +47,7 @@ func (v View) problemsOf(k int, p Partition) (problems []string) {
 			k, strings.Join(p.Voters, ", "), strings.Join(p.Rival.Voters, ", ")))
 	case !v.IsLed(p):
 		problems = append(problems, fmt.Sprintf(
-			"partition %d has no leader: it needs a majority of its copies at %s",
+			"partition %d has no leader: it needs a quorum of its replicas at %s",
 			k, strings.Join(p.Voters, ", ")))
 	}
 	problems = append(problems, p.Host.Problems...)
@@ -79,7 +79,7 @@ func (v View) copyProblems(isAlone bool) (problems []string) {
 	}
 	if unreported != nil {
 		problems = append(problems, fmt.Sprintf("no leader of the partitions %v has reported yet: "+
-			"start the processes that have their copies", unreported))
+			"start the processes that have their replicas", unreported))
 	}
 	if short != nil {
 		remedy := "run three processes with the durable kinds"
@@ -87,12 +87,12 @@ func (v View) copyProblems(isAlone bool) (problems []string) {
 			remedy = "if that lasts, see the status of the processes that are to get them"
 		}
 		problems = append(problems,
-			fmt.Sprintf("the partitions %v have fewer than three copies: %s", short, remedy))
+			fmt.Sprintf("the partitions %v have fewer than three replicas: %s", short, remedy))
 	}
 	for _, address := range slices.Sorted(maps.Keys(missing)) {
-		problems = append(problems, fmt.Sprintf("the process at %s is away with copies of the "+
-			"partitions %v: start it or a new process, or have three others run until "+
-			"ReplaceAfter is over", address, missing[address]))
+		problems = append(problems, fmt.Sprintf("the process at %s is down and holds replicas of "+
+			"the partitions %v: restart or replace it. If three other processes run, they rebuild "+
+			"the replicas after ReplaceAfter", address, missing[address]))
 	}
 	return problems
 }
@@ -126,7 +126,7 @@ func (v View) settingProblems() (problems []string) {
 		if count := len(v.Partitions); count > 0 && s.Partitions != count {
 			problems = append(problems, fmt.Sprintf(
 				"the process at %s has %d Partitions, and the cluster has %d, "+
-					"so it gets no copies: correct its options",
+					"so it gets no replicas: correct its options",
 				s.Address, s.Partitions, count))
 		}
 		if !slices.Equal(s.Kinds, kinds) {

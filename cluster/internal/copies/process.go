@@ -226,7 +226,7 @@ func (p *Process) propose(ctx context.Context, c Change) error {
 // process also waits until all partitions have their copies.
 func (p *Process) CheckReady() error {
 	if slices.ContainsFunc(p.keepers, func(k *keeper) bool { return !k.isCaughtUp.Load() }) {
-		return errors.New("the copies of durable grains are catching up")
+		return errors.New("the replicas of durable grains are catching up")
 	}
 	if lack := p.lack.Load(); lack != nil {
 		return *lack
