@@ -9,9 +9,53 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// Close hands the grains of this process to the others, and closes its member of the raft group. If
-// ctx ends first, that continues in the background. Cluster.Shutdown calls Close. A client of the
-// cluster calls Close and Cluster.Remote.Shutdown instead, because Cluster.Shutdown panics there.
+// Close moves the grains of this process to the other processes, and closes its member of the Raft
+// group. If ctx ends first, that continues in the background. Cluster.Shutdown calls Close. A
+// client of the cluster calls Close and Cluster.Remote.Shutdown instead, because Cluster.Shutdown
+// panics in a client.
+//
+// # Ordinary grains
+//
+// Shards move in batches of about 1,000 grains, and at most 64 of a kind's 1,024 shards drain at
+// the same time. Close can therefore take longer than [Options].DrainTimeout. Shards move in the
+// same way when a process joins.
+//
+// A moving grain has nine tenths of DrainTimeout for its messages, and the last tenth for its stop.
+// The move waits only a quarter of DrainTimeout for messages that are sent to a PID meanwhile, such
+// as messages that a grain sends to itself. It does not wait for the mailboxes of children, except
+// for requests that the grain has forwarded. If a slow move would make new requests time out, they
+// run in the old process.
+//
+// # Durable grains
+//
+// A partition hands its leadership over in three steps:
+//
+//  1. It waits for the running turns and for the pending callbacks of values, each until
+//     DrainTimeout after the beginning of its turn. Calls still run.
+//  2. It holds new calls, and waits for the turns and callbacks that have followed.
+//  3. It waits for their commit.
+//
+// Work that has not begun by then is treated as follows:
+//
+//   - The caller repeats a call at the next leader.
+//   - Messages of [Tell] and reminders are held in all steps, and run at the next leader.
+//   - Events of a value are held in all steps. The next activation gets them if it subscribes from
+//     its cursor.
+//   - Callbacks of a value, continuations of ReenterAfter and Terminated run in the first step, and
+//     for a second after the last call. Later ones are dropped. The partition does not wait for the
+//     future of a ReenterAfter.
+//   - Requests to the grain's PID run for the same time, and later ones become dead letters. The
+//     same holds for a message that arrives at the PID during a call, a reminder or a callback.
+//   - Timers and other messages to the PID run in the first step if the grain has had a call or a
+//     callback in that step, or if a message of the previous item waits behind them. Otherwise they
+//     become dead letters.
+//
+// If the handover fails, all held turns run in the same activation, in their order.
+//
+// Close also moves the replicas of this process to other processes. If no replica moves for
+// DrainTimeout, the process stops with its replicas, and logs a warning. Wait until the status
+// shows three replicas before you stop the next process. If stopping would cost a partition its
+// quorum, and the other processes can prevent that, Close waits for ReplaceAfter instead.
 func (p *Provider) Close(ctx context.Context) error {
 	p.closing.Do(func() {
 		go func() {

@@ -1,4 +1,4 @@
-// Package raftcluster runs Proto.Cluster on a raft group, without Consul, etcd or Kubernetes:
+// Package raftcluster runs Proto.Cluster on a Raft group, without Consul, etcd or Kubernetes:
 //
 //	provider, err := raftcluster.New(raftcluster.Options{Raft: options})
 //	config := cluster.Configure("shop", nil, nil, remote.Configure(host, port),
@@ -6,9 +6,56 @@
 //	c := cluster.New(system, config)
 //	c.StartMember()
 //
-// It promises that no message starts in a copy of a grain whose lease has ended. A message that has
-// started may be paused for any time. So each activation has a [Token], and a [Fence] beside the
-// grain's data rejects the writes of a predecessor.
+// The guides are docs/grains/cluster.md, docs/grains/durable.md and docs/grains/operating.md.
+//
+// # Ordinary grains
+//
+// A process runs grains only while it holds a lease. The provider checks the lease before each
+// message and each continuation of ReenterAfter. After the lease has ended, a grain gets only the
+// messages of its stop. A message that has already started may be paused for any time, though. So
+// each activation has a [Token], and a [Fence] beside the grain's data rejects the writes of a
+// predecessor.
+//
+// A request runs at most once. It fails with [ErrNotDelivered] or [ErrUnknown]. A request for a
+// kind that no member has fails after half a second, once the caller's process knows the members.
+//
+// If a grain panics in its start, its supervisor restarts it, usually ten times. When the
+// supervisor gives up, or when the grain stops itself before its first request, the provider
+// activates it again after 0.1 s. This backoff doubles with each failure, up to 5 s.
+//
+// A kind keeps its mailbox, dispatcher and middleware. The target that a caller's middleware sees
+// is the grain's process, not the grain. If an actor requests a future through its context, a retry
+// carries the headers of the first attempt, and bypasses that actor's middleware.
+//
+// # Durable grains
+//
+// A durable grain stores its state in the cluster. List its kind in [Options].Durable, and call
+// [Keep] when it starts. A turn is the run of the grain's code for one message. The turn's changes
+// of the state, its reply, and the effects of [Tell], [Remind] and [Delete] commit together.
+//
+// The turn of a call or of Tell may see a state that is not committed yet. Otherwise a busy grain
+// could handle only one message for each commit. The turn of a reminder, of a continuation, or of a
+// message to the grain's PID sees only committed state.
+//
+// A turn may block, and delays no grain of a different kind. At most 16,384 grains of a kind can
+// block at a time, and further grains wait for them. A failure stops the actor, whatever its
+// supervisor decides, and the next message starts a new actor. The mailbox and the dispatcher of
+// the kind's Props are not used.
+//
+// # Membership
+//
+// Up to five processes vote in the cluster's group, and the others are learners. The leader removes
+// the member of a process that has left or lost its lease. With exactly three voters, it keeps an
+// absent voter until a new process has caught up and can take the vote. A removed member that
+// returns adds itself again, even after "raftctl members remove". Proto.Cluster's member list keeps
+// a silent process for ten more leases. If the process returns later, it has a new ID in that list.
+//
+// The replicas of durable grains move for two partitions at a time. A replica is removed only when
+// three others are up to date.
+//
+// If most voters return without their directories, the founders bootstrap the group again, and the
+// other processes give up the old group after a lease. If two clusters of one name meet, the
+// cluster without the founders stops its grains, and joins the other after ten seconds.
 //
 // # The protocol
 //
@@ -31,8 +78,8 @@
 // leader's, whichever member leads, and however late messages are. This needs clocks of the same
 // rate, within 1 %, but not of the same time. A wrong suspicion costs two commands, and no grain.
 //
-// Leases hold within one founding of the group. The processes keep to one founding by asking at
-// their contacts, as lookout.go describes, which needs a network between them.
+// Leases hold within one bootstrap of the group. The processes ask their contacts whether the group
+// was bootstrapped again (lookout.go), which needs a network between them.
 //
 // Tokens need no clock at all. Each command that gives a shard an owner has a higher epoch, and a
 // token is that epoch and the number of the activation in the shard. An epoch is also at least the
@@ -48,10 +95,64 @@
 // grain thus needs no lookup, and the owner knows which requests have not run (request.go,
 // gate.go).
 //
-// A raft group contacts only its own members, so it does not notice a second founding of the
-// cluster. Each process therefore watches for another founding at its contacts (lookout.go). This
-// watch leaves the group's commands unchanged, because members of older releases must get the same
-// state from them.
+// A Raft group contacts only its own members, so it does not notice a second bootstrap of the
+// cluster. Each process therefore watches for one at its contacts (lookout.go). This watch leaves
+// the group's commands unchanged, because members of older releases must get the same state from
+// them.
+//
+// # Known gaps
+//
+// Some turns of durable grains run twice although no process has failed. Idempotency keys make that
+// harmless:
+//
+//   - A process with a higher Raft.Priority takes its partitions back without waiting for their
+//     running turns. Give all processes the same priority.
+//   - A turn calls another durable grain from a second goroutine or through an ordinary grain,
+//     while its own callers are in the same process. Under constant load, a shutdown then never
+//     finds the partition idle. Calls wait for up to 1.5 times DrainTimeout, and some turns run
+//     again. Make these calls on the grain's goroutine, use Tell, or stop the process's own callers
+//     before Shutdown.
+//   - The next leader of a partition pauses in its election for more than five election timeouts,
+//     so the former leader resumes its work. If the next leader takes over after all, the running
+//     turns run again.
+//
+// A partition can stop answering:
+//
+//   - If a second process is killed before the replicas of the first are rebuilt, and both
+//     directories are lost, their common partitions lose their quorum. Recover them from the third
+//     replica.
+//   - If the replicas of a partition have full disks, reads can stop as well as writes, because a
+//     new leader must commit an entry before it serves.
+//   - If all processes are rolled back to a program without durable kinds, at new addresses, the
+//     kinds stay durable, and their grains do not answer. Call Shutdown in all processes, and start
+//     the founders with empty directories. Keep the old directories, which contain the states.
+//   - If a grain asks for a new callback or continuation in each one, every handover holds the
+//     calls of its partition for a second, and then drops the last callback. Let the grain's start
+//     begin the series again, or use a periodic reminder.
+//
+// A process may have no disk space or memory budget for a replica. Once two moves wait for this
+// process, all other moves wait too. Give the process more space, or stop it.
+//
+// The search for a message that crashes its process is not exact:
+//
+//   - If a call crashes the process several times while a suspect message runs, the message may be
+//     blamed by mistake. It runs again a minute later, so drop only a message that stays in the
+//     status.
+//   - If the turn of a different message hangs forever, the suspect never runs alone. It is not
+//     blamed, and the crashes go on. Before each crash, other messages wait for up to 16 times
+//     DrainTimeout. Skip the message that hangs.
+//   - If many messages were running in several crashes, they run one at a time, which can take
+//     minutes. Other messages run between them.
+//
+// Smaller gaps:
+//
+//   - As seen by the process that set it, a reminder can fire early by the clock skew between two
+//     leaders, which is at most a second.
+//   - If a field of a state moves out of a struct that is removed, the grain only warns, and the
+//     field begins at zero. Declare both fields, and copy the value.
+//   - If a new field makes a state larger than 512 KiB, the state can be read, but the grain's
+//     start does not save what UnmarshalJSON has changed.
+//   - A child actor that hangs appears in the status only when its grain stops or restarts.
 package raftcluster
 
 // # Where to start
@@ -63,10 +164,10 @@ package raftcluster
 //   - Leases of Proto.Cluster: holder.go, steward.go, command.go.
 //   - Shards: placement.go, host.go.
 //   - When shards move, and which requests still run: host_moves.go, move.go, gate.go.
-//   - Which founding a process follows: lookout.go, survey.go, outlook.go, membership.go.
+//   - Which bootstrap a process follows: lookout.go, survey.go, outlook.go, membership.go.
 //   - The members of a cluster's group: members.go, close.go.
 //   - Requests to grains: request.go, host.go, gate.go.
-//   - When a process with copies is ready, or may stop: internal/copies/newcomer.go,
+//   - When a process with replicas is ready, or may stop: internal/copies/newcomer.go,
 //     internal/copies/leave.go, members.go.
 //   - The reminders of durable grains: internal/durable/reminders.go.
 //   - Which reminder runs next: internal/durable/queue.go, internal/durable/lanes.go.

@@ -13,20 +13,21 @@ import (
 // Keep makes a variable the state of a durable grain, whose kind is in [Options].Durable. Call it
 // once, in Init or for actor.Started. It loads the state, or sets it to zero for a new grain.
 //
-// From then on, the state is saved after each message that changes it, in one commit with the
-// response and with the effects of [Tell] and [Remind]. The response leaves after that commit. A
-// panic discards all of them, and the next message finds the saved state. Changes while the grain
-// stops are not saved.
+// From then on, the state is saved after each turn that changes it, in one commit with the reply
+// and with the effects of [Tell] and [Remind]. The reply leaves after that commit. A panic discards
+// all of these, and the next message finds the saved state. Changes while the grain stops are not
+// saved.
 //
 // The state is a protobuf message, or has any type that a raftactor.Value can have. It is written
-// whole, and a message may write 512 KiB in all. A state of zero takes no room.
+// whole, and one turn may write 512 KiB in total. A zero state is not stored, and neither are the
+// empty maps and slices that Init makes. Any other data that Init sets is saved.
 //
-// Keep and the other functions that take a grain's context panic after an error, and so fail the
-// message with its text. Only the grain's own goroutine calls them.
+// Call Keep and the other functions that take a grain's context only on the grain's goroutine. They
+// panic after an error, which discards the turn with the error's text.
 func Keep[S any](ctx actor.Context, state *S) { durable.Keep(ctx, &keptState[S]{value: state}) }
 
-// CheckState returns an error with a remedy if [Keep] cannot save a state of the type S. A program
-// calls it at its start, because the cluster learns the type only when the first grain runs.
+// CheckState returns an error with a remedy if [Keep] cannot save a state of the type S. Call it
+// when the program starts. Otherwise the error appears only when the first grain runs.
 func CheckState[S any]() error {
 	if err := new(keptState[S]).Check(); err != nil {
 		return fmt.Errorf("raftcluster: %w", err)
@@ -34,19 +35,22 @@ func CheckState[S any]() error {
 	return nil
 }
 
-// Tell sends a message to a durable grain when the present message is committed. It has its effect
-// there once, after any outage. The messages from one grain to another keep their order, except
-// that one which fails is tried again later, until it succeeds or [Provider.DropMessage] drops it.
+// Tell sends a message to a durable grain when the current turn commits. The message takes effect
+// once, even after an outage.
+//
+// The messages from one grain to another keep their order, unless one fails. A failing message is
+// retried later, until it succeeds or [Provider.DropMessage] drops it. If the receiver cannot
+// start, its messages wait in their order.
 func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 	durable.Tell(ctx, kind, identity, message)
 }
 
-// Remind has this durable grain get a message after a time, also if the grain has stopped or the
-// cluster was down. It has its effect once, as one of [Tell] has. It replaces the grain's reminder
-// of the same name, and a nil message only cancels that. In the grain's start, a reminder that is
-// due already is not replaced: it arrives instead.
+// Remind sends this durable grain a message after a delay, even if the grain has stopped or the
+// cluster was down. The message takes effect once. The reminder replaces the grain's reminder of
+// the same name, and a nil message cancels that reminder. In the grain's start, a reminder that is
+// already due is not replaced, but arrives.
 //
-// The turn of a reminder sees only committed state, so it is the place for calls to the outside.
+// The turn of a reminder sees only committed state, so it is the place for calls to other services.
 func Remind(ctx actor.Context, name string, after time.Duration, message proto.Message) {
 	durable.Remind(ctx, name, after, message)
 }
@@ -58,23 +62,27 @@ type Reminder struct {
 	// At is the instant at which the reminder is due. With a Period, it is the first tick, and zero
 	// means one period from now.
 	At time.Time
-	// Period, unless it is zero, repeats the reminder at each multiple of it after At, however long
-	// its turns take. The ticks that are missed during an outage or a long turn arrive as one.
+	// Period, unless it is zero, repeats the reminder at each multiple of Period after At, however
+	// long its turns take. Ticks that are missed during an outage or a long turn arrive as one.
 	Period time.Duration
 	// Message is nil to cancel the reminder.
 	Message proto.Message
 }
 
-// SetReminder is [Remind] for an instant, or with a period. An instant that is over is due at once,
-// but the ticks of a period that are over by more than a second are skipped. Setting the same
-// period again keeps the times of the ticks, if At is zero, time.Now() or one of those ticks. So a
-// grain may do that in each start. Outside of a start, time.Now() begins a period at once whose
-// first tick was more than one period away.
+// SetReminder is like [Remind], but takes an instant or a period. An instant in the past is due at
+// once. The ticks of a period that are more than a second in the past are skipped.
+//
+// A grain may set the same period in each start. The ticks keep their times if At is zero,
+// time.Now() or one of those ticks. A tick that is already due still arrives, unless the start
+// changes the period. In that case the new reminder arrives in its place.
+//
+// An earlier At brings forward a periodic reminder that has not begun. Outside of a start,
+// time.Now() begins the period at once if its first tick was more than one period away.
 func SetReminder(ctx actor.Context, r Reminder) { durable.SetReminder(ctx, durable.Reminder(r)) }
 
-// Reminders returns the reminders of this durable grain in the order of their names, with the
-// changes of the present turn. At is the next time at which each is due. A message whose type the
-// program lacks is an *anypb.Any.
+// Reminders returns the reminders of this durable grain, sorted by name, including the changes of
+// the current turn. At is the next time at which each is due. A message whose type the program
+// lacks is an *anypb.Any.
 func Reminders(ctx actor.Context) (all []Reminder) {
 	for _, r := range durable.Reminders(ctx) {
 		all = append(all, Reminder(r))
@@ -91,12 +99,13 @@ type Delivery struct {
 	Attempt int
 }
 
-// DeliveryOf describes the message of the present turn.
+// DeliveryOf describes the message of the current turn.
 func DeliveryOf(ctx actor.Context) (d Delivery) {
 	d.Reminder, d.Attempt = durable.Delivery(ctx)
 	return d
 }
 
-// Delete sets the state of this durable grain to zero, and cancels all its reminders, with the
-// commit of the present message. Later messages find a new grain.
+// Delete sets the state of this durable grain to zero, cancels all its reminders, and stops it when
+// the current turn commits. Any later message starts a new grain, even a message that was already
+// waiting.
 func Delete(ctx actor.Context) { durable.Delete(ctx) }

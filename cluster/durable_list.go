@@ -19,13 +19,15 @@ type Grain[S any] struct {
 // order. It starts no grain, and works in a member or a client. S is the type that the grains pass
 // to [Keep].
 //
-// The list is read in pages of about 256 KiB at most, and only one page is in memory at a time.
-// Each page is committed, and has all changes that were acknowledged before it was read. The list
-// is no snapshot of one moment: a grain that exists throughout appears exactly once, and others may
-// appear or not. So the loop may call the grains, and have them delete themselves.
+// The list is read in pages of at most 2,048 grains or about 256 KiB, and only one page is in
+// memory at a time. Each page shows committed state, including all changes that were acknowledged
+// before it was read. The list is not a snapshot of one moment. A grain that exists throughout
+// appears exactly once, and other grains may or may not appear. The loop may therefore call the
+// grains, and have them delete themselves.
 //
 // If a state does not fit S, the error comes with the grain's Identity, and the loop may go on. Any
-// other error ends the list. Each page outlasts a failover, within the cluster's request timeout.
+// other error ends the list. Each page is retried across a failover, within the cluster's request
+// timeout.
 func Grains[S any](ctx context.Context, p *Provider, kind string) iter.Seq2[Grain[S], error] {
 	return func(yield func(Grain[S], error) bool) {
 		fail := func(err error) {

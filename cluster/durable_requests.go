@@ -47,9 +47,9 @@ func (r *request) awaitDurable() (any, error) {
 	return nil, r.fail(ErrNotDelivered, err)
 }
 
-// DropMessage removes a message or a reminder that fails in its durable grain. id is that of a
-// [FailedMessage]. The error matches [ErrDiscarded] if the message is gone already, or its grain
-// works on it at this moment. A reminder with a period ends for good: see [Provider.SkipTick].
+// DropMessage removes a message or a reminder that fails in its durable grain. id is the ID of a
+// [FailedMessage]. The error matches [ErrDiscarded] if the message is already gone, or if its grain
+// is working on it. A periodic reminder ends for good: see [Provider.SkipTick].
 func (p *Provider) DropMessage(ctx context.Context, id string) error {
 	err := errUnconfigured
 	if p.cluster != nil {
@@ -61,8 +61,8 @@ func (p *Provider) DropMessage(ctx context.Context, id string) error {
 	return nil
 }
 
-// SkipTick is [Provider.DropMessage], but a reminder with a period loses only the tick that fails,
-// and goes on with its next one.
+// SkipTick is like [Provider.DropMessage], but a periodic reminder loses only the tick that fails,
+// and continues with its next tick.
 func (p *Provider) SkipTick(ctx context.Context, id string) error {
 	err := errUnconfigured
 	if p.cluster != nil {

@@ -17,7 +17,8 @@ import (
 type PartitionStatus struct {
 	// Leader runs the grains. It is empty if there is none.
 	Leader string
-	// Copies have the data. They differ from Wanted while the partition moves.
+	// Copies are the processes that hold a replica. They differ from Wanted while the partition
+	// moves.
 	Copies, Wanted []string
 	// Failed are the ten oldest messages that fail. HasMoreFailed reports that there are others.
 	Failed        []FailedMessage
@@ -25,18 +26,26 @@ type PartitionStatus struct {
 
 	// The other fields are zero if the leader has not answered.
 
-	// Grains counts those that have a state. Bytes is the memory of one copy.
+	// Grains counts the grains that have a state. Bytes is the memory of one replica.
 	Grains, Bytes int64
 	// Waiting counts the messages of [Tell] and the due reminders that have not had their turn.
-	// WaitingAge is the age of the oldest.
+	// WaitingAge is the age of the oldest. [Status] reports a problem if 16 MiB of messages wait,
+	// or if one has waited for a minute.
 	Waiting    int64
 	WaitingAge time.Duration
-	// Turns counts those since the present leader has begun. It includes DiscardedTurns.
+	// Turns counts the turns under the current leader. It includes DiscardedTurns.
 	Turns, DiscardedTurns int64
 }
 
-// A FailedMessage is one of [Tell] or [Remind] at which its grain fails. It is tried again, after
-// pauses that grow to a minute, or to 16 minutes if it ends its process. Long texts are shortened.
+// A FailedMessage is a message of [Tell] or a reminder whose turn was discarded. It is retried with
+// a backoff that grows from a second to a minute. If its grain cannot start, only the first waiting
+// message is listed. Long texts are shortened.
+//
+// A message that crashes its process is listed only after it has run alone in a crash. The
+// partition finds it by running the suspects one at a time, which takes about four crashes, or five
+// if many messages are waiting. Its backoff then grows from one minute to 16. Other messages wait
+// while a suspect runs, but calls do not. A call that crashes its process is retried only until its
+// timeout.
 type FailedMessage struct {
 	// ID is for [Provider.DropMessage] and [Provider.SkipTick].
 	ID string

@@ -9,8 +9,8 @@ import (
 	"example.com/raftactor/cluster/internal/durable"
 )
 
-// WithTrace makes the call of a durable grain a span below the OpenTelemetry span in ctx. The
-// deadline of ctx does not apply. Without this option, a call is below the span that the caller's
+// WithTrace makes the call of a durable grain a child of the OpenTelemetry span in ctx. The
+// deadline of ctx does not apply. Without this option, the parent is the span that the caller's
 // middleware writes into the headers of the message, if there is one.
 func WithTrace(ctx context.Context) cluster.GrainCallOption {
 	return func(config *cluster.GrainCallConfig) {
@@ -19,7 +19,7 @@ func WithTrace(ctx context.Context) cluster.GrainCallOption {
 	}
 }
 
-// TraceOf returns a context with the span of this durable grain's present turn, for the calls that
+// TraceOf returns a context with the span of this durable grain's current turn, for the calls that
 // the turn makes. Outside of a trace, the context has no span. It is never done.
 func TraceOf(ctx actor.Context) context.Context { return durable.TraceOf(ctx) }
 

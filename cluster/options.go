@@ -16,55 +16,68 @@ import (
 
 // Options configure a [Provider]. The zero value of a field means its default.
 type Options struct {
-	// Raft configures this process's member of the raft group, which has the name of the cluster.
-	// Founders or Join is required. A client of the cluster uses their addresses, and has no
-	// member. Version, Skip, Codec and Import do not apply, so the program's own values can have
-	// the same options. With Remote, the group shares the port of remoting.
+	// Raft configures this process's member of the Raft group, which has the name of the cluster.
+	// Founders or Join is required. A client of the cluster connects to their addresses, and has no
+	// member. Version, Skip, Codec and Import are ignored, so the program's own values can use the
+	// same options. With Remote, the group shares the port of remoting, and the provider calls
+	// Attach.
 	Raft raftactor.Options
-	// Lease is the time after which other processes take over the grains of a silent one. Grains
-	// also stop when the group has had no majority for this time. It is at least twice the election
-	// timeout. Default 3 s, so that a request with Proto.Cluster's timeout outlasts a takeover.
+	// Lease is the time after which other processes take over the grains of a silent process.
+	// Grains also stop when the group has had no quorum for this time. It must be at least twice
+	// the election timeout. A request outlasts a takeover if its timeout is two seconds longer than
+	// Lease. Default 3 s, which suits Proto.Cluster's default timeout.
 	Lease time.Duration
 	// TakeOverWhenRefused ends the lease of a silent process at once if its port refuses a
 	// connection. Behind a firewall that rejects connections, a grain may then run twice until the
 	// lease ends, and only a [Fence] protects its data. Set it in all members or in none.
 	TakeOverWhenRefused bool
-	// DrainTimeout limits the time for which a shard waits for its grains before it moves. They
-	// finish their messages and requests in nine tenths of it, and have the rest for their stop. A
-	// grain that needs longer for one message is reported as stuck. A partition of durable grains
-	// waits as long for its running turns. Default 10 s.
+	// DrainTimeout limits the time for which a shard waits for its grains before it moves. A grain
+	// that needs longer for one message, or for its start or stop, is reported as stuck. A
+	// partition of durable grains waits as long for its running turns. [Provider.Close] has the
+	// details. Default 10 s.
 	DrainTimeout time.Duration
 	// Singletons are grains that are kept active without requests. List each in all members that
 	// have its kind.
 	Singletons []*cluster.ClusterIdentity
-	// MinToken is below all tokens that this process gives. Set it to the highest stored token if
-	// the group was recovered, restored or founded again, and its clock is behind the old group's.
+	// MinToken is a lower bound for the tokens that this process issues. Set it to the highest
+	// stored token if the group was recovered, restored or bootstrapped again, and its clock is
+	// behind the old group's clock.
 	MinToken Token
 
-	// Durable are the kinds whose grains keep their state in the cluster: see [Keep]. List them in
-	// all founders, and in each other member that is to store and run them. Such a member needs
-	// Raft.Dir, with a disk that outlasts the process. Clients need not list them.
+	// Durable lists the kinds whose grains keep their state in the cluster: see [Keep]. List them
+	// in all founders, and in each other member that is to store and run them. These members need
+	// Raft.Dir on a persistent disk. Clients need not list them.
 	Durable []string
 	// StrictFields discards the turn of a durable grain that may lose or misplace a field which
 	// only another version of the program knows, as after a rollback. Without it, such a turn
 	// commits, and logs a warning. docs/programming/deploying.md has the cases.
 	StrictFields bool
-	// Partitions is the number of raft groups among which the durable grains are divided. It is the
-	// same in all members, and never changes. Default 16, which serves up to 16 processes well.
+	// Partitions is the number of Raft groups among which the durable grains are divided. It must
+	// be the same in all members, and can never change. Default 16, which serves up to 16 processes
+	// well.
 	Partitions int
-	// Zone names what can fail together, such as a rack. The three copies of a partition are in as
-	// many zones as possible. With three zones or more, the cluster chooses its voters so that it
-	// can lose any one zone. With fewer, its status has a note.
+	// Zone names the failure domain of this process, such as a rack or an availability zone. The
+	// three replicas of a partition are in as many zones as possible. With three zones or more, the
+	// cluster chooses its voters so that it can lose any one zone. With fewer, its status has a
+	// note. A member without Zone counts as a zone of its own.
 	Zone string
-	// PreferFiveVoters keeps five voters even if one zone then has most of them, as release 0.5
-	// did. With the zones a, a, a, b and c, the cluster can then lose any two processes, but not
-	// zone a. Set it in all members or in none.
+	// PreferFiveVoters keeps five voters even if one zone then has most of them. With the zones a,
+	// a, a, b and c, the cluster can then lose any two processes, but not zone a. Set it in all
+	// members or in none.
 	PreferFiveVoters bool
-	// ReplaceAfter is the time for which a process may be away before its copies are rebuilt in
-	// other processes. A new process takes them at once. Default 5 minutes.
+	// ReplaceAfter is the time for which a process may be down before other processes rebuild its
+	// replicas. That takes three running processes. A new process takes the replicas at once.
+	// Default 5 minutes.
 	ReplaceAfter time.Duration
-	// MemoryBytesMax is a hard limit on the memory of this process. Its copies of durable grains
-	// stop growing at a quarter of it. Default: only the limit of the operating system, on Linux.
+	// MemoryBytesMax is a hard limit on the memory of this process. Its replicas of durable grains
+	// stop growing at a quarter of the hard limit: a turn that would add data is discarded, with an
+	// error that names the process. That includes the start of a new grain whose Init sets data or
+	// a reminder.
+	//
+	// On Linux, the system also sets a hard limit, and the lower one applies. It is 80 % of the
+	// limit of the control group or of "ulimit -d", or GOMEMLIMIT if that lies between 80 and 100
+	// %. If GOMEMLIMIT is not set, a member with durable kinds sets it to those 80 %.
+	// GOMEMLIMIT=off stays off. Without any limit, the size of the replicas is only reported.
 	MemoryBytesMax int64
 }
 

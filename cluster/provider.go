@@ -72,7 +72,9 @@ type Provider struct {
 	kit hooks.Kit
 }
 
-// New returns a provider, or all errors of the options. It starts with its cluster.
+// New returns a provider, or an error that lists all invalid options. The provider starts with its
+// cluster. If Raft is invalid, StartMember panics, as it does with other providers. StartMember
+// does not wait for the other processes: see [Provider.Ready].
 func New(o Options) (*Provider, error) {
 	p := &Provider{
 		options: o.withDefaults(), opened: make(chan struct{}), closed: make(chan struct{}),

@@ -10,9 +10,10 @@ import (
 	"example.com/raftactor/admin"
 )
 
-// Ready waits until this process knows the cluster and, if it is a member, has a lease and is
-// reached by remoting. With durable kinds, it also waits until each partition has a leader. Requests
-// wait for that by themselves. If ctx ends first, the error names the problems.
+// Ready waits until this process knows the cluster. In a member, it also waits until the process
+// has a lease and remoting reaches it. With durable kinds, it also waits until each partition has a
+// leader. Requests wait for all this by themselves. If ctx ends first, the error names the
+// problems.
 func (p *Provider) Ready(ctx context.Context) error {
 	for !p.isReady() || !p.router.current().copies.IsServing(len(p.durableKinds()) > 0) {
 		if p.running.Err() != nil || !wait(ctx, pollPause, nil) {
@@ -25,8 +26,8 @@ func (p *Provider) Ready(ctx context.Context) error {
 	return nil
 }
 
-// Group waits until the raft group is open, and returns it: for [admin.Handler], for probes, and
-// to end the process after Done.
+// Group waits until the Raft group is open, and returns it for [admin.Handler] and its probes. End
+// the process when the group's Done channel is closed, because it can no longer get a lease.
 func (p *Provider) Group(ctx context.Context) (admin.Group, error) {
 	select {
 	case <-p.opened:

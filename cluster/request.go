@@ -18,12 +18,22 @@ import (
 // Each error of a request matches ErrNotDelivered or ErrUnknown, or for a durable grain ErrDiscarded.
 // After its timeout, it also matches [actor.ErrTimeout].
 var (
-	// ErrNotDelivered means that no grain has seen the request.
+	// ErrNotDelivered means that no grain has seen the request, and none will. The text has the
+	// cause.
 	ErrNotDelivered = errors.New("not delivered")
-	// ErrUnknown means that the request may have run, or may still run, at most once.
+	// ErrUnknown means that the request may have run, or may still run, at most once. For an
+	// ordinary grain, the reply is late, the grain has panicked, or its lease has ended. For a
+	// durable grain, the call has timed out, or its caller has ended.
+	//
+	// The future of RequestFuture cannot carry the errors of this package. It fails with a timeout
+	// or a dead letter, and in both cases the request may have run.
 	ErrUnknown = errors.New("the request may have run")
-	// ErrDiscarded means that a durable grain has failed at the request, for example by a panic, or
-	// is too busy for it. Its state, messages and reminders are as before.
+	// ErrDiscarded means that a call of a durable grain had no effect on its state, messages or
+	// reminders. The turn has failed, for example by a panic, or the grain is overloaded.
+	//
+	// A grain counts as overloaded from the first call that outwaits its caller until its queue is
+	// empty. While other calls are waiting, it then rejects each call that has too little time left
+	// for a turn and a commit.
 	ErrDiscarded = durable.ErrDiscarded
 	// ErrUnknownKind is a cause of ErrNotDelivered.
 	ErrUnknownKind = errors.New("no member has this kind")

@@ -15,19 +15,21 @@ type Status struct {
 	Partitions []PartitionStatus
 	// Grains is the number of activations in this process.
 	Grains int
-	// StoredBytes is the memory of this process's copies of durable grains. StoredBytesMax is the
-	// size at which they cannot grow any more, or zero if the process has no limit on memory.
+	// StoredBytes is the memory of this process's replicas of durable grains. StoredBytesMax is the
+	// size at which they stop growing, or zero if the process has no memory limit.
 	StoredBytes, StoredBytesMax int64
-	// Problems name what keeps grains from working, with those of the raft group.
+	// Problems lists the faults that keep grains from working, including the problems of the Raft
+	// group. It names up to three durable grains of each partition that cannot start, until they
+	// start or have had no call for a minute.
 	Problems []string
-	// Notes name what an operator should know, although it may be intended. Grains work in
-	// spite of them.
+	// Notes lists facts that an operator should know, but that may be intended. They do not keep
+	// grains from working.
 	Notes []string
 }
 
 // A ProcessStatus describes a member of the cluster.
 type ProcessStatus struct {
-	// ID is that in Proto.Cluster's list of members, and Address that of remoting.
+	// ID is the ID in Proto.Cluster's member list, and Address is the address of remoting.
 	ID, Address string
 	// Member is the ID in the raft group.
 	Member uint64
@@ -60,7 +62,7 @@ type KindStatus struct {
 	Shards, Moving, Unowned int
 }
 
-// Status returns what this process knows, also without a majority. It waits up to half a second for
+// Status returns what this process knows, even without a quorum. It waits up to half a second for
 // the figures of the partitions.
 func (p *Provider) Status(ctx context.Context) Status {
 	if p.cluster == nil {

@@ -9,8 +9,9 @@ import (
 	"github.com/asynkron/protoactor-go/ctxext"
 )
 
-// A Token identifies an activation of a grain. It is above the tokens of all earlier activations of
-// that grain, in any process. It is never zero, and fits into an int64.
+// A Token is the fencing token of an activation of a grain. It is higher than the tokens of all
+// earlier activations of that grain, in any process. Compare only the tokens of one grain. A token
+// is never zero. It has up to 63 bits, so it fits into an int64, but not into a float64.
 type Token uint64
 
 // A Fence is the highest token that has written a grain's data. Store it with the data, and call
@@ -21,16 +22,17 @@ type Fence Token
 // ErrStale is the error of [Fence.Admit] for an activation that has a successor.
 var ErrStale = errors.New("raftcluster: a newer activation has the grain")
 
-// TokenOf returns the token of the grain that ctx belongs to. It is the same after a restart by the
-// supervisor. An actor that is no grain of a [Provider] has the token zero.
+// TokenOf returns the token of the grain that ctx belongs to. A restart by the supervisor keeps the
+// token. For an actor that is not an ordinary grain of a [Provider], the token is zero.
 func TokenOf(ctx actor.ExtensionContext) (token Token) {
 	defer func() { _ = recover() }() // Get panics for some extensions that were never set
 	extension, _ := ctx.Get(tokenID).(tokenExtension)
 	return Token(extension)
 }
 
-// Admit raises the fence to token, or returns an error that matches [ErrStale] if it is higher. A
-// new activation passes the fence when it loads its data, so that no predecessor writes after that.
+// Admit raises the fence to token. If the fence is already higher, it returns an error that matches
+// [ErrStale]. A new activation must also call it when it loads its data, so that no predecessor can
+// write afterwards.
 func (f *Fence) Admit(token Token) error {
 	switch {
 	case token == 0:

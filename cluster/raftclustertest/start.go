@@ -29,8 +29,8 @@ const (
 	never = 200 * 365 * 24 * time.Hour
 )
 
-// Durable returns the program of a member with these durable kinds, and otherwise the default
-// options. The cluster and its raft group have the name "cluster".
+// Durable returns the program of a member in which these kinds are durable. All other options have
+// their defaults. The cluster and its Raft group have the name "cluster".
 func Durable(kinds ...*cluster.Kind) raftactortest.Program[*cluster.Cluster] {
 	return func(
 		_ context.Context, system *actor.ActorSystem, o raftactor.Options,
@@ -49,12 +49,13 @@ func Durable(kinds ...*cluster.Kind) raftactortest.Program[*cluster.Cluster] {
 	}
 }
 
-// Start takes the place of c.StartMember in a [raftactortest.Program]. The cluster has the actor
-// system of the program, and a provider of raftcluster. Its configuration of remoting is ignored.
-// The fleet shuts the cluster down with its process, so the program must not call c.Shutdown.
+// Start replaces c.StartMember in a [raftactortest.Program]. The cluster must use the program's
+// actor system and a provider of raftcluster. Its configuration of remoting is ignored. The fleet
+// shuts the cluster down with its process, so the program must not call c.Shutdown.
 func Start(c *cluster.Cluster) error { return start(c, true) }
 
-// StartClient is [Start] for c.StartClient. The options of [raftactortest.Fleet.Add] suit a client.
+// StartClient is like [Start], but replaces c.StartClient. The options of [raftactortest.Fleet.Add]
+// suit a client.
 func StartClient(c *cluster.Cluster) error { return start(c, false) }
 
 // ProviderOf returns the provider of a cluster, for its status or for [raftcluster.Grains]. It
