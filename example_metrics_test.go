@@ -1,0 +1,43 @@
+package raftactor_test
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel/sdk/metric"
+	"go.opentelemetry.io/otel/sdk/metric/metricdata"
+
+	"example.com/raftactor"
+)
+
+// The members of an actor system export metrics to its meter provider.
+func Example_metrics() {
+	add := func(total *int, n int) (int, error) {
+		*total += n
+		return *total, nil
+	}
+	ctx, reader := context.Background(), metric.NewManualReader() // or an exporter's reader
+	provider := metric.NewMeterProvider(metric.WithReader(reader))
+	system := actor.NewActorSystem(actor.WithMetricProviders(provider))
+	counter, err := raftactor.Open(system, "counter", raftactor.Options{}, add)
+	if err != nil {
+		panic(err)
+	}
+	defer counter.Close(ctx)
+	if _, err := counter.Propose(ctx, 5); err != nil {
+		panic(err)
+	}
+	var all metricdata.ResourceMetrics
+	for len(all.ScopeMetrics) == 0 { // the instruments appear soon after the start
+		if err := reader.Collect(ctx, &all); err != nil {
+			panic(err)
+		}
+	}
+	for _, m := range all.ScopeMetrics[0].Metrics {
+		if m.Name == "raftactor.role" {
+			fmt.Println(m.Name, m.Data.(metricdata.Gauge[int64]).DataPoints[0].Value)
+		}
+	}
+	// Output: raftactor.role 3
+}
