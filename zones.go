@@ -10,7 +10,8 @@ import (
 // process. It matters only outside UTC, and only for two kinds of group:
 //
 //   - A group that release 0.2 or 0.3 has bootstrapped. These releases decode such a time
-//     differently, and their data looks alike. See docs/operating/upgrading.md.
+//     differently, and their data looks alike. See
+//     docs/releases/upgrading-from-0.6-or-earlier.md.
 //   - A later group that cannot be told apart from those. See docs/reference/encoding.md.
 type TimeZones string
 
