@@ -48,7 +48,8 @@ type Options struct {
 	Heal bool
 	// Compress compresses snapshots with zstd: in Dir, on the way to other members that set this
 	// option, and in the backups that this member or client writes. It also covers durable grains.
-	// The log is never compressed.
+	// The log is never compressed, and neither are the copies of the state that clients fetch. Your
+	// own state machine still writes and restores plain bytes.
 	//
 	// Members may differ in this option. After you turn it off, the next snapshots need their full
 	// size on disk. Release 0.6 cannot open a compressed snapshot or backup.
