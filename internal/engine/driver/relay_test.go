@@ -2,11 +2,13 @@ package driver
 
 import (
 	"errors"
+	"log/slog"
 	"slices"
 	"testing"
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -56,6 +58,33 @@ func TestAFollowerSendsOneAcknowledgementForTheEntriesOfASync(t *testing.T) {
 	}
 	if want := []node.Index{before + 2}; !slices.Equal(got, want) {
 		t.Errorf("got acknowledgements of %v, want %v", got, want)
+	}
+}
+
+// A collectingLink keeps the messages that it is to send.
+type collectingLink struct {
+	node.Link
+	messages []node.Message
+}
+
+func (l *collectingLink) Send(_ node.ID, _ string, e *node.PeerEnvelope) {
+	l.messages = append(l.messages, e.Messages...)
+}
+
+func TestARelaySendsEachReplyOfASyncThatIsNotSuperseded(t *testing.T) {
+	want := []node.Message{
+		&node.AppendEntriesReply{Success: true, Match: 2},
+		&node.AppendEntriesReply{Success: true, Match: 1},
+		&node.AppendEntriesReply{Rejected: 4},
+		&node.AppendEntriesReply{Header: node.Header{Term: 1}, Success: true, Match: 3},
+	}
+	link, logger := &collectingLink{}, async.NewLogger(slog.DiscardHandler, nil, nil, nil)
+	relay := syncRelay{outbox: &outbox{core: &core{link: link, logger: logger}}}
+	for _, m := range want {
+		relay.replies = append(relay.replies, relayedReply{heldMessage: heldMessage{1, m}})
+	}
+	if relay.onSynced(1, 0); !slices.Equal(link.messages, want) {
+		t.Errorf("got %v, want %v", link.messages, want)
 	}
 }
 
