@@ -95,6 +95,8 @@
 //
 // # Known gaps
 //
+//   - The client copies a command, and calls the methods of its context, with the mutex held. A
+//     member that delivers a result waits for that, which takes longer for a very large command.
 //   - When the leader changes, commands that a follower has forwarded, or that have been in flight
 //     for 100 ms, may be sent again. They take effect once, but have two entries in the log.
 //   - Many commands in flight can evict their own session if their results are much larger than the

@@ -48,7 +48,7 @@ type requestList struct {
 	// explains the errors of queued commands.
 	obstacle *raftpb.Rejected
 	// progressAt is the time of the last result, or of a later admission that found nothing to do.
-	// advancedAt is the time of the last result that the oldest command has got.
+	// advancedAt is the last time at which the oldest command has left the list with a result.
 	progressAt, advancedAt int64
 	// lastLatency is that of the last result. It and hasResult are zero after a time without
 	// requests.
@@ -225,9 +225,6 @@ func (l *requestList) recordResult(o *clientRequest) {
 	l.applied++
 	l.results.record(len(o.reply.Result))
 	l.obstacle, l.progressAt, l.hasResult = nil, now, true
-	if o == l.oldest {
-		l.advancedAt = now
-	}
 	// The result of a repeated command may be that of any attempt, so it measures no latency.
 	if o.depth > 0 && o.awaitsReply() && o.attemptsInDoubt == 1 {
 		l.pace.record(durationOf(o.attempt.sentAt), durationOf(now), int(o.depth))
@@ -236,6 +233,9 @@ func (l *requestList) recordResult(o *clientRequest) {
 
 // release frees the room of a finished request, and removes it.
 func (l *requestList) release(o *clientRequest) {
+	if o.err == nil && o == l.oldest {
+		l.advancedAt = l.client.now()
+	}
 	l.count -= o.calls()
 	l.bytes -= int(o.bytes)
 	l.remove(o)

@@ -41,6 +41,9 @@ func (w *clientWorker) onSessionOpened(r machine.Result, err error) {
 		l.session, l.obstacle = uint64(r.Index), nil
 		return
 	}
+	if opening.isRetryable(opening.lastRejection.GetCode()) {
+		return // no command awaited it, and those that have arrived since get another opening
+	}
 	for _, o := range l.matching(l.lacksSession) {
 		o.lastRejection = opening.lastRejection
 		o.fail(nil)

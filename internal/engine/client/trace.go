@@ -71,7 +71,13 @@ func (t *requestTrace) endBefore(done func(machine.Result, error)) func(machine.
 	}
 }
 
-// traceRetry records a retry in the span of its request. The opening of a session has none, so its
+// A tracedRetry is an event for the span of a request.
+type tracedRetry struct {
+	span  *tracing.Request
+	cause raftpb.Code
+}
+
+// traceRetry keeps a retry for the span of its request. The opening of a session has none, so its
 // retries count for the commands that wait for it.
 func (w *clientWorker) traceRetry(o *clientRequest, cause raftpb.Code) {
 	if !w.client.isTraced.Load() {
@@ -82,8 +88,16 @@ func (w *clientWorker) traceRetry(o *clientRequest, cause raftpb.Code) {
 		delayed = l.matching(l.lacksSession)
 	}
 	for _, o := range delayed {
-		tracing.Of(o.Context).RecordRetry(cause)
+		w.retries = append(w.retries, tracedRetry{tracing.Of(o.Context), cause})
 	}
+}
+
+// recordRetries calls the application's tracer, so the caller does not hold the mutex.
+func (w *clientWorker) recordRetries() {
+	for _, r := range w.retries {
+		r.span.RecordRetry(r.cause)
+	}
+	w.retries = nil
 }
 
 // A leaderHistory lists the leaders of which a client has learned. The client keeps only the last

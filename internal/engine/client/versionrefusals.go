@@ -47,8 +47,11 @@ func (w *clientWorker) holdsUpOthers(o *clientRequest, code raftpb.Code) bool {
 
 // isSessionFull reports whether further commands wait for room among the session's results.
 func (l *requestList) isSessionFull() bool {
-	isFull := func(o *clientRequest) bool {
-		return o.state == queued && l.reasonToWait(o) == sessionFull
+	newest := l.newest
+	if l.firstWaiting != nil {
+		newest = l.firstWaiting.older
 	}
-	return !l.hasFreeSequence() || len(l.matching(isFull)) > 0
+	// The newest command is the farthest from the oldest one, so it is the first to lack room.
+	return !l.hasFreeSequence() ||
+		newest != nil && newest.state == queued && l.reasonToWait(newest) == sessionFull
 }

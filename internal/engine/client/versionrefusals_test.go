@@ -1,31 +1,32 @@
 package client
 
 import (
+	"context"
 	"testing"
 	"time"
-
-	"example.com/raftactor/internal/engine/actortest"
 )
 
-// During a rolling upgrade, each command is refused several times in a second. From the second
-// second on, each refusal also asks whether the session is full, which must not visit all commands.
-func TestCommandsThatWaitForAnUpgradeCostNoMoreAfterASecond(t *testing.T) {
-	f, leader := actortest.NewGroup(t)
-	f.Scheduler.Trace = nil
-	client := clientOf(f, Config{Version: new(uint32)}, leader)
-	defer client.Close()
-	f.End(f.Proposes(t.Context(), client, "opens"))
-	*client.version = 1
-	for range inFlightMaxDefault {
-		f.Proposes(t.Context(), client, "needs the upgrade")
+// A countingContext counts how often the client judges its command.
+type countingContext struct {
+	context.Context
+	calls *int
+}
+
+func (c countingContext) Deadline() (time.Time, bool) {
+	*c.calls++
+	return time.Time{}, false
+}
+
+// During a rolling upgrade, each refusal of a command asks whether the session is full. A visit of
+// all commands would make that work quadratic.
+func TestTheCheckForAFullSessionVisitsNoOlderCommand(t *testing.T) {
+	l, visits := newList(t, 100, 1<<20, true), 0
+	for range 100 {
+		o := mustAdd(t, l, true)
+		o.Context, o.dueAt = countingContext{t.Context(), &visits}, -ticksOf(longWait)
 	}
-	timeOfASecond := func() time.Duration {
-		began := time.Now()
-		f.Pass(int(time.Second / actortest.Step))
-		return time.Since(began)
-	}
-	first, second := timeOfASecond(), timeOfASecond()
-	if t.Log(first, second); second > 4*first+100*time.Millisecond {
-		t.Errorf("the second second has taken %v of work, and the first one %v", second, first)
+	l.session = 1
+	if !l.isSessionFull() || visits > 1 {
+		t.Errorf("got %d visits, want a full session after at most one", visits)
 	}
 }

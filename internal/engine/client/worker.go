@@ -48,6 +48,8 @@ type clientWorker struct {
 	// sessionRequest is the request that opens a session, or nil.
 	sessionRequest *clientRequest
 	refusals       versionRefusals
+	// retries are those of this turn that traces have yet to get.
+	retries []tracedRetry
 	// due is the buffer of runCallbacks.
 	due []*clientRequest
 
@@ -164,6 +166,7 @@ func (w *clientWorker) Receive(ctx actor.Context) {
 		for _, message := range m.Control {
 			w.handle(actor.UnwrapEnvelopeMessage(message))
 		}
+		w.recordRetries()
 		w.runCallbacks()
 		if w.sendQueued() {
 			w.openSession()
