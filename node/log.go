@@ -23,8 +23,8 @@ type Log interface {
 	Commit() Index
 	// Time returns at least the time of the last entry.
 	Time() int64
-	// Founders returns the configuration with which this member founded its group. It is the zero
-	// value if the member joined the group.
+	// Founders returns the configuration with which this member bootstrapped its group. It is the
+	// zero value if the member joined the group.
 	Founders() Configuration
 	// Snapshot returns the newest snapshot, or the zero value.
 	Snapshot() SnapshotMeta
@@ -54,7 +54,7 @@ type Log interface {
 	SetCommit(i Index)
 	// SetIncarnation gives the storage a new incarnation.
 	SetIncarnation(i Incarnation) error
-	// SetFounders records the configuration with which this member founds its group.
+	// SetFounders records the configuration with which this member bootstraps its group.
 	SetFounders(c Configuration) error
 	// Compact makes meta the snapshot, and removes the entries up to and including through, which
 	// is at most meta.Index. meta may be the current snapshot.

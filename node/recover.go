@@ -1,6 +1,6 @@
 package node
 
-// Recover founds a new group from the log of one member, after the majority of its group was lost
+// Recover bootstraps a new group from the log of one member, after its group has lost its quorum
 // for good. The group id is a [GroupID.Successor] of the old one, or random. The member becomes the
 // only voter, and all entries of its log are committed. No node uses the log meanwhile. The caller
 // makes the writes durable, all at once.

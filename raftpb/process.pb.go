@@ -629,7 +629,7 @@ func (x *Deletion) GetDeleted() bool {
 	return false
 }
 
-// GetFounders asks how the system's member of a group has founded it. The reply is Founders.
+// GetFounders asks how the system's member of a group has bootstrapped it. The reply is Founders.
 type GetFounders struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Group string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`

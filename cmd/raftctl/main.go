@@ -1,5 +1,6 @@
-// Command raftctl is for operators. It looks at the directory of a store, repairs it, and founds a
-// group again after a majority was lost. It also makes certificates.
+// Command raftctl is for operators. It administers running groups, inspects and repairs the
+// directory of a store, and bootstraps a group again after the loss of its quorum. It also creates
+// certificates.
 package main
 
 import (
