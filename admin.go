@@ -20,6 +20,10 @@ func (h *handle) AddVoter(ctx context.Context, id uint64, address string) error 
 // Remove removes a member from the group. The member's process keeps running until you stop it. If
 // the member leads, transfer the leadership first. Otherwise plain Propose messages may get unknown
 // outcomes.
+//
+// The leader rejects a removal that would leave no working quorum. It accepts one that makes the
+// quorum depend on a slow or nearly full disk, so first check the other voters for the problems
+// STORAGE_STALLED and DISK_NEARLY_FULL.
 func (h *handle) Remove(ctx context.Context, id uint64) error {
 	return h.self.Remove(ctx, id)
 }

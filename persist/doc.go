@@ -90,6 +90,8 @@
 //
 //   - On a full volume of only a few MiB, restarts and elections use up the last reserve. All
 //     writes then wait, and the store does not open again until the volume has more space.
+//   - On Linux, a volume without free inodes counts as full. It needs free inodes before a restart
+//     or the deletion of a group.
 //   - On ext4 and XFS, older entries cannot be read from a segment while a direct write to it
 //     hangs. A follower that is far behind then waits for the next leader.
 //   - On Windows, the store may fail if another program, such as a virus scanner, keeps one of its

@@ -186,7 +186,8 @@ func (s *comparison) batch(mayLead func(*Member) bool) (batch []*Member) {
 }
 
 // deficit returns the number of leaderships to ask for in one batch. It is a part of the
-// difference, because other processes may ask at the same time.
+// difference, because other processes may ask at the same time. It is zero unless this process
+// leads at least two groups fewer than the other, and also about 4 % fewer.
 func (s *comparison) deficit() int {
 	difference := s.theirs - s.ours
 	if difference <= max(1, (s.theirs+s.ours)/50) {

@@ -135,7 +135,9 @@
 //     reports REPLICATION_STALLED until it has committed them.
 //   - Only the leader measures round trips, and a new leader needs about ten seconds for that. So
 //     no status shows a slow route between two followers, or whose link is slow if most voters are
-//     far from the leader.
+//     far from the leader. Unless a quorum is close together, any leader change may then stop the
+//     group. If the followers are close to each other, stopping the leader's process helps, and
+//     otherwise a longer ElectionTimeout.
 //   - On a link of a few KB/s, or with a delay of 750 ms, a member can be ready while its requests
 //     time out.
 //   - No status shows a hanging disk until the group writes. A backup at that member waits until

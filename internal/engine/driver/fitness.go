@@ -109,6 +109,8 @@ func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
 }
 
 // judge is the rule that says whether the member is fit to lead. The first cause that applies wins.
+// A member is stalled at the limit of its machine or disk, by default a second, and slow at half of
+// that limit. A leader that is only slow keeps the leadership.
 func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 	machineLimit, diskLimit := f.machineLimit(), f.diskLimit()
 	switch {

@@ -2,6 +2,10 @@
 //
 // All members of a group hold the same state, so a state that outgrows the limit ends them all at
 // about the same time, and again after each restart. An operator has to learn of that earlier.
+//
+// # Known gaps
+//
+//   - The limit of a container is known only on Linux. Elsewhere, only GOMEMLIMIT causes a warning.
 package heap
 
 import (

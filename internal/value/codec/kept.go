@@ -18,6 +18,7 @@ import (
 // A Go struct has no room for such fields, so they are kept beside the state, by the home of their
 // struct. That home is the nearest pointer, and the names and keys from there. An element of a
 // slice has no home, because its index changes. A state with unknown fields there does not decode.
+// An unknown map or slice that is empty comes back as nil.
 //
 // A home is only a guess: s.Open.Number = 2 and s.Open = invoice{Number: 2} look alike, and no rule
 // can tell them apart. So the fields stay at their home, and the caller gets [Doubts].
