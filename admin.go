@@ -37,8 +37,8 @@ func (h *handle) Remove(ctx context.Context, id uint64) error {
 // If ctx ends after the removal, for example because the disk hangs, Leave returns the error of ctx
 // and finishes in the background. Call it again to wait for the end.
 //
-// A member that knows that it was removed does not contact the group. If it has been added again in
-// the meantime, the group lists it as unreachable until you call Remove.
+// If this member knows that it was already removed, Leave acts only locally. If its ID has been
+// added again since, call Remove, too, or the group lists it as unreachable.
 func (h *handle) Leave(ctx context.Context) error {
 	if h.member == nil {
 		return errors.New("raftactor: leaving: this process has no member: use Close")

@@ -27,9 +27,9 @@ import (
 //
 // # Custom mailboxes
 //
-// A mailbox that drops messages can drop the request to stop. If the mailbox neither is nor wraps
-// one of Proto.Actor's own, the actor gets an [*actor.Touch]. It also handles the messages that
-// arrive after the call, and stops as soon as no callback is pending.
+// A mailbox that drops messages can drop the request to stop. With a mailbox that does not build on
+// one of Proto.Actor's, the actor receives an extra [*actor.Touch], and keeps handling new messages
+// until no callback is pending.
 func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) error {
 	if system == nil || pid == nil {
 		return errors.New("raftactor: stopping an actor: the actor system or the PID is nil")
@@ -49,9 +49,9 @@ func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) erro
 // fail, and those in flight may still be applied. Close only logs their number: call Shutdown
 // instead to get an error.
 //
-// So give ctx twice the time that your commands need. If ctx has a deadline and the group is
-// applying commands, Options.Limits.RequestTimeout does not end a command of Ask that has no
-// callback, or whose actor has stopped.
+// So give ctx twice the time that your commands need. Some commands of Ask have no callback, or
+// their actor has stopped. While Close waits, these ignore Options.Limits.RequestTimeout, provided
+// that ctx has a deadline and the group makes progress.
 //
 // Next, a member rejects new commands from other senders, too, and answers those that it has
 // accepted. This takes at most one election timeout, and no time if the member knows that it has no
@@ -72,8 +72,8 @@ func (h *handle) Close(ctx context.Context) error {
 // Open without a callback to receive the failure. Use it to end a fire-and-forget job.
 //
 // Shutdown does not report errors of the apply function, or earlier failures of Submit or of a
-// [Leadership]. Unlike Close, it needs no deadline to wait for commands without a callback for as
-// long as the group is applying them.
+// [Leadership]. It waits for commands without a callback while the group makes progress. Close does
+// so only if ctx has a deadline.
 func (h *handle) Shutdown(ctx context.Context) error {
 	left := h.self.FinishCommands(ctx, engineclient.LiftTimeouts)
 	closeErr := h.self.Close(ctx)

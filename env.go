@@ -37,9 +37,9 @@ var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)
 //
 // Tools such as "docker --env-file" make a trailing comment part of the value. OptionsFromEnv
 // ignores a comment after the patterns for TLS. In RAFTACTOR_DIR, a comment or a carriage return is
-// an error, because the member would start with an empty directory. A # counts as part of the path
-// if the value is quoted, or if that directory contains data. Before a digit, as in "shard #2", it
-// also counts as part of the path unless the directory "shard" exists.
+// an error, because the member would start with an empty directory. So quote a path that contains a
+// #. Without quotes, such a path is accepted if its directory already contains data. A path such as
+// "shard #2" is also accepted if no directory "shard" exists.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error

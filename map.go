@@ -15,8 +15,8 @@ import (
 // snapshot reads it. A watcher of a [Query] wakes only for the keys that it has read.
 //
 // The zero value is empty and ready to use. After the first Set, copies of a Map share their
-// entries, like copies of a Go map. A copy of the zero value is a separate map, so after Set, store
-// it back where it came from.
+// entries, like copies of a Go map. If you copy a zero Map, for example out of a Go map, and call
+// Set on the copy, assign the copy back.
 //
 // A Map has the same encoding as a map[K]V. You can change one into the other in a group that has
 // data.

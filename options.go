@@ -23,13 +23,13 @@ import (
 //
 //   - Address must be the same for all members.
 //   - With TLS, Open fails if the connections are Insecure, or have different CAs or a different
-//     cluster name. Other differences in TLS, and all differences in Connect, are ignored with a
-//     warning.
+//     cluster name. Open ignores other differences in TLS with a warning, and Connect ignores all
+//     of them.
 //   - A different Insecure or Listen is ignored with a warning.
 //   - Connect may omit TLS and Insecure.
 //   - TLSMembers and its related options must be the same, or omitted.
-//   - Limits.CommandBytesMax may be up to 3 MiB, or up to the value of the first group or of the
-//     Remote.
+//   - Limits.CommandBytesMax must not exceed 3 MiB, unless the first group or the Remote has a
+//     larger limit. It must then not exceed that limit.
 //
 // A client in a member's process uses the member's certificate, and has the member's rights. Open
 // the members before any client with a different certificate, because they cannot open after it.
@@ -43,8 +43,8 @@ type Options struct {
 	// processes. It does so only if each affected group has a working quorum without this member,
 	// or is deleted. The corrupted files stay in Dir, and the problem REPAIRED names them.
 	//
-	// The first call of Open or StoredGroups for the Dir decides, and reads all files once more.
-	// Heal is an error together with Store, and OpenLocal ignores it.
+	// Only the first call of Open or StoredGroups for a Dir looks at Heal. The check costs one
+	// extra read of all files. Heal is an error together with Store, and OpenLocal ignores it.
 	Heal bool
 	// Compress compresses snapshots with zstd: in Dir, on the way to other members that set this
 	// option, and in the backups that this member or client writes. It also covers durable grains.
@@ -121,8 +121,8 @@ type Options struct {
 	OrderPerActor bool
 	// Skip lists commands that the members do not apply, because the apply function fails at them.
 	// Each is GROUP:INDEX, as in "bank:4711", with commas between them. Set it on all members, and
-	// keep it until the problem SKIPPING has ended on each. Other groups and clients ignore it. An
-	// index without a group is skipped only where its command fails.
+	// keep it until the problem SKIPPING has ended on each. Other groups and clients ignore it. A
+	// bare index, such as "4711", is skipped in each group whose command at that index fails.
 	Skip string
 	// Codec encodes the state, the commands and their results. It must be the same on all members.
 	// The default is protobuf for protobuf messages, and JSON for everything else.
@@ -138,9 +138,9 @@ type Options struct {
 	//   - A member does not restore a snapshot if UnmarshalJSON drops a part of it.
 	//   - Open rejects a method Alarm whose signature does not match [Alarmer].
 	Strict bool
-	// TimeZones matters only outside UTC, for the groups that the type [TimeZones] describes. Their
-	// default is LocalZones. The setting must be the same on all members and clients, for as long
-	// as the group exists.
+	// TimeZones matters only outside UTC, and only for the groups that [TimeZones] lists. For those
+	// groups, the default is LocalZones. The setting must be the same on all members and clients,
+	// for as long as the group exists.
 	TimeZones TimeZones
 	// Store is an open store to use instead of Dir. Close does not close it.
 	Store raft.Store

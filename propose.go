@@ -29,8 +29,8 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 }
 
 // Ask is [Value.Propose] for actors. It returns at once. done runs in a later turn of the same
-// actor, where ctx has the message and the sender of the present turn again. The command times out
-// after Options.Limits.RequestTimeout.
+// actor. Within done, ctx.Message and ctx.Sender are the same as when you called Ask. The command
+// times out after Options.Limits.RequestTimeout.
 //
 // The commands share the order of [Value.Submit]. The callbacks of one actor run in the order of
 // its calls, including callbacks with an error.
@@ -60,7 +60,7 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // how fast results arrive, and holds back a command that would miss its deadline. That command
 // fails with [raft.ErrOverloaded], and has no effect. Options.NoPacing turns this off.
 //
-// With the default timeout, a command is only delayed, and does not fail before its 5 s are over.
+// With the default timeout, a command that is held back fails only when its 5 s are over.
 // If it leaves the queue just before, it waits up to half a second more for its result. During an
 // outage the timeout is exact. A RequestTimeout that you set is always exact, and pacing keeps a
 // part of it in reserve.

@@ -54,9 +54,9 @@ type SubscriptionEnded struct {
 // callback sees. Elsewhere, it waits for a leader without a timeout. It includes all commands that
 // this value proposes after the call, and at a member also those of other processes.
 //
-// A member that is still catching up decides by the time of each command, and may also deliver
-// commands from shortly before the call. It can miss a command if the group's clocks jump forward
-// before it reaches a leader.
+// A member that is still catching up uses the commands' timestamps to find where the subscription
+// begins. It may also deliver commands from shortly before the call. It can miss a command if the
+// group's clocks jump forward before it reaches a leader.
 //
 // # In a client
 //
@@ -112,11 +112,10 @@ func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
 // them. Without that option, a subscription also ends with a gap if its member skips commands by
 // installing a snapshot from the leader.
 //
-// The ended subscriptions of an actor system share 64 MiB. In a client, each keeps its copy of the
-// state, which counts as at most 48 MiB, so one copy always fits. At the limit, the value that
-// keeps the most drops its oldest commands or its oldest copy. A new subscription that fetches the
-// state also discards the copy of an ended one. An ended subscription counts only after a second,
-// so an actor that subscribes again in Started loses nothing to the limit.
+// The commands that are kept for resuming use at most 64 MiB in each actor system, and the oldest
+// are dropped first. An actor that subscribes again within a second loses none. A client keeps a
+// copy of the state instead. That copy counts as at most 48 MiB, so one copy always fits, but a new
+// subscription that fetches the state discards it.
 func (v *Value[S, C, R]) SubscribeFrom(ctx actor.Context, cursor string) (stop func()) {
 	return v.core.SubscribeFrom(ctx, cursor, v.subscriptionMessages())
 }
@@ -135,9 +134,9 @@ func (v *Value[S, C, R]) Cursor(ctx actor.Context) (string, error) { return v.co
 // command, and SubscribeAfter cannot notice that. If your program has saved an index, use
 // SubscribeAfter until the first [Applied] arrives, and save cursors from then on.
 //
-// To skip a gap, pass FirstAvailable - 1 from the [*raft.CompactedError]. Without
-// Options.HistoryBytes, call [Value.Subscribe] instead, because no member keeps commands for a
-// client.
+// To skip a gap, pass FirstAvailable - 1 from the [*raft.CompactedError]. In a client whose members
+// lack Options.HistoryBytes, skip the gap with [Value.Subscribe] instead, because no member keeps
+// commands for that client.
 func (v *Value[S, C, R]) SubscribeAfter(ctx actor.Context, index uint64) (stop func()) {
 	return v.core.SubscribeAfter(ctx, raft.Index(index), v.subscriptionMessages())
 }

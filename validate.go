@@ -168,7 +168,7 @@ func (o Options) checkNetwork() error {
 		faults = append(faults, errors.New("set TLS or Insecure, not both"))
 	case !isNetwork && (isSecured || o.Listen != ""):
 		faults = append(faults, errors.New("the member has no address: set Founders, Join or "+
-			"Address, or no Listen, TLS and Insecure"))
+			"Address; for a member without a network, unset Listen, TLS and Insecure"))
 	case isNetwork && !isSecured:
 		faults = append(faults, errors.New("members with addresses need TLS, or Insecure: true"))
 	}

@@ -12,7 +12,9 @@ import (
 //   - A group that release 0.2 or 0.3 has bootstrapped. These releases decode such a time
 //     differently, and their data looks alike. See
 //     docs/releases/upgrading-from-0.6-or-earlier.md.
-//   - A later group that cannot be told apart from those. See docs/reference/encoding.md.
+//   - A later group whose first command did not mark it as a new one, for example a protobuf
+//     message or an int. Its members log a warning when the setting matters. See
+//     docs/reference/encoding.md.
 type TimeZones string
 
 const (

@@ -81,6 +81,10 @@
 //
 // # Known gaps
 //
+//   - If the founders' lists give one founder different ports, or its Listen leads to another port
+//     than its address, a new group does not form, and no status or log record names that cause.
+//   - A new member that was added by editing Founders joins correctly, but logs "the group expects
+//     the former storage of this member".
 //   - If members have exchanged their addresses, the group works, but ADDRESS_CHANGED lasts, and
 //     the removal of a process fails. Starting one of them at an unused address first ends the
 //     problem.

@@ -85,12 +85,12 @@ var drills = map[string]func(*drill){
 	"A disk is broken.":                  breakDisks,
 	"An apply function or a read hangs.": holdState,
 	"A disk is slow.":                    stallDisk,
-	"A disk is damaged.": func(d *drill) {
+	"A disk is corrupted.": func(d *drill) {
 		d.damage(1, "second")
 		d.runRemedy()
 		d.start(1)
 	},
-	"The disks of a majority, or of all, are damaged.": func(d *drill) {
+	"The disks of a quorum, or of all, are corrupted.": func(d *drill) {
 		d.propose("fourth")
 		d.expectData()
 		for k, command := range d.acknowledged[:3] {

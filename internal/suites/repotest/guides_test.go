@@ -47,10 +47,10 @@ func TestProgramsOfTheGuides(t *testing.T) {
 				checks = append(checks, outputCheck{name, b.text, stated[1]})
 			case blocks[i+1].language == "text":
 				checks = append(checks, outputCheck{name, b.text, blocks[i+1].text})
-			case strings.Contains(blocks[i+1].text, "RAFTACTOR_ID="):
+			case strings.Contains(leadingCommands(blocks[i+1:]), "RAFTACTOR_ID="):
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()
-					testService(t, b.text, blocks[i+1].text)
+					testService(t, b.text, leadingCommands(blocks[i+1:]))
 				})
 			default:
 				t.Errorf("%s: no output is stated: add \"It prints `...`\" or a block of text", name)
@@ -67,6 +67,17 @@ func TestProgramsOfTheGuides(t *testing.T) {
 			c.run(t, binary)
 		})
 	}
+}
+
+// leadingCommands returns the text of the shell blocks before the first other block.
+func leadingCommands(blocks []block) (commands string) {
+	for _, b := range blocks {
+		if b.language != "sh" {
+			break
+		}
+		commands += b.text
+	}
+	return commands
 }
 
 // An outputCheck is a program of a guide with its stated output.
