@@ -65,10 +65,10 @@
 //
 //  1. A process renews its lease by a linearizable read. If the lease is neither suspected nor
 //     ended, it lasts for its duration from the start of the read, on the monotonic clock.
-//  2. The leader proposes a suspicion of a process that it cannot reach. A process that sees one
-//     of itself proposes to clear it, and reads again.
-//  3. The leader proposes the end of a lease when it has seen one suspicion for the lease's
-//     duration. The command has no effect if that suspicion was cleared.
+//  2. The leader proposes a suspicion of a process that it cannot reach. A process that sees that
+//     it is suspected proposes to clear the suspicion, and reads again.
+//  3. The leader proposes the end of a lease when the same suspicion has lasted for a whole lease.
+//     The command has no effect if that suspicion was cleared.
 //  4. A shard changes its owner only when the lease ends in the log, or when the owner releases it.
 //     The owner starts no message in a shard after it has proposed the release, and none at all
 //     after it has proposed the end of its own lease.

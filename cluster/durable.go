@@ -76,8 +76,8 @@ type Reminder struct {
 // time.Now() or one of those ticks. A tick that is already due still arrives, unless the start
 // changes the period. In that case the new reminder arrives in its place.
 //
-// An earlier At brings forward a periodic reminder that has not begun. Outside of a start,
-// time.Now() begins the period at once if its first tick was more than one period away.
+// An earlier At brings forward a periodic reminder that has not begun. In an ordinary turn, an At
+// of time.Now() begins the period at once, if its first tick was more than one period away.
 func SetReminder(ctx actor.Context, r Reminder) { durable.SetReminder(ctx, durable.Reminder(r)) }
 
 // Reminders returns the reminders of this durable grain, sorted by name, including the changes of

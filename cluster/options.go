@@ -74,10 +74,10 @@ type Options struct {
 	// error that names the process. That includes the start of a new grain whose Init sets data or
 	// a reminder.
 	//
-	// On Linux, the system also sets a hard limit, and the lower one applies. It is 80 % of the
-	// limit of the control group or of "ulimit -d", or GOMEMLIMIT if that lies between 80 and 100
-	// %. If GOMEMLIMIT is not set, a member with durable kinds sets it to those 80 %.
-	// GOMEMLIMIT=off stays off. Without any limit, the size of the replicas is only reported.
+	// On Linux, the system also sets a hard limit, and the lower one applies. The system's limit is
+	// 80 % of the cgroup's limit or of "ulimit -d". A GOMEMLIMIT between 80 and 100 percent of that
+	// value replaces it. If GOMEMLIMIT is not set, a member with durable kinds sets it to those 80
+	// %. GOMEMLIMIT=off stays off. Without any limit, the size of the replicas is only reported.
 	MemoryBytesMax int64
 }
 

@@ -15,8 +15,8 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// Each error of a request matches ErrNotDelivered or ErrUnknown, or for a durable grain ErrDiscarded.
-// After its timeout, it also matches [actor.ErrTimeout].
+// Each error of a request matches ErrNotDelivered or ErrUnknown, or for a durable grain
+// ErrDiscarded. After its timeout, it also matches [actor.ErrTimeout].
 var (
 	// ErrNotDelivered means that no grain has seen the request, and none will. The text has the
 	// cause.
@@ -31,9 +31,9 @@ var (
 	// ErrDiscarded means that a call of a durable grain had no effect on its state, messages or
 	// reminders. The turn has failed, for example by a panic, or the grain is overloaded.
 	//
-	// A grain counts as overloaded from the first call that outwaits its caller until its queue is
-	// empty. While other calls are waiting, it then rejects each call that has too little time left
-	// for a turn and a commit.
+	// A grain counts as overloaded from the first call that times out in its queue until its queue
+	// is empty. While other calls are waiting, it then rejects each call that has too little time
+	// left for a turn and a commit.
 	ErrDiscarded = durable.ErrDiscarded
 	// ErrUnknownKind is a cause of ErrNotDelivered.
 	ErrUnknownKind = errors.New("no member has this kind")
