@@ -72,8 +72,8 @@ func (h *handle) Close(ctx context.Context) error {
 // Open without a callback to receive the failure. Use it to end a fire-and-forget job.
 //
 // Shutdown does not report errors of the apply function, or earlier failures of Submit or of a
-// [Leadership]. It waits for commands without a callback while the group makes progress. Close does
-// so only if ctx has a deadline.
+// [Leadership]. Commands without a callback do not time out while Shutdown waits and the group
+// makes progress. For Close, that holds only if ctx has a deadline.
 func (h *handle) Shutdown(ctx context.Context) error {
 	left := h.self.FinishCommands(ctx, engineclient.LiftTimeouts)
 	closeErr := h.self.Close(ctx)

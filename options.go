@@ -23,8 +23,8 @@ import (
 //
 //   - Address must be the same for all members.
 //   - With TLS, Open fails if the connections are Insecure, or have different CAs or a different
-//     cluster name. Open ignores other differences in TLS with a warning, and Connect ignores all
-//     of them.
+//     cluster name. Open ignores other differences in TLS, and Connect ignores every difference in
+//     TLS. Both log a warning.
 //   - A different Insecure or Listen is ignored with a warning.
 //   - Connect may omit TLS and Insecure.
 //   - TLSMembers and its related options must be the same, or omitted.

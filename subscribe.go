@@ -112,10 +112,11 @@ func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
 // them. Without that option, a subscription also ends with a gap if its member skips commands by
 // installing a snapshot from the leader.
 //
-// The commands that are kept for resuming use at most 64 MiB in each actor system, and the oldest
-// are dropped first. An actor that subscribes again within a second loses none. A client keeps a
-// copy of the state instead. That copy counts as at most 48 MiB, so one copy always fits, but a new
-// subscription that fetches the state discards it.
+// The ended subscriptions of an actor system share 64 MiB, apart from HistoryBytes. In a client,
+// each keeps a copy of the state, which counts as at most 48 MiB, so one copy always fits. At the
+// limit, the value that keeps the most drops its oldest commands or its oldest copy. A new
+// subscription that fetches the state also discards the copy of an ended one. An actor that
+// subscribes again within a second loses nothing to the limit.
 func (v *Value[S, C, R]) SubscribeFrom(ctx actor.Context, cursor string) (stop func()) {
 	return v.core.SubscribeFrom(ctx, cursor, v.subscriptionMessages())
 }

@@ -47,8 +47,8 @@ import (
 //   - Requests to the grain's PID run for the same time, and later ones become dead letters. The
 //     same holds for a message that arrives at the PID during a call, a reminder or a callback.
 //   - Timers and other messages to the PID run in the first step if the grain has had a call or a
-//     callback in that step, or if a request or a message that may still run is queued behind them.
-//     Otherwise they become dead letters.
+//     callback in that step, or if one of the requests or messages of the previous item is queued
+//     behind them. Otherwise they become dead letters.
 //
 // If the handover fails, all held turns run in the same activation, in their order.
 //

@@ -75,9 +75,10 @@ type Options struct {
 	// a reminder.
 	//
 	// On Linux, the system also sets a hard limit, and the lower one applies. The system's limit is
-	// 80 % of the cgroup's limit or of "ulimit -d". A GOMEMLIMIT between 80 and 100 percent of that
-	// value replaces it. If GOMEMLIMIT is not set, a member with durable kinds sets it to those 80
-	// %. GOMEMLIMIT=off stays off. Without any limit, the size of the replicas is only reported.
+	// 80 percent of the cgroup's limit or of "ulimit -d". A GOMEMLIMIT between 80 and 100 percent
+	// of the cgroup's limit or of "ulimit -d" replaces it. If GOMEMLIMIT is not set, a member with
+	// durable kinds sets it to the system's limit. GOMEMLIMIT=off stays off. Without any limit, the
+	// size of the replicas is only reported.
 	MemoryBytesMax int64
 }
 
