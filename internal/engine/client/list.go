@@ -48,7 +48,7 @@ type requestList struct {
 	// explains the errors of queued commands.
 	obstacle *raftpb.Rejected
 	// progressAt is the time of the last result, or of a later admission that found nothing to do.
-	// advancedAt is the last time at which the oldest command has left the list with a result.
+	// advancedAt is the last time at which the oldest command was found with a result.
 	progressAt, advancedAt int64
 	// lastLatency is that of the last result. It and hasResult are zero after a time without
 	// requests.

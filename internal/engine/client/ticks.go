@@ -35,6 +35,9 @@ func (w *clientWorker) onTick(now int64) {
 
 // checkRequests fails the requests whose time is over, and abandons the overdue attempts.
 func (w *clientWorker) checkRequests(l *requestList, now int64) {
+	if o := l.oldest; o != nil && o.state == finished && o.err == nil {
+		l.advancedAt = now // its result has arrived during a slow callback
+	}
 	// Commands share their contexts, which may end during the search. Searching from the newest one
 	// on, it finds with each command all older ones of that context, so the callbacks keep their
 	// order.

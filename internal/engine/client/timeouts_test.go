@@ -13,6 +13,12 @@ import (
 // A finished command stays in the list until its callback runs. The results behind it still show
 // that the group advances.
 func TestACommandKeepsItsGraceWhileCallbacksLagBehindResults(t *testing.T) {
+	for _, each := range []time.Duration{progressTime / 5, 3 * progressTime / 2} {
+		t.Run(each.String(), func(t *testing.T) { testGraceWithSlowCallbacks(t, each) })
+	}
+}
+
+func testGraceWithSlowCallbacks(t *testing.T, callbackTime time.Duration) {
 	f := actortest.NewFixture(t)
 	s := f.NewStub(1, func(*request.Request) *request.Reply { return nil })
 	client := clientOf(f, Config{NoSession: true}, 1)
@@ -28,7 +34,7 @@ func TestACommandKeepsItsGraceWhileCallbacksLagBehindResults(t *testing.T) {
 	const count = 12
 	for k := 1; k <= count; k++ {
 		if err := client.ProposeAsync(t.Context(), nil, func(machine.Result, error) {
-			f.Clock.Advance(progressTime / 5)
+			f.Clock.Advance(callbackTime)
 			answer(k + 2)
 		}); err != nil {
 			t.Fatal(err)
@@ -49,6 +55,6 @@ func TestACommandKeepsItsGraceWhileCallbacksLagBehindResults(t *testing.T) {
 	answer(2)
 	if f.End(last); first.Err != nil || last.Err != nil {
 		t.Errorf("got %v and %v, although a result has arrived every %v", first.Err, last.Err,
-			progressTime/5)
+			callbackTime)
 	}
 }
