@@ -127,7 +127,8 @@ func TestANewProcessAsksTheCopiesThemselves(t *testing.T) {
 		m.Cut(silent.Process)
 		time.Sleep(10 * time.Second)
 		err = adminGroup{m.node.provider}.Health(e.Context())
-		if err == nil || !strings.Contains(err.Error(), "waits for the replica at "+silent.Address) {
+		if err == nil ||
+			!strings.Contains(err.Error(), "waits for the replica at "+silent.Address) {
 			e.Errorf("got %v, want a wait for %s", err, silent.Address)
 		}
 		m.Heal()

@@ -142,7 +142,7 @@ func (l *lookout) strandFounder(
 		(l.hasStoppedInOrder || founders.isAnyEmpty):
 		return outlook{isObsolete: true}, patience
 	}
-	return outlook{problem: "all founders run, but they are not a quorum of the voters: start the " +
-		"others; if those are gone for good, shut the founders down and start them again, " +
-		"so that they bootstrap the cluster anew"}, l.patience()
+	return outlook{problem: "all founders run, but they are not a quorum of the voters: " +
+		"start the others; if those are gone for good, shut the founders down and start them " +
+		"again, so that they bootstrap the cluster anew"}, l.patience()
 }

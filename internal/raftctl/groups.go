@@ -67,7 +67,8 @@ func (c *storedGroupsCommand) Run(out *printer) error {
 		out.line("%s", name)
 	}
 	if !store.OK() {
-		return fmt.Errorf("%s is corrupted, so groups may be missing: see raftctl wal verify", c.Dir)
+		return fmt.Errorf("%s is corrupted, so groups may be missing: see raftctl wal verify",
+			c.Dir)
 	}
 	return nil
 }

@@ -279,7 +279,8 @@ func TestRecoverRejectsWrongDirectories(t *testing.T) {
 
 func TestRepair(t *testing.T) {
 	dir := makeStore(t)
-	if code, out, _ := ctl("wal", "repair", dir, "-yes"); code != exitOK || !strings.Contains(out, "not corrupted") {
+	if code, out, _ := ctl("wal", "repair", dir, "-yes"); code != exitOK ||
+		!strings.Contains(out, "not corrupted") {
 		t.Errorf("undamaged store: got %d and %q", code, out)
 	}
 	file := spoil(t, dir)

@@ -137,14 +137,18 @@ func TestVerifySaysSoundOrWhatIsDamaged(t *testing.T) {
 	if code != exitFailed || errs != "" {
 		t.Errorf("got %d, %q", code, errs)
 	}
-	for _, want := range []string{"corrupted: " + file + " offset=", "affected members: a/1", "not sound: ", "raftctl wal repair "} {
+	for _, want := range []string{
+		"corrupted: " + file + " offset=", "affected members: a/1", "not sound: ",
+		"raftctl wal repair ",
+	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s", want, out)
 		}
 	}
 	for _, verb := range []string{"ls", "dump"} {
 		code, out, _ := ctl("wal", verb, dir)
-		if code != exitFailed || !strings.Contains(out, "corrupted: "+file) || !strings.Contains(out, "b/2") {
+		if code != exitFailed || !strings.Contains(out, "corrupted: "+file) ||
+			!strings.Contains(out, "b/2") {
 			t.Errorf("%s: got %d,\n%s", verb, code, out)
 		}
 	}

@@ -142,7 +142,8 @@ func (t *trial) watchAttempts(message any) {
 			continue
 		}
 		t.counts["attempts of Clients after the first"]++
-		if last := o.lastRejection; last != nil && strings.HasSuffix(last.Detail, "has not answered") {
+		if last := o.lastRejection; last != nil &&
+			strings.HasSuffix(last.Detail, "has not answered") {
 			t.counts["attempts of Clients after one that was overdue"]++
 		}
 		if before, _ := session.Decode(o.first.Payload); before.Session != 0 && before.Session != o.id.Session {
