@@ -1,10 +1,13 @@
 package raftcluster
 
 import (
+	"context"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
@@ -58,6 +61,35 @@ func TestADrainWhoseSuccessorPausesRepeatsNoTurn(t *testing.T) {
 				time.Sleep(500 * time.Millisecond)
 				pause.Store(int64(d))
 				if err := raftactor.Drain(e.Context(), leader.System); err != nil {
+					e.Error(err)
+				}
+				e.awaitAccount("bob", turns)
+				e.expectCharges(strings.Fields(strings.Repeat("mail ", turns))...)
+			})
+		})
+	}
+}
+
+// A keeper's request to remove another member arrives like this if that member has just taken over.
+func TestALeaderThatLosesItsVoteRepeatsNoTurn(t *testing.T) {
+	for name, change := range map[string]func(*raft.Client, context.Context, raft.ID) error{
+		"removed": (*raft.Client).RemoveMember,
+		"demoted": (*raft.Client).Demote,
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateOnePartition(t, func(e *estate) {
+				leader := e.leaderOf("ann")
+				member := actor.NewPID(leader.Address, raft.Name("test.durable.0-of-1", 0))
+				client := raft.NewClient(e.besides(leader).System, member)
+				defer client.Close()
+				status, err := client.Status(e.Context(), member)
+				if err != nil {
+					e.Fatal(err)
+				}
+				const turns = 4
+				e.call("ann", strings.Repeat("tell bob charge mail, sleep 1s, add 1;", turns))
+				time.Sleep(500 * time.Millisecond)
+				if err := change(client, e.Context(), raft.ID(status.Id)); err != nil {
 					e.Error(err)
 				}
 				e.awaitAccount("bob", turns)

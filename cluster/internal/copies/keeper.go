@@ -122,8 +122,8 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 	return nil
 }
 
-// remove removes a member. A leader leaves its own removal to its successor, because only a
-// transfer waits for the running turns.
+// remove removes a member. A leader leaves its own removal to its successor, because a transfer
+// takes place even if the running turns outlast the step.
 func remove(ctx context.Context, m *raftactor.Member, own *raft.Status, id uint64) error {
 	if id == own.Id {
 		if err := m.StepDown(ctx); !errors.Is(err, raft.ErrFailedPrecondition) {

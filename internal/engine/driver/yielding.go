@@ -11,15 +11,17 @@ import (
 // has paused in its election. Callers wait as long, so it is below their usual timeout.
 const doubtTimeouts = 4
 
-// yielding delays a requested transfer until the leader's machine has finished the work that would
-// be lost with the leadership. Transfers that the node begins by itself do not wait.
+// yielding delays a request that ends the leadership until the leader's machine has finished the
+// work that would be lost with it. Such a request is a transfer, or a change that takes the
+// leader's vote away. Transfers that the node begins by itself do not wait.
 type yielding struct {
 	*core
 	executor *executor
 	rejecter *rejecter
 
-	// held is the request that waits for the machine, or nil.
-	held *request.Request
+	// held is the request that waits for the machine, and begun the one that has passed on to the
+	// node. Both may be nil.
+	held, begun *request.Request
 	// term is the leadership for whose end the machine prepares, or zero.
 	term node.Term
 	// doubtUntil is the tick until which the target of a failed transfer may still take over.
@@ -28,16 +30,26 @@ type yielding struct {
 
 // takes reports whether a request for this member has to pass through hold.
 func (y *yielding) takes(c *request.Request) bool {
-	transfer, isTransfer := c.Change.(*node.TransferLeadership)
-	canYield := y.machine != nil && y.machine.Yielder != nil
-	if !canYield || !isTransfer || transfer.Target == y.cfg.ID {
+	if y.machine == nil || y.machine.Yielder == nil || c == y.begun {
 		return false
 	}
-	members := y.node.Configuration()
-	return members.IsVoter(transfer.Target) // the node rejects any other at once
+	switch change := c.Change.(type) {
+	case *node.TransferLeadership: // the node rejects one to a learner at once
+		return change.Target != y.cfg.ID && y.isVoter(change.Target)
+	case *node.RemoveMember:
+		return change.ID == y.cfg.ID && !c.IsOfDeletion
+	case *node.Demote:
+		return change.ID == y.cfg.ID
+	}
+	return false
 }
 
-// hold keeps a transfer. It takes place even if its request times out meanwhile, because the
+func (y *yielding) isVoter(id node.ID) bool {
+	members := y.node.Configuration()
+	return members.IsVoter(id)
+}
+
+// hold keeps a request. A transfer takes place even if its request times out meanwhile, because the
 // machine may need longer than each request lasts. The outcome of the request is unknown then.
 func (y *yielding) hold(c *request.Request) {
 	if y.held != nil && !y.held.Answered.Load() || y.executor.transfer != nil {
@@ -54,7 +66,7 @@ func (y *yielding) onTransferEnded(a *node.TransferEnded) {
 	}
 }
 
-// update begins the held transfer when the machine is ready, and has the machine resume after a
+// update begins the held request when the machine is ready, and has the machine resume after a
 // failure. It is called in each turn.
 func (y *yielding) update() {
 	if y.term == 0 || y.isStopped() {
@@ -62,18 +74,26 @@ func (y *yielding) update() {
 	}
 	c := y.held
 	if y.node.Role() != node.Leader || y.node.Term() != y.term {
-		y.held, y.term = nil, 0
+		y.held, y.begun, y.term = nil, nil, 0
 		if c != nil {
 			y.executor.waiting.holdOrReject(c, y.rejecter.notLeader())
 		}
 		return
 	}
 	if c != nil && y.machine.Yielder.PrepareToYield() {
-		y.held = nil
+		y.held, y.begun = nil, c
 		y.executor.execute(c)
 	}
-	if y.held == nil && y.executor.transfer == nil && y.clock >= y.doubtUntil {
-		y.term = 0
+	if y.held == nil && !y.mayLoseLeadership() {
+		y.begun, y.term = nil, 0
 		y.machine.Yielder.Resume()
 	}
+}
+
+// mayLoseLeadership reports whether a request that has begun may still end the leadership. A change
+// waits for its roll call until it is answered, and then for its commit.
+func (y *yielding) mayLoseLeadership() bool {
+	awaitsRollCall := y.executor.rollCalls[y.begun] != nil && !y.begun.Answered.Load()
+	return y.executor.transfer != nil || y.clock < y.doubtUntil || awaitsRollCall ||
+		!y.isVoter(y.cfg.ID)
 }

@@ -120,13 +120,14 @@ type LocalReader interface {
 }
 
 // A Yielder is a machine whose leader has work in progress outside of the log, as the partitions of
-// durable grains have. A requested transfer of the leadership waits for that work.
+// durable grains have. A requested transfer of the leadership waits for that work, and so does the
+// removal or demotion of the leader.
 type Yielder interface {
 	// PrepareToYield begins or continues to finish the work, and reports whether it is finished.
 	// The raft actor calls it in each tick until then, so it must not wait, and must report true
 	// after a limited time.
 	PrepareToYield() (isReady bool)
-	// Resume follows if the transfer has failed, and the member still leads.
+	// Resume follows if the request has failed, and the member still leads.
 	Resume()
 }
 
