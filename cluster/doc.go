@@ -147,8 +147,7 @@
 // Smaller gaps:
 //
 //   - Rarely, a process that has just started finds that the cluster's group does not list its
-//     empty member. It waits about two seconds, logs the warning "this member begins again without
-//     its data", and joins again. Nothing is lost.
+//     empty member. It joins again after about three seconds. Nothing is lost.
 //   - As seen by the process that set it, a reminder can fire early by the clock skew between two
 //     leaders, which is at most a second.
 //   - If a field of a state moves out of a struct that is removed, the grain only warns, and the

@@ -2,6 +2,7 @@ package raftcluster
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -83,7 +84,12 @@ func (l *lookout) run(ctx context.Context) (join string, isObsolete bool) {
 			l.provider.logger.Warn(o.problem)
 		}
 		if o.isObsolete && ctx.Err() == nil {
-			l.provider.logger.Warn("this member begins again without its data", "join", o.join)
+			level := slog.LevelWarn
+			if s.own.GroupId == 0 { // it has no data to lose
+				level = slog.LevelInfo
+			}
+			l.provider.logger.Log(ctx, level, "this member begins again without its data",
+				"join", o.join)
 			return o.join, true
 		}
 		select {

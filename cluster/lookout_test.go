@@ -3,6 +3,7 @@ package raftcluster
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -372,6 +373,35 @@ func TestAClientFollowsANewFounding(t *testing.T) {
 		e.start(e.machines...)
 		if after := client.token(e.T, "g"); after <= before {
 			e.Errorf("got the token %d after %d", after, before)
+		}
+	})
+}
+
+func TestAMemberThatIsRemovedBeforeItsFirstEntryJoinsAgainWithoutAWarning(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		warnings := e.recordWarnings()
+		m := e.newMachine(e.world.Process())
+		m.options.Raft.Join = addressesOf(e.machines)
+		m.SetLink(simtest.Link{Delay: 50 * time.Millisecond})
+		e.mu.Lock()
+		e.machines = append(e.machines, m)
+		e.mu.Unlock()
+		e.start(m)
+		m.Silence()
+		own, err := m.node.provider.group().Status(e.Context())
+		if err != nil || own.GroupId != 0 {
+			e.Fatalf("got the status %v and %v, want an empty member", own, err)
+		}
+		if err := e.machines[0].node.provider.group().Remove(e.Context(), own.Id); err != nil {
+			e.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		m.Heal()
+		e.settle()
+		for _, record := range warnings.take() {
+			if strings.Contains(record, "begins again") {
+				e.Errorf("got the warning %s", record)
+			}
 		}
 	})
 }
