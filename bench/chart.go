@@ -35,8 +35,8 @@ type library struct {
 }
 
 var chartLibraries = []library{
-	{"raftactor.Open, JSON", true, openJSON.name},
-	{"raftactor, raft.Client", true, ownName},
+	{"raftactor, Value.Propose", true, openJSON.name},
+	{"raftactor, Value.Submit", true, openSubmit.name},
 	{"etcd-io/raft", false, "etcd-io/raft*"},
 	{"hashicorp/raft", false, "hashicorp-*"},
 	{"dragonboat", false, "dragonboat-*"},
@@ -60,7 +60,7 @@ func (p panel) Width(perSecond float64) string {
 	return fmt.Sprintf("%.1f", panelWidth*perSecond/p.most)
 }
 
-// writeChart writes the chart of README.md as SVG.
+// writeChart writes the chart of RESULTS.md as SVG.
 func writeChart(name string, r report) error {
 	c, err := newChart(r)
 	if err != nil {
@@ -124,6 +124,6 @@ var chartText string
 
 var chartTemplate = template.Must(template.New("chart").Funcs(template.FuncMap{
 	"grouped": grouped, "rate": threeDigits,
-	"x": func(panel int) int { return 180 + 212*panel },
+	"x": func(panel int) int { return 200 + 206*panel },
 	"y": func(library int) int { return 106 + 28*library },
 }).Parse(chartText))

@@ -17,6 +17,17 @@ type outcome struct {
 	Measurement measurement
 	Cannot      bool
 	Error       string
+	IsTimeout   bool
+}
+
+func outcomeOf(m measurement, err error) outcome {
+	switch {
+	case errors.Is(err, errCannot):
+		return outcome{Cannot: true}
+	case err != nil:
+		return outcome{Error: err.Error(), IsTimeout: isTimeout(err)}
+	}
+	return outcome{Measurement: m}
 }
 
 // beTurn is what the process of a turn does.
@@ -29,13 +40,7 @@ func beTurn() error {
 		} else {
 			m, err = takeTurn(ctx, j, os.Stderr)
 		}
-		switch {
-		case errors.Is(err, errCannot):
-			return outcome{Cannot: true}, nil
-		case err != nil:
-			return outcome{Error: err.Error()}, nil
-		}
-		return outcome{Measurement: m}, nil
+		return outcomeOf(m, err), nil
 	})
 }
 
@@ -94,10 +99,14 @@ type series struct {
 	Cell      cell
 	Contender string
 	Rounds    []measurement
-	IsSliced  bool   `json:",omitempty"`
-	Error     string `json:",omitempty"` // why it is out of the run
-	Absent    string `json:",omitempty"` // what this machine lacks for it
-	cannot    bool
+	IsSliced  bool `json:",omitempty"`
+	// IsBaseline: the tables show the contender only in the ratios of others.
+	IsBaseline bool   `json:",omitempty"`
+	Timeouts   int    `json:",omitempty"` // of a peer's turns
+	Error      string `json:",omitempty"` // why it is out of the run
+	Absent     string `json:",omitempty"` // what this machine lacks for it
+	cannot     bool
+	isExcused  bool // Error does not fail the run
 }
 
 // A driver has all contenders take their turns.
@@ -117,6 +126,7 @@ func (d *driver) run(ctx context.Context) error {
 		for _, who := range contenders() {
 			if slices.Contains(d.contenders, who.name) && who.can(workloadNamed(c.Workload)) {
 				s := &series{Cell: c, Contender: who.name, IsSliced: d.isSliced(c)}
+				s.IsBaseline = who.name == d.baseline
 				d.series = append(d.series, s)
 			}
 		}
@@ -217,32 +227,48 @@ func (d *driver) turn(ctx context.Context, shared []*series) error {
 	for _, s := range shared[1:] {
 		j.Then = append(j.Then, s.Cell.Outstanding)
 	}
+	o, err := first.repeatAfterTimeouts(func() (outcome, error) {
+		return d.runJob(ctx, j, first.IsSliced)
+	})
+	if err == nil {
+		record(shared, o)
+	}
+	return err
+}
+
+// runJob returns the errors of the whole run. The outcome has those of the contender.
+func (d *driver) runJob(ctx context.Context, j job, isSlice bool) (outcome, error) {
 	if err := os.Mkdir(j.Dir, 0o700); err != nil {
-		return err
+		return outcome{}, err
 	}
 	run := runTurn
-	if first.IsSliced {
+	if isSlice {
 		run = d.runSlice
 	}
 	o, err := run(ctx, j)
 	switch removed := os.RemoveAll(j.Dir); {
 	case errors.Is(context.Cause(ctx), errLimit):
-		return errLimit
+		return outcome{}, errLimit
 	case ctx.Err() != nil:
-		return errInterrupted
+		return outcome{}, errInterrupted
 	case removed != nil:
-		return removed
+		return outcome{}, removed
 	case err != nil:
 		o.Error = err.Error()
 	}
+	return o, nil
+}
+
+// record adds the outcome of a turn to its series.
+func record(shared []*series, o outcome) {
 	results := append([]measurement{o.Measurement}, o.Measurement.Then...)
 	results[0].Then = nil
 	for i, s := range shared {
 		if s.Error, s.cannot = o.Error, o.Cannot; s.takesTurns() {
 			s.Rounds = append(s.Rounds, results[i])
 		}
+		s.isExcused = shared[0].isExcused
 	}
-	return nil
 }
 
 // newest says what the last turn has shown.
@@ -270,7 +296,7 @@ func (s *series) newest() string {
 func (d *driver) failures() []string {
 	var all []string
 	for _, s := range d.series {
-		if s.Error != "" {
+		if s.Error != "" && !s.isExcused {
 			all = append(all, fmt.Sprintf("%s in %v: %s", s.Contender, s.Cell, s.Error))
 		}
 	}
@@ -280,6 +306,7 @@ func (d *driver) failures() []string {
 // A report is all of a run, for machines.
 type report struct {
 	Command string
+	Commit  string `json:",omitempty"`
 	Machine machineInfo
 	Series  []*series
 }

@@ -19,7 +19,7 @@ type options struct {
 	readConcurrency       []int // concurrency, of reads
 	keys, snapshotKeys    []int // of the workloads state and snapshots
 	perSecond             int
-	etcd                  string
+	etcd, baseline        string
 	limit                 time.Duration
 	section               string
 	idleGroups, groups    []int // of the workloads W5 and groups
@@ -66,6 +66,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 func (o *options) defineRunFlags(set *flag.FlagSet) {
 	set.String("workloads", "W1,W2,W3", "which of "+strings.Join(workloadNames(), ", "))
 	set.String("contenders", "all", "which of "+strings.Join(contenderNames(), ", "))
+	set.StringVar(&o.baseline, "baseline", "",
+		"in W1 to W3 and R1 to R3, a `contender` that appears only in the ratios of others")
 	set.String("payload", "16,256,4096", "bytes of a command, at least "+strconv.Itoa(commandBytesMin))
 	set.String("concurrency", "1,64,1024", "how many requests are outstanding")
 	set.String("groups", "1,100,1000", "the numbers of groups in the workload groups, and in W5, where the default is 100")
@@ -166,6 +168,8 @@ func (o options) validate() error {
 		return errors.New("-json and -markdown cannot both have standard output: name a file")
 	case o.chart != "" && o.show == "" && !slices.Contains(o.workloads, chartWorkload):
 		return errNoChart
+	case o.baseline != "" && !slices.Contains(o.contenders, o.baseline):
+		return fmt.Errorf("-baseline is %q: one of -contenders is wanted", o.baseline)
 	case len(o.idleGroups) > 1 && slices.Contains(o.workloads, "W5"):
 		return errors.New("-groups has several numbers: W5 takes one")
 	case o.settle < 0 || o.turnLimit <= 0:

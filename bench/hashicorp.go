@@ -23,6 +23,18 @@ func hashicorpContenders() []contender {
 	return all
 }
 
+// hashicorpJSON does the work of a value, as etcd-io/raft-json does.
+var hashicorpJSON = contender{
+	name: "hashicorp-wal-1024-json", kinds: []kind{inProcess, inProcesses}, isVariant: true,
+	form: formJSON, start: hashicorpVariant{hashicorpWAL, 1024, formJSON}.start,
+}
+
+type hashicorpVariant struct {
+	store      hashicorpStore
+	entriesMax int
+	form       commandForm
+}
+
 func hashicorpContender(store hashicorpStore, entriesMax int) contender {
 	kinds := store.kinds
 	if store.name == hashicorpWAL.name && entriesMax == hraft.DefaultConfig().MaxAppendEntries {
@@ -31,7 +43,7 @@ func hashicorpContender(store hashicorpStore, entriesMax int) contender {
 	return contender{
 		name:  fmt.Sprintf("hashicorp-%s-%d", store.name, entriesMax),
 		kinds: kinds,
-		start: func(p plan) ([]replica, error) { return startHashicorp(p, store, entriesMax) },
+		start: hashicorpVariant{store, entriesMax, formBytes}.start,
 	}
 }
 
@@ -46,14 +58,14 @@ const hashicorpRoundTrip = 10 * time.Second
 // hashicorpPause is between two looks at who leads.
 const hashicorpPause = 10 * time.Millisecond
 
-func startHashicorp(p plan, store hashicorpStore, entriesMax int) ([]replica, error) {
+func (v hashicorpVariant) start(p plan) ([]replica, error) {
 	logger := hclog.New(&hclog.LoggerOptions{Name: "hashicorp", Level: hclog.Info, Output: p.log})
 	network, err := newHashicorpNetwork(p, logger)
 	if err != nil {
 		return nil, err
 	}
 	replicas, err := p.startEach(func(number uint64) (replica, error) {
-		return startHashicorpReplica(p, number, store, entriesMax, network[number], logger)
+		return startHashicorpReplica(p, number, v, network[number], logger)
 	})
 	if err != nil {
 		for _, transport := range network {

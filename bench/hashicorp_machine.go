@@ -8,24 +8,27 @@ import (
 )
 
 // hashicorpMachine is a machine as hashicorp/raft wants it.
-type hashicorpMachine machine
+type hashicorpMachine struct {
+	*machine
+	form commandForm
+}
 
 func (m *hashicorpMachine) Apply(entry *hraft.Log) any {
-	(*machine)(m).apply(entry.Data)
+	m.applyIn(m.form, entry.Data)
 	return nil
 }
 
 func (m *hashicorpMachine) ApplyBatch(entries []*hraft.Log) []any {
 	for _, e := range entries {
 		if e.Type == hraft.LogCommand {
-			(*machine)(m).apply(e.Data)
+			m.applyIn(m.form, e.Data)
 		}
 	}
 	return make([]any, len(entries))
 }
 
 func (m *hashicorpMachine) Snapshot() (hraft.FSMSnapshot, error) {
-	saved, err := (*machine)(m).save()
+	saved, err := m.save()
 	return hashicorpSnapshot(saved), err
 }
 
@@ -34,7 +37,7 @@ func (m *hashicorpMachine) Restore(from io.ReadCloser) error {
 	if err = errors.Join(err, from.Close()); err != nil {
 		return err
 	}
-	return (*machine)(m).restore(saved)
+	return m.restore(saved)
 }
 
 // A hashicorpSnapshot is a saved tally.

@@ -16,6 +16,7 @@ import (
 // A hashicorpReplica is one server of hashicorp/raft.
 type hashicorpReplica struct {
 	machine
+	form    commandForm
 	number  uint64
 	raft    *hraft.Raft
 	store   hashicorpLog
@@ -26,17 +27,17 @@ type hashicorpReplica struct {
 	readyTerm atomic.Uint64 // the newest term in which all that was acknowledged before is applied here
 }
 
-func startHashicorpReplica(p plan, number uint64, store hashicorpStore, entriesMax int, transport hraft.Transport,
-	logger hclog.Logger,
+func startHashicorpReplica(
+	p plan, number uint64, v hashicorpVariant, transport hraft.Transport, logger hclog.Logger,
 ) (*hashicorpReplica, error) {
-	log, err := store.open(p.members[number-1].dir, hashicorpCacheEntries(entriesMax), logger)
+	log, err := v.store.open(p.members[number-1].dir, hashicorpCacheEntries(v.entriesMax), logger)
 	if err != nil {
 		return nil, err
 	}
-	r := &hashicorpReplica{number: number, store: log, leads: make(chan bool, 16)}
+	r := &hashicorpReplica{form: v.form, number: number, store: log, leads: make(chan bool, 16)}
 	config := hraft.DefaultConfig()
 	config.LocalID = hashicorpID(number)
-	config.MaxAppendEntries = entriesMax
+	config.MaxAppendEntries = v.entriesMax
 	config.BatchApplyCh = true
 	config.NoLegacyTelemetry = true
 	config.NotifyCh = r.leads
@@ -45,7 +46,8 @@ func startHashicorpReplica(p plan, number uint64, store hashicorpStore, entriesM
 		err = hraft.BootstrapCluster(config, log.entries, log.stable, log.snapshots, transport, hashicorpServers(p))
 	}
 	if err == nil {
-		r.raft, err = hraft.NewRaft(config, (*hashicorpMachine)(&r.machine), log.entries, log.stable, log.snapshots, transport)
+		m := &hashicorpMachine{&r.machine, v.form}
+		r.raft, err = hraft.NewRaft(config, m, log.entries, log.stable, log.snapshots, transport)
 	}
 	if err != nil {
 		return nil, errors.Join(err, log.close())
@@ -107,8 +109,14 @@ func (r *hashicorpReplica) propose(ctx context.Context, command []byte) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	// The library keeps the command for as long as the entry is in its store.
-	return r.raft.Apply(bytes.Clone(command), 0).Error()
+	if r.form == formBytes { // the library keeps it for as long as the entry is in its store
+		command = bytes.Clone(command)
+	}
+	command, err := r.form.encode(command)
+	if err != nil {
+		return err
+	}
+	return r.raft.Apply(command, 0).Error()
 }
 
 func (r *hashicorpReplica) write(ctx context.Context, command []byte) (uint64, error) {

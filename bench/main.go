@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"strings"
 	"syscall"
 )
@@ -77,6 +78,7 @@ func bench(ctx context.Context, o options, args []string, stdout, stderr io.Writ
 		return err
 	}
 	r := report{Command: strings.Join(append([]string{"go run ."}, args...), " "), Machine: describeMachine(base)}
+	r.Commit = builtCommit()
 	d := &driver{options: o, base: base, progress: stderr}
 	interrupted := errors.Join(d.run(ctx), os.RemoveAll(base)) // before something is said that may have no reader
 	r.Series = d.series
@@ -89,6 +91,23 @@ func bench(ctx context.Context, o options, args []string, stdout, stderr io.Writ
 		err = errors.Join(err, fmt.Errorf("%d contenders have failed", len(failures)))
 	}
 	return errors.Join(err, interrupted)
+}
+
+// builtCommit names the commit of this program, or returns "" if the build has not recorded it.
+// go build records it, and go run does so with -buildvcs=true.
+func builtCommit() (commit string) {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return ""
+	}
+	settings := map[string]string{}
+	for _, s := range info.Settings {
+		settings[s.Key] = s.Value
+	}
+	if commit = fmt.Sprintf("%.8s", settings["vcs.revision"]); settings["vcs.modified"] == "true" {
+		return commit + " with changes"
+	}
+	return commit
 }
 
 // show writes a report wherever the flags say.

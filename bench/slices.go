@@ -58,7 +58,12 @@ func (d *driver) runSlice(ctx context.Context, j job) (o outcome, err error) {
 		d.runners[key] = r
 	}
 	j.IsSlice = true
-	return d.runners[key].explain(d.runners[key].run(ctx, j))
+	r := d.runners[key]
+	if o, err = r.run(ctx, j); o.IsTimeout { // the next slice starts new replicas
+		_ = r.close() // the timeout is the error of this slice
+		delete(d.runners, key)
+	}
+	return r.explain(o, err)
 }
 
 // closeRunners ends the processes of all slices.

@@ -148,7 +148,8 @@ func startHashicorpSlow(t *testing.T, l slowLinks) func([]byte) error {
 		if err := hraft.BootstrapCluster(config, store, store, snapshots, transport, hraft.Configuration{Servers: servers}); err != nil {
 			t.Fatal(err)
 		}
-		node, err := hraft.NewRaft(config, &hashicorpMachine{}, store, store, snapshots, transport)
+		m := &hashicorpMachine{machine: &machine{}}
+		node, err := hraft.NewRaft(config, m, store, store, snapshots, transport)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,8 +8,8 @@ import (
 )
 
 // A headline is a row of the table in the project's README.md. It shows one figure of raftactor
-// beside that of the best other library in the same run. The table's last row, for a lost host,
-// comes from a test instead, and is copied from RESULTS.md.
+// beside that of the best other library in the same run. publish takes the table's last row, for a
+// lost host, from a test instead.
 type headline struct {
 	title, workload, contender string
 	outstanding                int

@@ -52,7 +52,6 @@ func TestTheProjectsReadmeHasARowForEachHeadline(t *testing.T) {
 	}
 }
 
-// publish does not measure the loss of a host, so that row is kept by hand.
 func TestTheReadmeHasTheMeasuredFailoverOfALostHost(t *testing.T) {
 	median := regexp.MustCompile(`(?m)^\| busy \| (\S+ s) \|`)
 	measured := median.FindStringSubmatch(readPage(t, "RESULTS.md"))

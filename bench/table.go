@@ -37,7 +37,11 @@ func renderReport(w io.Writer, r report, ofLoads []metric) {
 	for _, note := range notes(r) {
 		fmt.Fprintf(w, "%s\n\n", wrap(note))
 	}
-	fmt.Fprintln(w, wrap(fmt.Sprintf("`%s` on %v.", r.Command, r.Machine)))
+	origin := fmt.Sprintf("`%s` on %v", r.Command, r.Machine)
+	if r.Commit != "" {
+		origin += "; commit " + r.Commit
+	}
+	fmt.Fprintln(w, wrap(origin+"."))
 }
 
 // renderList writes one table, with a row for each series and a column for each metric.
@@ -89,7 +93,7 @@ func renderMetric(w io.Writer, all []*series, m metric, column func(*series) str
 				texts[i] = m.show(s, cell)
 			}
 		}
-		if slices.Max(texts) != "" {
+		if slices.Max(texts) != "" && !own[0].IsBaseline {
 			lines = append(lines, append([]string{own[0].title()}, texts...))
 		}
 	}
@@ -115,6 +119,8 @@ func notes(r report) (all []string) {
 			add("%s has failed in %v: %s.", s.Contender, s.Cell, reason)
 		case s.Absent != "":
 			add("%s was left out: %s.", s.Contender, s.Absent)
+		case s.Timeouts > 0:
+			add("%s", s.timeoutNote())
 		case len(s.Rounds) > 0 && s.Rounds[0].Version != "":
 			add("%s has the version %s.", s.Contender, s.Rounds[0].Version)
 		case isApart(s):

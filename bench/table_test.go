@@ -132,3 +132,16 @@ func TestQuickLeavesWhatWasAskedFor(t *testing.T) {
 		t.Errorf("got %+v, %v", o, err)
 	}
 }
+
+func TestABaselineAppearsOnlyInRatios(t *testing.T) {
+	baseline := seriesOf(openJSON.name, 1, 2000)
+	baseline.IsBaseline = true
+	var out strings.Builder
+	renderMarkdown(&out, report{
+		Commit: "f1aad5a8", Series: []*series{baseline, seriesOf(openClient.name, 1, 1000)},
+	})
+	wantText(t, out.String(), "| **raftactor-client** | 0.50", "commit f1aad5a8.")
+	if strings.Contains(out.String(), "**raftactor-json**") {
+		t.Errorf("the baseline has a row in\n%s", &out)
+	}
+}

@@ -29,7 +29,7 @@ var (
 	listed     = flag.Int("grains", 1_000_000, "the grains in the longer of two lists")
 	reminders  = flag.Int("reminders", 1_000_000, "the reminders that are due at once")
 	onlyRates  = flag.Bool("rates", false, "leave out the kills, reminders, moves and lists")
-	compared   = flag.String("compare", "1,4,16,64,256", "the numbers of partitions to compare")
+	compared   = flag.String("compare", "1,4,64,256", "further numbers of partitions to measure")
 )
 
 func main() {

@@ -27,8 +27,10 @@ func TestFailoverAfterASilentLoss(t *testing.T) {
 	}
 	median := func(name string, times []time.Duration) float64 {
 		slices.Sort(times)
-		t.Logf("%s: median %v, from %v to %v", name, times[len(times)/2], times[0], slices.Max(times))
-		return times[len(times)/2].Seconds()
+		middle := times[len(times)/2].Seconds()
+		t.Logf("| %s | %.2f s | %.2f to %.2f s |", // a row for bench/publish
+			name, middle, times[0].Seconds(), slices.Max(times).Seconds())
+		return middle
 	}
 	t.Logf("idle/busy: %.2f", median("idle", idle)/median("busy", busy))
 }
