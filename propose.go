@@ -60,13 +60,15 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // how fast results arrive, and holds back a command that would miss its deadline. That command
 // fails with [raft.ErrOverloaded], and has no effect. Options.NoPacing turns this off.
 //
-// With the default timeout, a command that is held back fails only when its 5 s are over.
-// If it leaves the queue just before, it waits up to half a second more for its result. During an
-// outage the timeout is exact. A RequestTimeout that you set is always exact, and pacing keeps a
-// part of it in reserve.
+// With the default timeout, a burst can use nearly all of its 5 s. A command that leaves the queue
+// just before its timeout may wait up to half a second more for its result. Once a command has
+// waited in vain, the value refuses others earlier, so that their callbacks run within the 5 s.
+// During an outage the timeout is exact. A RequestTimeout that you set is always exact, and pacing
+// keeps a part of it in reserve.
 //
-// A command without a callback is not paced, because no caller could repeat it. It is sent as soon
-// as the limits allow, so a flood of such commands delays all others.
+// Pacing never refuses a command without a callback, because no caller could repeat it. Such a
+// command does not time out while the group applies commands, unless it waits for room within
+// InFlightMax. A flood of them delays the later commands of this process.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	v.proposer.ask(ctx, command, done)
 }

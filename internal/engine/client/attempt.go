@@ -115,7 +115,7 @@ func (o *clientRequest) attemptTimeout(isLocal bool) time.Duration {
 	if deadline, ok := o.deadline(); ok {
 		left := max(time.Until(deadline), time.Millisecond)
 		if o.mayLeaveLate() {
-			left = max(left, askGrace)
+			left = max(left, askTimeout)
 		}
 		if limit == 0 || left < limit {
 			return left

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -40,6 +41,9 @@ type requestList struct {
 	results resultWindow
 	order   commandOrder
 	pace    pace
+	// isOverloaded: a command with the default timeout has waited in vain, and commands have been
+	// queued ever since.
+	isOverloaded bool
 	// applied counts the commands that have succeeded, and unreported the failed ones whose errors
 	// are on their way to [Failures].
 	applied    uint64
@@ -176,7 +180,7 @@ func (l *requestList) setState(o *clientRequest, next state) {
 		}
 	case former == queued:
 		if l.queuedOrdered--; l.queuedOrdered == 0 {
-			l.firstQueued = nil
+			l.firstQueued, l.isOverloaded = nil, false
 		}
 		for l.firstQueued != nil && (!l.firstQueued.isOrdered || l.firstQueued.state != queued) {
 			l.firstQueued = l.firstQueued.newer
@@ -191,6 +195,8 @@ func (l *requestList) finish(o *clientRequest, err error) {
 	o.err = err
 	if err == nil {
 		l.recordResult(o)
+	} else if o.HasDefaultTimeout && errors.Is(err, errTooLate) {
+		l.isOverloaded = true
 	}
 	o.attempt.cancel()
 	l.setState(o, finished)

@@ -60,7 +60,7 @@ func (p *pace) record(sentAt, now time.Duration, depth int) {
 	} else {
 		t.gaps, t.longestGap = t.gaps+1, max(t.longestGap, now-p.resultAt)
 	}
-	p.cost = min(p.cost, latency/time.Duration(depth))
+	p.cost = min(p.cost, (latency+clientTick)/time.Duration(depth)) // the clock may hide a tick
 	if t.gaps > 1 {
 		spread, gaps := now-t.start-t.longestGap, time.Duration(t.gaps-1)
 		p.cost = min(p.cost, (spread+2*clientTick)/gaps) // the clock may hide a tick at each end
@@ -104,16 +104,20 @@ func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason 
 	return paced
 }
 
-// judgeWithGrace is judge for a command that only its timeout may refuse, and that can await its
-// result for askGrace longer.
+// judgeWithGrace is judge for a command that a backlog's latency must not refuse, because quick
+// commands may follow slow ones. Such a command leaves alone, and its grace covers the risk.
 func (p *pace) judgeWithGrace(ahead int, stalled, waited, left time.Duration) waitReason {
 	switch {
-	case left <= 0:
-		return paced
-	case ahead == 0, p.judge(ahead, stalled, waited, left+askGrace) == noReason:
+	case left <= refusalLead:
+		return tooLate
+	case p.judge(ahead, stalled, waited, left) == noReason:
 		return noReason
+	case ahead > 0:
+		return paced
+	case p.depth == 1 && p.latency > left+askGrace/2: // the last one has left alone, too
+		return tooLate
 	}
-	return paced
+	return noReason
 }
 
 func (p *pace) allowedDepth() int {

@@ -30,6 +30,8 @@ type modelSender struct {
 	waiting    []time.Duration // the times of the calls
 	inflight   []modelCommand
 	progressAt time.Duration
+	// isOverloaded is that of requestList.
+	isOverloaded bool
 }
 
 type modelCommand struct {
@@ -73,7 +75,7 @@ func (m *paceModel) step(s *modelSender) {
 		v := noReason
 		if isJudged(ahead, waited) {
 			judge := s.judge
-			if m.grace > 0 && s.depth > 0 {
+			if m.grace > 0 && s.depth > 0 && !s.isOverloaded {
 				judge = s.judgeWithGrace
 			}
 			v = judge(ahead, ticks(m.now-s.progressAt), ticks(waited), m.timeout-waited)
@@ -81,12 +83,14 @@ func (m *paceModel) step(s *modelSender) {
 		switch {
 		case waited >= m.timeout || v == tooLate:
 			m.rejected++
+			s.isOverloaded = true
 		case v == paced || ahead == inFlightMaxDefault:
 			return
 		default:
 			s.inflight = append(s.inflight, modelCommand{s.waiting[0], m.now, m.resultTime(), ahead + 1})
 		}
 	}
+	s.isOverloaded = false
 }
 
 func (m *paceModel) resultTime() time.Duration {

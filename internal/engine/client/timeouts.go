@@ -10,17 +10,26 @@ import (
 // The pace refuses a command so that its caller can send it again. That must not cost a command
 // that would have been applied without the pace, so the timeout of Ask gives way in two cases:
 //
-//   - No caller can repeat a command without a callback, so the pace never holds it back. But it
-//     keeps the order, and may wait behind a command that is held back. While the group applies
-//     commands, its timeout therefore ends no sooner than askGrace after it was sent. If its
-//     caller's context or a closing client would end it, the commands before it are sent, too. The
-//     wait for room among those in flight has its usual timeout, which bounds the delay of others.
+//   - No caller can repeat a command without a callback, so the pace never refuses it, and it does
+//     not time out while the group applies commands. It is held back only while results arrive, so
+//     that the commands of others find a short backlog. If its caller's context or a closing client
+//     would end it, it is sent at once, and so are the commands before it. The wait for room among
+//     those in flight has its usual timeout.
 //   - Within a deadline, no rule can both send each command that would succeed and know each
 //     outcome. So with the default timeout, a command that has waited in a backlog may await its
 //     result for askGrace longer, as long as results arrive.
+//
+// The pace never plans with the grace. An actor's own callers often wait as long as Ask does, and
+// in a lasting overload each result would come too late for them. For the same reason, predictions
+// refuse commands with the default timeout as soon as one of them has proved the overload.
 
-// askGrace pays for the margins of the pace: two reserves of 125 ms, and as much for the backlog.
-const askGrace = 500 * time.Millisecond
+const (
+	// askGrace is four times the pace's reserve, for the commands that it would have refused.
+	askGrace = 500 * time.Millisecond
+	// refusalLead is the time before the default timeout at which a command that is held back
+	// fails. A shared timeout may be 20 ms late, and the rest is for the way to the actor's caller.
+	refusalLead = askTimeout / 64
+)
 
 // An Asker is the actor that has sent a command. The zero value stands for a goroutine.
 type Asker struct{ instance *reenter.Instance }
@@ -83,8 +92,7 @@ func (o *clientRequest) hasTimedOut() bool {
 	silence := c.since(o.list.advancedAt)
 	switch {
 	case o.mayLeaveLate(): // slow commands are no outage
-		return o.awaitsReply() && c.since(o.attempt.sentAt) >= askGrace ||
-			silence > max(progressTime, 2*o.list.lastLatency)
+		return silence > max(progressTime, 2*o.list.lastLatency)
 	case o.hasGrace:
 		deadline, _ := o.deadline()
 		return !time.Now().Before(deadline) || silence > progressTime

@@ -86,8 +86,11 @@ func (l *requestList) paceVerdict(o *clientRequest) waitReason {
 		return noReason
 	}
 	ahead, waited := l.inState[inFlight], o.waited()
-	if !isJudged(ahead, waited) || o.isUnawaited() || o.id.Sequence < l.order.lastExpiring {
+	if !isJudged(ahead, waited) || o.id.Sequence <= l.order.lastExpiring {
 		return noReason // timeouts.go has the reasons
+	}
+	if o.isUnawaited() {
+		return l.unawaitedVerdict(o)
 	}
 	deadline, hasDeadline := o.effectiveContext().Deadline()
 	if d := l.client.drain; !d.deadline.IsZero() && (!hasDeadline || d.deadline.Before(deadline)) {
@@ -103,7 +106,7 @@ func (l *requestList) paceVerdict(o *clientRequest) waitReason {
 	if !hasDeadline {
 		return noReason
 	}
-	if o.HasDefaultTimeout && l.hasProgress() {
+	if o.HasDefaultTimeout && l.hasProgress() && !l.isOverloaded {
 		return l.pace.judgeWithGrace(ahead, l.stalled(), waited, time.Until(deadline))
 	}
 	verdict := l.pace.judge(ahead, l.stalled(), waited, time.Until(deadline))
@@ -111,6 +114,18 @@ func (l *requestList) paceVerdict(o *clientRequest) waitReason {
 	case verdict == noReason || l.hasProgress():
 		return verdict
 	case ahead < backlogMin: // an outage is no overload, and has an error of its own
+		return noReason
+	}
+	return paced
+}
+
+// unawaitedVerdict gives a command without a callback the backlog that a new command would accept.
+// If the results pause, the command must reach the log before its timeout can end it.
+func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
+	deadline, hasDeadline := o.Context.Deadline()
+	ahead, stalled := l.inState[inFlight], l.stalled()
+	if !hasDeadline || l.client.isDraining.Load() || ahead == 0 || stalled > longWait ||
+		l.pace.judge(ahead, stalled, 0, o.waited()+time.Until(deadline)) == noReason {
 		return noReason
 	}
 	return paced

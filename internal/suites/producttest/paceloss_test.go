@@ -186,6 +186,50 @@ func TestAFloodWithoutCallbacksDelaysNoCallbackBeyondItsTimeout(t *testing.T) {
 	}
 }
 
+// An actor responds in its callbacks, and its callers wait for as long as Ask does.
+func TestUnderOverloadEachCallbackComesWithinTheTimeout(t *testing.T) {
+	const each = 4 * time.Millisecond
+	for name, c := range map[string]struct {
+		runs       []askRun
+		appliedMin int
+	}{
+		"a burst": {[]askRun{{0, each, 1500, true}}, 1100},
+		"lasting": {slices.Repeat([]askRun{{100 * time.Millisecond, each, 40, true}}, 180), 5000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := askPlan{position: 1, runs: c.runs}.play(t, false)
+			for number, took := range got.took {
+				if err := got.errs[number]; took >= askTimeout || errors.Is(err, raft.ErrUnknown) ||
+					errors.Is(err, context.DeadlineExceeded) {
+					t.Fatalf("command %d gets %v after %v", number, err, took)
+				}
+			}
+			if len(got.applied) < c.appliedMin {
+				t.Errorf("got %d applied commands, want %d", len(got.applied), c.appliedMin)
+			}
+		})
+	}
+}
+
+func TestAFloodWithoutCallbacksLeavesTimeForOtherCalls(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		const count, others = 2500, 20
+		g := newChoreGroup(t, w, 1, func(*raftactor.Options) {}, doChore)
+		newProbe(g.system).do(func(ctx actor.Context) {
+			for range count {
+				g.sender.Ask(ctx, 4*time.Millisecond, nil)
+			}
+		})
+		for range others {
+			time.Sleep(100 * time.Millisecond)
+			_, err := g.witness.Propose(timeout(t, 2*time.Second), 0)
+			must(t, err)
+		}
+		must(t, g.sender.Shutdown(t.Context()))
+		g.expectDone(count + others)
+	})
+}
+
 func TestOnlyTheDefaultTimeoutOfAskGivesWay(t *testing.T) {
 	plan := askPlan{runs: []askRun{
 		{each: 100 * time.Millisecond, count: 23, hasCallback: true},
@@ -200,13 +244,13 @@ func TestOnlyTheDefaultTimeoutOfAskGivesWay(t *testing.T) {
 		got := plan.play(t, false)
 		for number, took := range got.took {
 			if err := got.errs[number]; took > limit+slack || errors.Is(err, raft.ErrUnknown) ||
-				err != nil && timeout == 0 && took < askTimeout {
+				err != nil && timeout == 0 && took < askTimeout-2*slack {
 				t.Fatalf("RequestTimeout %v: command %d gets %v after %v",
 					timeout, number, err, took)
 			}
 		}
-		if timeout == 0 && len(got.applied) < 150 { // 155 fit
-			t.Errorf("got %d applied commands, want at least 150", len(got.applied))
+		if timeout == 0 && len(got.applied) < 140 { // 155 fit
+			t.Errorf("got %d applied commands, want at least 140", len(got.applied))
 		}
 	}
 }
