@@ -53,9 +53,10 @@ func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) erro
 // their actor has stopped. While Close waits, these ignore Options.Limits.RequestTimeout, provided
 // that ctx has a deadline and the group makes progress.
 //
-// Next, a member rejects new commands from other senders, too, and answers those that it has
-// accepted. This takes at most one election timeout, and no time if the member knows that it has no
-// quorum. Followers keep the rejected commands for the next leader, so their callers see no error.
+// Next, a member rejects new commands from other senders, too, and answers the plain [raft.Propose]
+// messages that it has accepted. This takes at most one election timeout, and no time if the member
+// knows that it has no quorum. Followers keep the rejected commands for the next leader, and the
+// values of other processes repeat their open commands, so their callers see no error.
 //
 // Closing several values whose members are all unreachable takes 5 s in total, not 5 s each, if
 // their groups run in the same processes.

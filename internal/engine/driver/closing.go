@@ -14,7 +14,8 @@ import (
 
 // A member that stops cannot tell whether its commands in flight will be applied, and a plain
 // Propose has no session, so its sender cannot repeat it. Before a graceful stop, the keeper
-// therefore has the member reject new commands, and finish the accepted ones.
+// therefore has the member reject new commands, and finish the accepted ones. It does not wait for
+// commands with a session: their clients repeat them, and the waits of many groups would add up.
 
 // closeRequested begins that step. The reply reports whether a result may still come.
 type closeRequested struct{ isBusy chan<- bool }
@@ -46,7 +47,7 @@ func (r *raftActor) finishCommands(ctx context.Context) {
 func (r *raftActor) onCloseRequested(m closeRequested) {
 	r.intake.isClosing = true
 	isUnanswered := func(c *request.Request) bool {
-		return c.Kind == request.Propose && !c.Answered.Load()
+		return c.Kind == request.Propose && !c.IsIdempotent() && !c.Answered.Load()
 	}
 	m.isBusy <- r.mayHaveQuorum() && slices.ContainsFunc(r.admitted.open, isUnanswered)
 }

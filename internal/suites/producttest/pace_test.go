@@ -324,3 +324,26 @@ func TestADeadlineWithoutTimeToMeasureHoldsNoCommandBack(t *testing.T) {
 		awaitAll(t, all)
 	})
 }
+
+// A process closes its groups in turn, so their waits would add up.
+func TestCloseDoesNotAwaitCommandsThatTheirSendersRepeat(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		const count, each = 50, 20 * time.Millisecond
+		g := newChoreGroup(t, w, 0, func(*raftactor.Options) {}, doChore)
+		var proposals []*raftactor.Proposal[int]
+		for range count {
+			proposals = append(proposals, g.witness.Submit(t.Context(), each))
+		}
+		time.Sleep(5 * each)
+		start := time.Now()
+		must(t, g.sender.Close(patient(t)))
+		if took := time.Since(start); took > 10*each {
+			t.Errorf("Close has taken %v, want at most %v", took, 10*each)
+		}
+		for k, p := range proposals {
+			if got, err := p.Result(); got != k+1 || err != nil {
+				t.Errorf("got %d and %v, want %d", got, err, k+1)
+			}
+		}
+	})
+}
