@@ -31,31 +31,32 @@ import (
 // A partition hands its leadership over in three steps:
 //
 //  1. It waits for the running turns and for the pending callbacks of values, each until
-//     DrainTimeout after the beginning of its turn. Calls still run.
-//  2. It holds new calls, and waits for the turns and callbacks that have followed.
+//     DrainTimeout after the beginning of its turn. Calls, events and timers still run.
+//  2. It holds those, and waits for the turns and callbacks that have followed.
 //  3. It waits for their commit.
 //
 // Work that has not begun by then is treated as follows:
 //
 //   - The caller repeats a call at the next leader.
 //   - Messages of [Tell] and reminders are held in all steps, and run at the next leader.
-//   - Events of a value are held in all steps. The next activation gets them if it subscribes from
-//     its cursor.
+//   - The next activation gets the events of a value if it subscribes from its cursor, and the
+//     value has Options.HistoryBytes.
 //   - Callbacks of a value, continuations of ReenterAfter and Terminated run in the first step, and
-//     for a second after the last call. Later ones are dropped. The partition does not wait for the
-//     future of a ReenterAfter.
+//     for a second after the last call. Later ones are dropped. A grain that asks again in each
+//     callback holds up the calls of its partition for that second. The partition does not wait for
+//     the future of a ReenterAfter.
 //   - Requests to the grain's PID run for the same time, and later ones become dead letters. The
 //     same holds for a message that arrives at the PID during a call, a reminder or a callback.
-//   - Timers and other messages to the PID run in the first step if the grain has had a call or a
-//     callback in that step, or if one of the requests or messages of the previous item is queued
-//     behind them. Otherwise they become dead letters.
+//   - Timers and other messages to the PID become dead letters, unless one of the requests or
+//     messages of the previous item is queued behind them.
 //
 // If the handover fails, all held turns run in the same activation, in their order.
 //
 // Close also moves the replicas of this process to other processes. If no replica moves for
-// DrainTimeout, the process stops with its replicas, and logs a warning. Wait until the status
-// shows three replicas before you stop the next process. If stopping would cost a partition its
-// quorum, and the other processes can prevent that, Close waits for ReplaceAfter instead.
+// DrainTimeout, the process stops with its replicas, and logs a warning. With too few other
+// processes, it keeps them at once, and logs that at Info. Wait until the status shows three
+// replicas before you stop the next process. If stopping would cost a partition its quorum, and the
+// other processes can prevent that, Close waits for ReplaceAfter instead.
 func (p *Provider) Close(ctx context.Context) error {
 	p.closing.Do(func() {
 		go func() {

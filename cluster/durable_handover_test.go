@@ -3,6 +3,7 @@ package raftcluster
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -88,37 +89,30 @@ func TestBusyGrainsNeitherDelayAHandoverNorRepeatATurn(t *testing.T) {
 	}
 }
 
-// A timer's message looks like the reply of a child, which the work of a call may need.
-func TestAHandoverHoldsEventsAndTheTimersOfGrainsWithoutACall(t *testing.T) {
+// Otherwise a call would see a state that lacks the events and the replies of children before it.
+func TestEventsAndTimersRunForAsLongAsAHandoverAllowsCalls(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	t.Parallel()
 	simulateWorkshop(t, func(w *workshop, leader *machine) {
 		w.propose(100)
-		isHeld := map[string]bool{"timer": false, "loop": false, "event": true}
-		countMails := func() map[string]int {
-			mails := map[string]int{}
-			for identity := range isHeld {
-				mails[identity] = w.mustCall(identity, "").Mails
-			}
-			return mails
+		for _, identity := range []string{"timer", "loop", "event"} {
+			w.mustCall(identity, "")
 		}
-		countMails()
 		await := w.startHandover(leader, 4*time.Second)
-		sent := func() int {
-			time.Sleep(500 * time.Millisecond)
+		sent := func(identity string) (count int) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			return len(w.mails)
+			for mail := range w.mails {
+				if strings.HasPrefix(mail, identity) {
+					count++
+				}
+			}
+			return count
 		}
-		if first, second := sent(), sent(); second != first {
-			w.Errorf("without a call, the workers had sent %d mails, and then %d", first, second)
-		}
-		before := countMails()
-		time.Sleep(time.Second)
-		for identity, after := range countMails() {
-			if (after == before[identity]) != isHeld[identity] {
-				w.Errorf("the worker %q had sent %d mails, and then %d", identity,
-					before[identity], after)
+		for _, identity := range []string{"timer", "loop", "event"} {
+			before := sent(identity)
+			if time.Sleep(600 * time.Millisecond); sent(identity) == before {
+				w.Errorf("the worker %q has sent no mail while calls still run", identity)
 			}
 		}
 		await()

@@ -10,7 +10,9 @@ import (
 
 // Besides its calls and letters, a grain has turns of its own: for the messages to its PID, for
 // continuations, and for the callbacks and events of values. They come from the actor's mailbox,
-// and are neither stored nor forwarded. A handover (yield.go) distinguishes two classes:
+// and are neither stored nor forwarded. While calls run, so do all these turns: a call must not
+// see a state that lacks the events before it. When a handover (yield.go) holds the calls, it
+// distinguishes two classes:
 //
 //   - New work begins no turn. That is an event, or a message to the PID, such as a timer's.
 //   - A follow-up finishes earlier work, and begins its turn as long as the handover allows. That
@@ -19,9 +21,7 @@ import (
 //
 // The mailbox does not show who has sent a message. So each message counts as a follow-up that is
 // waiting at the end of a turn, unless that turn was itself for a message to the PID. A follow-up
-// takes the earlier messages to the PID along, which keeps their order. The rest of a call's work
-// may also arrive later, as the reply of a child does. So a grain that gets a call in the first
-// step has all messages to its PID as follow-ups, until that step ends.
+// takes the earlier messages to the PID along, which keeps their order.
 //
 // The held messages continue if the handover fails. Otherwise they end with the activation.
 
@@ -31,8 +31,6 @@ type ownMessages struct {
 	system, user []any
 	// followUps counts the first messages of user, and then of the mailbox, that are follow-ups.
 	followUps int
-	// calledIn is the handover during which the grain has last had a call or a callback, or nil.
-	calledIn *yielding
 	// isAwaitingResume: the end of the present handover leads to a heldSignal.
 	isAwaitingResume bool
 }
@@ -112,7 +110,6 @@ func (a *activation) awaitResume() {
 
 // markFollowUps is called at the end of a turn, with the host's lock held.
 func (a *activation) markFollowUps() {
-	a.own.calledIn = a.host.yielding
 	waiting := a.mailbox.UserMessageCount()
 	if a.isSignaled {
 		waiting--
@@ -143,15 +140,11 @@ func (m *ownMessages) take(y *yielding) (message any, isSystem, ok bool) {
 	case !y.allowsFollowUps():
 	case len(m.system) > 0:
 		return removeFirst(&m.system), true, true
-	case len(m.user) > 0 && (y == nil || m.hasFollowUp(y)):
+	case len(m.user) > 0 && (m.followUps > 0 || !y.holdsCalls()):
 		m.followUps = max(m.followUps-1, 0)
 		return removeFirst(&m.user), false, true
 	}
 	return nil, false, false
-}
-
-func (m *ownMessages) hasFollowUp(y *yielding) bool {
-	return m.followUps > 0 || y == m.calledIn && y.heldSince.IsZero()
 }
 
 func removeFirst(queue *[]any) any {
@@ -172,7 +165,7 @@ func (a *activation) Handover() context.Context {
 	h := a.host
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.yielding == nil {
+	if !h.yielding.holdsCalls() {
 		return nil
 	}
 	return h.yielding.lasting

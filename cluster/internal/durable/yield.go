@@ -13,11 +13,12 @@ import (
 // A turn that is running when its host ends runs again in the next host, and repeats its calls to
 // the outside. So before a planned handover, the host brings its turns to an end, in three steps:
 //
-//  1. It begins no turn for a letter, a timer or an event, and waits for the turns that were
-//     running and for the callbacks that were pending. Calls go on, with their follow-ups (own.go),
-//     so a grain that hangs holds up no caller.
-//  2. It holds the calls, too, and waits for the turns that have begun meanwhile. Callbacks and
-//     other follow-ups may ask for further ones for ever, so they get followUpTime.
+//  1. It begins no turn for a letter, and waits for the turns that were running and for the
+//     callbacks that were pending. Calls go on, so a grain that hangs holds up no caller. So do the
+//     grains' own turns (own.go).
+//  2. It holds the calls, the timers and the events, too, and waits for the turns that have begun
+//     meanwhile. Callbacks and other follow-ups may ask for further ones for ever, so they get
+//     followUpTime.
 //  3. It begins no turn at all, and waits for the commit of all turns.
 //
 // The callers repeat the held calls at the next host. A turn that has begun Config.Patience ago is
@@ -54,16 +55,17 @@ type yielding struct {
 	isCommitted   bool
 }
 
+// holdsCalls reports whether the second step has begun. y may be nil.
+func (y *yielding) holdsCalls() bool { return y != nil && !y.heldSince.IsZero() }
+
 // allows reports whether a call may have its turn. y may be nil.
 func (y *yielding) allows(c *call) bool {
-	return y == nil || y.heldSince.IsZero() ||
-		y.quietSince.IsZero() && (c.isReleased || c.Origin == wire.Call_TURN)
+	return !y.holdsCalls() || y.quietSince.IsZero() && (c.isReleased || c.Origin == wire.Call_TURN)
 }
 
 // allowsFollowUps reports whether a follow-up may have its turn. y may be nil.
 func (y *yielding) allowsFollowUps() bool {
-	return y == nil || y.heldSince.IsZero() ||
-		y.quietSince.IsZero() && time.Now().Before(y.followUpsUntil)
+	return !y.holdsCalls() || y.quietSince.IsZero() && time.Now().Before(y.followUpsUntil)
 }
 
 // A machine is the table of a partition, and a [hooks.Yielder] for its host.

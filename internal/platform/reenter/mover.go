@@ -6,7 +6,7 @@ import "context"
 // grain does. It has to hold events, and to wait for callbacks, but both reach it as continuations.
 // So this package calls these methods, in the actor's turns.
 type Mover interface {
-	// Handover returns nil unless a handover is being prepared. The context ends with the handover.
+	// Handover returns nil unless a handover holds events. The context ends with the handover.
 	Handover() context.Context
 	// ExpectCallback announces a callback. done is called once, on any goroutine: when the callback
 	// has run, or when its instance has ended.
