@@ -77,7 +77,8 @@ type Scenario[A any] struct {
 //
 // A run also provokes four things that these faults would rarely cause:
 //
-//   - An uneven first start. One founder has a slow network or disk until all processes are ready.
+//   - An uneven first start. The network or disk of one founder is a few milliseconds slower until
+//     all processes are ready.
 //   - Snapshots in running members. Each process is partitioned until the others have compacted
 //     their logs. For the first process, this takes longer than the deadline of Work.
 //   - Late results. For 6 s before the ten faults, commands with the context of Work get their
@@ -192,16 +193,19 @@ func (s Scenario[A]) run(t placedT, w *simtest.World, j *journal, seed uint64) {
 // startUnevenly starts the founders with one slow network, one slow disk, or both. Equal
 // founders would pass through all steps of the founding before their programs could notice one.
 func (f *Fleet[A]) startUnevenly(seed uint64) {
+	// The delays only have to change the order of events. A program may have short deadlines at its
+	// start, which takes about twenty fsyncs and round trips.
+	const linkDelay, syncTime = 2 * time.Millisecond, 4 * time.Millisecond
 	random := rand.New(rand.NewPCG(seed, math.MaxUint64)) // the faults of a seed stay the same
 	pick := func() *Process[A] { return f.processes[random.IntN(len(f.processes))] }
 	if p := pick(); seed%3 != 0 {
 		f.journal.add("start %v with a slow network", p)
-		p.machine.SetLink(simtest.Link{Delay: slowLinkDelay})
+		p.machine.SetLink(simtest.Link{Delay: linkDelay})
 		defer p.machine.SetLink(simtest.Link{})
 	}
 	if p := pick(); seed%3 != 1 {
 		f.journal.add("start %v with a slow disk", p)
-		p.machine.Disk.SetSyncTime(slowSyncTime)
+		p.machine.Disk.SetSyncTime(syncTime)
 		defer p.machine.Disk.SetSyncTime(0)
 	}
 	f.start()
