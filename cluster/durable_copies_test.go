@@ -106,7 +106,7 @@ func TestTheCopiesOfALostProcessAreRebuiltAfterReplaceAfter(t *testing.T) {
 		lost := e.machines[1]
 		e.crash(lost)
 		time.Sleep(25 * time.Second)
-		e.machines[0].node.awaitProblem(e.T, lost.Address+" is down and holds replicas")
+		e.machines[0].node.awaitProblem(e.T, lost.Address+" is away with copies")
 		e.awaitCopies(4, 4, 4)
 		e.awaitHealth()
 		e.start(lost) // its old copies are obsolete

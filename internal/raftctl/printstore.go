@@ -88,7 +88,7 @@ func (p *printer) faults(i *persist.Inspection) error {
 			t.File, t.Offset, t.Bytes, t.Sequence, reason)
 	}
 	for _, d := range i.Damage {
-		p.line("corrupted: %s offset=%d: %s; affected members: %s", d.File, d.Offset, d.Detail,
+		p.line("damaged: %s offset=%d: %s; affected members: %s", d.File, d.Offset, d.Detail,
 			cmp.Or(names(d.Members), "unknown"))
 	}
 	for _, err := range i.Unreadable {

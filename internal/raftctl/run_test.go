@@ -138,7 +138,7 @@ func TestVerifySaysSoundOrWhatIsDamaged(t *testing.T) {
 		t.Errorf("got %d, %q", code, errs)
 	}
 	for _, want := range []string{
-		"corrupted: " + file + " offset=", "affected members: a/1", "not sound: ",
+		"damaged: " + file + " offset=", "affected members: a/1", "not sound: ",
 		"raftctl wal repair ",
 	} {
 		if !strings.Contains(out, want) {
@@ -147,7 +147,7 @@ func TestVerifySaysSoundOrWhatIsDamaged(t *testing.T) {
 	}
 	for _, verb := range []string{"ls", "dump"} {
 		code, out, _ := ctl("wal", verb, dir)
-		if code != exitFailed || !strings.Contains(out, "corrupted: "+file) ||
+		if code != exitFailed || !strings.Contains(out, "damaged: "+file) ||
 			!strings.Contains(out, "b/2") {
 			t.Errorf("%s: got %d,\n%s", verb, code, out)
 		}

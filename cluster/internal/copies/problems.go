@@ -90,9 +90,9 @@ func (v View) copyProblems(isAlone bool) (problems []string) {
 			fmt.Sprintf("the partitions %v have fewer than three replicas: %s", short, remedy))
 	}
 	for _, address := range slices.Sorted(maps.Keys(missing)) {
-		problems = append(problems, fmt.Sprintf("the process at %s is down and holds replicas of "+
-			"the partitions %v: restart or replace it. If three other processes run, they rebuild "+
-			"the replicas after ReplaceAfter", address, missing[address]))
+		problems = append(problems, fmt.Sprintf("the process at %s is away with copies of the "+
+			"partitions %v: restart or replace it. If three other processes run, they rebuild "+
+			"the copies after ReplaceAfter", address, missing[address]))
 	}
 	return problems
 }

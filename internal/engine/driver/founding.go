@@ -73,8 +73,8 @@ func (f *founding) tick() {
 			"name exists, and contacts this member"
 	}
 	f.problems.report(raftpb.Problem_FOUNDING, uint64(missing[0]),
-		"bootstrap is waiting for the founders %s: start them. If one of them is gone for good%s",
-		names, remedy)
+		"the group is not founded yet: it waits for the founders %s; start them. If one of them "+
+			"is gone for good%s", names, remedy)
 }
 
 // hearsExistingGroup reports whether the member ignores a group of its name, or still examines one.

@@ -33,7 +33,7 @@ func (e *DamageError) Error() string {
 		running = "If the member is running, do not stop it, but propose any command: it then " +
 			"replaces the snapshot. "
 	}
-	return fmt.Sprintf("persist: %s/%s is corrupted at offset %d: %s; affected members: %s. "+
+	return fmt.Sprintf("persist: %s/%s is damaged at offset %d: %s; affected members: %s. "+
 		"Nothing has been changed. For more, run: raftctl wal verify %[1]s. %[6]s"+
 		"To keep the intact data, as of a lone member or of a copy of a running store, run: "+
 		"raftctl recover %[1]s --all --into NEW-DIR. To get the data from a working quorum "+

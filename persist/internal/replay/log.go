@@ -68,7 +68,7 @@ func damaged(file string, offset int64, text string, args ...any) *Damage {
 }
 
 func (d *Damage) Error() string {
-	return fmt.Sprintf("persist: %s is corrupted at offset %d: %s", d.File, d.Offset, d.Detail)
+	return fmt.Sprintf("persist: %s is damaged at offset %d: %s", d.File, d.Offset, d.Detail)
 }
 
 // A reader reads the log in a directory.
