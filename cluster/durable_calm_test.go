@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -35,12 +34,6 @@ type calmAudit struct {
 }
 
 const billingPeriod = 500 * time.Millisecond
-
-// expectedWarnings are those that a calm run may log.
-var expectedWarnings = []string{
-	// With three processes, the copies have nowhere to go, and the operator must know that.
-	"this process stops with copies of durable grains",
-}
 
 func TestACalmRunHasNoErrorNoRepetitionAndNoWarning(t *testing.T) {
 	for round := range sampletest.Rounds(t, 10) {
@@ -250,8 +243,7 @@ func (a *calmAudit) checkQuiet(step string) {
 		}
 	}
 	for _, record := range a.warnings.take() {
-		isIn := func(text string) bool { return strings.Contains(record, text) }
-		if !slices.ContainsFunc(expectedWarnings, isIn) && !a.isOfCrashLoop(record) {
+		if !a.isOfCrashLoop(record) {
 			a.report("%s has logged %s", step, record)
 		}
 	}

@@ -19,8 +19,9 @@ func (p *Process) isLeaving() bool {
 
 // Leave has the copies of this process move, while other sites can take them. It returns the number
 // of those that remain, when no copy of the cluster has moved for the time of Patience. If a
-// partition would lose its majority, it waits for ReplaceAfter instead. It is called once.
-func (p *Process) Leave(ctx context.Context) (remaining int) {
+// partition would lose its majority, it waits for ReplaceAfter instead. It also reports whether the
+// copies simply have nowhere to go, as in a cluster of three. It is called once.
+func (p *Process) Leave(ctx context.Context) (remaining int, lacksSites bool) {
 	close(p.leaving)
 	former, lastMove := p.Cluster.View(), time.Now()
 	for ; ctx.Err() == nil && p.countMembers() > 0; wait(ctx, busyPause, nil, nil) {
@@ -34,11 +35,12 @@ func (p *Process) Leave(ctx context.Context) (remaining int) {
 		if isNeeded {
 			patience = max(patience, p.ReplaceAfter)
 		}
-		if !isNeeded && !p.canLeave(v) || time.Since(lastMove) > patience {
+		lacksSites = !isNeeded && !p.canLeave(v)
+		if lacksSites || time.Since(lastMove) > patience {
 			break
 		}
 	}
-	return p.countMembers()
+	return p.countMembers(), lacksSites
 }
 
 func haveSameVoters(a, b Partition) bool { return slices.Equal(a.Voters, b.Voters) }
