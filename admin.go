@@ -29,7 +29,8 @@ func (h *handle) Remove(ctx context.Context, id uint64) error {
 }
 
 // Leave removes this member from the group, deletes its data, and closes it. It first waits for the
-// accepted commands, as Close does, and transfers its leadership.
+// accepted commands, as Close does, and transfers its leadership. It does not wait for reads, so
+// stop accepting requests first.
 //
 // If you open the member again with Options.Join, it joins as a new member. Without Join it stays
 // removed, and does not bootstrap a second group.
