@@ -148,6 +148,8 @@
 //
 //   - Rarely, a process that has just started finds that the cluster's group does not list its
 //     empty member. It joins again after about three seconds. Nothing is lost.
+//   - While the group checks the removal or demotion of a partition's leader, the partition holds
+//     its calls. Beside a voter that is down, the check takes an election timeout, and fails.
 //   - As seen by the process that set it, a reminder can fire early by the clock skew between two
 //     leaders, which is at most a second.
 //   - If a field of a state moves out of a struct that is removed, the grain only warns, and the

@@ -10,9 +10,9 @@ import (
 
 // Besides its calls and letters, a grain has turns of its own: for the messages to its PID, for
 // continuations, and for the callbacks and events of values. They come from the actor's mailbox,
-// and are neither stored nor forwarded. While calls run, so do all these turns: a call must not
-// see a state that lacks the events before it. When a handover (yield.go) holds the calls, it
-// distinguishes two classes:
+// and are neither stored nor forwarded. Until a handover (yield.go) holds the calls, all these
+// turns run: a call must not see a state that lacks the events before it. From then on, the
+// handover distinguishes two classes:
 //
 //   - New work begins no turn. That is an event, or a message to the PID, such as a timer's.
 //   - A follow-up finishes earlier work, and begins its turn as long as the handover allows. That

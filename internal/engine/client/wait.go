@@ -119,16 +119,20 @@ func (l *requestList) paceVerdict(o *clientRequest) waitReason {
 	return paced
 }
 
-// unawaitedVerdict gives a command without a callback the backlog that a new command would accept.
-// If the results pause, the command must reach the log before its timeout can end it.
+// unawaitedVerdict keeps the backlog of commands without a callback as short as that of others,
+// which have used about a third of their time when their backlog is longest. If the results pause,
+// such a command must reach the log before its timeout can end it.
 func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	deadline, hasDeadline := o.Context.Deadline()
 	ahead, stalled := l.inState[inFlight], l.stalled()
-	if !hasDeadline || l.client.isDraining.Load() || ahead == 0 || stalled > longWait ||
-		l.pace.judge(ahead, stalled, 0, o.waited()+time.Until(deadline)) == noReason {
+	if !hasDeadline || l.client.isDraining.Load() || ahead == 0 || stalled > longWait {
 		return noReason
 	}
-	return paced
+	timeout := o.waited() + time.Until(deadline)
+	if l.pace.judge(ahead, stalled, 0, timeout-timeout/backlogShare) != noReason {
+		return paced
+	}
+	return noReason
 }
 
 // isJudged reports whether the pace concerns a command. A few new ones always pass.

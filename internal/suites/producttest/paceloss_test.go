@@ -222,7 +222,7 @@ func TestAFloodWithoutCallbacksLeavesTimeForOtherCalls(t *testing.T) {
 		})
 		for range others {
 			time.Sleep(100 * time.Millisecond)
-			_, err := g.witness.Propose(timeout(t, 2*time.Second), 0)
+			_, err := g.witness.Propose(timeout(t, 1500*time.Millisecond), 0)
 			must(t, err)
 		}
 		must(t, g.sender.Shutdown(t.Context()))
