@@ -14,6 +14,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/logging"
 	"example.com/raftactor/internal/platform/reenter"
@@ -176,12 +177,13 @@ func (c *Client) run(o *clientRequest) (r machine.Result, err error) {
 
 // start adds a request to its list, and makes the first attempt unless the request has to wait.
 func (c *Client) start(o *clientRequest) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if err := o.list.add(o); err != nil {
+	to, first, err := c.add(o)
+	if err != nil {
 		return err
 	}
-	o.list.sendNew(o)
+	if first != nil {
+		to.send(first)
+	}
 	w := c.worker
 	isFirstCallback := o.done == nil && !w.hasCallbacks.Load() && o.Context.Done() != nil
 	if isFirstCallback {
@@ -191,4 +193,15 @@ func (c *Client) start(o *clientRequest) error {
 		w.post(ticksNeeded{})
 	}
 	return nil
+}
+
+// add is the part of start that needs the mutex.
+func (c *Client) add(o *clientRequest) (to *destination, first *request.Request, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := o.list.add(o); err != nil {
+		return nil, nil, err
+	}
+	to, first = o.list.beginNew(o)
+	return to, first, nil
 }

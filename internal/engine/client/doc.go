@@ -50,7 +50,7 @@
 //
 //	to         method                       goroutine
 //	queued     [requestList.admit]          the caller, or the goroutine that has freed the room
-//	in flight  [requestList.send]           a caller or the worker, but never a member
+//	in flight  [requestList.beginAttempt]   a caller or the worker, but never a member
 //	queued     [clientWorker.retryOrFail]   the worker
 //	finished   [requestList.finish]         a member with the result, a caller, or the worker
 //
@@ -95,8 +95,8 @@
 //
 // # Known gaps
 //
-//   - The client copies a command, and calls the methods of its context, with the mutex held. A
-//     member that delivers a result waits for that, which takes longer for a very large command.
+//   - The client calls the methods of a request's context with the mutex held. It also copies a
+//     command then, if its header has changed since its admission. Other callers wait for that.
 //   - When the leader changes, commands that a follower has forwarded, or that have been in flight
 //     for 100 ms, may be sent again. They take effect once, but have two entries in the log.
 //   - Many commands in flight can evict their own session if their results are much larger than the

@@ -138,7 +138,7 @@ func (l *requestList) admit(o *clientRequest) {
 		o.id.Session, o.id.Lowest = l.session, l.lowestSequence()
 	}
 	if o.first.Kind == request.Propose {
-		o.encode(o.Data)
+		o.Data = session.Draft(o.first.Payload).Encode(o.id)
 	}
 	if o.isOrdered {
 		l.order.add(o)
@@ -189,8 +189,9 @@ func (l *requestList) setState(o *clientRequest, next state) {
 }
 
 // finish gives a request its outcome, which is its reply if err is nil. It is the one end of all
-// requests.
-func (l *requestList) finish(o *clientRequest, err error) {
+// requests. It reports whether a goroutine awaits the outcome. Then the caller gives done its
+// token.
+func (l *requestList) finish(o *clientRequest, err error) (isAwaited bool) {
 	former := o.state
 	o.err = err
 	if err == nil {
@@ -206,7 +207,7 @@ func (l *requestList) finish(o *clientRequest, err error) {
 		}
 		l.remove(o)
 		close(o.waitEnded)
-		return
+		return false
 	}
 	if o.isOrdered {
 		l.order.remove(o)
@@ -214,7 +215,6 @@ func (l *requestList) finish(o *clientRequest, err error) {
 	switch {
 	case o.done != nil:
 		l.release(o)
-		o.done <- struct{}{}
 	case o.Done == nil:
 		l.client.reportFailure(err)
 		l.release(o)
@@ -224,6 +224,7 @@ func (l *requestList) finish(o *clientRequest, err error) {
 		}
 		l.client.wakeWorker()
 	}
+	return o.done != nil
 }
 
 func (l *requestList) recordResult(o *clientRequest) {

@@ -53,7 +53,8 @@ const (
 type clientRequest struct {
 	// From the admission on, the Data of a command is a copy with the header for id.
 	Call
-	// first is the first attempt. All others ask for the same.
+	// first is the first attempt. All others ask for the same. Until the admission, the Payload of
+	// a command is its [session.Draft].
 	first request.Request
 	list  *requestList
 	// target is nil unless the caller cares which member answers.
@@ -117,11 +118,17 @@ type attemptReply struct {
 	Result []byte
 }
 
+// newRequest copies a command, which must not happen with the mutex held: an allocation may have to
+// assist the garbage collector, and all other callers would wait for that.
 func newRequest(l *requestList, kind request.Kind, call Call) *clientRequest {
-	return &clientRequest{
+	o := &clientRequest{
 		Call: call, first: request.Request{Kind: kind}, list: l,
 		bytes: int32(min(len(call.Data), math.MaxInt32)),
 	}
+	if kind == request.Propose {
+		o.first.Payload = session.NewDraft(call.Data)
+	}
+	return o
 }
 
 // IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.
@@ -147,15 +154,6 @@ func (o *clientRequest) onlyMember() *actor.PID {
 	return o.target.only
 }
 
-// encode sets the data of a command to a copy with the header for its id.
-func (o *clientRequest) encode(command []byte) {
-	if o.id.Session == 0 {
-		o.Data = session.EncodeCommand(command)
-	} else {
-		o.Data = session.EncodeSessionCommand(o.id, command)
-	}
-}
-
 // OnReply implements [request.Responder]. It takes the mutex.
 func (o *clientRequest) OnReply(answered *request.Request, r request.Reply) {
 	c := o.list.client
@@ -164,10 +162,18 @@ func (o *clientRequest) OnReply(answered *request.Request, r request.Reply) {
 		return
 	}
 	c.worker.onResult(r.Term)
+	if o.takeResult(answered, r) {
+		o.done <- struct{}{} // without the mutex, because the woken thread may take the processor
+	}
+}
+
+// takeResult takes the mutex, and reports whether done has to get its token.
+func (o *clientRequest) takeResult(answered *request.Request, r request.Reply) (isAwaited bool) {
+	c := o.list.client
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if o.state == finished {
-		return
+		return false
 	}
 	a := o.attempt.find(answered)
 	switch {
@@ -179,7 +185,7 @@ func (o *clientRequest) OnReply(answered *request.Request, r request.Reply) {
 		o.recordOrigin(a.to)
 	}
 	o.reply, o.detailBytes = attemptReply{r.Index, r.Term, r.Result}, r.DetailBytes
-	o.list.finish(o, nil)
+	return o.list.finish(o, nil)
 }
 
 // await returns the outcome of a request without a callback, and ends the request when its context
@@ -215,7 +221,9 @@ func (o *clientRequest) fail(cause error) {
 	if cause != nil && l.obstacle != nil && o.state == queued && !o.isPaused() {
 		o.lastRejection = l.obstacle
 	}
-	l.finish(o, o.failure(cause))
+	if l.finish(o, o.failure(cause)) {
+		o.done <- struct{}{}
+	}
 }
 
 // result returns the outcome of a finished request. It needs no mutex.

@@ -45,7 +45,9 @@ func TestAnEndedRequestMakesNoAttempt(t *testing.T) {
 		c.mu.Lock()
 		o := mustAdd(t, &c.commands, isOrdered)
 		o.fail(ErrClosed)
-		c.commands.sendNew(o)
+		if _, first := c.commands.beginNew(o); first != nil {
+			t.Error("an attempt has begun")
+		}
 		c.mu.Unlock()
 	}
 	f.Run()

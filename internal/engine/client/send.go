@@ -7,15 +7,17 @@ import (
 	"example.com/raftactor/internal/engine/session"
 )
 
-// sendNew lets the goroutine of a caller make the first attempt, unless the request has to wait.
-// That saves a hand-over to the worker.
-func (l *requestList) sendNew(o *clientRequest) {
+// beginNew lets the goroutine of a caller make the first attempt, unless the request has to wait.
+// That saves a hand-over to the worker. It returns the attempt of an unordered request, or nil. The
+// caller sends that after it has released the mutex, which it then need not take again.
+func (l *requestList) beginNew(o *clientRequest) (*destination, *request.Request) {
 	if o.isOrdered {
 		l.sendOrdered()
-	} else if l.trySend(o) {
-		return
+	} else if l.maySend(o) {
+		return l.beginAttempt(o)
 	}
 	l.wakeWorkerIfNeeded()
+	return nil, nil
 }
 
 // sendQueued sends all requests that need not wait. Only the worker calls it. It returns the time
@@ -39,7 +41,9 @@ search:
 		}
 	}
 	for _, o := range due {
-		l.trySend(o)
+		if l.maySend(o) { // each attempt releases the mutex
+			l.send(o)
+		}
 	}
 	if l.sendOrdered(); l.firstQueued != nil && l.firstQueued.isPaused() {
 		dueAt = min(dueAt, l.firstQueued.dueAt)
@@ -47,13 +51,9 @@ search:
 	return dueAt
 }
 
-// trySend sends an unordered request if it is queued and need not wait, and reports whether it has.
-func (l *requestList) trySend(o *clientRequest) bool {
-	if o.state != queued || l.reasonToWait(o) != noReason {
-		return false
-	}
-	l.send(o)
-	return true
+// maySend reports whether an unordered request is queued, and need not wait.
+func (l *requestList) maySend(o *clientRequest) bool {
+	return o.state == queued && l.reasonToWait(o) == noReason
 }
 
 // sendOrdered sends ordered commands until one has to wait. They must leave in their order, but no
@@ -89,6 +89,14 @@ func (l *requestList) wakeWorkerIfNeeded() {
 // send makes an attempt, and releases the mutex while the attempt leaves. A member that is missing
 // or full replies on this goroutine, and a dead letter runs the application's handlers.
 func (l *requestList) send(o *clientRequest) {
+	to, r := l.beginAttempt(o)
+	l.client.mu.Unlock()
+	defer l.client.mu.Lock()
+	to.send(r)
+}
+
+// beginAttempt puts a request in flight, and returns the attempt that has to be sent.
+func (l *requestList) beginAttempt(o *clientRequest) (*destination, *request.Request) {
 	c, r := l.client, &o.first
 	if o.wasSent() { // a member may still hold the attempt before
 		r = &request.Request{
@@ -108,9 +116,7 @@ func (l *requestList) send(o *clientRequest) {
 	r.Payload, r.Timeout = o.Data, o.attemptTimeout(to.isLocal)
 	o.attempt.request, o.attempt.to, o.attempt.sentAt = r, to, c.now()
 	o.attemptsInDoubt++
-	c.mu.Unlock()
-	defer c.mu.Lock()
-	to.send(r)
+	return to, r
 }
 
 // destination returns the member for the next attempt.
@@ -133,8 +139,7 @@ func (l *requestList) prepareCommand(o *clientRequest, r *request.Request) {
 	id := session.CommandID{Session: l.sessionOf(o), Sequence: o.id.Sequence, Lowest: lowest}
 	if l.hasSessions && id != o.id {
 		encoded, _ := session.Decode(o.Data)
-		o.id = id
-		o.encode(encoded.Data)
+		o.id, o.Data = id, session.NewDraft(encoded.Data).Encode(id)
 	}
 	if o.isOrdered {
 		r.Order = request.Order{

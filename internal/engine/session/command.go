@@ -49,12 +49,40 @@ func EncodeCommand(command []byte) []byte {
 // EncodeSessionCommand encodes a command of a session.
 func EncodeSessionCommand(id CommandID, command []byte) []byte {
 	var header [OverheadMax]byte
-	h := append(header[:0], KindSessionCommand)
-	h = binary.AppendUvarint(h, id.Session)
-	h = binary.AppendUvarint(h, id.Sequence)
-	h = binary.AppendUvarint(h, id.Sequence-id.Lowest)
+	h := appendSessionHeader(header[:0], id)
 	encoded := make([]byte, len(h)+len(command))
 	copy(encoded[copy(encoded, h):], command)
+	return encoded
+}
+
+func appendSessionHeader(h []byte, id CommandID) []byte {
+	h = append(h, KindSessionCommand)
+	h = binary.AppendUvarint(h, id.Session)
+	h = binary.AppendUvarint(h, id.Sequence)
+	return binary.AppendUvarint(h, id.Sequence-id.Lowest)
+}
+
+// A Draft is a copy of a command, after room for any header. With it, a client can copy a command
+// before it takes the lock under which the command gets its ID.
+type Draft []byte
+
+// NewDraft copies a command.
+func NewDraft(command []byte) Draft {
+	d := make(Draft, OverheadMax+len(command))
+	copy(d[OverheadMax:], command)
+	return d
+}
+
+// Encode writes the header for an ID, whose session may be zero, and returns the encoded command.
+// That is a part of the draft, so Encode is called once.
+func (d Draft) Encode(id CommandID) []byte {
+	var header [OverheadMax]byte
+	h := append(header[:0], KindCommand)
+	if id.Session != 0 {
+		h = appendSessionHeader(header[:0], id)
+	}
+	encoded := d[OverheadMax-len(h):]
+	copy(encoded, h)
 	return encoded
 }
 
