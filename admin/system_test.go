@@ -205,7 +205,7 @@ func TestANewGroupThatWaitsLeavesTheProcessReady(t *testing.T) {
 		url := serveSystem(t, systems[0])
 		orders := open(t, systems[0], "orders", options[0])
 		open(t, systems[1], "orders", options[1])
-		awaitBody(t, url+"readyz?group=orders", "waiting for the founders 3")
+		awaitBody(t, url+"readyz?group=orders", "waits for the founders 3")
 		awaitBody(t, url+"readyz", "ok\n")
 		expect(t, "GET", url+"readyz?group=orders", http.StatusServiceUnavailable, "founders")
 		if err := orders.Health(t.Context()); !errors.Is(err, raft.ErrNotReady) {
@@ -241,7 +241,7 @@ func TestAnEmptiedFounderKeepsTheProcessUnready(t *testing.T) {
 			_ = v.Close(t.Context())
 		}
 		open(t, systems[0], "orders", options[0])
-		awaitBody(t, url+"readyz?group=orders", "waiting for the founders")
+		awaitBody(t, url+"readyz?group=orders", "waits for the founders")
 		expect(t, "GET", url+"readyz", http.StatusServiceUnavailable, "orders")
 	})
 }
