@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -138,12 +139,23 @@ func (a *calmAudit) deploy(r release, machines ...*machine) {
 // before its first start. The run plays the steps of weeks in one minute, so that can happen.
 func (a *calmAudit) isOfCrashLoop(record string) bool {
 	for address, count := range a.restarts {
-		warning := `msg="peer is unreachable" logger=remote address=` + address
-		if 1+count >= 5 && strings.Contains(record, warning) {
+		if 1+count >= 5 && isUnreachableWarning(record, address) {
 			return true
 		}
 	}
 	return false
+}
+
+// isOfReplacedContact reports whether a warning is of an address that the options still name after
+// its process was replaced. The cluster watches such an address, and warns of it after 30 s.
+func (a *calmAudit) isOfReplacedContact(record string) bool {
+	return slices.ContainsFunc(a.machines, func(m *machine) bool {
+		return m.node == nil && isUnreachableWarning(record, m.Address)
+	})
+}
+
+func isUnreachableWarning(record, address string) bool {
+	return strings.Contains(record, `msg="peer is unreachable" logger=remote address=`+address)
 }
 
 func (a *calmAudit) addProcess() {
@@ -243,7 +255,7 @@ func (a *calmAudit) checkQuiet(step string) {
 		}
 	}
 	for _, record := range a.warnings.take() {
-		if !a.isOfCrashLoop(record) {
+		if !a.isOfCrashLoop(record) && !a.isOfReplacedContact(record) {
 			a.report("%s has logged %s", step, record)
 		}
 	}
