@@ -37,7 +37,7 @@ func TestADrainWarnsOfADamagedSnapshot(t *testing.T) {
 
 		time.Sleep(time.Second) // the entry of the new leader has caused a new snapshot
 		damageSnapshot(t, g.processes[0])
-		g.expect(exitFailed, "is corrupted", "backup", "--group=g", filepath.Join(t.TempDir(), "b"))
+		g.expect(exitFailed, "is damaged", "backup", "--group=g", filepath.Join(t.TempDir(), "b"))
 		g.expect(exitOK, `which would not start again: group "g"`, "process", "drain")
 		g.expect(exitOK, "leads no group", "process", "drain", "--wait")
 		g.expect(exitOK, "", "backup", "--group=g", filepath.Join(t.TempDir(), "b"))
