@@ -73,7 +73,7 @@ func TestOnlyExploreShowsAProgramTheStepsOfTheFounding(t *testing.T) {
 				return nil, err
 			}
 			go func() {
-				for leaderSeen := 0; ; time.Sleep(10 * time.Millisecond) {
+				for leaderSeen := 0; ; time.Sleep(500 * time.Microsecond) {
 					s, err := v.Status(ctx)
 					if err != nil || s.GroupId != 0 {
 						return
@@ -90,7 +90,7 @@ func TestOnlyExploreShowsAProgramTheStepsOfTheFounding(t *testing.T) {
 	var inRun atomic.Bool
 	raftactortest.Run(t, 3, watching(&inRun), func(t *testing.T, _ *fleet) {
 		if inRun.Load() {
-			t.Error("Run has had a leader without an ID for 50 ms")
+			t.Error("Run has had a leader without an ID for 3 ms")
 		}
 	})
 	raftactortest.Explore(t, 3, func(t *testing.T) raftactortest.Scenario[value] {
