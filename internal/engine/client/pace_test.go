@@ -200,3 +200,15 @@ func TestOnlyTheResultOfASingleAttemptMeasuresThePace(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusalProvesAnOverloadUntilNoCommandIsQueued(t *testing.T) {
+	l := newList(t, 10, 1000, true)
+	first, second := mustAdd(t, l, true), mustAdd(t, l, true)
+	first.HasDefaultTimeout = true
+	if first.fail(errTooLate); !l.isOverloaded {
+		t.Error("got no overload after a refusal")
+	}
+	if second.fail(ErrClosed); l.isOverloaded {
+		t.Error("got an overload without a queued command")
+	}
+}
