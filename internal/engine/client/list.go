@@ -24,10 +24,9 @@ type requestList struct {
 	firstWaiting *clientRequest
 	// firstQueued is the oldest ordered command that is queued, or nil.
 	firstQueued *clientRequest
-	// inState counts the requests in each state, and queuedOrdered the ordered commands among the
-	// queued ones.
-	inState       [finished + 1]int
-	queuedOrdered int
+	// inState counts the requests in each state. The other two count the ordered ones among them.
+	inState                        [finished + 1]int
+	queuedOrdered, orderedInFlight int
 	// count and bytes measure the admitted requests. A shared request counts each of its queries.
 	count, bytes int
 	nextSequence uint64
@@ -171,9 +170,16 @@ func (l *requestList) setState(o *clientRequest, next state) {
 	former := o.state
 	l.inState[former]--
 	l.inState[next]++
-	o.state = next
+	if o.state = next; !o.isOrdered {
+		return
+	}
+	if former == inFlight {
+		l.orderedInFlight--
+	}
+	if next == inFlight {
+		l.orderedInFlight++
+	}
 	switch {
-	case !o.isOrdered:
 	case next == queued:
 		if l.queuedOrdered++; l.firstQueued == nil || o.id.Sequence < l.firstQueued.id.Sequence {
 			l.firstQueued = o

@@ -82,7 +82,7 @@ func (l *requestList) takeBack(o *clientRequest, code raftpb.Code) (hasPredecess
 	if code == raftpb.Code_CHANGE_IN_PROGRESS {
 		// so that the commands behind many such get their turn
 		l.results.record(0)
-		l.pace.depth = max(l.pace.depth, l.inState[inFlight])
+		l.pace.depth = max(l.pace.depth, l.orderedInFlight)
 	}
 	if !o.isOrdered {
 		if code == raftpb.Code_CHANGE_IN_PROGRESS && o.attemptsInDoubt == 0 {

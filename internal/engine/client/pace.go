@@ -11,6 +11,9 @@ import "time"
 // commands alike. Only results that arrive one after the other show that commands take turns. As in
 // TCP's slow start, the commands in flight grow step by step, so that a client sees the backlog of
 // other senders before its next step.
+//
+// The client's unordered commands count as those of another sender. Nothing holds them back, so an
+// ordered command that waited for their number to fall might never leave.
 
 const (
 	// backlogMin is the number of commands that are sent without any measurement. So many finish
@@ -25,8 +28,7 @@ const (
 	// A command plans to spend one part in backlogShare of its time behind its client's others. The
 	// other parts are for senders that add their backlogs before the client has measured them.
 	backlogShare = 3
-	// reserveMax is the time that a command keeps for unforeseen delays after a long wait. It is a
-	// quarter of askGrace.
+	// reserveMax is the time that a command keeps for unforeseen delays after a long wait.
 	reserveMax = 125 * time.Millisecond
 )
 

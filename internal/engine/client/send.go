@@ -146,7 +146,7 @@ func (l *requestList) prepareCommand(o *clientRequest, r *request.Request) {
 			// The commands of an expired session have no effect, so they must count for no other.
 			Stream: cmp.Or(id.Session, c.stream), Number: id.Sequence, After: o.predecessor(lowest),
 		}
-		l.order.sent, o.depth = id.Sequence, uint16(l.inState[inFlight])
+		l.order.sent, o.depth = id.Sequence, uint16(l.orderedInFlight)
 	}
 	if c.term != 0 {
 		r.IsFenced, r.Term = true, c.term

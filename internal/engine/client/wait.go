@@ -85,7 +85,7 @@ func (l *requestList) paceVerdict(o *clientRequest) waitReason {
 	if !o.isOrdered || !l.client.isPaced || o.wasSent() {
 		return noReason
 	}
-	ahead, waited := l.inState[inFlight], o.waited()
+	ahead, waited := l.orderedInFlight, o.waited()
 	if !isJudged(ahead, waited) || o.id.Sequence <= l.order.lastExpiring {
 		return noReason // timeouts.go has the reasons
 	}
@@ -124,7 +124,7 @@ func (l *requestList) paceVerdict(o *clientRequest) waitReason {
 // such a command must reach the log before its timeout can end it.
 func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	deadline, hasDeadline := o.Context.Deadline()
-	ahead, stalled := l.inState[inFlight], l.stalled()
+	ahead, stalled := l.orderedInFlight, l.stalled()
 	if !hasDeadline || l.client.isDraining.Load() || ahead == 0 || stalled > longWait {
 		return noReason
 	}

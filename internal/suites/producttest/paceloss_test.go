@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -249,8 +250,8 @@ func TestOnlyTheDefaultTimeoutOfAskGivesWay(t *testing.T) {
 					timeout, number, err, took)
 			}
 		}
-		if timeout == 0 && len(got.applied) < 140 { // 155 fit
-			t.Errorf("got %d applied commands, want at least 140", len(got.applied))
+		if timeout == 0 && len(got.applied) < 145 { // 155 fit
+			t.Errorf("got %d applied commands, want at least 145", len(got.applied))
 		}
 	}
 }
@@ -268,4 +269,44 @@ func TestTheTimeoutOfAskIsExactInAnOutage(t *testing.T) {
 		time.Sleep(askTimeout)
 		expectText(t, g.sender.Shutdown(patient(t)), "1 commands have failed without a callback")
 	})
+}
+
+// The callers of Propose never leave the value idle, and their results do not measure the pace.
+func TestAskIsServedBesideSteadyCallersOfPropose(t *testing.T) {
+	const each, count = 4 * time.Millisecond, 50
+	for _, c := range []struct {
+		position, callers int
+		hasCallback       bool
+	}{{0, 32, true}, {1, 32, false}, {3, 32, true}, {1, 300, true}, {0, 300, false}} {
+		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				g := newChoreGroup(t, w, c.position, func(*raftactor.Options) {}, doChore)
+				var proposed atomic.Int64
+				var callers sync.WaitGroup
+				end := time.Now().Add(askTimeout + 2*time.Second)
+				for range c.callers {
+					callers.Go(func() {
+						for ; time.Now().Before(end); proposed.Add(1) {
+							if _, err := g.sender.Propose(patient(t), each); err != nil {
+								t.Error(err)
+							}
+						}
+					})
+				}
+				time.Sleep(time.Second)
+				newProbe(g.system).do(func(ctx actor.Context) {
+					var done func(int, error) // a failure shows in the count
+					if c.hasCallback {
+						done = func(int, error) {}
+					}
+					for range count {
+						g.sender.Ask(ctx, each, done)
+					}
+				})
+				callers.Wait()
+				must(t, g.sender.Shutdown(t.Context()))
+				g.expectDone(int(proposed.Load()) + count)
+			})
+		})
+	}
 }
