@@ -68,8 +68,8 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 //
 // Pacing never refuses a command without a callback, because no caller could repeat it. Such a
 // command does not time out while the group applies commands, unless it waits for room within
-// InFlightMax. Later commands wait behind a flood of them, and fail with [raft.ErrOverloaded] if
-// the flood outlasts their timeout.
+// InFlightMax. Later commands of Ask and Submit wait behind a flood of them. Those with a callback
+// fail with [raft.ErrOverloaded] if the flood outlasts their timeout.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	v.proposer.ask(ctx, command, done)
 }

@@ -97,6 +97,7 @@
 //
 //   - The client calls the methods of a request's context with the mutex held. It also copies a
 //     command then, if its header has changed since its admission. Other callers wait for that.
+//   - A caller that waits for room holds a copy of its command, outside InFlightBytesMax.
 //   - When the leader changes, commands that a follower has forwarded, or that have been in flight
 //     for 100 ms, may be sent again. They take effect once, but have two entries in the log.
 //   - Many commands in flight can evict their own session if their results are much larger than the

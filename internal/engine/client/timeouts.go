@@ -24,7 +24,7 @@ import (
 // refuse commands with the default timeout as soon as one of them has proved the overload.
 
 const (
-	// askGrace is four times the pace's reserve, for the commands that it would have refused.
+	// askGrace covers a wrong prediction for a command that is sent just before its deadline.
 	askGrace = 500 * time.Millisecond
 	// refusalLead is the time before the default timeout at which a command that is held back
 	// fails. A shared timeout may be 20 ms late, and the rest is for the way to the actor's caller.
