@@ -98,6 +98,10 @@
 //   - The client calls the methods of a request's context with the mutex held. It also copies a
 //     command then, if its header has changed since its admission. Other callers wait for that.
 //   - A caller that waits for room holds a copy of its command, outside InFlightBytesMax.
+//   - The backlog holds one place in the queue for room. While callers of Propose wait there, each
+//     command of Ask waits behind all of them, and may time out.
+//   - Beside a backlog of a second from other senders, the steps of the pace take so long that it
+//     refuses a part of a burst that would fit. Its last command may get ErrUnknown.
 //   - When the leader changes, commands that a follower has forwarded, or that have been in flight
 //     for 100 ms, may be sent again. They take effect once, but have two entries in the log.
 //   - Many commands in flight can evict their own session if their results are much larger than the
