@@ -124,6 +124,6 @@ var chartText string
 
 var chartTemplate = template.Must(template.New("chart").Funcs(template.FuncMap{
 	"grouped": grouped, "rate": threeDigits,
-	"x": func(panel int) int { return 200 + 206*panel },
+	"x": func(panel int) int { return 224 + 206*panel },
 	"y": func(library int) int { return 106 + 28*library },
 }).Parse(chartText))
