@@ -212,3 +212,15 @@ func TestARefusalProvesAnOverloadUntilNoCommandIsQueued(t *testing.T) {
 		t.Error("got an overload without a queued command")
 	}
 }
+
+func TestTheDepthOfACommandCountsOnlyOrderedOnes(t *testing.T) {
+	l := newList(t, 10, 1000, true)
+	var last *clientRequest
+	for _, isOrdered := range []bool{true, false, false, true} {
+		last = mustAdd(t, l, isOrdered)
+		l.setState(last, inFlight)
+	}
+	if l.prepareCommand(last, &last.first); last.depth != 2 {
+		t.Errorf("got the depth %d, want 2", last.depth)
+	}
+}
