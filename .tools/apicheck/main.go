@@ -2,23 +2,21 @@
 //
 //	apicheck RELEASED TODAY
 //
-// Both are files of "apidiff -m -w". The rules are those of apidiff, except that apicheck follows
+// Both are directories of the module. The rules are those of apidiff, except that apicheck follows
 // aliases into other packages of the module.
 package main
 
 import (
-	"archive/zip"
-	"fmt"
+	"errors"
 	"go/token"
 	"go/types"
-	"io/fs"
 	"log"
 	"os"
 	"slices"
 	"strings"
 
 	"golang.org/x/exp/apidiff"
-	"golang.org/x/tools/go/gcexportdata"
+	"golang.org/x/tools/go/packages"
 )
 
 func main() {
@@ -27,15 +25,16 @@ func main() {
 		log.Fatal("usage: apicheck RELEASED TODAY")
 	}
 	var modules [2]*apidiff.Module
-	for i, file := range os.Args[1:] {
-		module, err := read(file)
+	for i, dir := range os.Args[1:] {
+		module, err := read(dir)
 		if err != nil {
-			log.Fatalf("reading %s: %v", file, err)
+			log.Fatalf("reading %s: %v", dir, err)
 		}
 		modules[i] = module
 	}
 	if found := incompatible(modules[0], modules[1]); len(found) > 0 {
-		log.Fatalf("incompatible with %s:\n%s", os.Args[1], strings.Join(found, "\n"))
+		log.Fatalf("%s is incompatible with its release:\n%s", modules[1].Path,
+			strings.Join(found, "\n"))
 	}
 }
 
@@ -49,37 +48,24 @@ func incompatible(released, today *apidiff.Module) (found []string) {
 	return found
 }
 
-// read returns the public packages in a file, sorted by path.
-func read(file string) (*apidiff.Module, error) {
-	archive, err := zip.OpenReader(file)
+// read returns the public packages of the module in a directory, sorted by path. It checks the
+// types of their source, which is several times faster than compiling a release.
+func read(dir string) (*apidiff.Module, error) {
+	const mode = packages.NeedName | packages.NeedModule | packages.NeedImports |
+		packages.NeedDeps | packages.NeedSyntax | packages.NeedTypes
+	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: mode}, "./...")
 	if err != nil {
 		return nil, err
 	}
-	defer archive.Close()
-	name, err := fs.ReadFile(archive, "module")
-	if err != nil {
-		return nil, err
+	if len(loaded) == 0 || packages.PrintErrors(loaded) > 0 {
+		return nil, errors.New("want a module whose packages compile")
 	}
-	module := &apidiff.Module{Path: string(name)}
-	// With one map, a type is the same object in all packages that use it.
-	positions, imports := token.NewFileSet(), map[string]*types.Package{}
-	for _, entry := range archive.File {
-		path, isPackage := strings.CutSuffix(entry.Name, ".x")
-		if !isPackage || isInternal(path) {
-			continue
-		}
-		data, err := entry.Open()
-		if err != nil {
-			return nil, err
-		}
-		pkg, err := gcexportdata.Read(data, positions, imports, path)
-		data.Close()
-		if err != nil {
-			return nil, fmt.Errorf("package %s: %w", path, err)
-		}
+	module := &apidiff.Module{Path: loaded[0].Module.Path}
+	for _, pkg := range loaded {
 		// A directory with only tests has no names.
-		if pkg.Name() != "main" && slices.ContainsFunc(pkg.Scope().Names(), token.IsExported) {
-			module.Packages = append(module.Packages, pkg)
+		hasNames := slices.ContainsFunc(pkg.Types.Scope().Names(), token.IsExported)
+		if hasNames && pkg.Name != "main" && !isInternal(pkg.PkgPath) {
+			module.Packages = append(module.Packages, pkg.Types)
 		}
 	}
 	slices.SortFunc(module.Packages, func(a, b *types.Package) int {

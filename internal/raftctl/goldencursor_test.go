@@ -15,7 +15,7 @@ import (
 )
 
 // cursorItems are those of the group "list" in cursors.zip. The snapshots and the backup have the
-// first two, and cursors.txt has two cursors of the second. The first of those names no group.
+// first two, and cursors.txt has cursors of the second. One cursor of f1aad5a names no group.
 var cursorItems = []string{strings.Repeat("first ", 1000), "second", "third"}
 
 // resumeAt returns the command after a cursor, or the cause for which the subscription has ended.
@@ -40,8 +40,14 @@ func resumeAt(v *list, cursor string) (item string, err error) {
 }
 
 func TestTheGoldenCursorsResumeUntilARestore(t *testing.T) {
+	for _, release := range []string{"f1aad5a", "6821dd3"} {
+		t.Run(release, func(t *testing.T) { testGoldenCursors(t, release) })
+	}
+}
+
+func testGoldenCursors(t *testing.T, release string) {
 	simulate(t, func(t *testing.T) {
-		archive := unpackGolden(t, "f1aad5a/cursors.zip", ".")
+		archive := unpackGolden(t, release+"/cursors.zip", ".")
 		var members []*list
 		for _, p := range simtest.Of(t).Processes(3) {
 			p.Options.Dir, p.Options.HistoryBytes = fmt.Sprint(archive, "/", p.Options.ID), 1<<20
