@@ -41,9 +41,9 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 //
 // # Supervision
 //
-// If the actor stops or restarts, its pending callbacks are dropped, although their commands may be
-// applied. [Poison] stops an actor after its callbacks. An actor of PropsFromFunc keeps its
-// callbacks if it restarts only because a sibling has failed.
+// If the actor stops or restarts, its pending callbacks are dropped, and their commands are applied
+// or time out as usual. [Poison] stops an actor after its callbacks. An actor of PropsFromFunc
+// keeps its callbacks if it restarts only because a sibling has failed.
 //
 // After a panic, the actor gets no callbacks until its supervisor resumes it. They then continue in
 // order, within 64 ms.
@@ -61,15 +61,17 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // fails with [raft.ErrOverloaded], and has no effect. Options.NoPacing turns this off.
 //
 // With the default timeout, a burst can use nearly all of its 5 s. A command that leaves the queue
-// just before its timeout may wait up to half a second more for its result. Once a command has
-// waited in vain, the value refuses others earlier, so that their callbacks run within the 5 s.
-// During an outage the timeout is exact. A RequestTimeout that you set is always exact, and pacing
-// keeps a part of it in reserve.
+// just before its timeout may wait up to half a second more for its result. A RequestTimeout that
+// you set is never exceeded, and pacing keeps a part of it in reserve.
+//
+// If an overload lasts, the value refuses the commands that have waited for half of their timeout,
+// and serves the newer ones. In an outage, one command at a time probes the group. Older commands
+// make way for it: they fail with [context.DeadlineExceeded] before their timeout, without effect.
 //
 // Pacing never refuses a command without a callback, because no caller could repeat it. Such a
 // command does not time out while the group applies commands, unless it waits for room within
-// InFlightMax. Later commands of Ask and Submit wait behind a flood of them. Those with a callback
-// fail with [raft.ErrOverloaded] if the flood outlasts their timeout.
+// InFlightMax. A backlog of them also outlasts an outage. Later commands of Ask and Submit wait
+// behind that backlog, and those with a callback fail if it outlasts their timeout.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	v.proposer.ask(ctx, command, done)
 }

@@ -15,7 +15,8 @@ import (
 //
 // ctx applies until the command has its outcome, so do not cancel it when Submit returns. When ctx
 // is done, the outcome follows within about 10 ms. If ctx has a deadline, a command that would miss
-// it is not sent, and fails with [raft.ErrOverloaded]. Options.NoPacing turns this off.
+// it is not sent, and fails with [raft.ErrOverloaded]. In an outage, it fails with
+// [context.DeadlineExceeded] instead. Options.NoPacing turns this off.
 //
 // The commands of Submit and [Value.Ask] are applied in the order of the calls, even across a
 // failover. A command that fails does not stop the later ones, and is never applied after them.

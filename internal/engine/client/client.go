@@ -70,6 +70,8 @@ type Client struct {
 	// [LiftTimeouts] applies.
 	isDraining   atomic.Bool
 	timeoutLifts atomic.Int32
+	// awaits counts the calls of Await that have not returned.
+	awaits atomic.Int32
 
 	remoteRequests *remoteRequests
 	deletion       deletionInquiry

@@ -83,6 +83,8 @@ func (c *Client) Drain(ctx context.Context, timeouts Timeouts) (left int) {
 // Await waits for the outcomes of the commands that are accepted so far. It gives up when ctx is
 // done or the commands make no progress, and returns how many have no outcome.
 func (c *Client) Await(ctx context.Context, timeouts Timeouts) (left int) {
+	c.awaits.Add(1)
+	defer c.awaits.Add(-1)
 	p, outages, peers := c.progress(), sharedOutages.Of(c.system), c.peers()
 	allowed := stallTimeout
 	if deadline, ok := ctx.Deadline(); ok {

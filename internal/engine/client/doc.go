@@ -44,6 +44,36 @@
 // With Options.OrderPerActor, a command that needs a newer version of the group waits before the
 // backlog, so that other actors can pass it (versiongate.go).
 //
+// # When a command is sent, refused and timed out
+//
+// A refused command has no effect. The load matrix (internal/suites/loadtest) judges these rules.
+//
+//	command             is sent                  is refused               times out
+//	------------------  -----------------------  -----------------------  ------------------------
+//	Propose, or any     at once                  never                    at its deadline
+//	with NoPacing
+//
+//	ProposeAsync or     when the pace expects    when the pace expects    at its deadline
+//	Ask, with a         its result in time; in   it to be late; when it
+//	callback            an outage, as the only   is old in an overload
+//	                    probe                    or an outage
+//
+//	the same, with the  also alone, against a    just before its          up to askGrace later,
+//	default timeout,    prediction               deadline                 while results arrive
+//	before an overload
+//
+//	Ask without a       when the backlog is      never                    at its deadline, if the
+//	callback            short; before it could                            group is silent, and the
+//	                    time out; at once in                              pace held back no such
+//	                    Drain                                             command at the last result
+//
+//	ProposeAsync        at once, with all        never                    at its deadline
+//	without a callback  commands before it
+//
+// The command of an actor that has ended keeps its row, but counts as one without a callback while
+// Close or Shutdown waits. Each command first needs room within InFlightMax, and that wait ends at
+// its deadline, unless [LiftTimeouts] applies.
+//
 // # Who changes a request
 //
 // The client's mutex guards all lists and requests. One method makes each change of the state:
@@ -82,7 +112,7 @@
 // a [request.Request], and any other member gets a message of raftpb (route.go, remote.go).
 //
 //   - A command from its call to its outcome: propose.go, list.go, send.go, request.go.
-//   - Why a request waits: wait.go, with order.go, resultwindow.go and pace.go.
+//   - Why a request waits: wait.go, with order.go, resultwindow.go, pace.go and shedding.go.
 //   - Retries and failover: retry.go, attempt.go, discovery.go, failover.go, own.go.
 //   - Commands that the group refuses for their version: versionrefusals.go.
 //   - Timeouts that give way, and the end of a client: timeouts.go, close.go, outage.go.
@@ -102,6 +132,9 @@
 //     command of Ask waits behind all of them, and may time out.
 //   - Beside a backlog of a second from other senders, the steps of the pace take so long that it
 //     refuses a part of a burst that would fit. Its last command may get ErrUnknown.
+//   - A closing client sends all its commands without a callback at once, which delays the calls of
+//     other clients. So does a burst of such commands that exceeds InFlightMax and gets no result
+//     in its first 200 ms.
 //   - When the leader changes, commands that a follower has forwarded, or that have been in flight
 //     for 100 ms, may be sent again. They take effect once, but have two entries in the log.
 //   - Many commands in flight can evict their own session if their results are much larger than the

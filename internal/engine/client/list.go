@@ -1,7 +1,6 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -40,9 +39,10 @@ type requestList struct {
 	results resultWindow
 	order   commandOrder
 	pace    pace
-	// isOverloaded: a command with the default timeout has waited in vain, and commands have been
-	// queued ever since.
-	isOverloaded bool
+	// overload is zero again as soon as no command is queued.
+	overload overload
+	// isHolding: at the last result, the pace was holding back a command without a callback.
+	isHolding bool
 	// applied counts the commands that have succeeded, and unreported the failed ones whose errors
 	// are on their way to [Failures].
 	applied    uint64
@@ -186,7 +186,7 @@ func (l *requestList) setState(o *clientRequest, next state) {
 		}
 	case former == queued:
 		if l.queuedOrdered--; l.queuedOrdered == 0 {
-			l.firstQueued, l.isOverloaded = nil, false
+			l.firstQueued, l.overload = nil, overload{}
 		}
 		for l.firstQueued != nil && (!l.firstQueued.isOrdered || l.firstQueued.state != queued) {
 			l.firstQueued = l.firstQueued.newer
@@ -202,8 +202,8 @@ func (l *requestList) finish(o *clientRequest, err error) (isAwaited bool) {
 	o.err = err
 	if err == nil {
 		l.recordResult(o)
-	} else if o.HasDefaultTimeout && errors.Is(err, errTooLate) {
-		l.isOverloaded = true
+	} else if l.provesOverload(o, err) {
+		l.overload.record(durationOf(l.client.now()), o.waited())
 	}
 	o.attempt.cancel()
 	l.setState(o, finished)
@@ -238,6 +238,9 @@ func (l *requestList) recordResult(o *clientRequest) {
 	l.applied++
 	l.results.record(len(o.reply.Result))
 	l.obstacle, l.progressAt, l.hasResult = nil, now, true
+	next := l.firstQueued
+	l.isHolding = next != nil && next.id.Sequence <= l.order.lastUnawaited &&
+		(l.isHolding || !next.wasSent())
 	// The result of a repeated command may be that of any attempt, so it measures no latency.
 	if o.depth > 0 && o.awaitsReply() && o.attemptsInDoubt == 1 {
 		l.pace.record(durationOf(o.attempt.sentAt), durationOf(now), int(o.depth))

@@ -83,6 +83,7 @@ func (l *requestList) takeBack(o *clientRequest, code raftpb.Code) (hasPredecess
 		// so that the commands behind many such get their turn
 		l.results.record(0)
 		l.pace.depth = max(l.pace.depth, l.orderedInFlight)
+		l.isHolding = false // they wait for an upgrade now, and may time out
 	}
 	if !o.isOrdered {
 		if code == raftpb.Code_CHANGE_IN_PROGRESS && o.attemptsInDoubt == 0 {

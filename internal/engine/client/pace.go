@@ -82,8 +82,8 @@ func (p *pace) record(sentAt, now time.Duration, depth int) {
 func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason {
 	// Only a latency that two round trips have shown is more than a single delay.
 	usual := min(p.latency, p.earlierLatency)
-	// The margins are not exact: they are shares with which the cases of paceModel end without an
-	// unknown outcome. The reserve allows for a latency that varies by a quarter, and costs at most
+	// The margins are not exact: they are shares with which the load matrix has only few
+	// unknown outcomes. The reserve allows for a latency that varies by a quarter, and costs at most
 	// an eighth of the time that the command has waited, so a new command keeps all of its time.
 	reserve := min(max(reserveMax, usual/4), waited/8)
 	// A latency may grow by an eighth until the next result. With two reserves here, a lasting

@@ -70,7 +70,7 @@ func (l *requestList) sendOrdered() {
 		case noReason:
 			l.send(o)
 		case tooLate:
-			o.fail(errTooLate)
+			o.fail(l.refusal())
 		default:
 			return
 		}

@@ -132,5 +132,5 @@ func (c *Client) forgetResults() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	l := &c.commands
-	l.lastLatency, l.hasResult, l.pace = 0, false, pace{}
+	l.lastLatency, l.hasResult, l.isHolding, l.pace = 0, false, false, pace{}
 }

@@ -11,10 +11,10 @@ import (
 // that would have been applied without the pace, so the timeout of Ask gives way in two cases:
 //
 //   - No caller can repeat a command without a callback, so the pace never refuses it, and it does
-//     not time out while the group applies commands. It is held back only while results arrive, so
-//     that the commands of others find a short backlog. If its caller's context or a closing client
-//     would end it, it is sent at once, and so are the commands before it. The wait for room among
-//     those in flight has its usual timeout.
+//     not time out while the group applies commands. It is held back, so that the commands of
+//     others find a short backlog. Without the pace, it would be in the log by now, so commands
+//     that were held back at the last result also outlast any outage. If its caller's context or a
+//     closing client would end a command, it is sent at once, and so are the commands before it.
 //   - Within a deadline, no rule can both send each command that would succeed and know each
 //     outcome. So with the default timeout, a command that has waited in a backlog may await its
 //     result for askGrace longer, as long as results arrive.
@@ -52,9 +52,13 @@ func (a Asker) isGone() bool {
 	return a.instance == noCallback || a.instance != nil && a.instance.Life().Err() != nil
 }
 
-// isUnawaited reports whether no callback of the program will get the outcome of an ordered
-// command.
-func (o *clientRequest) isUnawaited() bool { return o.hasNoCallback || o.Asker.isGone() }
+// isUnawaited reports whether an ordered command counts as one without a callback. The command of
+// an actor that has ended counts only during [Client.Await]. Otherwise the group would be busy with
+// abandoned requests long after a peak.
+func (o *clientRequest) isUnawaited() bool {
+	return o.hasNoCallback || o.Asker.instance == noCallback ||
+		o.list.client.awaits.Load() > 0 && o.Asker.isGone()
+}
 
 // effectiveContext returns the context that ends the request, except during its grace. That is the
 // caller's, unless [LiftTimeouts] applies.
@@ -81,7 +85,9 @@ func (o *clientRequest) deadline() (_ time.Time, ok bool) {
 }
 
 // mayLeaveLate reports whether a command may be sent after its timeout.
-func (o *clientRequest) mayLeaveLate() bool { return o.list.client.isPaced && o.Asker.isGone() }
+func (o *clientRequest) mayLeaveLate() bool {
+	return o.list.client.isPaced && o.Asker.isActor() && o.isUnawaited()
+}
 
 // hasTimedOut reports whether the time of a request is over, and no goroutine waits for that.
 func (o *clientRequest) hasTimedOut() bool {
@@ -92,7 +98,7 @@ func (o *clientRequest) hasTimedOut() bool {
 	silence := c.since(o.list.advancedAt)
 	switch {
 	case o.mayLeaveLate(): // slow commands are no outage
-		return silence > max(progressTime, 2*o.list.lastLatency)
+		return !o.list.isHolding && silence > max(progressTime, 2*o.list.lastLatency)
 	case o.hasGrace:
 		deadline, _ := o.deadline()
 		return !time.Now().Before(deadline) || silence > progressTime

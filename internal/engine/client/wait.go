@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"time"
-
-	"example.com/raftactor/raftpb"
 )
 
 // A waitReason is the reason why a request may not be sent now.
@@ -46,9 +44,6 @@ const (
 	// time of an fsync, and far below the timeout of Ask.
 	longWait = 200 * time.Millisecond
 )
-
-var errTooLate = fmt.Errorf("%w: commands arrive faster than the group commits them: wait for "+
-	"earlier results", raftpb.ErrOverloaded)
 
 // reasonToWait decides whether a waiting or queued request may be sent. It changes nothing.
 func (l *requestList) reasonToWait(o *clientRequest) waitReason {
@@ -106,29 +101,41 @@ func (l *requestList) paceVerdict(o *clientRequest) waitReason {
 	if !hasDeadline {
 		return noReason
 	}
-	if o.HasDefaultTimeout && l.hasProgress() && !l.isOverloaded {
-		return l.pace.judgeWithGrace(ahead, l.stalled(), waited, time.Until(deadline))
-	}
-	verdict := l.pace.judge(ahead, l.stalled(), waited, time.Until(deadline))
+	return l.awaitedVerdict(o, waited, time.Until(deadline))
+}
+
+// awaitedVerdict decides about a command whose caller waits for the outcome.
+func (l *requestList) awaitedVerdict(o *clientRequest, waited, left time.Duration) waitReason {
+	ahead, stalled := l.orderedInFlight, l.stalled()
 	switch {
-	case verdict == noReason || l.hasProgress():
-		return verdict
-	case ahead < backlogMin: // an outage is no overload, and has an error of its own
-		return noReason
+	case l.hasProgress() && left < min(l.overload.leftMin, waited):
+		return tooLate
+	case l.hasProgress() && !l.overload.isProved && o.HasDefaultTimeout:
+		return l.pace.judgeWithGrace(ahead, stalled, waited, left)
+	case l.hasProgress():
+		return l.pace.judge(ahead, stalled, waited, left)
+	case stalled > left, l.overload.isProved:
+		return l.probeVerdict(o, waited+left, left)
+	case ahead < backlogMin, l.pace.judge(ahead, stalled, waited, left) == noReason:
+		return noReason // an outage is no overload, and has an error of its own
 	}
 	return paced
 }
 
 // unawaitedVerdict keeps the backlog of commands without a callback as short as that of others,
-// which have used about a third of their time when their backlog is longest. If the results pause,
-// such a command must reach the log before its timeout can end it.
+// which have used about a third of their time when their backlog is longest.
 func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	deadline, hasDeadline := o.Context.Deadline()
 	ahead, stalled := l.orderedInFlight, l.stalled()
-	if !hasDeadline || l.client.isDraining.Load() || ahead == 0 || stalled > longWait {
+	if !hasDeadline || l.client.isDraining.Load() || ahead == 0 {
 		return noReason
 	}
 	timeout := o.waited() + time.Until(deadline)
+	// No result has arrived while the command waited, so it can time out, and must reach the log
+	// before. Commands that wait for room can time out, too, so a full list cannot wait that long.
+	if !l.isHolding && (stalled > timeout/2 || stalled > longWait && l.firstWaiting != nil) {
+		return noReason
+	}
 	if l.pace.judge(ahead, stalled, 0, timeout-timeout/backlogShare) != noReason {
 		return paced
 	}

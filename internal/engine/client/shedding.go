@@ -1,0 +1,71 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"example.com/raftactor/raftpb"
+)
+
+// An overload or an outage leaves a queue of commands that are about to expire. If the client kept
+// sending the oldest one, each command would leave at its last moment and time out in flight. The
+// queue would then never shrink, even after its cause had ended. So the client refuses the old
+// commands, and serves the fresh ones. This file decides which commands are too old.
+
+var (
+	errTooLate = fmt.Errorf("%w: commands arrive faster than the group commits them: wait for "+
+		"earlier results", raftpb.ErrOverloaded)
+	errNoResults = fmt.Errorf("%w: the group is not answering, and too little time is left",
+		context.DeadlineExceeded)
+)
+
+// An overload describes the commands that have run out of time although results were arriving.
+type overload struct {
+	// isProved: there was such a command, at provedAt by the worker's clock.
+	isProved bool
+	provedAt time.Duration
+	// leftMin is the time that a command must have left, once it has used half of its timeout.
+	leftMin time.Duration
+}
+
+// record records a command that has waited in vain. leftMin grows for as long as commands keep
+// failing. The rest of a single burst fails all at once, so it costs the later commands nothing.
+func (v *overload) record(now, waited time.Duration) {
+	if !v.isProved {
+		v.isProved, v.provedAt = true, now
+	}
+	v.leftMin = max(v.leftMin, min(now-v.provedAt, waited))
+}
+
+// provesOverload reports whether the failure of a request belongs to an [overload].
+func (l *requestList) provesOverload(o *clientRequest, err error) bool {
+	return o.isOrdered && l.queuedOrdered > 0 && l.hasProgress() &&
+		(errors.Is(err, errTooLate) || errors.Is(err, context.DeadlineExceeded))
+}
+
+// probeVerdict decides about a command while results are missing: for longer than it has left, or
+// in an overload, where the backlogs of other senders cause such pauses. One command at a time
+// probes the group, so that the outcomes of the others stay known. The latency after an outage is
+// unknown, so the probes get more time as the outage goes on.
+func (l *requestList) probeVerdict(o *clientRequest, timeout, left time.Duration) waitReason {
+	isProbing := l.orderedInFlight > 0
+	// A command without a callback must not wait behind this one until both time out.
+	isInTheWay := !isProbing || o.id.Sequence < l.order.lastUnawaited
+	switch {
+	case isInTheWay && left < min(l.stalled()/4, timeout-timeout/8):
+		return tooLate
+	case isProbing:
+		return paced
+	}
+	return noReason
+}
+
+// refusal returns the error of a command that is tooLate. An outage is no overload.
+func (l *requestList) refusal() error {
+	if l.hasProgress() {
+		return errTooLate
+	}
+	return errNoResults
+}
