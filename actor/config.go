@@ -113,8 +113,8 @@ type Limits struct {
 	RequestsMax, RequestBytesMax int
 	// PendingMax and PendingBytesMax limit the unanswered proposals, and separately the unanswered
 	// reads. Further ones are rejected with OVERLOADED, and a Client retries them. For a slow state
-	// machine, choose a PendingMax that it can apply within RequestTimeout. Defaults 16,384 and 64
-	// MiB.
+	// machine, set PendingMax to the number of commands that it applies in a fifth of the callers'
+	// timeout. Defaults 16,384 and 64 MiB.
 	PendingMax, PendingBytesMax int
 	// SubscribersMax limits the subscribers of this member. Further ones are rejected with
 	// OVERLOADED. Default 65,536.
