@@ -117,6 +117,7 @@ var imports = map[string]string{
 	"internal/raftctl": "actor raftpb persist remote node internal/host internal/group leaves " +
 		"internal/engine/client protoactor protobuf hclog kong",
 
+	"internal/suites/loadtest":      "",
 	"internal/suites/matrixtest":    "",
 	"internal/suites/outsidetest":   "actor persist remote",
 	"internal/suites/plantedtest":   "raftactortest internal/harness/replaytest",
