@@ -32,7 +32,8 @@ import (
 //
 //  1. It waits for the running turns and for the pending callbacks of values, each until
 //     DrainTimeout after the beginning of its turn. Calls, events and timers still run.
-//  2. It holds those, and waits for the turns and callbacks that have followed.
+//  2. It holds the events and new calls, and waits for the turns and callbacks that have followed.
+//     The calls that these turns make still run, even through other grains.
 //  3. It waits for their commit.
 //
 // Work that has not begun by then is treated as follows:
@@ -45,10 +46,9 @@ import (
 //     for a second after the last call. Later ones are dropped. A grain that asks again in each
 //     callback holds up the calls of its partition for that second. The partition does not wait for
 //     the future of a ReenterAfter.
-//   - Requests to the grain's PID run for the same time, and later ones become dead letters. The
-//     same holds for a message that arrives at the PID during a call, a reminder or a callback.
-//   - Timers and other messages to the PID become dead letters, unless one of the requests or
-//     messages of the previous item is queued behind them.
+//   - Messages to the grain's PID, such as those of children, goroutines and timers, run for the
+//     same time, and later ones become dead letters. The partition cannot know that a child is
+//     still working, so it does not wait for a reply unless a turn does.
 //
 // If the handover fails, all held turns run in the same activation, in their order.
 //

@@ -16,9 +16,8 @@ import (
 //  1. It begins no turn for a letter, and waits for the turns that were running and for the
 //     callbacks that were pending. Calls go on, so a grain that hangs holds up no caller. So do the
 //     grains' own turns (own.go).
-//  2. It holds the calls, the timers and the events, too, and waits for the turns that have begun
-//     meanwhile. Callbacks and other follow-ups may ask for further ones for ever, so they get
-//     followUpTime.
+//  2. It holds the calls and the events, too, and waits for the turns that have begun meanwhile.
+//     Callbacks and other follow-ups may ask for further ones for ever, so they get followUpTime.
 //  3. It begins no turn at all, and waits for the commit of all turns.
 //
 // The callers repeat the held calls at the next host. A turn that has begun Config.Patience ago is
