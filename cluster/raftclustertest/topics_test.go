@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -142,6 +143,100 @@ func TestATopicWithAStoreKeepsAnActorInAMember(t *testing.T) {
 			p.Start()
 			f.AwaitReady()
 			publish()
+		}
+	})
+}
+
+// adopting returns the program of a member that has had a number of the guide's two deployments.
+func adopting(
+	deployments int, subscriber actor.ReceiveFunc,
+) raftactortest.Program[*cluster.Cluster] {
+	return func(
+		_ context.Context, system *actor.ActorSystem, o raftactor.Options,
+	) (*cluster.Cluster, error) {
+		kinds := []*cluster.Kind{cluster.NewKind("subscriber", actor.PropsFromFunc(subscriber))}
+		if deployments > 0 {
+			value, err := raftactor.Open(system, "topics", o, changeTopic)
+			if err != nil {
+				return nil, err
+			}
+			if deployments > 1 {
+				kinds = append(kinds, TopicStore{value}.Kind(system.Logger()))
+			}
+		}
+		provider, err := raftcluster.New(raftcluster.Options{Raft: o})
+		if err != nil {
+			return nil, err
+		}
+		c := cluster.New(system, cluster.Configure("shop", nil, nil, remote.Configure("", 0),
+			cluster.WithKinds(kinds...), provider.Configure))
+		return c, raftclustertest.Start(c)
+	}
+}
+
+func TestTopicsWorkDuringTheTwoDeploymentsOfTheirStore(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	ignore := func(actor.Context) {}
+	raftactortest.Run(t, 3, adopting(0, ignore), func(t *testing.T, f *fleet) {
+		f.Add(adopting(0, ignore))
+		f.AwaitReady()
+		for _, deployment := range []int{1, 2} {
+			for _, p := range f.Processes() { // the founders come first
+				p.Stop()
+				p.Install(adopting(deployment, ignore))
+				p.Start()
+				time.Sleep(10 * time.Second) // the shards spread
+				for k := range 20 {
+					topic, text := fmt.Sprint(k), wrapperspb.String("news")
+					if _, err := p.App().Publisher().Publish(t.Context(), topic, text); err != nil {
+						t.Fatalf("deployment %d of %v: %v", deployment, p, err)
+					}
+				}
+			}
+			f.AwaitReady()
+		}
+	})
+}
+
+func TestATopicDeliversAtMostOnceAtAGracefulStop(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	const subscribers, messages = 12, 100
+	var deliveries sync.Map
+	var count atomic.Int64
+	slow := func(ctx actor.Context) {
+		if m, ok := ctx.Message().(*wrapperspb.Int64Value); ok {
+			time.Sleep(50 * time.Millisecond)
+			count.Add(1)
+			key := fmt.Sprint(m.Value, " to ", cluster.GetClusterIdentity(ctx).Identity)
+			if _, isRepeated := deliveries.LoadOrStore(key, true); isRepeated {
+				t.Errorf("the message %s has arrived twice", key)
+			}
+		}
+	}
+	raftactortest.Run(t, 3, adopting(2, slow), func(t *testing.T, f *fleet) {
+		time.Sleep(5 * time.Second)
+		c := f.Process(1).App()
+		for k := range subscribers {
+			grain := cluster.NewClusterIdentity(fmt.Sprint(k), "subscriber")
+			if _, err := c.SubscribeByClusterIdentity("news", grain); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for k := range int64(messages) {
+			_, err := c.Publisher().Publish(t.Context(), "news", wrapperspb.Int64(k))
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		f.Process(2).Stop()
+		f.Process(2).Start()
+		f.AwaitReady()
+		f.Process(3).Stop()
+		time.Sleep(time.Minute)
+		if got := count.Load(); got == 0 || got == subscribers*messages {
+			t.Errorf("got %d of %d deliveries, want a part", got, subscribers*messages)
 		}
 	})
 }
