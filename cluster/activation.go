@@ -14,6 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 
+	"example.com/raftactor/cluster/internal/durable"
 	"example.com/raftactor/internal/engine/hooks"
 )
 
@@ -42,6 +43,10 @@ type activation struct {
 	// turnBegan is the instant at which the present message, start or stop began, or zero.
 	turnBegan atomic.Int64
 	debts     debts
+	// awaitedRequests counts the waiting requests for which a handover waits. That handover also
+	// waits for all turns before them.
+	awaitedRequests atomic.Int64
+	chains          *durable.Chains
 
 	// started is closed when a start has succeeded, or the grain stops.
 	started chan struct{}
@@ -68,7 +73,7 @@ func newActivation(
 		cluster: h.cluster, plain: h.router.plain, grain: grain, token: token, lease: l,
 		name:      "grain/" + grain.AsKey() + "$" + strconv.FormatUint(uint64(token), 10),
 		onStopped: onStopped, spawned: make(chan struct{}),
-		started: make(chan struct{}), began: now(),
+		started: make(chan struct{}), began: now(), chains: h.chains,
 	}
 	a.turnBegan.Store(int64(a.began))
 	return a
@@ -119,6 +124,7 @@ func (a *activation) open() {
 			if _, isSignal := message.(drainSignal); isSignal || cause == "" {
 				a.deliver(message)
 			} else {
+				a.dequeue(message)
 				reject(a.cluster.ActorSystem, a.pid, message, cause)
 			}
 		}
@@ -232,6 +238,9 @@ func (a *activation) awaitPID() *actor.PID {
 
 // post delivers a request or a drainSignal, in order.
 func (a *activation) post(message any) {
+	if isAwaited(message) {
+		a.awaitedRequests.Add(1)
+	}
 	a.mu.Lock()
 	isOpen := a.isOpen
 	if !isOpen {
@@ -241,6 +250,15 @@ func (a *activation) post(message any) {
 	if isOpen {
 		a.deliver(message)
 	}
+}
+
+// dequeue records that a message no longer waits, and reports whether a handover awaits its turn.
+func (a *activation) dequeue(message any) bool {
+	if isAwaited(message) {
+		a.awaitedRequests.Add(-1)
+		return true
+	}
+	return a.awaitedRequests.Load() > 0
 }
 
 func (a *activation) deliver(message any) {

@@ -42,6 +42,58 @@
 // supervisor decides, and the next message starts a new actor. The mailbox and the dispatcher of
 // the kind's Props are not used.
 //
+// # Making a kind durable
+//
+// The cluster's first durable kind stays ordinary until all founders have the new version, and the
+// older processes serve its calls. You can therefore roll a canary back at any time. While the last
+// founder restarts, calls wait, and afterwards they find grains with an empty state.
+//
+// If the cluster already has a durable kind, the new kind is durable only in the partitions whose
+// leader is upgraded. Under an older leader, its messages and reminders wait, and calls to a grain
+// with a stored state fail. The old code answers the other calls without saving anything and
+// without a fencing token. Members of raftactor 0.5 consume the messages that should wait, so
+// upgrade the library in an earlier deployment.
+//
+// After a rollback of all processes at their old addresses, the kind is ordinary again. The
+// directories keep its states for the next deployment.
+//
+// A version without any durable kind runs no replicas. In a rollback to such a version, the outage
+// of a grain begins when its partition loses its quorum, and ends when the last partition has
+// stopped. Shutdown(true) gathers all partitions on the last three processes, so they stop
+// together. If you deploy the kind again later, the older processes serve it as an ordinary kind
+// until a partition has its quorum again.
+//
+// # Unknown fields in a state
+//
+// If a state is a Go struct, an older program keeps a newer field beside it, and writes it back at
+// the same place. A warning below names the grain and the field. With [Options].StrictFields, the
+// turn is discarded or the start fails instead. The effect depends on the struct with the field:
+//
+//   - It is the state itself, or the target of a pointer. The field is kept. There is a warning if
+//     an embedded struct changes.
+//   - It is stored by value or embedded, and the turn changes it or an enclosing by-value struct.
+//     The field is kept, with a warning.
+//   - It is removed, and may have been copied into a by-value struct, a raftactor.Map or a type
+//     with its own encoding. The field is dropped, with a warning.
+//   - It is removed, and the turn adds a struct of the same type, or changes one in a slice. The
+//     turn is discarded.
+//   - It is an element of a slice or an array ([]Item, but not []*Item), or is within a
+//     raftactor.Map. The grain fails to start, as it does if the field shares a pointer or a map.
+//   - It was stored without one of its old fields, so that the change looks like a renaming. The
+//     grain fails to start. So give a new field the tag omitzero only near the limit of 512 KiB.
+//   - It has an UnmarshalJSON that drops the field. The grain fails to start. If the method also
+//     adds data, the field is dropped with a warning, even if the method only reads an old name
+//     into a new field. The start saves the result, so start each grain once without StrictFields.
+//
+// A field that is unknown in one struct and missing in another looks like a move, so the grain
+// fails to start. This also hits unrelated fields, for example if you remove Account.Note and later
+// add Address.Note. Declare the old field again, or give the new one a different name.
+//
+// A move gets only a warning, even with StrictFields, if the new field has omitempty or omitzero,
+// is behind a nil pointer, or comes from a removed struct. A move is not noticed at all if two of
+// these cases come together, if the field is also renamed, or if it moves into an empty slice or
+// map. In all these cases, the new field begins at zero.
+//
 // # Membership
 //
 // Up to five processes vote in the cluster's group, and the others are learners. The leader removes
@@ -107,11 +159,11 @@
 //
 //   - A process with a higher Raft.Priority takes its partitions back without waiting for their
 //     running turns. Give all processes the same priority.
-//   - A turn calls another durable grain from a second goroutine or through an ordinary grain,
-//     while its own callers are in the same process. Under constant load, a shutdown then never
-//     finds the partition idle. Calls wait for up to 1.5 times DrainTimeout, and some turns run
-//     again. Make these calls on the grain's goroutine, use Tell, or stop the process's own callers
-//     before Shutdown.
+//   - A grain makes a call from a goroutine that its turn has not started, as in a pool or a busy
+//     child, or from a continuation. Or a chain of four or more passes a grain that other chains
+//     keep busy. The handover may not see that it waits for such a call, and under constant load
+//     it may never find the partition idle. Calls wait for up to 1.5 times DrainTimeout, and some
+//     turns run again. Make these calls on the grain's goroutine, or use Tell.
 //   - The next leader of a partition pauses in its election for more than five election timeouts,
 //     so the former leader resumes its work. If the next leader takes over after all, the running
 //     turns run again.
@@ -126,14 +178,15 @@
 //   - If all processes are rolled back to a program without durable kinds, at new addresses, the
 //     kinds stay durable, and their grains do not answer. Call Shutdown in all processes, and start
 //     the founders with empty directories. Keep the old directories, which contain the states.
-//   - If a grain asks for a new callback or continuation in each one, every handover holds the
-//     calls of its partition for a second, and then drops the last callback. Let the grain's start
-//     begin the series again, or use a periodic reminder.
+//   - If a grain always has a next callback, continuation or message to its PID, every handover
+//     holds the calls of its partition for a second, and then drops the last one. Let the grain's
+//     start begin the series again, or use a periodic reminder.
 //
 // A process may have no disk space or memory budget for a replica. Once two moves wait for this
 // process, all other moves wait too. Give the process more space, or stop it.
 //
-// The search for a message that crashes its process is not exact:
+// A message that crashes its process is retried at intervals of 1 to 16 minutes. The search for
+// that message is not exact:
 //
 //   - If a call crashes the process several times while a suspect message runs, the message may be
 //     blamed by mistake. It runs again a minute later, so drop only a message that stays in the
@@ -184,5 +237,5 @@ package raftcluster
 //   - What "raftctl grains" sees: internal/durable/inspect.go.
 //   - What "raftctl grains" changes: internal/durable/mend.go.
 //   - The turns of durable grains before a handover: internal/durable/yield.go,
-//     internal/durable/own.go, /internal/engine/driver/yielding.go.
+//     internal/durable/own.go, internal/durable/chain.go, /internal/engine/driver/yielding.go.
 //   - Calls and turns that the test kit fails: kit.go, internal/durable/kit.go.

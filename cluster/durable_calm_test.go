@@ -22,12 +22,14 @@ import (
 // A calmAudit is an audit without faults. So every call must succeed, no side effect may repeat,
 // and no step may log a warning or leave a problem. Besides the transfers, it opens and cancels
 // subscriptions, which bill a witness outside the cluster in each period. And it keeps workers busy
-// with timers, callbacks and the events of a value.
+// with timers, callbacks and the events of a value, and places orders with nested calls and
+// children.
 type calmAudit struct {
 	*audit
 	old, next release
 	warnings  *warningLog
 	workshop  *workshop
+	checkout  *checkout
 	// canceled has the subscriptions whose deletion was acknowledged. Guarded by the audit's mu.
 	canceled map[string]bool
 	// restarts has their number for each address.
@@ -63,10 +65,12 @@ func TestACalmRunHasNoErrorNoRepetitionAndNoWarning(t *testing.T) {
 func (a *calmAudit) run() {
 	a.workshop = a.newWorkshop(400 * time.Millisecond)
 	defer a.workshop.close()
+	a.checkout = &checkout{serviceTime: 200 * time.Millisecond}
 	a.old, a.next = a.releases()
 	for _, r := range []*release{&a.old, &a.next} {
-		r.durable = []string{"account", "counter", "subscription", "worker"}
+		r.durable = []string{"account", "counter", "subscription", "worker", "step", "invoice"}
 		r.kinds = []*cluster.Kind{r.kinds[0], counters(Keep), a.subscriptions(), a.workshop.kind()}
+		r.kinds = append(r.kinds, a.checkout.kinds()...)
 	}
 	a.awaitHealth()
 	a.warnings = a.recordWarnings()
@@ -77,11 +81,16 @@ func (a *calmAudit) run() {
 	stopTransfers := a.startCallers()
 	stopSubscribing := a.startSubscribing()
 	stopWorkers := a.startWorkers()
+	stopOrders := a.checkout.startOrders(a.estate, 150*time.Millisecond, a.caller,
+		"step step step", "step ordinary step", "step billing")
 	for range 4 {
 		a.takeStep()
 	}
 	a.deploy(a.next, a.up()...)
 	time.Sleep(2 * time.Second)
+	if err := stopOrders(); err != nil {
+		a.report("%v", err)
+	}
 	stopWorkers()
 	stopSubscribing()
 	stopTransfers()

@@ -57,6 +57,7 @@ func (g *gate) InvokeUserMessage(message any) {
 	async.GrowStack()
 	a := g.activation
 	g.backlog--
+	isTurnAwaited := a.dequeue(message)
 	request, _ := message.(*actor.MessageEnvelope)
 	caller, isNew := timing{}, isRequest(request)
 	if isNew {
@@ -70,6 +71,7 @@ func (g *gate) InvokeUserMessage(message any) {
 	if isNew {
 		// If the grain forwards the request, it has run, and no other gate may reject it.
 		delete(request.Header, destinationHeader)
+		delete(request.Header, awaitedHeader)
 		a.debts.add(request.Sender, began+caller.left)
 		a.hasServed.Store(true)
 	}
@@ -79,7 +81,7 @@ func (g *gate) InvokeUserMessage(message any) {
 	}
 	g.isSystemTurn = false
 	a.turnBegan.Store(int64(began))
-	g.invoker.InvokeUserMessage(message)
+	a.chains.RunTurn(isTurnAwaited, func() { g.invoker.InvokeUserMessage(message) })
 	a.turnBegan.Store(0)
 }
 
@@ -88,6 +90,7 @@ var _ reenter.Refuser = (*gate)(nil)
 // RefuseUserMessage implements [reenter.Refuser]. The caller turns to the next activation.
 func (g *gate) RefuseUserMessage(message any) {
 	g.backlog--
+	g.activation.dequeue(message)
 	reject(g.activation.cluster.ActorSystem, g.ctx.Self(), message, g.activation.cause())
 }
 
@@ -156,9 +159,11 @@ func (g *gate) invoke(message any) {
 	if isRestart {
 		g.haltedSince = now()
 	}
-	g.invoker.InvokeSystemMessage(message)
+	a := g.activation
+	isTurnAwaited := a.awaitedRequests.Load() > 0
+	a.chains.RunTurn(isTurnAwaited, func() { g.invoker.InvokeSystemMessage(message) })
 	if isRestart {
-		g.activation.failure.Store(nil)
+		a.failure.Store(nil)
 	}
 }
 

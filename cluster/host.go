@@ -8,6 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/cluster/internal/durable"
 )
 
 // A host has the grains of this process. It is no actor, because a mailbox would unpack batches and
@@ -20,6 +22,7 @@ type host struct {
 	logger     *slog.Logger
 	meter      *meter
 	protoMeter *protoMeter
+	chains     *durable.Chains
 	// changed wakes run.
 	changed chan struct{}
 	// lastRejection is the instant at which a caller last had a wrong view, or a probe.
@@ -46,7 +49,7 @@ func newHost(p *Provider) *host {
 	h := &host{
 		cluster: p.cluster, router: p.router, options: p.options, logger: p.logger,
 		meter: p.meter, protoMeter: p.protoMeter, changed: make(chan struct{}, 1),
-		state: &state{}, shards: map[shardID]*ownedShard{},
+		state: &state{}, shards: map[shardID]*ownedShard{}, chains: &p.durable.Chains,
 	}
 	p.cluster.ActorSystem.ProcessRegistry.Add(h, hostName)
 	return h

@@ -116,7 +116,6 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	if !p.options.Raft.Learner {
 		p.router.zone = strings.ToValidUTF8(p.options.Zone, "\uFFFD")
 	}
-	p.host = newHost(p)
 	p.durable = durable.NewService(c, durable.Config{
 		Kinds: p.options.Durable, Partitions: p.options.Partitions,
 		StrictFields: p.options.StrictFields,
@@ -128,6 +127,7 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 			return copies.GroupName(c.Config.Name, partition, count)
 		},
 	})
+	p.host = newHost(p)
 	p.reach = &reach{
 		router: p.router, host: p.host, accepts: p.router.acceptsConnections, isLed: p.isLed,
 	}

@@ -75,6 +75,8 @@ type request struct {
 	// keepsHeaders: from no longer adds the caller's headers, so those of a rejection are used.
 	keepsHeaders bool
 	headers      map[string]string
+	// isAwaited: a handover waits for the turn that has made the request.
+	isAwaited bool
 	// cause explains the rejections.
 	cause   error
 	retries int
@@ -125,6 +127,7 @@ func (r *request) send() error {
 		}
 		if r.timeout == nil {
 			r.timeout = time.NewTimer(r.deadline - now())
+			r.isAwaited = r.provider.durable.Chains.IsAwaited()
 		}
 		switch r.peer, err = r.view.owner(r.kind, r.identity); {
 		case errors.Is(err, ErrUnknownKind) && !r.view.hasHad[r.kind]:
@@ -149,6 +152,9 @@ func (r *request) envelope() *actor.MessageEnvelope {
 	header := map[string]string{}
 	maps.Copy(header, r.headers)
 	header[destinationHeader] = destination{r.peer.lease, r.kind, r.identity}.String()
+	if r.isAwaited {
+		header[awaitedHeader] = "true"
+	}
 	return &actor.MessageEnvelope{Header: header, Message: r.message, Sender: r.sender.pid}
 }
 

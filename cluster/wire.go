@@ -21,6 +21,9 @@ const (
 	// timingMark precedes a [timing] at the end of the sender's ID, which costs far less than another
 	// header. Release 0.3 sends none.
 	timingMark = "~"
+	// awaitedHeader marks a request for which a handover of durable grains waits: see
+	// [durable.Chains]. Release 0.8 ignores it.
+	awaitedHeader = "raftcluster-awaited"
 	// causeHeader is in the rejection by a grain that fails to start.
 	causeHeader = "raftcluster-cause"
 	// unaddressedHeader is in the rejection of a message without a destination.
@@ -101,6 +104,12 @@ func reject(system *actor.ActorSystem, target *actor.PID, message any, cause str
 // isRequest reports whether an envelope, which may be nil, has a request that no grain has seen.
 func isRequest(e *actor.MessageEnvelope) bool {
 	return e != nil && e.Sender != nil && e.GetHeader(destinationHeader) != ""
+}
+
+// isAwaited reports whether a message is a request for which a handover waits.
+func isAwaited(message any) bool {
+	request, _ := message.(*actor.MessageEnvelope)
+	return request != nil && request.GetHeader(awaitedHeader) != "" && isRequest(request)
 }
 
 // sendRejection returns the headers, too. The caller's middleware has made them, in a turn of an

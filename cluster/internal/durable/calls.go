@@ -1,6 +1,8 @@
 package durable
 
 import (
+	"cmp"
+
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 
@@ -28,6 +30,8 @@ type call struct {
 	// by is the latest attempt that has arrived. mustStore: one of them was a repetition.
 	by        requester
 	mustStore bool
+	// origin is the first one that any attempt has specified.
+	origin wire.Call_Origin
 	// isReleased: it may have its turn although the host holds calls.
 	isReleased bool
 	// arrival is the partition's time at the first attempt that this host has got.
@@ -43,6 +47,7 @@ func (h *host) onCall(c *wire.Call, header map[string]string, by requester) {
 		if known.mustStore = true; by.attempt > known.by.attempt {
 			known.by = by
 		}
+		known.origin = cmp.Or(known.origin, c.Origin)
 		return
 	}
 	if stored := h.draft.get(key); stored != "" {
@@ -53,6 +58,7 @@ func (h *host) onCall(c *wire.Call, header map[string]string, by requester) {
 	}
 	waiting := &call{
 		Call: c, key: key, header: header, by: by, mustStore: c.IsRepeated, arrival: h.clock.now(),
+		origin: c.Origin,
 	}
 	if h.refusesLate(waiting) {
 		return
@@ -60,6 +66,7 @@ func (h *host) onCall(c *wire.Call, header map[string]string, by requester) {
 	h.calls[key] = waiting
 	g := h.grain(name{c.Letter.GetKind(), c.Letter.GetIdentity()})
 	g.calls = append(g.calls, waiting)
+	g.mayHaveMarkedCall = g.mayHaveMarkedCall || waiting.isMarked()
 	h.schedule(g)
 }
 

@@ -30,6 +30,10 @@ type grain struct {
 	callTime estimate
 	// isOverloaded: a call has waited too long, and calls have been waiting ever since.
 	isOverloaded bool
+	// mayHaveMarkedCall saves each turn the search in calls, except during a handover.
+	mayHaveMarkedCall bool
+	// marksCallsUntil is zero unless the grain has blocked a handover (chain.go).
+	marksCallsUntil time.Time
 }
 
 // grain returns the grain with a name. The caller gives it work, and schedules it.
@@ -84,6 +88,7 @@ func (h *host) mayTakeLetter(g *grain) bool { return g.admission >= admitted && 
 func (h *host) beginTurn(g *grain) *turn {
 	h.lastTurn++
 	t := &turn{number: h.lastTurn, grain: g, began: time.Now()}
+	t.marksCalls = h.yielding != nil || g.delaysMarkedCalls(t.began)
 	h.turns[t.number] = t
 	return t
 }
@@ -101,6 +106,7 @@ func (h *host) beginWork(g *grain) *turn {
 		if !h.refusesLate(c) && !h.sheds(g, c) {
 			t := h.beginTurn(g)
 			t.call, t.letter = c, c.Letter
+			t.marksCalls = t.marksCalls || c.isMarked()
 			return t
 		}
 	}
@@ -140,6 +146,7 @@ func (h *host) commitTurn(t *turn) {
 	case t.call != nil:
 		h.finishCall(t.call, &wire.Outcome{Response: t.response}, len(t.writes) > 0)
 		h.measureCall(t)
+		h.extendFollowUps(t.grain)
 	case t.key != "": // first, because the turn may set this reminder again
 		h.dequeue(t.key)
 		h.repeat(t)

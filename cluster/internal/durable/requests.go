@@ -48,7 +48,7 @@ func (s *Service) Begin(
 	parent context.Context, from actor.SenderContext, kind, identity string, message any,
 	timeout time.Duration,
 ) (*Call, error) {
-	c := &Call{to: name{kind, identity}, origin: s.originOfCall(), parent: parent}
+	c := &Call{to: name{kind, identity}, origin: s.Chains.originOfCall(), parent: parent}
 	e := &c.exchange
 	e.open(s, c)
 	e.end = time.Now().Add(timeout)
@@ -108,6 +108,9 @@ func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 			left := min(max(time.Until(c.exchange.end), 0), retentionMax)
 			c.deadline = now + uint64(left+deadlineMargin)
 		}
+	}
+	if isRepeated && c.origin == wire.Call_ORIGIN_UNSPECIFIED { // a handover may be holding it
+		c.origin = turnOnStack()
 	}
 	request.Body = &wire.Request_Call{Call: &wire.Call{
 		Letter: c.letter, Id: c.pid.Id, Deadline: c.deadline, IsRepeated: isRepeated,

@@ -46,6 +46,9 @@ type Config struct {
 // A Service has the hosts of a process, and makes its requests. It is safe for concurrent use.
 type Service struct {
 	Config
+	// Chains also serves the ordinary grains of the process.
+	Chains Chains
+
 	cluster *cluster.Cluster
 	system  *actor.ActorSystem
 	// root has none of the program's middleware.
@@ -59,10 +62,8 @@ type Service struct {
 	// stateless has the kinds of which a grain has had a turn without a state.
 	stateless sync.Map
 	// kinds has an entry for each of Kinds.
-	kinds map[string]*kind
-	// yieldingHosts counts the hosts that prepare a handover.
-	yieldingHosts atomic.Int64
-	isolation     isolation
+	kinds     map[string]*kind
+	isolation isolation
 	// hardLimit and softLimit are the last result of MemoryLimits.
 	hardLimit, softLimit atomic.Int64
 	// idle is nil outside of a simulation.

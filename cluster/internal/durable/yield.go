@@ -2,8 +2,6 @@ package durable
 
 import (
 	"context"
-	"runtime"
-	"strings"
 	"time"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
@@ -23,10 +21,17 @@ import (
 // The callers repeat the held calls at the next host. A turn that has begun Config.Patience ago is
 // not waited for, and neither are its callbacks.
 //
-// A running turn may itself wait for a held call. If it has made the call on its own goroutine, the
-// call is not held. But it may use another goroutine, or an ordinary grain. So the host now and
-// then releases the calls of the processes that prepare a handover. These may begin new turns, so
-// the pauses double, until one is long enough for all turns to end.
+// A running turn may itself wait for a call. That call is marked (chain.go), and is not held. But
+// the mark is missing in two cases, so the host now and then releases held calls:
+//
+//   - The turn uses a pool of goroutines. The host releases the calls of the processes that prepare
+//     a handover.
+//   - The turn calls a grain that is already waiting for a held call. The host releases the calls
+//     of all turns, but only when the second step has taken longer than the first. The first step
+//     held no call, so it shows how long the turns take by themselves.
+//
+// Released calls begin new turns, so the pauses double, until one is long enough for all turns to
+// end.
 
 const (
 	// stopPause is the time between two looks at a host of a process that stops.
@@ -45,10 +50,12 @@ type yielding struct {
 	end     context.CancelFunc
 	// lastTurn is the last one that has begun before the first step, and later before the second.
 	lastTurn uint32
-	// heldSince and quietSince are the beginnings of the second and the third step, or zero.
-	heldSince, quietSince time.Time
+	// since, heldSince and quietSince are the beginnings of the three steps, or zero.
+	since, heldSince, quietSince time.Time
 	// followUpsUntil is the time from which follow-ups are held, or zero in the first step.
 	followUpsUntil time.Time
+	// extensions has a later time for each grain that has had a call in the second step.
+	extensions map[*grain]time.Time
 	// releasedAfter is the time from heldSince to the last release.
 	releasedAfter time.Duration
 	isCommitted   bool
@@ -59,12 +66,28 @@ func (y *yielding) holdsCalls() bool { return y != nil && !y.heldSince.IsZero() 
 
 // allows reports whether a call may have its turn. y may be nil.
 func (y *yielding) allows(c *call) bool {
-	return !y.holdsCalls() || y.quietSince.IsZero() && (c.isReleased || c.Origin == wire.Call_TURN)
+	return !y.holdsCalls() || y.quietSince.IsZero() && (c.isReleased || c.isMarked())
 }
 
-// allowsFollowUps reports whether a follow-up may have its turn. y may be nil.
-func (y *yielding) allowsFollowUps() bool {
-	return !y.holdsCalls() || y.quietSince.IsZero() && time.Now().Before(y.followUpsUntil)
+// allowsFollowUps reports whether a follow-up of a grain may have its turn. y may be nil.
+func (y *yielding) allowsFollowUps(g *grain) bool {
+	if !y.holdsCalls() {
+		return true
+	}
+	now := time.Now()
+	return y.quietSince.IsZero() && (now.Before(y.followUpsUntil) || now.Before(y.extensions[g]))
+}
+
+func (h *host) followUpDeadline() time.Time {
+	return time.Now().Add(min(followUpTime, h.service.Patience/2))
+}
+
+// extendFollowUps gives a call that has run in the second step the time for its follow-ups. Other
+// grains get no more time, or a timer whose turns make calls would prolong the step for ever.
+func (h *host) extendFollowUps(g *grain) {
+	if h.yielding.holdsCalls() {
+		h.yielding.extensions[g] = h.followUpDeadline()
+	}
 }
 
 // A machine is the table of a partition, and a [hooks.Yielder] for its host.
@@ -138,8 +161,12 @@ func (h *host) continueYielding() bool {
 	}
 	if h.yielding == nil {
 		lasting, end := context.WithCancel(context.Background())
-		h.yielding = &yielding{lasting: lasting, end: end, lastTurn: h.lastTurn}
-		h.service.yieldingHosts.Add(1)
+		h.yielding = &yielding{
+			lasting: lasting, end: end, lastTurn: h.lastTurn, since: time.Now(),
+			extensions: map[*grain]time.Time{},
+		}
+		h.service.Chains.yieldingHosts.Add(1)
+		h.service.Chains.hostsInFirstStep.Add(1)
 		h.clearSuspicion()
 	}
 	y := h.yielding
@@ -148,10 +175,11 @@ func (h *host) continueYielding() bool {
 			return false
 		}
 		y.heldSince, y.lastTurn = time.Now(), h.lastTurn
+		h.service.Chains.hostsInFirstStep.Add(-1)
 	}
 	if y.quietSince.IsZero() {
 		if y.followUpsUntil.IsZero() || h.hasCallThrough(y.lastTurn) {
-			y.followUpsUntil = time.Now().Add(min(followUpTime, h.service.Patience/2))
+			y.followUpsUntil = h.followUpDeadline()
 		}
 		// Nested calls of other partitions could keep this one busy for ever.
 		if h.hasWorkThrough(h.lastTurn) && time.Since(y.heldSince) < 3*h.service.Patience/2 {
@@ -175,12 +203,17 @@ func (h *host) continueYielding() bool {
 func (h *host) releaseCalls() {
 	y := h.yielding
 	held := time.Since(y.heldSince)
-	if held < 2*y.releasedAfter+firstRelease || held > h.service.Patience/2 {
+	last := h.service.Patience / 2
+	if held < min(2*y.releasedAfter+firstRelease, last) || y.releasedAfter >= last {
 		return
 	}
 	y.releasedAfter = held
+	// The turns of further chains may need a later release themselves.
+	isOverdue := held > min(y.heldSince.Sub(y.since), last/2) && held < last
 	for _, c := range h.calls {
-		if c.Origin == wire.Call_YIELDING_PROCESS && !c.isReleased {
+		mayBeAwaited := c.origin == wire.Call_YIELDING_PROCESS ||
+			c.origin == wire.Call_OTHER_TURN && isOverdue
+		if mayBeAwaited && !c.isReleased {
 			c.isReleased = true
 			h.schedule(h.grain(name{c.Letter.GetKind(), c.Letter.GetIdentity()}))
 		}
@@ -194,11 +227,9 @@ func (h *host) hasWorkThrough(last uint32) bool {
 			return true
 		}
 	}
-	if h.yielding.allowsFollowUps() {
-		for t := range h.callbacks {
-			if h.isAwaited(t, last) {
-				return true
-			}
+	for t := range h.callbacks {
+		if h.yielding.allowsFollowUps(t.grain) && h.isAwaited(t, last) {
+			return true
 		}
 	}
 	return false
@@ -221,28 +252,13 @@ func (h *host) isAwaited(t *turn, last uint32) bool {
 
 // endYielding is called with mu held.
 func (h *host) endYielding() {
-	if h.yielding != nil {
-		h.yielding.end()
-		h.yielding = nil
-		h.service.yieldingHosts.Add(-1)
+	if h.yielding == nil {
+		return
 	}
-}
-
-// originOfCall describes the calling goroutine. Only its stack shows whether it runs a turn,
-// because Cluster.Request takes no context of an actor unless the program passes one.
-func (s *Service) originOfCall() wire.Call_Origin {
-	if s.yieldingHosts.Load() == 0 {
-		return wire.Call_ORIGIN_UNSPECIFIED
+	if !h.yielding.holdsCalls() {
+		h.service.Chains.hostsInFirstStep.Add(-1)
 	}
-	var callers [256]uintptr
-	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers[:])])
-	for {
-		frame, hasMore := frames.Next()
-		if strings.HasSuffix(frame.Function, "/durable.(*activation).run") {
-			return wire.Call_TURN
-		}
-		if !hasMore {
-			return wire.Call_YIELDING_PROCESS
-		}
-	}
+	h.service.Chains.yieldingHosts.Add(-1)
+	h.yielding.end()
+	h.yielding = nil
 }

@@ -25,16 +25,18 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// While the caller's process prepares a handover, that may be waiting for a turn that waits for
-// this call.
+// A handover may be waiting for a turn that waits for this call.
 type Call_Origin int32
 
 const (
 	Call_ORIGIN_UNSPECIFIED Call_Origin = 0
-	// The call comes from such a process.
+	// The call comes from a process that prepares a handover, but not from the goroutine of a turn.
 	Call_YIELDING_PROCESS Call_Origin = 1
-	// It comes from the goroutine of a turn in such a process.
+	// It comes from a turn for which a handover waits, directly or through other calls.
 	Call_TURN Call_Origin = 2
+	// It comes from any other turn. The first attempt usually leaves this out, and release 0.8
+	// ignores it.
+	Call_OTHER_TURN Call_Origin = 3
 )
 
 // Enum value maps for Call_Origin.
@@ -43,11 +45,13 @@ var (
 		0: "ORIGIN_UNSPECIFIED",
 		1: "YIELDING_PROCESS",
 		2: "TURN",
+		3: "OTHER_TURN",
 	}
 	Call_Origin_value = map[string]int32{
 		"ORIGIN_UNSPECIFIED": 0,
 		"YIELDING_PROCESS":   1,
 		"TURN":               2,
+		"OTHER_TURN":         3,
 	}
 )
 
@@ -1209,18 +1213,20 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\tget_usage\x18\a \x01(\v2\x1b.raftactor.durable.GetUsageH\x00R\bgetUsage\x123\n" +
 	"\x06memory\x18\b \x01(\v2\x19.raftactor.durable.MemoryH\x00R\x06memory\x12-\n" +
 	"\x04skip\x18\t \x01(\v2\x17.raftactor.durable.DropH\x00R\x04skipB\x06\n" +
-	"\x04body\"\x80\x02\n" +
+	"\x04body\"\x90\x02\n" +
 	"\x04Call\x121\n" +
 	"\x06letter\x18\x01 \x01(\v2\x19.raftactor.durable.LetterR\x06letter\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1a\n" +
 	"\bdeadline\x18\x03 \x01(\x04R\bdeadline\x12\x1f\n" +
 	"\vis_repeated\x18\x04 \x01(\bR\n" +
 	"isRepeated\x126\n" +
-	"\x06origin\x18\x05 \x01(\x0e2\x1e.raftactor.durable.Call.OriginR\x06origin\"@\n" +
+	"\x06origin\x18\x05 \x01(\x0e2\x1e.raftactor.durable.Call.OriginR\x06origin\"P\n" +
 	"\x06Origin\x12\x16\n" +
 	"\x12ORIGIN_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10YIELDING_PROCESS\x10\x01\x12\b\n" +
-	"\x04TURN\x10\x02\"N\n" +
+	"\x04TURN\x10\x02\x12\x0e\n" +
+	"\n" +
+	"OTHER_TURN\x10\x03\"N\n" +
 	"\x04Mail\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\rR\x04from\x12\x18\n" +
 	"\aletters\x18\x02 \x03(\fR\aletters\x12\x18\n" +
