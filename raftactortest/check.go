@@ -30,7 +30,7 @@ var strict = codec.Settings{IsStrict: true}
 // would lose data or disagree:
 //
 //   - The default encoding does not restore a type, or a command cannot be encoded.
-//   - apply panics, or is not deterministic.
+//   - apply panics, or gives the copies different states or results.
 //   - A snapshot fails, or a member that has restored it gets a different state or different
 //     results.
 //   - A command changes a snapshot that is being written, or has a different effect during that
@@ -38,6 +38,10 @@ var strict = codec.Settings{IsStrict: true}
 //   - A result contains a nil protobuf message that its caller would receive as an empty one. With
 //     Strict, this includes a result that is nil as a whole, which releases up to 0.4 get wrong.
 //   - The command of a [raftactor.Alarmer] does not end its alarm.
+//
+// All copies apply a command at the same moment and in one process. Check therefore misses an apply
+// function that compares a deadline with time.Now, which [Scenario].LateReplay finds. It also
+// misses a dependence on the host, its files or its environment, and a change between two versions.
 //
 // An error from apply is a result like any other. The commands are one second apart in
 // [raftactor.Meta].Time. Alarms are applied when they are due, also after the last command.

@@ -31,6 +31,10 @@
 // sync.Mutex during a call that takes time. Make channels within the test's function, and use the t
 // that this function gets. Parallel tests have separate clocks.
 //
+// A group without network addresses can also run directly in testing/synctest. At the end of such a
+// test, close the value, call system.Shutdown, and sleep for a minute of fake time, so that
+// Proto.Actor's goroutine for dead letters exits.
+//
 // # Limits of the simulation
 //
 //   - There are no power failures, no clock skew and no memory limit.

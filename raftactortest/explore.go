@@ -33,6 +33,13 @@ type Scenario[A any] struct {
 	// leadership, serves for 4 s, compacts its logs, and is rolled back to Program. Canary needs at
 	// least two processes.
 	Canary bool
+	// LateReplay finds an apply function that reads the clock. It adds the subtest "replay" after
+	// the seeds, in which Work runs without faults and without Check. All processes are then down
+	// for 400 days, apply their logs again, and must get the same results and states. With one
+	// process, only the results are compared.
+	//
+	// Set it unless a fake outside the processes has a ticker, which would tick for all those days.
+	LateReplay bool
 	// Work makes one request, or a few. Each running process calls it in a loop on a goroutine of
 	// its own, so it must be safe for concurrent use. Pass ctx on to the requests. It ends after 10
 	// s, or with the process. The seed determines the random numbers.
@@ -117,20 +124,32 @@ func Explore[A any](t *testing.T, seeds int, scenario func(t *testing.T) Scenari
 	}
 	refuseNesting(t)
 	at := callersPlace()
-	for seed := first; ; seed++ {
+	wantsReplay := false
+	try := func(name string, seed uint64, run scenarioRun[A]) (hasPassed bool) {
+		t.Helper()
 		advice := fmt.Sprintf("seed %d has failed; to repeat it: %s=%[1]d go test -run '%[3]s' "+
 			"-count 10", seed, seedsVariable, patternOf(t.Name()))
-		hasPassed := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+		return t.Run(name, func(t *testing.T) {
 			t.Helper()
 			simulate(t, at, advice, func(t *testing.T, w *simtest.World, j *journal) {
-				scenario(t).run(placedT{t, at}, w, j, seed)
+				s := scenario(t)
+				wantsReplay = s.LateReplay
+				run(s, placedT{t, at}, w, j, seed)
 			})
 		})
-		if !hasPassed || seed == last {
+	}
+	for seed := first; try(fmt.Sprint("seed=", seed), seed, Scenario[A].run); seed++ {
+		if seed == last {
+			if wantsReplay {
+				try("replay", seed, Scenario[A].replayLate)
+			}
 			return
 		}
 	}
 }
+
+// A scenarioRun is the body of a subtest of Explore.
+type scenarioRun[A any] func(s Scenario[A], t placedT, w *simtest.World, j *journal, seed uint64)
 
 // chooseSeeds returns the range in the variable's text, and otherwise that of the test.
 func chooseSeeds(count int, text string) (first, last uint64, err error) {

@@ -33,6 +33,8 @@ type witness struct {
 	// hasNews: a member has applied a command since the last call of takeNews.
 	hasNews    bool
 	isDiverged bool
+	// hint follows the text of a failure.
+	hint string
 }
 
 // An application identifies a command, and the version of the program that applies it. Another
@@ -108,9 +110,17 @@ func (w *witness) fail(group, detail string) {
 	if !w.isDiverged {
 		w.isDiverged = true
 		w.journal.add("the members of the group %q are found to differ", group)
-		w.t.Errorf("raftactortest: the members of the group %q have diverged: %s", group, detail)
+		w.t.Errorf("raftactortest: the members of the group %q have diverged: %s%s", group, detail,
+			w.hint)
 		w.journal.noticeFailure("in the comparison of the members")
 	}
+}
+
+// setHint names the likely cause of any later difference.
+func (w *witness) setHint(hint string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.hint = "\n" + hint
 }
 
 // hasFound reports whether members have diverged.
