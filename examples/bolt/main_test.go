@@ -102,7 +102,7 @@ func TestADatabaseWithoutItsLogIsRefused(t *testing.T) {
 	_, err := run()
 	check(t, err)
 	check(t, os.RemoveAll(filepath.Join(dir, "raft")))
-	if got, err := run(); err == nil || !strings.Contains(string(got), "delete the machine's data") {
+	if got, err := run(); err == nil || !strings.Contains(string(got), "move the machine's data") {
 		t.Errorf("got %s, %v, want an error with the remedy", got, err)
 	}
 }

@@ -183,9 +183,11 @@ func (a *applier) start() error {
 	a.loadFailures()
 	if a.storedIndex > a.LastIndex {
 		return fmt.Errorf("raft: the machine's AppliedIndex is %d, but the member's log ends at "+
-			"%d: the log was emptied, restored or kept in memory, or the machine's data belongs "+
-			"to another member; start with the matching log, or delete the machine's data, which "+
-			"the member then builds again from the group", a.storedIndex, a.LastIndex)
+			"%d: the log is new, or was emptied, restored or kept in memory, or the machine's "+
+			"data belongs to another member; keep that data, which may be the only copy: start "+
+			"with the matching log, or bootstrap a new group from the data with Options.Import; "+
+			"if the group already has its state, move the machine's data aside, and the member "+
+			"builds it again", a.storedIndex, a.LastIndex)
 	}
 	return nil
 }

@@ -106,7 +106,7 @@ func TestADurableMachineAheadOfTheLogIsRefused(t *testing.T) {
 	f.Stop(1)
 	delete(f.Stores, 1)
 	spawnDatabase(f, 1, d)
-	f.Failure(1, "delete the machine's data")
+	f.Failure(1, "from the data with Options.Import")
 }
 
 // A snapshot must not have commands after its index.
