@@ -34,7 +34,8 @@
 // # Known gaps
 //
 //   - A leader that needs more than 100 ms to capture its state hashes it only when results differ.
-//     While it leads, a wrong state alone goes unnoticed.
+//     While it leads, its own wrong state goes unnoticed, and the two followers in a group of three
+//     cannot outvote each other. The status has a note.
 //   - A restarted member whose durable state machine has already applied a command knows only the
 //     results in its snapshot. A retry of a later command is not applied again, but fails with
 //     ErrSessionExpired and ErrUnknown.

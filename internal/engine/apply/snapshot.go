@@ -38,7 +38,7 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 		ctx.Send(a.Member, &SnapshotEnded{Meta: meta, Err: err})
 		return nil
 	}
-	a.hashes.stall = time.Since(start)
+	a.recordCapture(time.Since(start))
 	a.recordGap(meta.Index)
 	// A snapshot has one version, so it cannot serve subscribers with commands of an earlier one.
 	a.sessions.Suppressed.DropBefore(max(m.First, a.versionFrom))

@@ -102,10 +102,19 @@ func (a *applier) hash() {
 		child.sum = h.machine.HashState()
 		return nil
 	})
-	h.stall = time.Since(start)
+	a.recordCapture(time.Since(start))
 	child.found = Found{Subject: node.SubjectState, Index: a.applied, Cost: h.stall, Err: err}
 	h.isRunning.Store(true)
 	a.ctx.Spawn(a.ChildProps(a.Member, func() actor.Actor { return child }))
+}
+
+// recordCapture records the time for which a hash or a snapshot has held up the commands.
+func (a *applier) recordCapture(stall time.Duration) {
+	a.hashes.stall = stall
+	isSlow := a.hashes.machine != nil && stall > leaderStallMax
+	if wasSlow := a.Stats.IsCaptureSlow.Swap(isSlow); isSlow && !wasSlow {
+		a.Logger.Info("capturing the state is too slow for a leader to compare it", "took", stall)
+	}
 }
 
 // A hashActor computes the hash of a captured state, reports it, and stops.

@@ -1,17 +1,31 @@
 package driver
 
 import (
+	"fmt"
 	"slices"
 
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/raftpb"
 )
 
 // ownCodecNote is no problem, because a codec may have no deterministic encoding.
 const ownCodecNote = "with Options.Codec, this member compares no states, and would keep serving " +
 	"a wrong one: set Options.DeterministicCodec if the codec gives equal states equal bytes"
+
+// slowCaptureNote is no problem, because the member works, and still compares its results.
+const slowCaptureNote = "capturing the state takes over 100 ms, so a leader compares it only " +
+	"after different results, and a member with a wrong state may keep serving: keep large " +
+	"collections in a raftactor.Map, or let Snapshot and HashState of your own state machine " +
+	"return sooner"
+
+// unusedVersionNote is no problem, because a team may want to keep the way back open.
+const unusedVersionNote = "all voters have version %d, but no command has needed it, so " +
+	"Meta.Version is still %d, and a rollback is possible: to activate code that depends on the " +
+	"version, propose a command from an upgraded process, with MinVersion %[1]d if it has that " +
+	"method"
 
 // A statusReporter completes the published status with current measurements.
 type statusReporter struct {
@@ -57,9 +71,7 @@ func (r *statusReporter) status() *raftpb.Status {
 	if s.InMemory = r.disk.IsInMemory; s.InMemory && s.Address != "" {
 		s.Notes = append(s.Notes, "this member keeps its data in memory only")
 	}
-	if r.hasOwnCodec.Load() {
-		s.Notes = append(s.Notes, ownCodecNote)
-	}
+	s.Notes = append(s.Notes, r.programNotes(s)...)
 	s.Problems = slices.Concat(s.Problems, statusProblems(r.cfg, r.transport, s),
 		configProblems(r.cfg, s), skipProblems(s, r.skips.All()), r.transportReports.problems(s),
 		r.catchUp.problemsOf(s))
@@ -71,6 +83,24 @@ func (r *statusReporter) status() *raftpb.Status {
 	}
 	s.Problems = append(withCauses(s.Problems), handlerProblems(q)...)
 	return s
+}
+
+// programNotes returns the notes whose remedy lies in the program. The groups of grains get none,
+// because their state machines and commands are the library's.
+func (r *statusReporter) programNotes(s *raftpb.Status) (notes []string) {
+	if r.hasOwnCodec.Load() {
+		notes = append(notes, ownCodecNote)
+	}
+	if r.stats.IsCaptureSlow.Load() && len(s.Members) > 1 {
+		notes = append(notes, slowCaptureNote)
+	}
+	if required := s.GetRequiredVersion(); s.GroupVersion > required {
+		notes = append(notes, fmt.Sprintf(unusedVersionNote, s.GroupVersion, required))
+	}
+	if len(notes) > 0 && persystem.IsManaged(r.system, r.cfg.Group) {
+		return nil
+	}
+	return notes
 }
 
 // addDetails adds what GetStatus.Details asks for.

@@ -13,6 +13,8 @@ type Member struct {
 	// IsRestoring: the machine has not yet restored the snapshot from which it starts. Cleared by
 	// the applier.
 	IsRestoring atomic.Bool
+	// IsCaptureSlow: the member would not hash its state as the leader. Written by the applier.
+	IsCaptureSlow atomic.Bool
 	// Sessions is the number of sessions. Written by the applier.
 	Sessions atomic.Int64
 	// Overloaded counts the requests that were rejected because of a full queue.
