@@ -12,14 +12,21 @@ func (h *handle) AddLearner(ctx context.Context, id uint64, address string) erro
 	return h.group.AddLearner(ctx, id, address)
 }
 
-// AddVoter adds a member, waits until it has caught up, and makes it a voter.
+// AddVoter adds a member, waits until it has caught up, and makes it a voter. Start its process
+// with Options.Join. Without Join and Founders, that process bootstraps a group of its own, and
+// AddVoter waits until ctx ends.
 func (h *handle) AddVoter(ctx context.Context, id uint64, address string) error {
 	return h.group.AddVoter(ctx, id, address)
 }
 
 // Remove removes a member from the group. The member's process keeps running until you stop it. If
 // the member leads, transfer the leadership first. Otherwise plain Propose messages may get unknown
-// outcomes.
+// outcomes. The member may apply a few more commands after Remove has returned.
+//
+// Remove works in every process: a follower forwards it, and a partitioned member retries it until
+// ctx ends. If each process removes the peers that it cannot reach, one network partition can
+// therefore shrink the group to a single voter. Remove dead members only in WhileLeading, with the
+// context of the [Leadership], and keep three voters, as the example of [Value.WhileLeading] does.
 //
 // The leader rejects a removal that would leave no working quorum. It accepts one that makes the
 // quorum depend on a slow or nearly full disk, so first check the other voters for the problems
