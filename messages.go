@@ -22,13 +22,16 @@ type Messages[C, R any] struct {
 	Codec Codec
 }
 
-// Propose returns the request for a command.
+// Propose returns the request for a command. The request of a [VersionedCommand] carries its
+// MinVersion, so that no older member applies it. Any other command gets the version of the member
+// that receives it, unless you set the request's Version to the version of your program.
 func (m Messages[C, R]) Propose(command C) (*raft.Propose, error) {
-	encoded, err := value.EncodingOf(m.Codec).EncodeCommand(withoutMeta(&command))
+	part := withoutMeta(&command)
+	encoded, err := value.EncodingOf(m.Codec).EncodeCommand(part)
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: encoding a command: %w", err)
 	}
-	return &raft.Propose{Command: encoded}, nil
+	return &raft.Propose{Command: encoded, Version: value.MinVersionOf(part)}, nil
 }
 
 // Result returns the result in a reply. An error of the apply function is a [*CommandError].

@@ -12,9 +12,10 @@ import (
 //   - A group that release 0.2 or 0.3 has bootstrapped. These releases decode such a time
 //     differently, and their data looks alike. See
 //     docs/releases/upgrading-from-0.6-or-earlier.md.
-//   - A later group whose first command did not mark it as a new one, for example a protobuf
-//     message or an int. Its members log a warning when the setting matters. See
-//     docs/reference/encoding.md.
+//   - A later group whose first command did not mark it as a new one. That command is or embeds a
+//     protobuf message, has a type such as int that can get no time field, was encoded by release
+//     0.4 or 0.5 with a type without a time.Time, or was written as JSON without a [Value] or
+//     [Messages]. The members log a warning when the setting matters.
 type TimeZones string
 
 const (

@@ -1,6 +1,7 @@
 package value
 
 import (
+	"fmt"
 	"runtime"
 	"sync/atomic"
 
@@ -88,7 +89,9 @@ func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
 	}
 	command, err := m.decodeCommand(c, origin)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w; if a newer program has accepted this command, run that "+
+			"program here, too: its Options.Version or the command's MinVersion was too low (an "+
+			"empty slice or map counts as set unless it is nil)", err)
 	}
 	if m.lastCommand == 0 {
 		m.isFilled.Store(true)

@@ -113,19 +113,38 @@ func (d *definition) CheckCommand(data []byte, sender uint32) (version uint32, e
 
 // versionOf is CheckCommand for the encoded part of a command.
 func (d *definition) versionOf(command any, sender uint32) (version uint32, err error) {
-	versioned, ok := command.(versionedCommand)
-	v := reflect.ValueOf(command).Elem()
-	if v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
-		if v.IsNil() { // apply would probably panic, on all members
-			return 0, errors.New("the command is nil")
-		}
-		versioned, ok = v.Interface().(versionedCommand)
+	versioned, err := asVersioned(command)
+	if err != nil {
+		return 0, err
 	}
-	if !ok {
+	if versioned == nil {
 		return sender, nil
 	}
 	if version = versioned.MinVersion(); version > d.cfg.Version {
 		err = fmt.Errorf("MinVersion is %d, above Options.Version %d", version, d.cfg.Version)
 	}
 	return version, err
+}
+
+// MinVersionOf returns the MinVersion of the encoded part of a command, or nil without that method.
+// It also returns nil if the command is nil or the method panics: a member rejects both.
+func MinVersionOf(command any) *uint32 {
+	defer func() { _ = recover() }()
+	if versioned, _ := asVersioned(command); versioned != nil {
+		return new(versioned.MinVersion())
+	}
+	return nil
+}
+
+// asVersioned returns nil if the encoded part of a command lacks the method MinVersion.
+func asVersioned(command any) (versionedCommand, error) {
+	v := reflect.ValueOf(command).Elem()
+	if v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+		if v.IsNil() { // apply would probably panic, on all members
+			return nil, errors.New("the command is nil")
+		}
+		command = v.Interface()
+	}
+	versioned, _ := command.(versionedCommand)
+	return versioned, nil
 }

@@ -131,3 +131,29 @@ func TestAReleaseWithUnusedFieldsRollsBack(t *testing.T) {
 		}
 	})
 }
+
+func TestPlainMessagesCarryTheMinVersion(t *testing.T) {
+	withMeta := raftactor.WithMeta[operation]{Command: operation{2}}
+	for name, c := range map[string]struct{ got, want string }{
+		"a value":   {versionInMessage(t, operation{2}), "2"},
+		"a pointer": {versionInMessage(t, &operation{2}), "2"},
+		"with Meta": {versionInMessage(t, withMeta), "2"},
+		"zero":      {versionInMessage(t, operation{0}), "0"},
+		"no method": {versionInMessage(t, 7), "none"},
+		"nil":       {versionInMessage(t, (*operation)(nil)), "none"},
+		"a panic":   {versionInMessage(t, operation{99}), "none"},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
+		}
+	}
+}
+
+func versionInMessage[C any](t *testing.T, command C) string {
+	request, err := raftactor.Messages[C, int]{}.Propose(command)
+	must(t, err)
+	if request.Version == nil {
+		return "none"
+	}
+	return fmt.Sprint(*request.Version)
+}
