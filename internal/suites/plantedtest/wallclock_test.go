@@ -15,8 +15,8 @@ import (
 func TestWallClockInAResult(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	plantedtest.Try(t, `(?s)different results.*use Meta.Time`,
-		func(_ *testing.T, hasBug bool) raftactortest.Scenario[boxOffice] {
-			return raftactortest.Scenario[boxOffice]{
+		func(_ *testing.T, hasBug bool) raftactortest.Scenario[theatre] {
+			return raftactortest.Scenario[theatre]{
 				Processes: 1, Program: open(1, sellSeats(hasBug, true)), Work: buySeat,
 				LateReplay: true,
 			}
@@ -26,8 +26,8 @@ func TestWallClockInAResult(t *testing.T) {
 func TestWallClockInTheStateOfAnUpgrade(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	plantedtest.Try(t, `(?s)another state.*use Meta.Time`,
-		func(_ *testing.T, hasBug bool) raftactortest.Scenario[boxOffice] {
-			return raftactortest.Scenario[boxOffice]{
+		func(_ *testing.T, hasBug bool) raftactortest.Scenario[theatre] {
+			return raftactortest.Scenario[theatre]{
 				Program: open(1, sellSeats(false, false)), Work: buySeat,
 				Upgrade: open(2, sellSeats(hasBug, false)), LateReplay: true,
 			}
@@ -39,7 +39,7 @@ type purchase struct {
 	ValidUntil time.Time
 }
 
-type boxOffice = *raftactor.Value[int, purchase, bool]
+type theatre = *raftactor.Value[int, purchase, bool]
 
 // sellSeats returns an apply function that checks a voucher against the host's clock. The twin uses
 // the command's time. Only the first commands find a seat, so the replay needs the whole log.
@@ -57,7 +57,7 @@ func sellSeats(hasBug, showsSale bool) func(*int, purchase) (bool, error) {
 	}
 }
 
-func buySeat(ctx context.Context, b boxOffice, _ *rand.Rand) error {
+func buySeat(ctx context.Context, b theatre, _ *rand.Rand) error {
 	_, err := b.Propose(ctx, purchase{ValidUntil: time.Now().AddDate(1, 0, 0)})
 	return err
 }
