@@ -35,7 +35,8 @@ type Config struct {
 
 	// IdleHeartbeatTicks is the heartbeat interval while no connection is in doubt. It needs a
 	// caller that reports the loss of connections with [Unreachable], and silence with
-	// [PeerSilent]: otherwise a silent leader is replaced later. Default 2.
+	// [PeerSilent]: otherwise a silent leader is replaced later. By default, HeartbeatTicks always
+	// applies.
 	IdleHeartbeatTicks int
 
 	// DiskStallTicks is the maximum duration of a write. After that, the disk counts as stalled: a
@@ -103,7 +104,7 @@ func (c *Config) limits() []configLimit {
 	return []configLimit{
 		{"ElectionTicks", &c.ElectionTicks, 10, 0, 1 << 30},
 		{"HeartbeatTicks", &c.HeartbeatTicks, 2, 0, 1 << 30},
-		{"IdleHeartbeatTicks", &c.IdleHeartbeatTicks, 2, 0, pauseMax},
+		{"IdleHeartbeatTicks", &c.IdleHeartbeatTicks, 1, 0, pauseMax},
 		{"DiskStallTicks", &c.DiskStallTicks, 2 * cmp.Or(c.ElectionTicks, 10), 0, Unlimited},
 		{"CommandBytesMax", &c.CommandBytesMax, 1 << 20, 0, Unlimited},
 		{"UncommittedBytesMax", &c.UncommittedBytesMax, 64 << 20, 0, Unlimited},

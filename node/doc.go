@@ -1,8 +1,10 @@
-// Package node is the core of raftactor: the Raft protocol as a deterministic state machine,
-// without clock, disk, network or goroutine.
+// Package node lets you run Raft in a loop of your own: create a [Node] for each member with [New],
+// pass each [Event] to [Node.Step], and execute the returned [Action] values in order. The
+// package's example commits a command on three nodes in this way.
 //
-// A [Node] is one member of a group. [Node.Step] takes an [Event], and returns the [Action] values
-// that the caller must execute in order:
+// A node is the core of raftactor: a deterministic state machine without clock, disk, network or
+// goroutine. Its time passes only with a [Tick] whose Elapsed is at least 1. An empty Tick advances
+// nothing, so nodes that get only empty ones never elect a leader.
 //
 //	        events                                     actions
 //	Tick, Receive, Propose,     +-----------+     Send, Sync, Apply,

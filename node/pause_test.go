@@ -348,3 +348,18 @@ func TestADeposedLeaderEndsThePause(t *testing.T) {
 	equal(t, "pauses", fmt.Sprint(s.pausesIn(&Receive{Message: news})), "[0 0]")
 	equal(t, "role", s.role, Follower)
 }
+
+func TestALeaderDoesNotPauseByDefault(t *testing.T) {
+	for _, interval := range []int{1, 2, 3} {
+		cfg := Config{ElectionTicks: 10, HeartbeatTicks: interval}
+		s := start(t, given{members: founders(1, 2, 3), cfg: cfg}).leads()
+		before := s.leaderState.round
+		for range 60 {
+			s.ticks(1)
+			for _, p := range s.leaderState.peers {
+				s.gets(s.pulseOfAll(p.id))
+			}
+		}
+		equal(t, "heartbeats in 60 ticks", int(s.leaderState.round-before), 60/interval)
+	}
+}
