@@ -58,7 +58,14 @@ func (c cursor) isOf(group uint64) bool { return c.isOfAnyGroup || c.group == gr
 // have led to a group that has begun empty, unless it was deleted, so it accepts such a cursor.
 func (c cursor) checkGroup(to *subscriber) error {
 	switch {
-	case c.isOf(to.groupID), c.group == 0 && to.groupID == to.bootstrappedID:
+	case c.isOf(to.groupID):
+		return nil
+	case c.group == 0 && to.groupID == to.bootstrappedID:
+		to.cursorWarning.Do(func() {
+			to.cfg.Logger().Warn("accepted a cursor of release 0.7 that names no group: if the "+
+				"group was wiped since, the subscriber skips commands, so rebuild its data",
+				"cursor", c.String(), "subscriber", to.actor)
+		})
 		return nil
 	case c.group == 0:
 		return startError(fmt.Sprintf("the cursor names no group, and this one may have been "+

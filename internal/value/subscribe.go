@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -46,6 +47,8 @@ type subscriber struct {
 	// bootstrappedID is the id of a group that is known to have begun empty, or zero.
 	bootstrappedID uint64
 	cursors        cursorTexts
+	// cursorWarning logs a cursor without a group, which a subscription may check several times.
+	cursorWarning sync.Once
 }
 
 func (s *subscriber) setGroup(id uint64, hasBegunEmpty bool) {

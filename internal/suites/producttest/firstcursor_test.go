@@ -102,6 +102,7 @@ func TestACursorWithoutAGroupResumesInAGroupThatHasBegunEmpty(t *testing.T) {
 		for _, hasSnapshot := range []bool{false, true} {
 			t.Run(fmt.Sprint("founders=", founders, "/snapshot=", hasSnapshot), func(t *testing.T) {
 				simtest.Run(t, func(t *testing.T, w *simtest.World) {
+					warnings := countRecords(w, "names no group")
 					processes := w.Processes(founders)
 					for _, p := range processes {
 						p.Options.HistoryBytes = 1 << 20
@@ -119,6 +120,10 @@ func TestACursorWithoutAGroupResumesInAGroupThatHasBegunEmpty(t *testing.T) {
 					values = reopenSums(t, processes...)
 					for _, v := range append(values, connectSum(t, w, processes...)) {
 						subscribeFrom(w.System(), v, cursor).expectTotals(t, 2)
+					}
+					time.Sleep(time.Second)
+					if got := int(warnings.Load()); got != founders+1 {
+						t.Errorf("got %d warnings, want %d", got, founders+1)
 					}
 				})
 			})
