@@ -115,6 +115,9 @@ type IsReady = raftpb.IsReady
 // While the member knows no leader, a sender other than the subscriber gets its reply at once. The
 // subscriber may begin at a later index, so rely on the PreviousIndex in its own
 // SubscriptionStarted.
+//
+// Send Subscribe, [GrantCredit] and [Unsubscribe] with ctx.Request. Without a sender and without
+// Subscriber, they become dead letters, and the member logs a warning.
 type Subscribe = raftpb.Subscribe
 
 // GrantCredit lets a subscription send more messages. It has no reply. Send it when half of the
@@ -132,7 +135,8 @@ type GrantCredit = raftpb.GrantCredit
 //
 //   - PreviousIndex is the index after which the subscription begins.
 //   - GroupId is as in [Status]. If it differs from the ID that you know, the group was restored or
-//     recovered, and its indices mean different commands. Then read the state again.
+//     recovered, and its indices mean different commands. Then read the state again. It is nil
+//     while a new member does not know the ID, so take the ID from a later [Applied].
 type SubscriptionStarted = raftpb.SubscriptionStarted
 
 // Applied is the message that a subscriber gets for each command. It means that the state machine
@@ -147,7 +151,7 @@ type SubscriptionStarted = raftpb.SubscriptionStarted
 //     received, a message was lost, so subscribe again.
 //   - Number counts the messages of this subscription, from 1 up.
 //   - TimeUnixNano and Version are as Time and Version in [Command].
-//   - GroupId is as in [SubscriptionStarted].
+//   - GroupId is as in [SubscriptionStarted], and 0 while the member does not know it.
 //   - Result is set only with Subscribe.WithResults. raftactor.Messages decodes it.
 type Applied = raftpb.Applied
 
@@ -155,7 +159,9 @@ type Applied = raftpb.Applied
 // [raftpb.SubscriptionEnded], with these fields:
 //
 //   - Reason is the cause. [SubscriptionEnded_Reason] lists the remedy for each.
-//   - ResumeIndex is the index from which to subscribe again.
+//   - ResumeIndex is the index from which to subscribe again. After DISCONNECTED and TOO_LARGE, it
+//     may be the start of the subscription, even of one that an earlier process at your address has
+//     made. So resume after the last command that you have handled, if there is one.
 //   - Detail explains the reasons TOO_LARGE and STOPPED.
 type SubscriptionEnded = raftpb.SubscriptionEnded
 

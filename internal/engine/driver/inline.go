@@ -1,6 +1,9 @@
 package driver
 
 import (
+	"fmt"
+	"sync/atomic"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/engine/reject"
@@ -16,7 +19,13 @@ type inlineRequests struct {
 	hub      *subscribe.Hub
 	backups  *backups
 	reporter *statusReporter
+
+	// hasWarned: a request without a subscriber was logged.
+	hasWarned atomic.Bool
 }
+
+// A subscriberRequest is a Subscribe, a GrantCredit or an Unsubscribe.
+type subscriberRequest interface{ GetSubscriber() *actor.PID }
 
 // handle handles requests that need no turn, on the sender's goroutine. Those from before the
 // start are handled in the first turn.
@@ -26,6 +35,10 @@ func (in *inlineRequests) handle(message any, sender *actor.PID) bool {
 	}
 	if request.IsNil(message) {
 		in.rejectSender(sender, reject.Invalid("%T is nil", message))
+		return true
+	}
+	if m, ok := message.(subscriberRequest); ok && m.GetSubscriber() == nil && sender == nil {
+		in.dropWithoutSubscriber(m)
 		return true
 	}
 	if m, ok := message.(*raftpb.ReadSnapshot); ok {
@@ -46,4 +59,14 @@ func (in *inlineRequests) handle(message any, sender *actor.PID) bool {
 		in.rejectSender(sender, reject.WithTag(reject.Stopped(raftpb.Outcome_NOT_APPLIED), m.Tag))
 	}
 	return true
+}
+
+// dropWithoutSubscriber makes a request a dead letter. Few programs look at those, so it also logs
+// the first one.
+func (in *inlineRequests) dropWithoutSubscriber(m subscriberRequest) {
+	if !in.hasWarned.Swap(true) {
+		in.logger.Warn("request without a subscriber dropped: send it with ctx.Request instead of "+
+			"ctx.Send, or set its field Subscriber", "type", fmt.Sprintf("%T", m))
+	}
+	in.sendDeadLetter(m)
 }

@@ -139,7 +139,7 @@ func TestTheSubscriberMayBeNamed(t *testing.T) {
 	f, leader := actortest.NewGroup(t)
 	in := actortest.NewInbox(f.System)
 	f.System.Root.Send(f.PIDs[leader], &raftpb.Subscribe{Subscriber: in.PID, FromIndex: 1})
-	f.System.Root.Send(f.PIDs[leader], &raftpb.Subscribe{}) // no subscriber: nothing happens
+	f.System.Root.Send(f.PIDs[leader], &raftpb.Subscribe{}) // no subscriber: a dead letter
 	f.Apply(leader, "a")
 	actortest.NewStream(t, in).Expect("a")
 }

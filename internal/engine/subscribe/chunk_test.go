@@ -48,12 +48,13 @@ func TestChunksLeaveOutWhatIsNotPublished(t *testing.T) {
 	defer remove()
 	in, _ := system.ProcessRegistry.Get(pid)
 	sub := &subscription{system: system, subscriber: pid, isLocal: true, next: 5, previous: 3}
+	sub.groupID = func() uint64 { return 7 }
 	sub.grant(10, 1<<20)
 	if n := sub.publish(in, &c, 10); n != 2 || sub.next != 11 {
 		t.Errorf("%d were given, up to %d, want 2 up to 11", n, sub.next)
 	}
 	want := []proto.Message{
-		&raftpb.SubscriptionStarted{PreviousIndex: 3, GroupId: new(uint64(0))},
+		&raftpb.SubscriptionStarted{PreviousIndex: 3, GroupId: new(uint64(7))},
 		&raftpb.Applied{Index: 5, Term: 2, PreviousIndex: 3, Number: 1, Command: []byte("a")},
 		&raftpb.Applied{Index: 9, Term: 3, PreviousIndex: 5, Number: 2, Command: []byte("b")},
 	}

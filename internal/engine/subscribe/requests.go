@@ -15,7 +15,7 @@ import (
 
 // HandleInline handles the requests of subscribers on the sender's goroutine. It returns false for
 // a GrantCredit of an unknown subscriber: if it was sent before the member started, its Subscribe
-// is in the request lane.
+// is in the request lane. A request must have a subscriber or a sender.
 func (h *Hub) HandleInline(message any, sender *actor.PID) bool {
 	switch m := message.(type) {
 	case *raftpb.Subscribe:
@@ -56,7 +56,7 @@ func (h *Hub) subscribe(m *raftpb.Subscribe, subscriber, requester *actor.PID) {
 	applied := node.Index(h.Applied.Load())
 	s := &subscription{
 		system: h.system, subscriber: subscriber, next: node.Index(m.FromIndex),
-		order: h.started, requester: requester, group: h.groupID(), withResults: m.WithResults,
+		order: h.started, requester: requester, groupID: h.groupID, withResults: m.WithResults,
 	}
 	s.process, _ = process.(*actor.ActorProcess)
 	s.isLocal = s.process != nil || async.IsLocal(h.system, subscriber)
@@ -97,9 +97,6 @@ func (h *Hub) subscribe(m *raftpb.Subscribe, subscriber, requester *actor.PID) {
 
 // unsubscribe ends a subscription. It replies even if there is none.
 func (h *Hub) unsubscribe(subscriber, requester *actor.PID) {
-	if subscriber == nil {
-		return
-	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if s := h.subscriptions[h.keyOf(subscriber)]; s != nil {
@@ -121,9 +118,6 @@ func (h *Hub) reply(message proto.Message, receivers ...*actor.PID) {
 
 // grant raises the credit of a subscription. It reports whether the subscriber is known.
 func (h *Hub) grant(m *raftpb.GrantCredit, subscriber *actor.PID) bool {
-	if subscriber == nil {
-		return true
-	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s := h.subscriptions[h.keyOf(subscriber)]

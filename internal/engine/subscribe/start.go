@@ -6,7 +6,6 @@ import (
 
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/node"
-	"example.com/raftactor/raftpb"
 )
 
 // A subscription "from now on" begins after the applied index. But a member that has just started
@@ -83,9 +82,7 @@ func (h *Hub) seek(s *subscription) {
 	} else if !c.HasLeader && s.requester != nil {
 		// The requester may be the start of a program, which cannot wait for the other members. The
 		// subscriber goes on seeking, so its own SubscriptionStarted may have a higher index.
-		s.reply(&raftpb.SubscriptionStarted{
-			PreviousIndex: uint64(s.next - 1), GroupId: new(h.groupID()),
-		})
+		s.reply(s.startedAfter(s.next - 1))
 	}
 }
 
@@ -104,7 +101,7 @@ func (h *Hub) seekInChunk(s *subscription) {
 }
 
 func (h *Hub) endSeeking(s *subscription) {
-	s.call, s.first, s.previous, s.group = nil, s.next, s.next-1, h.groupID()
+	s.call, s.first, s.previous = nil, s.next, s.next-1
 	if process, exists := s.resolveProcess(); exists {
 		s.start(process)
 	}

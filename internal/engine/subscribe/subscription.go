@@ -49,7 +49,8 @@ type subscription struct {
 	next, previous node.Index
 	first          node.Index // the index from which the subscription started
 	started        bool       // SubscriptionStarted was sent
-	group          uint64     // the id at that time
+	// groupID returns Status.GroupId.
+	groupID func() uint64
 	// call is the moment of the Subscribe while the subscription seeks its start, and otherwise
 	// nil.
 	call hooks.Moment
@@ -109,10 +110,21 @@ func (s *subscription) reply(message any) {
 func (s *subscription) start(process actor.Process) {
 	if !s.started {
 		s.started = true
-		s.send(process, &raftpb.SubscriptionStarted{
-			PreviousIndex: uint64(s.previous), GroupId: new(s.group),
-		})
+		s.send(process, s.startedAfter(s.previous))
 	}
+}
+
+// startedAfter returns the first message. It omits an unknown group ID, because a change from zero
+// would look like a restore.
+//
+// Only a stream of Client.Applied gets the zero, at which it leaves a member that may belong to a
+// different group. Released clients take an omitted ID for release 0.2, and would stay.
+func (s *subscription) startedAfter(index node.Index) *raftpb.SubscriptionStarted {
+	m := &raftpb.SubscriptionStarted{PreviousIndex: uint64(index)}
+	if id := s.groupID(); id != 0 || strings.HasPrefix(s.subscriber.GetId(), "raft-applied") {
+		m.GroupId = &id
+	}
+	return m
 }
 
 // publish sends the commands of a chunk that the subscriber lacks, within its credit, and at most

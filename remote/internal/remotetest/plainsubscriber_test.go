@@ -92,3 +92,35 @@ func TestAPlainSubscriberLearnsOfTooLargeACommand(t *testing.T) {
 	_, got := subscribePlainly(t, 1, 5<<20)
 	expectPlainly(t, got, raft.SubscriptionEnded_TOO_LARGE)
 }
+
+// The end waits in remoting's queue, while remoting tries to reach the address again.
+func TestARestartedPlainSubscriberDoesNotGetTheEndOfItsPredecessor(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	if !proctest.IsAlone(t) {
+		return
+	}
+	v, err := raftactor.Open(startRemoting(t, newSystem()), "g", raftactor.Options{},
+		func(*int, string) (int, error) { return 0, nil })
+	check(t, err)
+	defer v.Close(context.Background())
+	own := netip.MustParseAddrPort(proxytest.FreeAddress(t))
+	for range 2 {
+		system, got := newSystem(), make(chan any, 4)
+		base := remote.NewRemote(system, remote.Configure(own.Addr().String(), int(own.Port())))
+		base.Start()
+		_, err := system.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
+			switch m := ctx.Message().(type) {
+			case *actor.Started:
+				ctx.Request(actor.NewPID(v.PID().Address, v.PID().Id), &raft.Subscribe{})
+			case *raft.SubscriptionStarted:
+				got <- "started"
+			case *raft.SubscriptionEnded:
+				got <- m.Reason
+			}
+		}), "subscriber")
+		check(t, err)
+		expectPlainly(t, got, "started")
+		base.Shutdown(false)
+		time.Sleep(500 * time.Millisecond)
+	}
+}
