@@ -12,6 +12,40 @@ const (
 	partRoom
 )
 
+// AppendEnvelope encodes an envelope outside a frame, for package envelope. request returns each of
+// its count forwarded requests.
+func AppendEnvelope(
+	b []byte, e *node.PeerEnvelope, count int, request func(k int) (number uint64, data []byte),
+) []byte {
+	c, forwards := coder{data: b}, make([]answer, count)
+	for k := range forwards {
+		forwards[k].number, forwards[k].data = request(k)
+	}
+	c.encodeEnvelope(e, forwards)
+	return c.data
+}
+
+// DecodeEnvelope reverses AppendEnvelope, and calls add with each forwarded request. It returns nil
+// unless data is exactly one envelope.
+func DecodeEnvelope(data []byte, add func(number uint64, data []byte)) (e *node.PeerEnvelope) {
+	var forwards []answer
+	c := coder{decodes: true, data: data}
+	c.decodeParts(func(kind uint8) {
+		if kind != partEnvelope || e != nil {
+			c.fail()
+			return
+		}
+		e, forwards, _ = c.decodeEnvelope()
+	})
+	if c.failed {
+		return nil
+	}
+	for _, f := range forwards {
+		add(f.number, f.data)
+	}
+	return e
+}
+
 func (c *coder) encodeEnvelope(e *node.PeerEnvelope, forwards []answer) {
 	c.data = append(c.data, partEnvelope)
 	outer := c.begin()
