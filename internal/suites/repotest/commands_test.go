@@ -22,6 +22,7 @@ var runners = map[string]string{
 	`^go mod |^export |go run \. |^curl `:    "testService and TestTheStepsOfTheClusterGuide",
 	`\./shop &$`:                             "TestTheStepsOfTheClusterGuide",
 	`^go -C examples/chat run \. -id [123] `: ".ci/steps/readme",
+	`^go run \./examples/remoting -id `:      "the test of examples/remoting",
 	`go -C examples/bolt run `:               ".ci/steps/examples",
 	`^go -C examples/hashicorp test -v$`:     ".ci/steps/examples",
 	`^go -C cluster test .* -timeout 0`:      ".ci/steps/cluster, in their short form",

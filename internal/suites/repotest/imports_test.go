@@ -36,6 +36,11 @@ var imports = map[string]string{
 	"remote":        "raftpb node leaves protoactor remoting protobuf hclog otel unix",
 	"timer":         "",
 
+	// It proves that the public API suffices for a transport.
+	"remote/remoting":      "node remote/envelope protoactor remoting protobuf",
+	"remote/envelope":      "node remote/internal/link",
+	"remote/transporttest": "actor node",
+
 	"cluster": ". actor admin leaves internal/value/codec grains protoactor remoting protobuf otel",
 	"cluster/internal/copies": ". actor persist cluster/internal/durable internal/host leaves " +
 		"protoactor",
@@ -184,6 +189,7 @@ func TestTheTableRefusesImportsAgainstTheLayers(t *testing.T) {
 		"internal/platform/async": "node",
 		"internal/raftctl":        "internal/harness/simtest",
 		"persist":                 "internal/engine/driver",
+		"remote/remoting":         "remote/internal/link",
 	} {
 		if mayImport(dir, module+"/"+imported) {
 			t.Errorf("%s may import %s", dir, imported)

@@ -1,0 +1,56 @@
+// Package remoting connects the members of raft.Spawn through the application's own Proto.Actor
+// remoting. Their messages are actor messages, and use the application's port and TLS settings.
+//
+// Any process that may send to that remoting can speak for a member, and thus read or destroy the
+// group's data. Use mutual TLS, as the example does, or a network in which you trust every host.
+//
+//	r := remote.NewRemote(system, remote.Configure("10.0.0.1", 7001))
+//	r.Start()
+//	transport, err := remoting.New(system, r) // for raft.Config.Transport
+//
+// A member's address is the HOST:PORT that its remoting advertises, spelled exactly as
+// system.Address returns it. To shut down, stop the members, then the transport, and then remoting.
+//
+// docs/start/remoting.md has a whole program, and compares this transport with the library's link.
+//
+// # Design
+//
+// The package uses only exported names, so it also shows how to write a transport.
+// internal/wire/packet.proto specifies its messages.
+//
+// Remoting queues messages without a limit, and puts all that wait into one frame, which breaks the
+// connection above 4 MiB. The transport therefore keeps the backlog in its own bounded queues, cuts
+// it into small packets, and gives remoting one packet at a time (message.go). It drops what does
+// not fit, and the whole backlog of a peer that is silent for two seconds. Raft sends it again.
+//
+// A leader's memory also rises between two snapshots, with any transport, because its store keeps
+// the recent entries, up to persist.Options.RecentBytesMax. Remoting adds 16 MB for each peer,
+// unless its EndpointWriterQueueSize is lowered.
+//
+// A leader queues up to 16 MiB of entries for a follower. Heartbeats behind them would arrive late,
+// and cause elections, above all while the quorum depends on that one follower. Heartbeats and
+// votes therefore have a lane of their own, and wait only for the unacknowledged bytes (queue.go).
+//
+// If remoting fails to connect, it sleeps for two seconds, and leaks the goroutines of a gRPC
+// client. The transport therefore sends nothing to a lost peer until a TCP probe finds its port
+// open. A closed port also shows that the process has ended, so that the election can begin at once
+// (connect.go).
+//
+// The transport is no [node.AddressedTransport]. Its members would otherwise pause their
+// heartbeats, and search for moved members through remoting, without the probe.
+//
+// # Known gaps
+//
+//   - A peer's address must be reachable by plain TCP, even if remoting has a custom dialer.
+//   - Remoting still leaks if an open port fails the TLS handshake, if a port closes just as a
+//     packet leaves, or if other actors send to a dead peer. MaxRetryCount = 1 in remote.Config
+//     prevents all these leaks.
+//   - After a long partition or the loss of a host, remoting waits for TCP's next retransmission,
+//     for up to two minutes. grpc.WithKeepaliveParams in its DialOptions ends such a connection.
+//   - A group's only founder leads at once, without waiting to be contacted. If its group has
+//     grown, never start it with Config.Members on an empty store: it would found a second group.
+//   - Remoting itself crashes the process at a message of a type that the program lacks.
+//   - A peer gets at most 512 KiB per round trip, and all groups share that in order of arrival.
+//     Below 2 MB/s, heartbeats wait so long that ElectionTimeout has to be raised.
+//   - A forwarded command whose result exceeds 32 MiB gets an unknown outcome.
+package remoting
