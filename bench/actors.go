@@ -161,26 +161,25 @@ func askAndSubscribe(r *jsonReplica) func(actor.Context, *actorLoad) {
 }
 
 // startBesideRemoting has a member share its port with Proto.Actor's remoting.
-func startBesideRemoting(
-	system *actor.ActorSystem, config raftremote.Config,
-) (*raftremote.Remote, error) {
+func startBesideRemoting(h *home, config raftremote.Config) error {
 	connections, err := raftremote.New(config)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if err := connections.Attach(system); err != nil {
-		return connections, err
+	h.transport, h.disconnect = connections.Transport(), connections.Stop
+	if err := connections.Attach(h.system); err != nil {
+		return err
 	}
 	at := netip.MustParseAddrPort(config.Listen)
 	settings := remote.Configure(at.Addr().String(), int(at.Port()), connections.Options()...)
-	remote.NewRemote(system, settings).Start()
-	return connections, nil
+	remote.NewRemote(h.system, settings).Start()
+	return nil
 }
 
 // sendByRemoting puts the actor into a second actor system, which has only Proto.Actor's remoting.
 func sendByRemoting(r *ourReplica) replica {
 	system := startRemoting()
-	member := actor.NewPID(r.home.remote.Address(), raft.Name(ourGroup(0), r.number))
+	member := actor.NewPID(r.home.system.Address(), raft.Name(ourGroup(0), r.number))
 	return &actorReplica{
 		replica: r, system: system, receive: proposeTo(member),
 		remoting: []*remote.Remote{remote.GetRemote(system), remote.GetRemote(r.home.system)},

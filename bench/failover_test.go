@@ -24,6 +24,8 @@ func TestWritesResumeWhenTheLeadersProcessHasEnded(t *testing.T) {
 		{ownName, leaderKilled},
 		{ownName, leaderKilledAway},
 		{ownName, leaderStopped},
+		{oursOverRemoting.name, leaderKilled},
+		{oursOverRemoting.name, leaderStopped},
 		{"etcd-io/raft", leaderKilled},
 		{"hashicorp-wal-64", leaderKilled},
 		{"dragonboat-pebble", leaderKilled},

@@ -26,18 +26,26 @@ var ours = contender{
 
 // home is what replicas share that live in one actor system.
 type home struct {
-	system    *actor.ActorSystem
-	store     raft.Store
-	transport raft.Transport
-	remote    *raftremote.Remote // nil in memory
-	disk      *persist.Store     // nil in memory
-	residents int                // how many have not been stopped; the last one shuts the house
+	system     *actor.ActorSystem
+	store      raft.Store
+	transport  raft.Transport
+	disconnect func(context.Context) error // nil in memory
+	disk       *persist.Store              // nil in memory
+	residents  int                         // those that run; the last one shuts the house
 }
 
-// A connector makes an actor system reachable over TCP.
-type connector func(*actor.ActorSystem, raftremote.Config) (*raftremote.Remote, error)
+// A connector gives a home a transport over TCP.
+type connector func(*home, raftremote.Config) error
 
-func startOurs(p plan) ([]replica, error) { return startOursWith(p, raftremote.Start) }
+func connectByLink(h *home, config raftremote.Config) error {
+	connections, err := raftremote.Start(h.system, config)
+	if err == nil {
+		h.transport, h.disconnect = connections.Transport(), connections.Stop
+	}
+	return err
+}
+
+func startOurs(p plan) ([]replica, error) { return startOursWith(p, connectByLink) }
 
 func startOursWith(p plan, connect connector) ([]replica, error) {
 	logger := newOurLogger(p)
@@ -79,7 +87,7 @@ func startOursWith(p plan, connect connector) ([]replica, error) {
 
 // connectOurs starts a client in an actor system without members.
 func connectOurs(p plan) (replica, error) {
-	h, err := openHome(endpoint{address: "127.0.0.1:0"}, raftremote.Start, newOurLogger(p))
+	h, err := openHome(endpoint{address: "127.0.0.1:0"}, connectByLink, newOurLogger(p))
 	if err != nil {
 		return nil, err
 	}
@@ -117,11 +125,9 @@ func openHome(at endpoint, connect connector, logger hclog.Logger) (*home, error
 		}
 		h.store, h.disk = disk, disk
 	}
-	var err error
-	if h.remote, err = connect(h.system, config); err != nil {
+	if err := connect(h, config); err != nil {
 		return nil, errors.Join(err, h.leave())
 	}
-	h.transport = h.remote.Transport()
 	return h, nil
 }
 
@@ -131,10 +137,10 @@ func (h *home) leave() error {
 		return nil
 	}
 	var faults []error
-	if h.remote != nil {
+	if h.disconnect != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
-		faults = append(faults, h.remote.Stop(ctx))
+		faults = append(faults, h.disconnect(ctx))
 	}
 	if h.disk != nil {
 		faults = append(faults, h.disk.Close())
