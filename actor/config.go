@@ -42,7 +42,8 @@ type Config struct {
 	// Compress compresses the member's snapshots with zstd, in the store and on the way to other
 	// members that set this option. The state machine always writes and restores plain bytes.
 	// Members may differ in this option. Release 0.6 cannot open a store that contains a compressed
-	// snapshot.
+	// snapshot. Compression hardly slows a snapshot whose time goes into encoding, as a value's
+	// does.
 	Compress bool
 
 	// Store keeps the member's log. Required.

@@ -20,6 +20,9 @@ import (
 // waits for its last writes, for Limits.RequestTimeout at most. If that actor still runs, the error
 // is [ErrInUse].
 //
+// Middleware that you add to all actors of the system sees the member's messages in batches, as
+// *mailbox.Batch.
+//
 // # Failures and stopping
 //
 // A supervisor never restarts a member. A member that fails, for example in newMachine or Apply,

@@ -36,6 +36,44 @@
 //
 // Members do not need Proto.Actor's remoting. An application can have both, each with its own port,
 // or on one port: see [New]. Systems that only have remoting then reach the members on either port.
+// Package remoting is a different transport, whose members talk through remoting itself.
+//
+// Remoting changes the system's address at its start without a lock, which the race detector
+// reports if actors are already running. Without remoting, the first raftactor.Open with a port
+// does the same.
+//
+// # Duties of a sender with plain remoting
+//
+// To survive failures, a system that has only remoting must do the work of a raft.Client itself:
+//
+//   - A killed member sends no last message, so Watch the member. After Terminated, continue at
+//     another one: repeat the unanswered commands, and subscribe after the last index that has
+//     arrived. Ignore an Applied with a lower index.
+//   - A frozen member keeps its connections open, so Terminated never comes. Add
+//     grpc.WithKeepaliveParams to remote.WithDialOptions, with a Time of 10 s and a Timeout of 5 s.
+//     Terminated then comes after about 15 s. If the member's remoting has a port of its own, set
+//     grpc.KeepaliveEnforcementPolicy there first, or gRPC closes a connection that pings more than
+//     once in five minutes.
+//   - A repeated command may be applied twice. Send OpenSession, and give each Propose the Session
+//     and a Sequence from 1 up. A repeated command keeps its sequence.
+//   - A session stores each result until you acknowledge it. Set LowestUnanswered in each Propose,
+//     or command 65,537 and all later ones are INVALID.
+//   - After a rejection, pause for at least RetryAfterMs. Do not retry after INVALID, TOO_LARGE,
+//     DENIED or SESSION_EXPIRED.
+//   - The member dials the sender to reply, so advertise an address that the member reaches. Spawn
+//     the actor after remoting has started, or its commands are applied without replies. With TLS,
+//     the sender needs a certificate for its host (docs/operating/tls.md).
+//   - Remoting puts up to 1,000 waiting messages into one frame, and a frame above the receiver's
+//     limit breaks the connection. All requests in flight must therefore fit into 32 MiB on a
+//     shared port, and into 4 MiB elsewhere. grpc.MaxRecvMsgSize in the receiver's
+//     remote.WithServerOptions raises the limit.
+//
+// On a shared port, a member applies a request only once it has a connection back to the sender.
+// After 3 s without one, it drops the request, and logs "message dropped" with the remedy. If the
+// connection comes up later, the sender gets UNREACHABLE.
+//
+// If remoting has its own port and TLS settings, processes that use this package or
+// raftactor.Connect should dial the member's address, and not remoting's port.
 //
 // # Design
 //

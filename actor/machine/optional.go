@@ -23,6 +23,9 @@ type StateHasher interface {
 //
 // Other state machines get a command as soon as a quorum has stored it. A durable one must not be
 // ahead of its member's log after a crash, so it also waits for that member's disk.
+//
+// Before you add AppliedIndex or ApplyBatch to a running group, finish any upgrade from release
+// 0.5.
 type DurableMachine interface {
 	// AppliedIndex returns the index of the last command in the state, or 0 if there is none.
 	AppliedIndex() node.Index

@@ -88,8 +88,9 @@ func GrainsAt(
 }
 
 // errNoAgent is the error of a system that runs, and has no agent.
-var errNoAgent = errors.New("the process has opened no group, or its release of raftactor is " +
-	"too old for this request")
+var errNoAgent = errors.New("the process has opened no group with Open or OpenMachine, or its " +
+	"release of raftactor is too old for this request; a member of raft.Spawn is not listed, and " +
+	"answers only requests that name its group (raftctl --group): see docs/start/remoting.md")
 
 // ask sends one request to the agent at an address. An empty address stands for this system.
 func ask[Reply proto.Message](

@@ -17,7 +17,8 @@ import (
 // it must not, so it only asks the member for the address of its own port.
 
 var errRemoting = errors.New("this is a port of Proto.Actor's remoting: use the address that the " +
-	"member has in its group, or start remoting in this system")
+	"member has in its group, or start remoting in this system; raftctl cannot reach members " +
+	"of raft.Spawn over remote/remoting")
 
 // remotingInterval is the time after which a port of remoting is dialed again.
 const remotingInterval = 10 * time.Second
