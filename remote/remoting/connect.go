@@ -79,6 +79,8 @@ func (p *peer) run() {
 				return
 			}
 		case <-p.t.running.Done():
+			_ = p.tick()
+			p.post() // a peer that stops at the same time waits for this acknowledgement
 			return
 		}
 	}

@@ -27,8 +27,8 @@ type host struct {
 	log    proctest.Log
 }
 
-// startHosts starts all hosts of a test, which needs a process of its own. Remoting replaces gRPC's
-// logger at its start, which is a data race unless all earlier servers are idle.
+// startHosts starts all hosts of a test, which must be the only user of gRPC in its process.
+// Remoting replaces gRPC's logger at its start, which is a data race unless all servers are idle.
 func startHosts(t *testing.T, count int) (hosts []*host) {
 	for range count {
 		h, address := new(host), proxytest.FreeAddress(t)
@@ -50,6 +50,7 @@ func startHosts(t *testing.T, count int) (hosts []*host) {
 		conn, err := net.Dial("tcp", address)
 		check(t, err)
 		defer conn.Close()
+		defer conn.Write([]byte{0})         // the race detector sees the order of a write, but not a close
 		_, err = conn.Read(make([]byte, 1)) // the server now waits for this client
 		check(t, err)
 		hosts = append(hosts, h)

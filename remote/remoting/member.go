@@ -56,7 +56,8 @@ func (m *member) sendParts(p *peer, e *node.PeerEnvelope) {
 		return envelope.Append(make([]byte, 0, 128), &part, requests...)
 	}
 	send := func(isBulk bool, part node.PeerEnvelope) {
-		err := p.enqueue(record{isBulk: isBulk, data: encode(part)})
+		mayWait := len(part.Messages) > 0 && isCommitNotice(part.Messages[0])
+		err := p.enqueue(record{isBulk: isBulk, mayWait: mayWait, data: encode(part)})
 		if errors.Is(err, errTooLarge) && len(part.Messages) > 0 {
 			m.call(func(inbox node.Receiver) { inbox.TooLarge(part.Messages[0]) })
 		} else if err != nil {
@@ -89,13 +90,17 @@ func (m *member) sendParts(p *peer, e *node.PeerEnvelope) {
 
 // followsEntries reports whether a message must not overtake the entries before it.
 func followsEntries(message node.Message) bool {
-	switch message := message.(type) {
+	switch message.(type) {
 	case *node.AppendEntries, *node.TimeoutNow:
 		return true
-	case *node.Heartbeat:
-		return message.Round == 0 // it only announces a commit
 	}
-	return false
+	return isCommitNotice(message)
+}
+
+// isCommitNotice reports whether a message only announces the commit index.
+func isCommitNotice(message node.Message) bool {
+	heartbeat, ok := message.(*node.Heartbeat)
+	return ok && heartbeat.Round == 0
 }
 
 // Configure implements [node.Link].

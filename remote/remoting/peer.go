@@ -15,6 +15,10 @@ import (
 	"example.com/raftactor/remote/remoting/internal/wire"
 )
 
+// noticeDelay is the time for which a commit notice waits to share a packet. Under load, entries
+// follow soon, and the notices would otherwise be a third of all packets.
+const noticeDelay = time.Millisecond
+
 // A peer is the transport of another actor system. Its goroutine connects to it (connect.go), and
 // sends the queued records. Remoting's goroutines deliver its packets (receive.go).
 type peer struct {
@@ -26,7 +30,8 @@ type peer struct {
 	stream      uint64
 	lastRequest atomic.Uint64
 	wakeUps     chan struct{}
-	isUsed      bool // guarded by t.mu
+	noticeTimer *time.Timer // calls flush
+	isUsed      bool        // guarded by t.mu
 	in          inbound
 	outage      outage // owned by the goroutine
 
@@ -61,6 +66,7 @@ func newPeer(t *Transport, address string) *peer {
 		wakeUps: make(chan struct{}, 1), requests: map[uint64]node.ForwardedRequest{},
 	}
 	p.lastRequest.Store(rand.Uint64() / 2)
+	p.noticeTimer = time.AfterFunc(noticeDelay, p.flush)
 	return p
 }
 
@@ -84,14 +90,25 @@ func (p *peer) enqueue(r record) error {
 	if p.failure != nil {
 		return p.failure
 	}
+	if r.mayWait && p.queue.isEmpty() {
+		p.noticeTimer.Reset(noticeDelay)
+	}
 	if err := p.queue.add(r); err != nil {
 		return err
 	}
 	if r.request != nil {
 		p.requests[r.number] = r.request
 	}
-	p.wake()
+	p.wakeIfDue()
 	return nil
+}
+
+// flush ends the wait of the queued records.
+func (p *peer) flush() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.queue.isUrgent = !p.queue.isEmpty()
+	p.wakeIfDue()
 }
 
 // reply queues the reply to a forwarded request. Raft does not repeat a reply, so the peer has to
@@ -144,6 +161,9 @@ func (p *peer) nextMessage() (packet *wire.Packet, isHello bool) {
 		AckedStream: p.received.stream, AckedPosition: p.received.bytes,
 		WantsAck: p.phase != connected,
 	}
+	if p.queue.isEmpty() {
+		p.noticeTimer.Stop()
+	}
 	p.sent += sizeOf(pieces)
 	p.reported, p.isAckDue, p.isPosted = p.received, false, true
 	return packet, false
@@ -158,7 +178,7 @@ func (p *peer) onEncoded() {
 
 // wakeIfDue wakes the goroutine if it has something to send. The caller holds mu.
 func (p *peer) wakeIfDue() {
-	if p.isAckDue || p.isHelloDue || !p.queue.isEmpty() {
+	if !p.isPosted && (p.isAckDue || p.isHelloDue || p.queue.isUrgent) {
 		p.wake()
 	}
 }

@@ -154,6 +154,9 @@ func (f *fleet) interrupt(victim int, isKill bool, outage time.Duration) {
 
 func TestMutualTLSAdmitsOnlyCertificatesOfItsCA(t *testing.T) {
 	sampletest.SkipIfQuick(t)
+	if !proctest.IsAlone(t) {
+		return
+	}
 	f := startFleet(t)
 	f.await(0, 1, 2)
 	other, err := certs.NewAuthority()

@@ -31,6 +31,7 @@ var (
 type record struct {
 	data    []byte
 	isBulk  bool
+	mayWait bool   // for noticeDelay
 	replyTo uint64 // zero for an envelope
 	// request is the forwarded request in the envelope, or nil. Its reply will name number.
 	request node.ForwardedRequest
@@ -39,7 +40,11 @@ type record struct {
 
 // A queue contains the records that wait for a peer, and cuts them into pieces. The zero value is
 // empty.
-type queue struct{ control, bulk lane }
+type queue struct {
+	control, bulk lane
+	// isUrgent: some record must not wait for further ones.
+	isUrgent bool
+}
 
 type lane struct {
 	records []record
@@ -60,6 +65,7 @@ func (q *queue) add(r record) error {
 		return errFull
 	}
 	l.records, l.bytes = append(l.records, r), l.bytes+size
+	q.isUrgent = q.isUrgent || !r.mayWait
 	return nil
 }
 
@@ -69,7 +75,9 @@ func (q *queue) isEmpty() bool { return q.control.bytes+q.bulk.bytes == 0 }
 func (q *queue) take(inflightBytes int) []*wire.Piece {
 	room := inflightBytesMax - inflightBytes
 	pieces := q.control.take(nil, min(packetBytes, room+packetBytes))
-	return q.bulk.take(pieces, min(packetBytes, room)-int(sizeOf(pieces)))
+	pieces = q.bulk.take(pieces, min(packetBytes, room)-int(sizeOf(pieces)))
+	q.isUrgent = !q.isEmpty()
+	return pieces
 }
 
 func (l *lane) take(pieces []*wire.Piece, room int) []*wire.Piece {

@@ -25,10 +25,7 @@ import (
 
 func TestRemotingPassesTheSuite(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	if !proctest.IsAlone(t) {
-		return
-	}
-	hosts := startHosts(t, 3)
+	hosts := startHosts(t, 3) // all other tests use gRPC in processes of their own
 	transporttest.Run(t, func(t *testing.T) (s transporttest.Subject) {
 		for k, h := range hosts {
 			s.Endpoints[k] = transporttest.Endpoint{

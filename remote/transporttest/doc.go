@@ -1,5 +1,6 @@
 // Package transporttest is a test suite for implementations of [node.Transport]. It checks the
-// contract with single envelopes, and then runs a group of raft actors over the transport.
+// contract with single envelopes, and then runs a group of raft actors over the transport, with
+// commands of 1 MiB and a snapshot of 50 MiB. With -short, the snapshot has 6 MiB.
 //
 //	func TestTransport(t *testing.T) {
 //		transporttest.Run(t, func(t *testing.T) (s transporttest.Subject) {

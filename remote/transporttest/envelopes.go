@@ -27,6 +27,7 @@ func parts(h node.Header) map[string]node.PeerEnvelope {
 	meta := node.SnapshotMeta{Index: 2, Term: 1, Configuration: node.Voters(1, 2)}
 	return map[string]node.PeerEnvelope{
 		"a heartbeat": {Messages: []node.Message{&node.Heartbeat{Header: h, Round: 2, Commit: 3}}},
+		"a commit":    {Messages: []node.Message{&node.Heartbeat{Header: h, Commit: 3}}},
 		"a vote":      {Messages: []node.Message{&node.RequestVoteReply{Header: h, Granted: true}}},
 		"a chunk": {Chunk: &node.SnapshotChunk{
 			Snapshot: &node.InstallSnapshot{Header: h, Meta: meta}, Size: 4, Data: []byte("data"),

@@ -135,7 +135,11 @@ func checkForwarding(t *testing.T, s Subject) {
 }
 
 func checkMembership(t *testing.T, s Subject) {
-	founder, joiner, state := spawn(t, s, 1, 1), spawn(t, s, 2, 0), randomBytes(50<<20)
+	size := 50 << 20
+	if testing.Short() {
+		size = 6 << 20
+	}
+	founder, joiner, state := spawn(t, s, 1, 1), spawn(t, s, 2, 0), randomBytes(size)
 	founder.awaitReady(t)
 	for command := range slices.Chunk(state, 1<<20) {
 		founder.propose(t, command)
