@@ -27,7 +27,7 @@ const (
 	tickInterval = 100 * time.Millisecond
 	// silentTicksMax limits the wait for an acknowledgement. It counts ticks, so that a process
 	// that was suspended does not blame its peers.
-	silentTicksMax = 20
+	silentTicksMax = 50
 	// helloTicks is the time between two hellos.
 	helloTicks = 5
 	// unusedInterval is the time after which a peer without members and messages is removed.

@@ -21,7 +21,7 @@
 // Remoting queues messages without a limit, and puts all that wait into one frame, which breaks the
 // connection above 4 MiB. The transport therefore keeps the backlog in its own bounded queues, cuts
 // it into small packets, and gives remoting one packet at a time (message.go). It drops what does
-// not fit, and the whole backlog of a peer that is silent for two seconds. Raft sends it again.
+// not fit, and the whole backlog of a peer that is silent for five seconds. Raft sends it again.
 //
 // A leader's memory also rises between two snapshots, with any transport, because its store keeps
 // the recent entries, up to persist.Options.RecentBytesMax. Remoting adds 16 MB for each peer,

@@ -77,7 +77,7 @@ func New(system *actor.ActorSystem, r *remote.Remote) (*Transport, error) {
 }
 
 // Stop ends the transport, and leaves remoting running. Stop the members first: Stop waits until
-// the reachable peers have their last messages, and two seconds for a silent peer. If ctx ends
+// the reachable peers have their last messages, and five seconds for a silent peer. If ctx ends
 // earlier, Stop drops these messages, and returns the context's error. Further calls do nothing.
 func (t *Transport) Stop(ctx context.Context) error {
 	defer t.close()

@@ -34,10 +34,12 @@ func TestRemotingPassesTheSuite(t *testing.T) {
 			}
 		}
 		t.Cleanup(func() { // or the next check would get the last messages of this one
+			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+			defer cancel()
 			var stops sync.WaitGroup
 			for _, e := range s.Endpoints {
 				transport := e.Transport.(*remoting.Transport)
-				stops.Go(func() { _ = transport.Stop(context.Background()) })
+				stops.Go(func() { _ = transport.Stop(ctx) })
 			}
 			stops.Wait()
 		})
