@@ -7,47 +7,48 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // Remoting dials for 10 s, and then drops its queue. Each failed dial leaks a connection, so the
 // pauses between attempts grow. The last attempt is after 25 minutes.
 const repeatPauseMin, repeatPauseMax = 12 * time.Second, 15 * time.Minute
 
+// restartPauseMax is the time in which a subscriber's new process subscribes, once it is reachable.
+const restartPauseMax = time.Second
+
 // SendUntilConnected sends a message to a subscriber behind remoting, after the earlier ones. It
 // repeats the message while that is needed, until remoting has had a connection for it.
 //
-// The message may wait in remoting's queue until a new process has the subscriber's address. So
-// remoting's goroutine calls isNeeded once more, when it encodes the message.
+// In remoting's queue, the message could wait until a new process has the subscriber's address. So
+// only a marker waits there. The message follows after a pause, if it is still needed. The pause is
+// no longer than the outage, so it hardly delays a subscriber that has only lost its connection.
 func SendUntilConnected(
 	system *actor.ActorSystem, to *actor.PID, process actor.Process, message proto.Message,
 	isNeeded func() bool,
 ) {
-	var isSent atomic.Bool
-	choose := func() proto.Message {
-		if isSent.Swap(true) || !isNeeded() {
-			return &actor.Unwatch{Watcher: actor.NewPID(to.Address, "eventstream")} // no effect
+	var isSent, isScheduled atomic.Bool
+	d := delivery{to, process, &marker{message, func() { isSent.Store(true) }}}
+	lostAt := time.Now()
+	send := func() {
+		if !isSent.Load() && isNeeded() {
+			d.run(system)
 		}
-		return message
+		isScheduled.Store(false)
+	}
+	onConnected := func() {
+		if !isScheduled.Swap(true) {
+			time.AfterFunc(min(time.Since(lostAt), restartPauseMax), send)
+		}
 	}
 	var try func(pause time.Duration)
 	try = func(pause time.Duration) {
 		if isSent.Load() || !isNeeded() {
 			return
 		}
-		delivery{to, process, lateMessage(sync.OnceValue(choose))}.run(system)
+		SendMarker(system, to.Address, sync.OnceFunc(onConnected))
 		if pause <= repeatPauseMax {
 			time.AfterFunc(pause, func() { try(2 * pause) })
 		}
 	}
 	AfterSent(system, to, process, func() { try(repeatPauseMin) })
 }
-
-// A lateMessage chooses its content when it is encoded. It must return the same one at each call.
-type lateMessage func() proto.Message
-
-// ProtoReflect implements [proto.Message].
-func (m lateMessage) ProtoReflect() protoreflect.Message { return m().ProtoReflect() }
-
-// IgnoreDeadLetterLogging keeps it out of Proto.Actor's logs.
-func (lateMessage) IgnoreDeadLetterLogging() {}

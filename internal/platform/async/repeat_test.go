@@ -25,9 +25,17 @@ func (p *dialingProcess) SendUserMessage(_ *actor.PID, message any) {
 
 func TestAMessageIsRepeatedUntilItLeaves(t *testing.T) {
 	system := actor.NewActorSystem()
-	for neededFor, want := range map[time.Duration]int64{time.Second: 1, time.Hour: 3} {
+	var current atomic.Pointer[dialingProcess]
+	system.ProcessRegistry.RegisterAddressResolver(func(*actor.PID) (actor.Process, bool) {
+		return current.Load(), true
+	})
+	const connectedAt = 3 * repeatPauseMin // the time of the third marker
+	for neededFor, want := range map[time.Duration]int64{
+		time.Second: 1, connectedAt + restartPauseMax/2: 3, time.Hour: 4,
+	} {
 		bubbletest.Run(t, func(t *testing.T) {
 			p, start := &dialingProcess{}, time.Now()
+			current.Store(p)
 			SendUntilConnected(system, actor.NewPID("far:1", "x"), p, &actor.Touch{},
 				func() bool { return time.Since(start) < neededFor })
 			if time.Sleep(time.Hour); p.attempts.Load() != want {

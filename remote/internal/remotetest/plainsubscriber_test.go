@@ -17,6 +17,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/sampletest"
+	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/proxytest"
 )
 
@@ -93,13 +94,21 @@ func TestAPlainSubscriberLearnsOfTooLargeACommand(t *testing.T) {
 	expectPlainly(t, got, raft.SubscriptionEnded_TOO_LARGE)
 }
 
-// The end waits in remoting's queue, while remoting tries to reach the address again.
+// On a shared port, the new Subscribe waits for the same connection as the old end.
 func TestARestartedPlainSubscriberDoesNotGetTheEndOfItsPredecessor(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	if !proctest.IsAlone(t) {
 		return
 	}
-	v, err := raftactor.Open(startRemoting(t, newSystem()), "g", raftactor.Options{},
+	home, port := newSystem(), netip.MustParseAddrPort(proxytest.FreeAddress(t))
+	conns, err := raftremote.New(raftremote.Config{Listen: port.String(), Insecure: true})
+	check(t, err)
+	config := remote.Configure(port.Addr().String(), int(port.Port()), conns.Options()...)
+	shared := remote.NewRemote(home, config)
+	check(t, conns.Attach(home))
+	shared.Start()
+	defer shared.Shutdown(false)
+	v, err := raftactor.Open(home, "g", raftactor.Options{Remote: conns},
 		func(*int, string) (int, error) { return 0, nil })
 	check(t, err)
 	defer v.Close(context.Background())
@@ -120,6 +129,10 @@ func TestARestartedPlainSubscriberDoesNotGetTheEndOfItsPredecessor(t *testing.T)
 		}), "subscriber")
 		check(t, err)
 		expectPlainly(t, got, "started")
+		time.Sleep(1500 * time.Millisecond)
+		if len(got) > 0 {
+			t.Fatalf("got %v after the start, want nothing", <-got)
+		}
 		base.Shutdown(false)
 		time.Sleep(500 * time.Millisecond)
 	}
