@@ -3,7 +3,6 @@ package remoting
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -58,10 +57,12 @@ func (p *peer) receivePiece(piece *wire.Piece) error {
 		return fmt.Errorf("record of %d bytes, want at most %d", piece.Size, recordBytesMax)
 	case end > uint64(piece.Size):
 		return fmt.Errorf("piece ends at byte %d of a record of %d bytes", end, piece.Size)
-	case piece.Offset == 0:
+	case len(piece.Data) == int(piece.Size):
 		data = piece.Data
+	case piece.Offset == 0:
+		data = append(make([]byte, 0, piece.Size), piece.Data...)
 	case int(piece.Offset) == len(data):
-		data = append(slices.Grow(data, int(piece.Size)-len(data)), piece.Data...)
+		data = append(data, piece.Data...)
 	default:
 		return nil // the record's beginning was lost
 	}

@@ -185,6 +185,7 @@ func TestInvalidMessagesAreDroppedAndLogged(t *testing.T) {
 }
 
 func TestOversizedRecordsAreReported(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	sampletest.SkipIfQuick(t)
 	if !proctest.IsAlone(t) {
 		return
