@@ -6,32 +6,75 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/platform/async"
 )
 
-// promotionPause is the pause between attempts to promote a new member.
-const promotionPause = 100 * time.Millisecond
+const (
+	// promotionPause is the pause between attempts to promote a new member.
+	promotionPause = 100 * time.Millisecond
+	// attemptsPerLook is the number of these attempts between two looks at the member's process,
+	// and lookTimeout limits a look.
+	attemptsPerLook, lookTimeout = 10, time.Second
+)
 
 // AddLearner adds a member that receives all commands, but does not vote.
 func (g *Group) AddLearner(ctx context.Context, id uint64, address string) error {
 	return g.client.AddMember(ctx, raft.ID(id), address)
 }
 
-// AddVoter adds a member, waits until it has caught up, and makes it a voter.
+// AddVoter adds a member, waits until it has caught up, and makes it a voter. It also waits for a
+// process with a different group, which an operator may start again meanwhile.
 func (g *Group) AddVoter(ctx context.Context, id uint64, address string) error {
 	if err := g.AddLearner(ctx, id, address); err != nil {
 		return err
 	}
-	for {
+	var conflict error
+	for attempt := 0; ; attempt++ {
 		err := g.client.Promote(ctx, raft.ID(id))
-		if !errors.Is(err, raft.ErrFailedPrecondition) {
-			return err
+		if err == nil {
+			return nil
 		}
-		if async.Sleep(ctx, promotionPause) != nil {
-			return fmt.Errorf("raftactor: member %d is only a learner: %w: %w", id, ctx.Err(), err)
+		if errors.Is(err, raft.ErrFailedPrecondition) {
+			if attempt%attemptsPerLook == 1 { // most members have caught up by then
+				conflict = g.reviewConflict(ctx, address, conflict)
+			}
+			if async.Sleep(ctx, promotionPause) == nil {
+				continue
+			}
+			err = fmt.Errorf("raftactor: member %d is only a learner: %w: %w", id, ctx.Err(), err)
 		}
+		if conflict != nil {
+			return fmt.Errorf("%w: %w", err, conflict)
+		}
+		return err
 	}
+}
+
+// reviewConflict returns an error if the process at an address has a different group of this name,
+// and the former result if it does not answer. It logs a new conflict, because ctx may never end.
+func (g *Group) reviewConflict(ctx context.Context, address string, former error) error {
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	own, err := g.Brief().Status(ctx)
+	if err != nil || address == "" {
+		return former
+	}
+	other, err := g.client.BriefStatus(ctx, actor.NewPID(address, raft.Name(own.Group, 0)))
+	if err != nil {
+		return former
+	}
+	if other.GroupId == 0 || own.GroupId == 0 || other.GroupId == own.GroupId {
+		return nil
+	}
+	conflict := fmt.Errorf("the process at %s has bootstrapped a group of its own, or belongs to "+
+		"a different one: start it with Options.Join and a new directory", address)
+	if former == nil {
+		g.NewLogger().Warn("a new member cannot catch up", "error", conflict)
+	}
+	return conflict
 }
 
 // TransferLeadership makes another voter the leader, and returns when it leads.
