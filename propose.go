@@ -65,13 +65,14 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // you set is never exceeded, and pacing keeps a part of it in reserve.
 //
 // If an overload lasts, the value refuses the commands that have waited for half of their timeout,
-// and serves the newer ones. In an outage, one command at a time probes the group. Older commands
+// and serves the newer ones. If an outage lasts, one command at a time probes the group. Older ones
 // make way for it: they fail with [context.DeadlineExceeded] before their timeout, without effect.
 //
 // Pacing never refuses a command without a callback, because no caller could repeat it. Such a
 // command does not time out while the group applies commands, unless it waits for room within
-// InFlightMax. A backlog of them also outlasts an outage. Later commands of Ask and Submit wait
-// behind that backlog, and those with a callback fail if it outlasts their timeout.
+// InFlightMax. Once the group has begun to apply a backlog of them, that backlog also outlasts an
+// outage, and may grow to InFlightMax meanwhile. Later commands of Ask and Submit wait behind it,
+// and those with a callback fail if it outlasts their timeout.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	v.proposer.ask(ctx, command, done)
 }

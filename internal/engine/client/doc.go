@@ -65,14 +65,14 @@
 //	Ask without a       when the backlog is      never                    at its deadline, if the
 //	callback            short; before it could                            group is silent, and the
 //	                    time out; at once in                              pace held back no such
-//	                    Drain                                             command at the last result
+//	                    Await                                             command at the last result
 //
 //	ProposeAsync        at once, with all        never                    at its deadline
 //	without a callback  commands before it
 //
 // The command of an actor that has ended keeps its row, but counts as one without a callback while
-// Close or Shutdown waits. Each command first needs room within InFlightMax, and that wait ends at
-// its deadline, unless [LiftTimeouts] applies.
+// Close, Shutdown or Leave waits. Each command first needs room within InFlightMax, and that wait
+// ends at its deadline, unless [LiftTimeouts] applies.
 //
 // # Who changes a request
 //
@@ -134,7 +134,8 @@
 //     refuses a part of a burst that would fit. Its last command may get ErrUnknown.
 //   - A closing client sends all its commands without a callback at once, which delays the calls of
 //     other clients. So does a burst of such commands that exceeds InFlightMax and gets no result
-//     in its first 200 ms.
+//     in its first 200 ms, and a client with a Term after a pause of that length.
+//   - Commands that are held back are lost if their process is killed, or closes in an outage.
 //   - When the leader changes, commands that a follower has forwarded, or that have been in flight
 //     for 100 ms, may be sent again. They take effect once, but have two entries in the log.
 //   - Many commands in flight can evict their own session if their results are much larger than the

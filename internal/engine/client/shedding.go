@@ -39,10 +39,11 @@ func (v *overload) record(now, waited time.Duration) {
 	v.leftMin = max(v.leftMin, min(now-v.provedAt, waited))
 }
 
-// provesOverload reports whether the failure of a request belongs to an [overload].
+// provesOverload reports whether the failure of a request belongs to an [overload]. A command that
+// expires behind queued ones has only had a shorter timeout.
 func (l *requestList) provesOverload(o *clientRequest, err error) bool {
-	return o.isOrdered && l.queuedOrdered > 0 && l.hasProgress() &&
-		(errors.Is(err, errTooLate) || errors.Is(err, context.DeadlineExceeded))
+	return o.isOrdered && l.firstQueued != nil && o.id.Sequence <= l.firstQueued.id.Sequence &&
+		l.hasProgress() && (errors.Is(err, errTooLate) || errors.Is(err, context.DeadlineExceeded))
 }
 
 // probeVerdict decides about a command while results are missing: for longer than it has left, or

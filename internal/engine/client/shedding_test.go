@@ -12,6 +12,9 @@ func TestARefusalProvesAnOverloadUntilNoCommandIsQueued(t *testing.T) {
 		t.Error("got an overload in an outage")
 	}
 	l.hasResult = true
+	if mustAdd(t, l, true).fail(errTooLate); l.overload.isProved {
+		t.Error("got an overload from a short timeout at the end of the queue")
+	}
 	if second.fail(errTooLate); !l.overload.isProved {
 		t.Error("got no overload after a refusal")
 	}

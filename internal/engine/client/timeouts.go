@@ -13,8 +13,9 @@ import (
 //   - No caller can repeat a command without a callback, so the pace never refuses it, and it does
 //     not time out while the group applies commands. It is held back, so that the commands of
 //     others find a short backlog. Without the pace, it would be in the log by now, so commands
-//     that were held back at the last result also outlast any outage. If its caller's context or a
-//     closing client would end a command, it is sent at once, and so are the commands before it.
+//     that were held back at the last result also outlast any outage. So do those behind them,
+//     because a slow command looks like an outage. If its caller's context or a closing client
+//     would end a command, it is sent at once, and so are the commands before it.
 //   - Within a deadline, no rule can both send each command that would succeed and know each
 //     outcome. So with the default timeout, a command that has waited in a backlog may await its
 //     result for askGrace longer, as long as results arrive.

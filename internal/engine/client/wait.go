@@ -81,7 +81,7 @@ func (l *requestList) paceVerdict(o *clientRequest) waitReason {
 		return noReason
 	}
 	ahead, waited := l.orderedInFlight, o.waited()
-	if !isJudged(ahead, waited) || o.id.Sequence <= l.order.lastExpiring {
+	if !l.isJudged(waited) || o.id.Sequence <= l.order.lastExpiring {
 		return noReason // timeouts.go has the reasons
 	}
 	if o.isUnawaited() {
@@ -127,8 +127,11 @@ func (l *requestList) awaitedVerdict(o *clientRequest, waited, left time.Duratio
 func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	deadline, hasDeadline := o.Context.Deadline()
 	ahead, stalled := l.orderedInFlight, l.stalled()
-	if !hasDeadline || l.client.isDraining.Load() || ahead == 0 {
+	if !hasDeadline || l.client.awaits.Load() > 0 || ahead == 0 {
 		return noReason
+	}
+	if l.client.term != 0 && stalled > longWait {
+		return noReason // it ends with its leadership, so it cannot wait for the group
 	}
 	timeout := o.waited() + time.Until(deadline)
 	// No result has arrived while the command waited, so it can time out, and must reach the log
@@ -142,9 +145,10 @@ func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	return noReason
 }
 
-// isJudged reports whether the pace concerns a command. A few new ones always pass.
-func isJudged(ahead int, waited time.Duration) bool {
-	return ahead >= backlogMin || waited >= longWait
+// isJudged reports whether the pace concerns a command. A few new ones pass, unless the results
+// are missing: even a few commands in each timeout can keep a slow group overloaded.
+func (l *requestList) isJudged(waited time.Duration) bool {
+	return l.orderedInFlight >= backlogMin || waited >= longWait || l.stalled() > progressTime
 }
 
 // waited returns the time since the call of an ordered command that has not been sent.

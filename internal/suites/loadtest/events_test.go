@@ -63,3 +63,9 @@ var closeSender = event{"close", 0, func(g *group) error {
 	g.senders[0].isClosed.Store(true)
 	return within(10*sec, g.senders[0].value.Close)
 }}
+
+var senderLeaves = event{"leave", 0, func(g *group) error {
+	g.senders[0].isClosed.Store(true)
+	_ = within(10*sec, g.senders[0].value.Leave) // the backlog may outlast it
+	return nil
+}}

@@ -38,6 +38,8 @@ var sample = []string{
 	"ask,30x30s,100ms,senders=3,at-leader",
 	"ask,10x30s,700ms,at-leader",
 	"submit,steady,mixed,rtt=300ms,cut-all=6s",
+	"ask,10x30s,150ms,at-leader,timeout=1s",
+	"ask-nil,burst=100,250ms,leave",
 	"ask-stop,40x15s,50ms",
 	"ask-nil,burst=1500,10ms,slow=250ms",
 	"ask-nil,burst=1500,10ms,cut-all=12s",

@@ -73,3 +73,28 @@ func TestInAnOutageEachCommandTimesOutAndFewAreUnknown(t *testing.T) {
 		}
 	})
 }
+
+func TestADrainLosesNoSlowImportOfALeadership(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		const count = 100
+		g := newChoreGroup(t, w, 0, func(*raftactor.Options) {}, doChore)
+		before, err := g.witness.Propose(t.Context(), 0)
+		must(t, err)
+		_, err = g.sender.WhileLeading(func(l *raftactor.Leadership[chore, int]) *actor.Props {
+			return actor.PropsFromFunc(func(ctx actor.Context) {
+				if _, ok := ctx.Message().(*actor.Started); ok {
+					for range count {
+						l.Ask(ctx, 250*time.Millisecond, nil)
+					}
+				}
+			})
+		})
+		must(t, err)
+		time.Sleep(2 * time.Second)
+		must(t, raftactor.Drain(timeout(t, time.Minute), g.system))
+		after, err := g.witness.Propose(t.Context(), 0)
+		if got := after - before - 1; got != count {
+			t.Errorf("got %d applied commands and %v, want %d", got, err, count)
+		}
+	})
+}
