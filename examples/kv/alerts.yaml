@@ -91,7 +91,7 @@ groups:
           severity: critical
         annotations:
           summary: The members of the group {{ $labels.group }} have different states or results.
-          description: The apply function is not deterministic. "raftctl status" names the members.
+          description: Restart no member before "raftctl snapshot". "raftctl status" names them.
 
       # The problem outlasts its cause by up to a minute, and a recovery may cause it for a moment.
       - alert: RaftGroupConflict

@@ -68,6 +68,7 @@ func (p *processes) warnBeforeStop(address string, distant map[string][]uint64) 
 	}
 	w.addOlderProcesses(hanging)
 	w.addNextStart(address, members)
+	w.addOutvoted(address, members)
 	if len(unknown) > 0 {
 		w.addObstacle("it is unknown whether %s can do without %s, because too few members "+
 			"answer raftctl, or store and apply commands in time: %s", count(len(unknown), "group"),
@@ -100,6 +101,21 @@ func (w *stopWarnings) addNextStart(address string, members []*raftpb.Status) {
 				return
 			}
 		}
+	}
+}
+
+// addOutvoted names the members at an address whose state no majority has. It may be the right one,
+// and exist only in memory.
+func (w *stopWarnings) addOutvoted(address string, members []*raftpb.Status) {
+	var names []string
+	for _, s := range members {
+		if raftstatus.IsOutvoted(s) {
+			names = append(names, s.Group)
+		}
+	}
+	if len(names) > 0 {
+		w.add("run raftctl snapshot before you stop %s, which is outvoted in %s, and may have "+
+			"the only right state: %s", address, count(len(names), "group"), firstNames(names))
 	}
 }
 

@@ -17,7 +17,21 @@ func recoverLog(log node.Log, id node.ID) error {
 	if err != nil {
 		return err
 	}
+	if err := preventReplay(log); err != nil {
+		return err
+	}
 	return node.Recover(log, id, successorOf(newest.Group))
+}
+
+// preventReplay makes the members that join get the survivor's snapshot. From a complete log, they
+// would compute the state again, and with a faulty apply function outvote the survivor. It is
+// enough to drop the entries of the founding, so the commands stay for subscribers.
+func preventReplay(log node.Log) error {
+	const foundingEnd = 2 // the founders, and the first leader's entry
+	if log.FirstIndex() > foundingEnd || log.Snapshot().Index < foundingEnd {
+		return nil
+	}
+	return log.Compact(log.Snapshot(), foundingEnd)
 }
 
 // successorOf returns a new id, which proves the descent from a group if that had an id.
