@@ -19,7 +19,9 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 		return nil, m.keepID(m.id)
 	}
 	if !cfg.isFounder() {
-		m.id, err = m.join(cfg)
+		if m.id, err = m.join(cfg); err == nil {
+			m.warnOfAbandoned(cfg.Dir)
+		}
 		return nil, err
 	}
 	hasNetwork := cfg.Address != "" // otherwise Spawn reports data of other founders
@@ -49,6 +51,16 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 		}
 	}
 	return cfg.Founders, nil
+}
+
+// warnOfAbandoned logs the data of a former member in the directory of one that has joined, as on a
+// host that once ran alone. Its operator may expect that data in the group.
+func (m *Member) warnOfAbandoned(dir string) {
+	if other := m.host.OtherMember(m.Name(), m.id); other != node.None {
+		m.Logger().Warn("the directory also has the data of a former member, which the group "+
+			"does not get: to remove it, stop this process while the others are a quorum, and "+
+			"run raftctl wal set-aside", "dir", dir, "former-member", uint64(other))
+	}
 }
 
 // joinerID returns the ID of a process that is no founder, or zero. If its directory has a member

@@ -33,7 +33,9 @@ func (*recoverCommand) Help() string {
 		"without a quorum in the directories. The command first asks the other members, and " +
 		"leaves a group alone that still works. If they use TLS, it needs --tls for that.\n\n" +
 		"With --into, the directories may be corrupted, or the former files of a repair. The " +
-		"command only reads them, and combines their intact snapshots and entries."
+		"command only reads them, and combines their intact snapshots and entries. NEW-DIR may " +
+		"be a new volume with lost+found, or may hold other groups. If root runs the command, " +
+		"new files get the owner of the directory, or of its parent if the directory is new."
 }
 
 func (c *recoverCommand) Run(out *printer, newSystem SystemFactory) error {
@@ -82,6 +84,9 @@ func (c *recoverCommand) lockAndRecover(out *printer) (err error) {
 			return fmt.Errorf("%w; leave %s out, or name a copy of its readable parts",
 				store.Unreadable[0], dir)
 		}
+		if err := c.omitAbandoned(out, store); err != nil {
+			return err
+		}
 		stores = append(stores, store)
 	}
 	all, err := takeInventory(stores...)
@@ -94,6 +99,22 @@ func (c *recoverCommand) lockAndRecover(out *printer) (err error) {
 		return c.recoverAll(out, stores, all, unlock)
 	}
 	return c.recoverInPlace(out, stores, all, unlock)
+}
+
+// omitAbandoned takes each [rescue.AbandonedMember] out of an inspection, and prints that choice.
+func (c *recoverCommand) omitAbandoned(out *printer, store *persist.Inspection) error {
+	abandoned, err := rescue.AbandonedIn(store)
+	for _, a := range abandoned {
+		if c.All || a.Group == c.Group {
+			out.line("%s has two groups of the name %q. The plan takes member %d, with which the "+
+				"process has joined, and leaves the earlier member %d as it is.",
+				store.Dir, a.Group, a.Joined, a.ID)
+		}
+	}
+	store.Members = slices.DeleteFunc(store.Members, func(m persist.MemberInfo) bool {
+		return abandoned.Has(m.MemberName)
+	})
+	return err
 }
 
 // isSame reports whether two paths name the same directory.

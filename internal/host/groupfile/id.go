@@ -16,6 +16,13 @@ const idSuffix = ".member"
 // The file need not exist yet.
 func ID(dir, group string) string { return filepath.Join(dir, idName(os.DirFS(dir), group)) }
 
+// ReadID returns the number in the file of [ID], or zero if it has none or cannot be read.
+func ReadID(dir, group string) uint64 {
+	text, _ := descriptors.ReadFile(ID(dir, group))
+	id, _ := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
+	return id
+}
+
 // RemoveID removes the file with the ID of a member. A file without an ID is the program's.
 func RemoveID(dir, group string) error {
 	for _, name := range idNames(group) {

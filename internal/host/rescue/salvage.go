@@ -52,9 +52,12 @@ func (s *Salvage) Close() {
 }
 
 // readSnapshots keeps the newest intact snapshot.
-func (s *Salvage) readSnapshots(v *Survivor) error {
+func (s *Salvage) readSnapshots(v *Survivor, ignored AbandonedMembers) error {
 	files, _ := filepath.Glob(Escape(filepath.Join(v.Dir, "snapshots", s.group)) + "-*.snap")
 	for _, file := range files {
+		if ignored.hasSnapshot(v.Dir, file) {
+			continue
+		}
 		b, err := persist.OpenBackup(file)
 		if errors.Is(err, persist.ErrDamaged) {
 			continue
@@ -76,17 +79,33 @@ func (s *Salvage) readSnapshots(v *Survivor) error {
 
 // owners are the members that the intact records of a directory name.
 type owners struct {
-	names   map[node.Incarnation]persist.MemberName
-	deleted map[node.Incarnation]bool
+	names     map[node.Incarnation]persist.MemberName
+	deleted   map[node.Incarnation]bool
+	abandoned AbandonedMembers
 }
 
 func readOwners(dir string) (owners, error) {
-	o := owners{map[node.Incarnation]persist.MemberName{}, map[node.Incarnation]bool{}}
-	return o, persist.Salvage(dir, func() {}, func(r *persist.RecordInfo) error {
+	o := owners{
+		names: map[node.Incarnation]persist.MemberName{}, deleted: map[node.Incarnation]bool{},
+	}
+	logged := map[node.Incarnation]node.GroupID{}
+	err := persist.Salvage(dir, func() {}, func(r *persist.RecordInfo) error {
 		o.names[r.Incarnation] = cmp.Or(r.Member, o.names[r.Incarnation])
 		o.deleted[r.Incarnation] = r.Kind == "delete" // the last record of a member
+		if r.Entry.Kind == node.EntryConfiguration {
+			c, _ := node.DecodeConfiguration(r.Entry.Data) // a member has validated it
+			logged[r.Incarnation] = c.Group
+		}
 		return nil
 	})
+	groups := map[persist.MemberName]node.GroupID{}
+	for incarnation, name := range o.names {
+		if name.Group != "" && !o.deleted[incarnation] {
+			groups[name] = logged[incarnation]
+		}
+	}
+	o.abandoned = findAbandoned(dir, groups)
+	return o, err
 }
 
 // readLog adds each record to the salvage of its group, if it has one. It returns the number of
@@ -102,7 +121,7 @@ func (o owners) readLog(
 			unnamed++
 		}
 		s, v := salvageOf(name.Group)
-		if s == nil || o.deleted[r.Incarnation] {
+		if s == nil || o.deleted[r.Incarnation] || o.abandoned.Has(name) {
 			return nil
 		}
 		if logs[r.Incarnation] == nil || r.Kind == "install" {

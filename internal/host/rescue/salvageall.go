@@ -55,7 +55,7 @@ func (all *Salvages) Read(dir string, groups []string, isSkipped func(group stri
 		}
 		found[group] = &Survivor{Dir: dir}
 		found[group].Group = group
-		if err := all.salvages[group].readSnapshots(found[group]); err != nil {
+		if err := all.salvages[group].readSnapshots(found[group], owners.abandoned); err != nil {
 			return err
 		}
 	}

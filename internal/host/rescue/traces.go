@@ -65,7 +65,7 @@ func readMembers(dir string) (members []Survivor, err error) {
 	found := map[string]*Survivor{}
 	for _, group := range groupsIn(dir, o) {
 		v, s := &Survivor{Dir: dir}, NewSalvage(group)
-		err := s.readSnapshots(v)
+		err := s.readSnapshots(v, o.abandoned)
 		s.Close()
 		if err != nil {
 			return nil, err
@@ -76,7 +76,7 @@ func readMembers(dir string) (members []Survivor, err error) {
 	err = persist.Salvage(dir, func() {}, func(r *persist.RecordInfo) error {
 		name := o.names[r.Incarnation]
 		v := found[name.Group]
-		if v == nil || o.deleted[r.Incarnation] {
+		if v == nil || o.deleted[r.Incarnation] || o.abandoned.Has(name) {
 			return nil
 		}
 		v.MemberName, v.Incarnation = name, r.Incarnation
