@@ -113,3 +113,21 @@ func TestChangesAllowASupersededMemberAmongTheAddresses(t *testing.T) {
 		timed(t, exitOK, "is deleted", append(args, stale, "--force")...)
 	})
 }
+
+func TestARecoveredGroupWorksOnceTheOldOneHasStopped(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		members, options := openGroup(t)
+		propose(t, members[1], "a")
+		expectList(t, members[1], "a")
+		status := []string{"status", "--insecure", "--at", members[1].PID().Address}
+		must(t, members[1].Close(t.Context()))
+		mustCtl(t, "recover", options(1).Dir, "--group", "list", "--yes", "--force")
+		must(t, errors.Join(members[2].Close(t.Context()), members[3].Close(t.Context())))
+		propose(t, openList(t, options(1)), "b")
+		for _, old := range []*list{openList(t, options(2)), openList(t, options(3))} {
+			awaitSuperseded(t, old)
+		}
+		timed(t, exitFailed, "different groups have met", status...)
+		timed(t, exitOK, "The group works", append(status, "--wait", "--timeout=10s")...)
+	})
+}

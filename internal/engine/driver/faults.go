@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"math"
 	"time"
 
 	"example.com/raftactor/actor/event"
@@ -31,6 +32,9 @@ type peerFault struct {
 	isUndecided bool
 	// isContradicted is set if the peer leads, and lacks entries that this member has committed.
 	isContradicted bool
+	// isPredecessor is set if this group was recovered or restored from the peer's. The node's
+	// reply stops that group. While it still serves, its members keep sending.
+	isPredecessor bool
 }
 
 // faultInterval is the time between two reports of the same fault, and the time after which a
@@ -44,11 +48,29 @@ const faultsMax = 1024
 // contacts each of its members several times in that time.
 const namesakeSilence = 3 * config.IdleHeartbeatInterval
 
+// predecessorSilenceMin is a silence that even an idle leader would break.
+const predecessorSilenceMin = config.IdleHeartbeatInterval + 2*time.Second
+
 // reportFault reports an invalid message from a peer.
 func (f *peerFaults) reportFault(a *node.ProtocolViolation) {
 	key := peerFault{peer: a.Peer, fault: a.Kind}
 	key.isContradicted = a.Kind == node.ConflictingEntry && f.isContradicted()
+	key.isPredecessor = a.Kind == node.OtherGroup && f.isFromPredecessor(a.Message)
 	f.report(key, a.Detail)
+}
+
+// isFromPredecessor reports whether a message comes from the group that this one has replaced. Its
+// members pass the news of their end on to all former peers, in a reply without their group's id.
+func (f *peerFaults) isFromPredecessor(m node.Message) bool {
+	if _, isReply := m.(*node.HeartbeatReply); isReply {
+		for key := range f.conflicts {
+			if key.isPredecessor {
+				return true
+			}
+		}
+	}
+	own := f.node.Status().Group
+	return own == m.Head().Group.Successor(uint32(own>>32))
 }
 
 func (f *peerFaults) isContradicted() bool {
@@ -104,6 +126,9 @@ func (f *peerFaults) report(key peerFault, detail string) {
 	case key.isUndecided:
 		remedy = "if that is its group, add " + key.address + " to Join, and restart this " +
 			`member; if not, see "Two groups of one name" in docs/programming/groups.md`
+	case key.isPredecessor:
+		remedy = "that member stops at this one's reply, and this report ends seconds later; if " +
+			"it lasts, the old group may still serve: stop its members, and keep their directories"
 	case key.fault == node.CopiedStorage:
 		remedy = "it leads with an old copy of its directory, and may lack committed entries: " +
 			"stop this member now, and keep the directory, before it follows that leader"
@@ -129,6 +154,7 @@ func (f *peerFaults) onMessage(m node.Message, address string) {
 	h := m.Head()
 	if len(f.conflicts) > 0 && h.Group == f.node.Status().Group {
 		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup})
+		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup, isPredecessor: true})
 		f.endConflict(namesakeFault(h.From, address, false))
 		f.endConflict(namesakeFault(h.From, address, true))
 	}
@@ -137,11 +163,7 @@ func (f *peerFaults) onMessage(m node.Message, address string) {
 // tick ends the conflicts with peers that have fallen silent. A contradiction outlasts a silence.
 func (f *peerFaults) tick() {
 	for key, last := range f.conflicts {
-		silence := faultInterval
-		if key.address != "" {
-			silence = namesakeSilence
-		}
-		isOver := f.clock-last >= int64(f.cfg.Ticks(silence))
+		isOver := f.clock-last >= f.silenceTicks(key)
 		if key.isContradicted {
 			isOver = !f.isContradicted()
 		}
@@ -149,6 +171,29 @@ func (f *peerFaults) tick() {
 			f.endConflict(key)
 		}
 	}
+}
+
+// ticksUntilDue wakes an idle member when its predecessor has been silent for long enough.
+func (f *peerFaults) ticksUntilDue() int64 {
+	due := int64(math.MaxInt64)
+	for key, last := range f.conflicts {
+		if key.isPredecessor {
+			due = min(due, last+f.silenceTicks(key)-f.clock)
+		}
+	}
+	return due
+}
+
+// silenceTicks returns the silence of the peer after which a conflict ends.
+func (f *peerFaults) silenceTicks(key peerFault) int64 {
+	silence := faultInterval
+	switch {
+	case key.address != "":
+		silence = namesakeSilence
+	case key.isPredecessor:
+		silence = max(predecessorSilenceMin, listenTimeouts*f.cfg.ElectionTimeout)
+	}
+	return int64(f.cfg.Ticks(silence))
 }
 
 func (f *peerFaults) endConflict(key peerFault) {

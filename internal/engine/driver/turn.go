@@ -173,7 +173,7 @@ func (r *raftActor) ticksUntilDue() int64 {
 	}
 	due := min(r.ticksUntilNodeIsDue(), int64(r.cfg.Ticks(sleep)))
 	return max(1, min(due, r.admitted.ticksUntilDue(), r.fitness.ticksUntilDue(),
-		r.diskRoom.refusal.ticksUntilDue(), r.catchUp.ticksUntilDue(),
+		r.diskRoom.refusal.ticksUntilDue(), r.catchUp.ticksUntilDue(), r.faults.ticksUntilDue(),
 		r.comparisons.ticksUntilDue(r.publishedStatus.now.Applied)))
 }
 
