@@ -8,7 +8,7 @@ import (
 )
 
 // checkExpiry sets or clears the problem of a certificate in the last quarter of its time.
-func (s *running) checkExpiry() {
+func (s *running) checkExpiry(current *TLS) {
 	c := s.expiring.Load()
 	if time.Until(c.NotAfter) >= c.NotAfter.Sub(c.NotBefore)/4 {
 		s.problem.Store(nil)
@@ -18,9 +18,10 @@ func (s *running) checkExpiry() {
 	if c.IsCA {
 		subject += fmt.Sprintf(" of the authority %q", c.Subject)
 	}
-	problem := fmt.Sprintf("%s expires at %s: replace its file in time", subject, end)
+	file := current.describeFileOf(c)
+	problem := fmt.Sprintf("%s expires at %s: replace %s in time", subject, end, file)
 	if c.NotAfter.Before(time.Now()) {
-		problem = fmt.Sprintf("%s has expired at %s: replace its file", subject, end)
+		problem = fmt.Sprintf("%s has expired at %s: replace %s", subject, end, file)
 	}
 	if before := s.problem.Swap(&problem); before == nil || *before != problem {
 		s.logger.Warn(problem)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"net"
 
@@ -29,6 +30,10 @@ func (s security) Client(ctx context.Context, c net.Conn, address string) (net.C
 	}
 	secured := tls.Client(c, config)
 	if err := handshake(ctx, secured); err != nil {
+		if refused, ok := errors.AsType[*link.RefusedError](err); ok {
+			err = fmt.Errorf("TLS handshake: %w",
+				&link.RefusedError{Reason: refused.Reason + s.describeFiles()})
+		}
 		return nil, Identity{}, err
 	}
 	return secured, id, nil

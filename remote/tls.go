@@ -65,6 +65,13 @@ func (t *TLS) identity() Identity {
 
 // validate returns the reasons for which other systems would reject the certificate.
 func (t *TLS) validate(c Config) error {
+	if err := t.validateContents(c); err != nil {
+		return fmt.Errorf("%w%s", err, t.describeFiles())
+	}
+	return nil
+}
+
+func (t *TLS) validateContents(c Config) error {
 	if t.Authorities == nil {
 		return errors.New("TLS.Authorities is required")
 	}

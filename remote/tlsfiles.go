@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -89,6 +90,26 @@ func (t *TLS) withNotes(err error) error {
 	return fmt.Errorf("%w; %s", err, strings.Join(t.notes, "; "))
 }
 
+// describeFiles returns the end of an error about the certificates, or "" if they have no files.
+func (t *TLS) describeFiles() string {
+	if t.files == nil {
+		return ""
+	}
+	return fmt.Sprintf(" (this system uses %q and %q)", t.files.names[0], t.files.names[2])
+}
+
+// describeFileOf names the file with a certificate of this system's chain.
+func (t *TLS) describeFileOf(c *x509.Certificate) string {
+	isSent := func(der []byte) bool { return bytes.Equal(der, c.Raw) }
+	switch {
+	case t.files == nil:
+		return "its file"
+	case slices.ContainsFunc(t.Certificate.Certificate, isSent):
+		return fmt.Sprintf("its file %q", t.files.names[0])
+	}
+	return fmt.Sprintf("its file %q", t.files.names[2])
+}
+
 // current returns the newest certificates.
 func (t *TLS) current() *TLS {
 	if t.files == nil {
@@ -133,7 +154,7 @@ func (s *running) watchCertificate(current *TLS) {
 			s.logger.Info("TLS files loaded", "valid-until", s.expiring.Load().NotAfter)
 			s.warnOfSkipped(current)
 		}
-		s.checkExpiry()
+		s.checkExpiry(current)
 		if peers != nil {
 			s.checkPeers(peers)
 		}

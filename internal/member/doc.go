@@ -83,10 +83,6 @@
 //
 //   - If the leader stops just as its first forwarded plain commands arrive, it does not wait for
 //     the followers, and those commands can get an unknown outcome. A drain prevents that.
-//   - If the founders' lists give one founder different ports, or its Listen leads to another port
-//     than its address, a new group does not form, and no status or log record names that cause.
-//   - A new member that was added by editing Founders joins correctly, but logs "the group expects
-//     the former storage of this member".
 //   - If members have exchanged their addresses, the group works, but ADDRESS_CHANGED lasts, and
 //     the removal of a process fails. Starting one of them at an unused address first ends the
 //     problem.

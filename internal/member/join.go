@@ -54,6 +54,9 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 		return id, m.keepID(id) // processes start in any order, and the loop joins later
 	case err != nil && hasData: // a founder that now starts with Join, before the others
 		return id, nil
+	case err != nil && len(cfg.Founders) > 0:
+		return 0, fmt.Errorf("the address %s is not in Founders, so this process is joining at "+
+			"%s, which must be a running member: %w", cfg.Address, cfg.Join, err)
 	case err != nil:
 		return 0, fmt.Errorf("joining at %s, which must be a running member: %w", cfg.Join, err)
 	}

@@ -51,6 +51,8 @@ type life struct {
 	idHolder atomic.Pointer[raft.MemberInfo]
 	// rivalry describes the second group that watchRivals sees, or is nil.
 	rivalry atomic.Pointer[string]
+
+	misplaced misplacedFounders
 }
 
 var _ keeper.Keeper = (*life)(nil)
@@ -141,6 +143,10 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 				"another ID and an empty directory, or remove that member and restart this one",
 				other.Id, other.Address)
 		}
+		ports := raftstatus.DescribePorts(own.Address, own.ListenAddress)
+		if ports != "" && own.Leader == 0 {
+			detail += "; " + ports
+		}
 		if l.member.mayBeNew && own.LastIndex == 0 && own.Leader == 0 {
 			detail += fmt.Sprintf("; a repaired store bootstraps no group: if this group is new, "+
 				"delete the file %q in Dir, and restart this member", persist.RepairedFile)
@@ -196,10 +202,11 @@ const diskMissingDetail = "this member had a disk, and now keeps its data in mem
 
 // Notes implements [keeper.Keeper].
 func (l *life) Notes() []string {
+	notes := l.misplaced.notes()
 	if note := l.member.shared.memory.note.Load(); note != nil {
-		return []string{*note}
+		notes = append(notes, *note)
 	}
-	return nil
+	return notes
 }
 
 // DelaysFounding implements [keeper.Keeper]. With Join, the group may have members that are no
@@ -240,6 +247,10 @@ func (l *life) Screen(a keeper.Arrival) keeper.Admission {
 	if a.IsEmpty && l.member.withholdsVote(a.Message) {
 		l.hasWithheldVote.Store(true)
 		return keeper.Drop
+	}
+	if detail := l.misplaced.check(l.member.choice.options.founders, a); detail != "" {
+		// The program's logger may block, and a keeper must not.
+		go l.member.Logger().Warn("the founders disagree about an address", "detail", detail)
 	}
 	return l.member.choice.screen(a)
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -99,7 +100,7 @@ func (c *certsCommand) write() error {
 func clusterIn(dir string) string {
 	files, _ := filepath.Glob(filepath.Join(rescue.Escape(dir), "*.crt")) // the pattern is valid
 	for _, file := range files {
-		text, _ := os.ReadFile(file)
+		text := startOf(file)
 		if block, _ := pem.Decode(bytes.TrimPrefix(text, []byte("\ufeff"))); block != nil {
 			c, err := x509.ParseCertificate(block.Bytes)
 			if err == nil && len(c.URIs) > 0 && c.URIs[0].Scheme == "raft" {
@@ -108,4 +109,16 @@ func clusterIn(dir string) string {
 		}
 	}
 	return ""
+}
+
+// startOf returns enough of a file for its first certificate, or less if it cannot be read.
+func startOf(name string) []byte {
+	const bytesMax = 1 << 20
+	file, err := os.Open(name)
+	if err != nil {
+		return nil
+	}
+	defer file.Close()
+	text, _ := io.ReadAll(io.LimitReader(file, bytesMax))
+	return text
 }

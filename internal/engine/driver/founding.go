@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -60,7 +61,8 @@ func (f *founding) tick() {
 	if isLate {
 		log = f.logger.Warn
 	}
-	log("waiting for founders: a new group accepts commands when all of them are up",
+	ports := f.describePorts()
+	log("waiting for founders: a new group accepts commands when all of them are up"+ports,
 		"missing", names)
 	remedy := " and no member has data, bootstrap the group again, with empty stores. If they " +
 		"all run, keep their stores, and see their own status: another group may list them"
@@ -74,7 +76,19 @@ func (f *founding) tick() {
 	}
 	f.problems.report(raftpb.Problem_FOUNDING, uint64(missing[0]),
 		"the group is not founded yet: it waits for the founders %s; start them. If one of them "+
-			"is gone for good%s", names, remedy)
+			"is gone for good%s%s", names, remedy, ports)
+}
+
+// describePorts returns a further clause if Listen may keep the founders apart, or "".
+func (f *founding) describePorts() string {
+	if f.transport.Network == nil || f.transport.Addressed == nil {
+		return ""
+	}
+	address, bound := f.transport.Addressed.Address(), f.transport.Network.ListenAddress()
+	if cause := raftstatus.DescribePorts(address, bound); cause != "" {
+		return "; " + cause
+	}
+	return ""
 }
 
 // hearsExistingGroup reports whether the member ignores a group of its name, or still examines one.
@@ -90,8 +104,8 @@ func (f *founding) waitReason() string {
 		return ""
 	}
 	return fmt.Sprintf("%s: waiting for the founders %s: start them, and open the group there; if "+
-		"one is gone for good, see the problem FOUNDING in the status",
-		rafterr.NotFoundedText, memberNames(f.cfg, missing))
+		"one is gone for good, see the problem FOUNDING in the status%s",
+		rafterr.NotFoundedText, memberNames(f.cfg, missing), f.describePorts())
 }
 
 // memberNames lists founders with their addresses.

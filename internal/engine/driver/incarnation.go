@@ -41,12 +41,12 @@ func (i *identity) incarnationMismatch(a *node.IncarnationMismatch) {
 	if i.outdated {
 		return // storageOutdated has reported it, with the reason
 	}
-	const record = "the group expects the former storage of this member"
-	// The leader has accepted this storage, and its information is newer than the sender's.
+	// The leader has accepted this storage, and its information is newer than the sender's. A
+	// member that was added to Founders later gets here, too, and never had a former storage.
 	if i.node.Leader() != node.None {
-		i.logger.Info(record, "by", uint64(a.By))
+		i.logger.Info("the group exists, and has accepted this new storage", "by", uint64(a.By))
 	} else {
-		i.logger.Warn(record, "by", uint64(a.By))
+		i.logger.Warn("the group expects the former storage of this member", "by", uint64(a.By))
 		i.rejected = true
 		i.problems.report(raftpb.Problem_INCARNATION_REJECTED, uint64(a.By),
 			"the group expects the former storage of this member, which was lost or replaced; "+
