@@ -43,7 +43,8 @@ spec:
           initContainers:
             - name: backup
               image: kv:1
-              command: [raftctl, backup, --all, /backups/kv, --keep, "7"]
+              # The timeout must cover a snapshot, because the member sends nothing meanwhile.
+              command: [raftctl, backup, --all, /backups/kv, --keep, "7", --timeout, 10m]
               env:
                 - {name: RAFTCTL_AT, value: "kv-1.kv:7001,kv-2.kv:7001,kv-3.kv:7001"}
                 - {name: RAFTACTOR_TLS, value: /certs/admin}

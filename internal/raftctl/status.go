@@ -28,6 +28,17 @@ type statusCommand struct {
 	Except            []string `placeholder:"G" help:"With --all: these groups need not work."`
 }
 
+// Help implements [kong.HelpProvider].
+func (*statusCommand) Help() string {
+	return "A voter does not count for the quorum if it is unreachable, has lost its data, waits " +
+		"for a snapshot, lags by about four seconds, or has a disk that hangs or is full. It " +
+		"counts, but cannot replace the leader, if its apply function hangs or is seconds " +
+		"behind, if it has diverged, or if it has no connection to another voter. With a round " +
+		"trip above three quarters of ElectionTimeout, it counts only under this leader.\n\n" +
+		"With --json, a note about a process that was left out has the member 0. If no member " +
+		"replies and one has failed, the only line has the verdict."
+}
+
 // Validate checks the flags. The parser calls it.
 func (c *statusCommand) Validate() error {
 	if len(c.Except) > 0 && !c.All {

@@ -14,6 +14,13 @@ type verifyBackupCommand struct {
 	File string `arg:"" help:"Backup, also in gzip, a directory of them, or - for standard input."`
 }
 
+// Help implements [kong.HelpProvider].
+func (*verifyBackupCommand) Help() string {
+	return "verify and restore also accept a gzip file, a pipe, or - for the standard input. " +
+		"They then need disk space for an unpacked copy: verify in TMPDIR, and restore at its " +
+		"target directory."
+}
+
 func (c *verifyBackupCommand) Run(out *printer) error {
 	backups, err := findBackups(c.File)
 	if rescue.HasStore(c.File) && (backups == nil || !backups.hasList) {

@@ -22,7 +22,8 @@
 // to a block is that paths below /etc, /opt and /var lose their first slash.
 //
 // raftctl is the real program. The directory standins has ssh, scp, systemctl and lvextend.
-// systemctl starts the service that the block "unit" describes.
+// systemctl starts the service that the block "unit" describes. The test of each procedure ends
+// with the shipped jobs and a rolling restart, because one procedure can break another.
 //
 //	go test ./internal/suites/proceduretest -all     the three commonest procedures, as .ci/run does
 //	go test ./internal/suites/proceduretest -every   all, also with many groups and grains

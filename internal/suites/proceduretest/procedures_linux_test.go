@@ -87,7 +87,9 @@ func TestProcedures(t *testing.T) {
 	const module, pkg = "cluster", "./internal/proceduretest/app"
 	programs := proceduretest.NewPrograms(t)
 	programs.Build(t, "app", module, pkg)
-	for name, p := range procedures {
+	all := maps.Clone(procedures)
+	maps.Copy(all, variations)
+	for name, p := range all {
 		if !*every && p.usualMode == "" {
 			continue
 		}
@@ -141,13 +143,15 @@ func (p procedure) test(d *drill) {
 	first := d.Running()[0]
 	d.Kill(first)
 	d.writeToAll()
+	d.shell("ssh " + first + " systemctl start app && " +
+		"raftctl status --all --wait --timeout 2m --at " + first + ":7001")
+	d.expectRoutine()
 	d.stop()
 	d.expectWrites("")
 	if d.mode == grains {
 		d.expectWrites("-copy")
 	}
 	if d.mode == many {
-		d.shell("ssh " + first + " systemctl start app")
 		d.expectANewGroup()
 	}
 	d.Logf("%d acknowledged writes are on %v", len(d.writes()), d.Running())
@@ -243,7 +247,7 @@ func (d *drill) whileUpgraded(back string, use func()) {
 	use()
 	d.must(os.Remove(app))
 	d.must(os.Symlink(d.programs.Path("app-before-"+d.block), app))
-	d.Site.Run(back)
+	d.Site.Run(back, "snapshot=no", "compare=no")
 	if after := releases(); after != before {
 		d.Errorf("got %q after going back, want %q", after, before)
 	}
@@ -308,7 +312,9 @@ func changeAuthority(d *drill) {
 	d.Site.Run("add-authority")
 	d.Site.Run("add-authority") // as after an error
 	d.writeToAll()
-	justRun(d)
+	if out := d.Site.Run(d.block); strings.Contains(out, "problem TRANSPORT") {
+		d.Error("members have reported TRANSPORT during the rotation")
+	}
 	for _, host := range d.Running() {
 		list := "raftctl groups list --timeout 2s --at " + host + ":7001"
 		d.shell(list)

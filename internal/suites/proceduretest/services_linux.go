@@ -58,12 +58,21 @@ func (s *services) serve(conn net.Conn) {
 		err = s.start(host)
 	case "stop app", "disable --now app":
 		err = s.stop(host)
+	case "is-active app":
+		err = s.checkActive(host)
 	case "restart app":
 		if err = s.stop(host); err == nil {
 			err = s.start(host)
 		}
 	}
 	fmt.Fprintln(conn, cmp.Or(err, errors.New("ok")))
+}
+
+func (s *services) checkActive(host string) error {
+	if !slices.Contains(s.hosts(), host) {
+		return errors.New("inactive")
+	}
+	return nil
 }
 
 func (s *services) start(host string) error {

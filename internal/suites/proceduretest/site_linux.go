@@ -58,10 +58,10 @@ func (s *Site) Install(program string, variables ...string) {
 	s.services.setVariables(variables)
 }
 
-// Run runs a block of the pages, and ends the test if that fails. It returns the block's output.
-func (s *Site) Run(name string) string {
+// Run is [Site.Try], and ends the test if the block fails.
+func (s *Site) Run(name string, variables ...string) string {
 	s.t.Helper()
-	out, err := s.Try(name)
+	out, err := s.Try(name, variables...)
 	if err != nil {
 		s.t.Fatalf("the block %q has failed: %v\n%s", name, err, out)
 	}
@@ -69,17 +69,18 @@ func (s *Site) Run(name string) string {
 	return out
 }
 
-// Try runs a block of the pages. The output has each command, after its second.
-func (s *Site) Try(name string) (out string, err error) {
+// Try runs a block of the pages, with variables such as "hosts=db1 db2". The output has each
+// command, after its second.
+func (s *Site) Try(name string, variables ...string) (out string, err error) {
 	script, err := block(s.Pages, name)
 	if err != nil {
 		return "", err
 	}
-	return s.Shell("PS4='+ ${SECONDS}s '; set -x\n" + script)
+	return s.Shell("PS4='+ ${SECONDS}s '; set -x\n"+script, variables...)
 }
 
 // Shell runs a script on the operator's machine, after the block "shell".
-func (s *Site) Shell(script string) (out string, err error) {
+func (s *Site) Shell(script string, variables ...string) (out string, err error) {
 	profile, err := block(s.Pages, "shell")
 	if err != nil {
 		return "", err
@@ -89,6 +90,7 @@ func (s *Site) Shell(script string) (out string, err error) {
 	cmd := exec.CommandContext(ctx, "bash", "-c", profile+script)
 	cmd.Dir, cmd.WaitDelay = s.Path(Operator), time.Second
 	cmd.Env = []string{"PATH=" + s.programs.dir + ":" + os.Getenv("PATH"), "SITE=" + s.dir}
+	cmd.Env = append(cmd.Env, variables...)
 	text, err := cmd.CombinedOutput()
 	if ctx.Err() != nil {
 		err = fmt.Errorf("no end after %v", scriptTimeout)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -25,9 +26,19 @@ func apply(s *state, c command) (length int, err error) {
 	if c.Entry == "poison" {
 		panic("the entry is poison")
 	}
+	if hasExpired(c.Entry) {
+		return 0, nil
+	}
 	list, _ := s.Lists.Get(c.Key)
 	s.Lists.Set(c.Key, append(list, c.Entry))
 	return len(list) + 1, nil
+}
+
+// hasExpired is a planted mistake: it compares an entry "until-MILLISECONDS" with the clock.
+func hasExpired(entry string) bool {
+	var end int64
+	_, err := fmt.Sscanf(entry, "until-%d", &end)
+	return err == nil && time.Now().UnixMilli() >= end
 }
 
 // values spreads the lists whose keys are numbers over some groups. A member that fails does not

@@ -34,13 +34,42 @@ tests:
         exp_samples: [{labels: '{}', value: 1}]
 `
 
+// hostAlertCases have the series of node_exporter. One host with a recent backup is enough.
+const hostAlertCases = `
+rule_files: [rules.yaml]
+evaluation_interval: 5m
+tests:
+  - interval: 5m
+    input_series:
+      - series: node_textfile_mtime_seconds{instance="db1", file="app-backup.prom"}
+        values: 0x720
+      - series: node_textfile_mtime_seconds{instance="db2", file="/var/lib/app-backup.prom"}
+        values: 0x287 86400x432
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 50h, exp_samples: []}
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 52h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 5m
+    input_series: []
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{}', value: 1}]
+`
+
 func TestTheAlertFiresWithoutARecentBackup(t *testing.T) {
 	if !*every {
 		t.Skip("the test needs -every, and promtool")
 	}
 	needPrograms(t, "promtool")
-	dir := t.TempDir()
-	write(t, dir+"/rules.yaml", blocks(t, "kubernetes.md", "alert")["backup"])
-	write(t, dir+"/cases.yaml", alertCases)
-	run(t, "promtool", "test", "rules", dir+"/cases.yaml")
+	for cases, rules := range map[string]string{
+		alertCases:     blocks(t, "kubernetes.md", "alert")["backup"],
+		hostAlertCases: read(t, example+"/systemd/alerts.yaml"),
+	} {
+		dir := t.TempDir()
+		write(t, dir+"/rules.yaml", rules)
+		write(t, dir+"/cases.yaml", cases)
+		run(t, "promtool", "test", "rules", dir+"/cases.yaml")
+	}
 }

@@ -76,9 +76,11 @@ func TestTheCommandsOfTheManifests(t *testing.T) {
 
 // expectKnownFlags checks that raftctl knows the commands and the flags in the page's scripts.
 func (u *user) expectKnownFlags() {
-	calls := regexp.MustCompile(`\braftctl ([^;\n]+)`)
+	calls := regexp.MustCompile(`\braftctl ([^;)\n]+)`)
+	expanded := strings.NewReplacer("\\\n", "", "$same", "--without DIVERGED",
+		"$(printf %s.kv:7001, $pods)", "kv-3.kv:7001")
 	for _, script := range blocks(u.t, "kubernetes.md", "kubernetes") {
-		script = strings.ReplaceAll(script, "\\\n", "")
+		script = expanded.Replace(script)
 		for _, call := range calls.FindAllStringSubmatch(script, -1) {
 			run(u.t, u.dir+"/bin/raftctl", strings.Fields(call[1]+" --help")...)
 		}
@@ -170,12 +172,12 @@ func (u *user) runBackupService(ofCronJob corev1.PodSpec) {
 	for key, step := range map[string]*corev1.Container{
 		"ExecStart": &spec.InitContainers[0], "ExecStopPost": &spec.Containers[0],
 	} {
-		step.Command = strings.Fields(setting(key))
+		step.Command = strings.Fields(strings.ReplaceAll(setting(key), "%H", "db1"))
 		step.VolumeMounts[0].MountPath = "/var/lib/" + setting("StateDirectory")
 	}
 	spec.Volumes[0].VolumeSource = corev1.VolumeSource{EmptyDir: new(corev1.EmptyDirVolumeSource)}
 	u.runPod(*spec)
-	uploaded := u.glob(u.dir + "/offsite/app/*")
+	uploaded := u.glob(u.dir + "/offsite/app/db1/*")
 	if len(uploaded) != 1 {
 		u.t.Fatalf("got the uploads %q, want one", uploaded)
 	}

@@ -11,8 +11,20 @@ import (
 
 func (o *operator) deploy() {
 	o.setMemoryLimit("401MiB")
-	o.keepQuorum(func() { o.run("deploy") })
+	o.expectSnapshots(3)
 	o.expectMemoryLimit("401MiB")
+	o.setMemoryLimit("400MiB")
+	o.expectSnapshots(0, "snapshot=no", "compare=no")
+	o.expectMemoryLimit("400MiB")
+}
+
+// expectSnapshots deploys the manifest, and counts the snapshots that the script takes.
+func (o *operator) expectSnapshots(want int, variables ...string) {
+	o.keepQuorum(func() {
+		if got := strings.Count(o.run("deploy", variables...), "has a snapshot"); got != want {
+			o.t.Errorf("got %d snapshots, want %d", got, want)
+		}
+	})
 }
 
 // deployBesideACrashedPod needs the guard: the controller alone would stop kv-3 first.
@@ -32,6 +44,7 @@ func (o *operator) deployBesideACrashedPod() {
 		}
 		o.expectUntouched(pods[0], pods[2])
 		o.run("correct")
+		o.run("deploy")
 	})
 	o.expectMemoryLimit("402MiB")
 }

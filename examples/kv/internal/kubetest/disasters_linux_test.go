@@ -112,6 +112,27 @@ func (o *operator) recoverQuorum() {
 	o.startAndClean()
 }
 
+// restoreOldImage begins as after a deployment that has stopped halfway.
+func (o *operator) restoreOldImage() {
+	backup := o.backUp()
+	const noRollouts = `'{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'`
+	o.kubectl("patch statefulset kv -p " + noRollouts)
+	o.kubectl("set image statefulset kv kv=kv:bad")
+	o.run("restore", backup)
+	o.startAndClean()
+	o.run("deploy")
+}
+
+// recoverMinority keeps the state of one pod, although the others work.
+func (o *operator) recoverMinority() {
+	out := o.run("recover", "survivor=kv-3", "outvoted=yes")
+	if !strings.Contains(out, "has a snapshot") {
+		o.t.Error("the survivor has taken no snapshot")
+	}
+	o.startAndClean()
+	o.backUp()
+}
+
 func (o *operator) startAndClean() {
 	o.t.Helper()
 	o.run("start")

@@ -21,4 +21,9 @@
 //	go test ./internal/kubetest                               as .ci/run does
 //	go test ./internal/kubetest -every -timeout 0             all scripts, with a large state
 //	go test ./internal/kubetest -every -run ThePage/deploy    some parts, with a small state
+//
+// The namespace enforces the Pod Security Standard "restricted". The alerts are only checked by
+// promtool with made-up series, and the units by systemd-analyze and by running their commands. Not
+// tested are the build of the image, a container runtime, network policies, and a storage driver:
+// no volume has really grown, or moved to another node.
 package kubetest

@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"os"
-	"strings"
 	"syscall"
 	"testing"
 )
@@ -42,8 +41,10 @@ func TestTheScriptsOfThePage(t *testing.T) {
 		{"backups fail", o.failBackups},
 		{"restore is rejected", o.rejectRestores},
 		{"restore is interrupted", o.interruptRestores},
+		{"restore the old image", o.restoreOldImage},
 		{"restore five pods", o.restoreFivePods},
 		{"recover", o.recoverQuorum},
+		{"recover a minority", o.recoverMinority},
 	} {
 		hasRun := false
 		hasPassed := t.Run(part.name, func(t *testing.T) {
@@ -110,19 +111,19 @@ func (o *operator) resize() {
 
 // replaceVolumes replaces the volume of a running pod, and then that of a pod on a lost node.
 func (o *operator) replaceVolumes() {
-	replace := func() {
+	replace := func(variables ...string) {
 		before := o.volumeOf("data-kv-3")
-		o.run("replace")
+		o.run("replace", variables...)
 		if o.volumeOf("data-kv-3") == before {
 			o.t.Error("kv-3 has kept its volume")
 		}
 		o.expectVoters(3)
 	}
+	o.expectFailure("replace", "no quorum", "pods=kv-2 kv-3")
 	replace()
 	must(o.t, o.pod("kv-3").lose())
 	o.awaitWrite(o.pod("kv-1"), "replaced")
-	o.scripts["replace"] = strings.Replace(o.scripts["replace"], "pod kv-3", "pod kv-3 --force", 1)
-	replace()
+	replace("force=true")
 }
 
 // enlargeVolumes checks that the claims grow without a restart, and that the manifest applies.

@@ -16,6 +16,8 @@ func TestSystemdAcceptsTheUnits(t *testing.T) {
 		"app.service":        blocks(t, "membership.md", "test")["unit"],
 		"app-backup.service": read(t, example+"/systemd/app-backup.service"),
 		"app-backup.timer":   read(t, example+"/systemd/app-backup.timer"),
+		"app-renew.service":  read(t, example+"/systemd/app-renew.service"),
+		"app-renew.timer":    read(t, example+"/systemd/app-renew.timer"),
 	}
 	if complaints := verify(t, units); complaints != "" {
 		t.Errorf("systemd-analyze verify:\n%s", complaints)
@@ -38,11 +40,26 @@ func TestTheUnitRestartsAMemberAfterASignalThatItDoesNotHandle(t *testing.T) {
 	}
 }
 
+// Without its volume, a founder would start empty.
+func TestTheUnitWaitsForItsVolumeAndStartsTheBackups(t *testing.T) {
+	unit := blocks(t, "membership.md", "test")["unit"]
+	_, rest, _ := strings.Cut(unit, "RAFTACTOR_DIR=")
+	dir, _, _ := strings.Cut(rest, " ")
+	for _, want := range []string{"RequiresMountsFor=" + dir + "\n", " app-backup.timer\n"} {
+		if !strings.Contains(unit, want) {
+			t.Errorf("got\n%swant %q", unit, want)
+		}
+	}
+}
+
 // verify returns the complaints of systemd about some units, on a host that has their programs.
 // The exit code would not do, because it is 0 for a setting that systemd ignores.
 func verify(t *testing.T, units map[string]string) string {
 	root := t.TempDir()
-	for _, program := range []string{"opt/app/app", "usr/local/bin/raftctl", "usr/bin/rclone"} {
+	for _, program := range []string{
+		"opt/app/app", "usr/local/bin/raftctl", "usr/local/bin/app-renew", "usr/bin/rclone",
+		"usr/bin/test", "usr/bin/install",
+	} {
 		write(t, filepath.Join(root, program), "")
 	}
 	dir := filepath.Join(root, "etc/systemd/system")

@@ -1,0 +1,57 @@
+package proceduretest_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"example.com/raftactor/internal/suites/proceduretest"
+)
+
+// shipped returns a file of the example for systemd.
+func shipped(t *testing.T, name string) string {
+	text, err := os.ReadFile(filepath.Join(proceduretest.Root(t), "examples/kv/systemd", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// hosts returns the variable with the machines that run.
+func (d *drill) hosts() string { return "hosts=" + strings.Join(d.Running(), " ") }
+
+// expectRoutine runs what follows each procedure sooner or later.
+func (d *drill) expectRoutine() {
+	d.Helper()
+	hosts := d.Running()
+	d.runBackupService(hosts[len(hosts)-1]) // the newest one
+	out := d.Site.Run("renew")
+	for _, host := range hosts {
+		if !strings.Contains(out, "scp certs/"+host+".crt") {
+			d.Errorf("the renewal has left out %s", host)
+		}
+	}
+	d.Site.Run("restart", d.hosts())
+}
+
+// runBackupService runs the service up to its upload, which the tests of examples/kv cover.
+func (d *drill) runBackupService(host string) {
+	d.Helper()
+	script := "set -ae\n"
+	onHost := strings.NewReplacer("%H", host, "/etc/", "etc/", "/var/", "var/")
+	for line := range strings.Lines(onHost.Replace(shipped(d.T, "app-backup.service"))) {
+		if key, value, _ := strings.Cut(line, "="); key == "Environment" || key == "ExecStart" {
+			script += value
+		}
+	}
+	d.shell("ssh " + host + " '" + script + "for b in var/lib/app-backups/*; do " +
+		"raftctl verify $b; done'")
+}
+
+func TestTheRenewalJobIsTheScriptOfTheManual(t *testing.T) {
+	blocks, err := proceduretest.Blocks(proceduretest.Pages(t))
+	if got := shipped(t, "app-renew"); err != nil || !strings.HasSuffix(got, blocks["renew"]) {
+		t.Errorf("got\n%s%v, want\n%s", got, err, blocks["renew"])
+	}
+}

@@ -1,0 +1,104 @@
+package proceduretest_test
+
+import (
+	"os"
+	"regexp"
+	"strings"
+
+	"example.com/raftactor/internal/suites/proceduretest"
+)
+
+// variations run blocks with other variables than their defaults. They need -every.
+var variations = map[string]procedure{
+	"wrong-inputs": {run: giveWrongInputs, isSeamless: true, modes: []string{one}},
+	"in-a-row":     {run: runInARow, modes: []string{one}},
+	"divergence":   {run: keepTheMinority, modes: []string{one}},
+	"skip-at-once": {run: skipAtOnce, modes: []string{one}},
+}
+
+func (d *drill) expectFailure(block, cause string, variables ...string) {
+	d.Helper()
+	if out, err := d.Try(block, variables...); err == nil || !strings.Contains(out, cause) {
+		d.Fatalf("%s %q: got %v and\n%s\nwant a failure with %q", block, variables, err, out, cause)
+	}
+}
+
+// giveWrongInputs wants each block to fail before it changes a host.
+func giveWrongInputs(d *drill) {
+	files := func() string {
+		out, err := d.Shell("cksum env ../db?/etc/app/*; ls ../db?/opt/app")
+		d.must(err)
+		return out
+	}
+	before := files()
+	d.expectFailure("upgrade", "cannot stat 'app'")
+	d.expectFailure("replace", "ID 2 is taken", "id=2")
+	d.expectFailure("replace", "env lacks db9", "old=db9")
+	d.expectFailure("replace", "no route", "new=db9")
+	d.expectFailure("replace-all", "ID 3 is taken", "id=3")
+	d.expectFailure("move", "db2 has data", "pairs=db1:db2")
+	d.expectFailure("remove", "no route", "old=db3", "others=db1 db9")
+	d.expectFailure("add-authority", "of the cluster", "cluster=typo")
+	d.expectFailure("change-authority", "new-certs/db1.crt")
+	d.expectFailure("skip", "set index")
+	d.expectFailure("recover-start", "must keep its ID", "founders=2=db1 4=db4 5=db5")
+	d.expectFailure("restore", "cannot stat 'monday'")
+	d.Site.Run("backup")
+	d.expectFailure("restore", "cannot stat 'typo'", "program=typo")
+	d.expectFailure("restore", "no route", "hosts=db1 db9")
+	d.expectFailure("restore", "set id", "hosts=db4 db1")
+	for _, mistake := range []string{"mv certs kept", "raftctl certs certs admin"} {
+		d.shell(mistake)
+		for block := range strings.FieldsSeq(
+			"found renew add remove replace replace-all move recover-start") {
+			d.expectFailure(block, "ca.crt")
+		}
+	}
+	d.shell("rm -r certs && mv kept certs")
+	if after := files(); after != before {
+		d.Errorf("got the files\n%swant\n%s", after, before)
+	}
+	d.expectRunning("db1", "db2", "db3")
+	d.expectGone("DRAINED")
+}
+
+// runInARow has each procedure begin with what the earlier ones have left.
+func runInARow(d *drill) {
+	d.Lose("db1")
+	d.Site.Run("replace", "old=db1", "new=db5", "id=7", "others=db2 db3")
+	d.Site.Run("add", "new=db6", "others=db2 db3 db5")
+	d.Lose("db2")
+	d.Site.Run("remove", "old=db2", "lost=yes", "others=db3 db5 db6")
+	d.Site.Run("add-authority", d.hosts())
+	d.Site.Run("change-authority", d.hosts())
+	d.expectRoutine()
+
+	d.Lose("db3")
+	d.writeToAll()
+	d.Kill("db5")
+	d.must(os.RemoveAll(d.Path("db5", "var/lib/app/data")))
+	if strings.Contains(d.Site.Run("recover", "survivor=db6", "plan=only"), "Recovered") {
+		d.Fatal("plan=only has recovered the group")
+	}
+	d.Site.Run("recover", "survivor=db6")
+	d.Site.Run("recover-start", "survivor=db6", "founders=7=db5 8=db4")
+
+	backedUp := len(d.writes())
+	d.Site.Run("backup", d.hosts(), "backup=last night")
+	d.must(os.Symlink(d.programs.Path("app"), d.Path(proceduretest.Operator, "old")))
+	for _, host := range d.Running() { // a program that must not start again
+		d.shell("ssh " + host + " ln -sf /bin/false opt/app/app")
+	}
+	d.Site.Run("restore", "hosts=db5 db4 db6", "backup=last night", "program=old")
+	d.Site.Run("restore-start", "hosts=db5 db4 db6")
+	d.forget(backedUp, len(d.writes()))
+}
+
+// skipAtOnce takes the way for a program that exits when its member fails.
+func skipAtOnce(d *drill) {
+	go call("db1", "/append/0", "poison") // it has no result
+	d.awaitStatus("SKIP=bank:")
+	index := regexp.MustCompile(`SKIP=bank:(\d+)`).FindStringSubmatch(d.status())[1]
+	d.Site.Run("skip", "exits=yes", "index="+index)
+	d.expectGone("SKIPPING")
+}
