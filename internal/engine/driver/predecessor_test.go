@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"errors"
 	"testing"
 
 	"example.com/raftactor/internal/engine/actortest"
@@ -17,11 +16,7 @@ func TestThePredecessorIsAConflictWhileItSends(t *testing.T) {
 	for id := node.ID(1); id <= 3; id++ {
 		f.Stop(id)
 	}
-	storage, err := f.Config(1).Store.Open("g", 1)
-	if err == nil {
-		err = errors.Join(node.Recover(storage.Log(), 1, old.Successor(7)), storage.Close())
-	}
-	if err != nil {
+	if err := node.Recover(f.Stores[1].Durable, 1, old.Successor(7)); err != nil {
 		t.Fatal(err)
 	}
 	f.Spawn(1, new(actortest.Journal))
