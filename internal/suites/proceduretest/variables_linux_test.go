@@ -97,8 +97,8 @@ func runInARow(d *drill) {
 // skipAtOnce takes the way for a program that exits when its member fails.
 func skipAtOnce(d *drill) {
 	go call("db1", "/append/0", "poison") // it has no result
-	d.awaitStatus("SKIP=bank:")
-	index := regexp.MustCompile(`SKIP=bank:(\d+)`).FindStringSubmatch(d.status())[1]
+	d.awaitStatus("failed to apply index ")
+	index := regexp.MustCompile(`failed to apply index (\d+)`).FindStringSubmatch(d.status())[1]
 	d.Site.Run("skip", "exits=yes", "index="+index)
 	d.expectGone("SKIPPING")
 }
