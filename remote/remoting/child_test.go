@@ -53,6 +53,7 @@ func runMember(s settings) error {
 	if err := requireTLS(config, file("host.crt"), file("host.key"), file("ca.crt")); err != nil {
 		return err
 	}
+	keepAlive(config)
 	system := actor.NewActorSystem()
 	r := remote.NewRemote(system, config)
 	r.Start()

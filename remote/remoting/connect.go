@@ -45,9 +45,9 @@ const (
 var (
 	errStopped      = errors.New("the transport has stopped")
 	errDisconnected = errors.New("remoting has lost the connection")
-	errSilent       = errors.New("its port is open, but it does not answer: check that the " +
-		"process runs, has called remoting.New, advertises exactly this address, and reaches " +
-		"this process with the same TLS settings")
+	errSilent       = errors.New("it does not answer: check that the process runs, has called " +
+		"remoting.New, advertises exactly this address, and reaches this process with the same " +
+		"TLS settings; if its host was replaced, remoting needs grpc.WithKeepaliveParams here")
 )
 
 // An outage is the time for which a peer is unreachable. The zero value means none.

@@ -11,6 +11,10 @@
 // A member's address is the HOST:PORT that its remoting advertises, spelled exactly as
 // system.Address returns it. To shut down, stop the members, then the transport, and then remoting.
 //
+// Between hosts, also set gRPC's keepalive, as the example does. Otherwise remoting keeps its
+// connection to a lost host until TCP gives up, after about 15 minutes on Linux. For that long, it
+// does not reach a member that has returned under the same name with a different IP address.
+//
 // docs/start/remoting.md has a whole program, and compares this transport with the library's link.
 //
 // # Design
@@ -45,12 +49,11 @@
 //   - Remoting still leaks if an open port fails the TLS handshake, if a port closes just as a
 //     packet leaves, or if other actors send to a dead peer. MaxRetryCount = 1 in remote.Config
 //     prevents all these leaks.
-//   - After a long partition or the loss of a host, remoting waits for TCP's next retransmission,
-//     for up to two minutes. grpc.WithKeepaliveParams in its DialOptions ends such a connection.
 //   - A group's only founder leads at once, without waiting to be contacted. If its group has
 //     grown, never start it with Config.Members on an empty store: it would found a second group.
 //   - Remoting itself crashes the process at a message of a type that the program lacks.
 //   - A peer gets at most 512 KiB per round trip, and all groups share that in order of arrival.
 //     Below 2 MB/s, heartbeats wait so long that ElectionTimeout has to be raised.
-//   - A forwarded command whose result exceeds 32 MiB gets an unknown outcome.
+//   - A forwarded command whose result exceeds 32 MiB gets an unknown outcome. So do all that a
+//     peer has in flight if more than 64 MiB of results and entries wait for it.
 package remoting

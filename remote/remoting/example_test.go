@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/keepalive"
 
 	"example.com/raftactor/remote/remoting"
 )
@@ -24,6 +26,7 @@ func Example_mutualTLS() {
 	if err := requireTLS(config, "certs/db1.crt", "certs/db1.key", "certs/ca.crt"); err != nil {
 		log.Fatal(err)
 	}
+	keepAlive(config)
 	system := actor.NewActorSystem()
 	r := remote.NewRemote(system, config)
 	r.Start()
@@ -59,4 +62,12 @@ func requireTLS(config *remote.Config, certFile, keyFile, caFile string) error {
 	config.ServerOptions = []grpc.ServerOption{grpc.Creds(mutual)}
 	config.DialOptions = []grpc.DialOption{grpc.WithTransportCredentials(mutual)}
 	return nil
+}
+
+// keepAlive ends the connection to a lost host after 15 s, so that remoting dials its successor.
+func keepAlive(config *remote.Config) {
+	pings := keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}
+	policy := keepalive.EnforcementPolicy{MinTime: 5 * time.Second}
+	config.DialOptions = append(config.DialOptions, grpc.WithKeepaliveParams(pings))
+	config.ServerOptions = append(config.ServerOptions, grpc.KeepaliveEnforcementPolicy(policy))
 }

@@ -29,7 +29,7 @@ type host struct {
 
 // startHosts starts all hosts of a test, which must be the only user of gRPC in its process.
 // Remoting replaces gRPC's logger at its start, which is a data race unless all servers are idle.
-func startHosts(t *testing.T, count int) (hosts []*host) {
+func startHosts(t *testing.T, count int, options ...remote.ConfigOption) (hosts []*host) {
 	for range count {
 		h, address := new(host), proxytest.FreeAddress(t)
 		logger := slog.New(slog.NewTextHandler(&h.log, nil))
@@ -39,7 +39,7 @@ func startHosts(t *testing.T, count int) (hosts []*host) {
 		h.proxy, err = proxytest.New(address)
 		check(t, err)
 		h.remote = remote.NewRemote(h.system,
-			configAt(address, remote.WithAdvertisedHost(h.proxy.Addr())))
+			configAt(address, append(options, remote.WithAdvertisedHost(h.proxy.Addr()))...))
 		h.remote.Start()
 		t.Cleanup(func() {
 			h.kill()
@@ -88,8 +88,8 @@ type stub struct {
 }
 
 // startPair returns two members that have heard from each other.
-func startPair(t *testing.T) (a, b *stub) {
-	hosts := startHosts(t, 2)
+func startPair(t *testing.T, options ...remote.ConfigOption) (a, b *stub) {
+	hosts := startHosts(t, 2, options...)
 	a, b = newStub(t, hosts[0], 1), newStub(t, hosts[1], 2)
 	a.reach(t, b)
 	b.reach(t, a)
