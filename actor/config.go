@@ -17,7 +17,7 @@ type Config struct {
 	// ID is the member's ID, from 1 up. Required.
 	ID ID
 	// Members are the founders, the initial voters that bootstrap the group. List the same IDs on
-	// each founder and at every start. The addresses may change.
+	// each founder and at every start. The addresses may change, except with package remoting.
 	//
 	// A member that joins an existing group sets no Members, and waits until the leader adds it
 	// with [ChangeMembers]. A member that has data does not need them either. If they are set and

@@ -116,7 +116,9 @@ func (m *member) Configure(c node.Configuration) {
 			// The application's logger may block, and the raft actor must not.
 			go m.t.system.Logger().Error("other members cannot reach this one, because remoting "+
 				"advertises a different address: pass the member's address to "+
-				"remote.WithAdvertisedHost", "group", m.group, "member", uint64(m.id),
+				"remote.WithAdvertisedHost; if that address was mistyped, and the group has never "+
+				"worked, start all founders again with empty stores",
+				"group", m.group, "member", uint64(m.id),
 				"address", listed.Address, "advertised", m.t.self.Address)
 		}
 	}

@@ -46,7 +46,9 @@ func (i *identity) incarnationMismatch(a *node.IncarnationMismatch) {
 	if i.node.Leader() != node.None {
 		i.logger.Info("the group exists, and has accepted this new storage", "by", uint64(a.By))
 	} else {
-		i.logger.Warn("the group expects the former storage of this member", "by", uint64(a.By))
+		i.logger.Warn("the group expects the former storage of this member", "by", uint64(a.By),
+			"remedy", "it cannot vote: at its old address, a Value returns by itself, and a "+
+				"member of Spawn needs Client.ReplaceMember and Promote")
 		i.rejected = true
 		i.problems.report(raftpb.Problem_INCARNATION_REJECTED, uint64(a.By),
 			"the group expects the former storage of this member, which was lost or replaced; "+

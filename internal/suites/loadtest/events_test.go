@@ -17,6 +17,8 @@ type event struct {
 	run func(*group) error
 }
 
+var noEvent event
+
 // eventTime is the time from the start of a load to its event.
 const eventTime = 2*sec + step/2
 

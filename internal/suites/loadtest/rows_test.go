@@ -201,7 +201,7 @@ func eventRows() (rows []row) {
 // importRows send commands without a callback.
 func importRows() (rows []row) {
 	for _, e := range []event{
-		{}, slowCommand(250 * ms), slowCommand(8 * sec), cutLeader(5 * sec), cutAll(2 * sec),
+		noEvent, slowCommand(250 * ms), slowCommand(8 * sec), cutLeader(5 * sec), cutAll(2 * sec),
 		cutAll(12 * sec), drainLeader, killLeader,
 	} {
 		rows = append(rows,
