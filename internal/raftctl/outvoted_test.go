@@ -60,6 +60,19 @@ func (b *boxOffice) expect(k, code int, want string, args ...string) {
 	timed(b.t, code, want, at(b.p[k:k+1], args...)...)
 }
 
+// recoverFromThird recovers the group from member 3, and lets the others join it.
+func (b *boxOffice) recoverFromThird() {
+	b.stop(0, 1)
+	b.expect(2, exitOK, "1 group", "snapshot", "--all") // without a quorum, as in the script
+	b.stop(2)
+	mustCtl(b.t, "recover", "--all", b.p[2].Options.Dir, "--yes")
+	for _, p := range b.p[:2] {
+		mustCtl(b.t, "wal", "set-aside", p.Options.Dir, "--yes")
+	}
+	b.start(2, 0, 1)
+	mustCtl(b.t, at(b.p, "status", "--all", "--joined", "--without=DIVERGED", "--timeout=1m")...)
+}
+
 // The steps are those of "A diverged member" in the manual.
 func TestTheRightStateSurvivesAWrongMajority(t *testing.T) {
 	sampletest.SkipIfQuick(t)
@@ -75,15 +88,7 @@ func TestTheRightStateSurvivesAWrongMajority(t *testing.T) {
 		b.expect(2, exitOK, "may have the only right state", "process", "drain", "--wait")
 
 		b.expect(2, exitOK, "1 group", "snapshot", "--all")
-		b.stop(0, 1)
-		b.expect(2, exitOK, "1 group", "snapshot", "--all") // without a quorum, as in the script
-		b.stop(2)
-		mustCtl(t, "recover", "--all", b.p[2].Options.Dir, "--yes")
-		for _, p := range b.p[:2] {
-			mustCtl(t, "wal", "set-aside", p.Options.Dir, "--yes")
-		}
-		b.start(2, 0, 1)
-		mustCtl(t, at(b.p, "status", "--all", "--joined", "--without=DIVERGED", "--timeout=1m")...)
+		b.recoverFromThird()
 		for k, v := range b.members {
 			sold := 0
 			if err := v.Read(withDeadline(t), func(s *int) { sold = *s }); sold != 1 {

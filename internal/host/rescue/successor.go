@@ -2,6 +2,7 @@ package rescue
 
 import (
 	"cmp"
+	"math"
 	"math/rand/v2"
 
 	"example.com/raftactor/node"
@@ -17,21 +18,28 @@ func recoverLog(log node.Log, id node.ID) error {
 	if err != nil {
 		return err
 	}
-	if err := preventReplay(log); err != nil {
+	if err := preventReplay(log, id); err != nil {
 		return err
 	}
 	return node.Recover(log, id, successorOf(newest.Group))
 }
 
-// preventReplay makes the members that join get the survivor's snapshot. From a complete log, they
-// would compute the state again, and with a faulty apply function outvote the survivor. It is
-// enough to drop the entries of the founding, so the commands stay for subscribers.
-func preventReplay(log node.Log) error {
+// preventReplay makes the members that join an outvoted survivor get its snapshot. From a complete
+// log, they would compute the former majority's state, and outvote it again. Any other survivor
+// keeps its log, because subscribers may need it from the start, on every member.
+func preventReplay(log node.Log, id node.ID) error {
 	const foundingEnd = 2 // the founders, and the first leader's entry
-	if log.FirstIndex() > foundingEnd || log.Snapshot().Index < foundingEnd {
+	if log.FirstIndex() > foundingEnd || log.Snapshot().Index < foundingEnd ||
+		!isOutvoted(log, id) {
 		return nil
 	}
 	return log.Compact(log.Snapshot(), foundingEnd)
+}
+
+// isOutvoted reports whether a member would start as outvoted. It does not change the log.
+func isOutvoted(log node.Log, id node.ID) bool {
+	n, err := node.New(node.Config{ID: id, Version: math.MaxUint32}, log)
+	return err == nil && n.Outvoted().Index != 0
 }
 
 // successorOf returns a new id, which proves the descent from a group if that had an id.
