@@ -52,10 +52,26 @@ func keepTheMinority(d *drill) {
 	d.expectEverywhere(entry)
 }
 
+// keepWithoutVerdict spreads the state of a member that is not outvoted, as with a custom codec.
+func keepWithoutVerdict(d *drill) {
+	entry := d.appendExpiring()
+	d.stop()
+	d.shell("ssh db1 systemctl stop app; ssh db2 systemctl stop app")
+	d.Site.Run("recover", "survivor=db3")
+	d.shell("ssh db3 systemctl start app; raftctl status --all --wait --at db3:7001 --timeout 1m")
+	d.Site.Run("backup", "hosts=db3")
+	d.Site.Run("restore")
+	d.Site.Run("restore-start")
+	d.expectEverywhere(entry)
+}
+
 // expectWithoutSafeguards runs a block as for the rollback of a canary.
 func (d *drill) expectWithoutSafeguards(block string) {
 	out := d.Site.Run(block, "hosts=db2", "snapshot=no", "compare=no")
-	if strings.Contains(out, "raftctl snapshot") || strings.Contains(out, "DIVERGED") {
-		d.Errorf("got\n%swant no snapshot and no comparison", out)
+	// A backup takes a snapshot at the leader, which may be the canary.
+	for _, step := range []string{"raftctl snapshot", "raftctl backup", "DIVERGED"} {
+		if strings.Contains(out, step) {
+			d.Errorf("got\n%swant no %q", out, step)
+		}
 	}
 }

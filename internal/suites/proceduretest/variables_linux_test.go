@@ -13,6 +13,7 @@ var variations = map[string]procedure{
 	"wrong-inputs": {run: giveWrongInputs, isSeamless: true, modes: []string{one}},
 	"in-a-row":     {run: runInARow, modes: []string{one}},
 	"divergence":   {run: keepTheMinority, modes: []string{one}},
+	"no-verdict":   {run: keepWithoutVerdict, modes: []string{one}},
 	"skip-at-once": {run: skipAtOnce, modes: []string{one}},
 }
 
