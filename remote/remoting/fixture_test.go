@@ -50,7 +50,7 @@ func startHosts(t *testing.T, count int, options ...remote.ConfigOption) (hosts 
 		conn, err := net.Dial("tcp", address)
 		check(t, err)
 		defer conn.Close()
-		defer conn.Write([]byte{0})         // the race detector sees the order of a write, but not a close
+		defer conn.Write([]byte{0})         // the race detector sees a write, but not a close
 		_, err = conn.Read(make([]byte, 1)) // the server now waits for this client
 		check(t, err)
 		hosts = append(hosts, h)

@@ -82,9 +82,9 @@ func (p *pace) record(sentAt, now time.Duration, depth int) {
 func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason {
 	// Only a latency that two round trips have shown is more than a single delay.
 	usual := min(p.latency, p.earlierLatency)
-	// The margins are not exact: they are shares with which the load matrix has only few
-	// unknown outcomes. The reserve allows for a latency that varies by a quarter, and costs at most
-	// an eighth of the time that the command has waited, so a new command keeps all of its time.
+	// The margins are not exact: they are shares with which the load matrix has only few unknown
+	// outcomes. The reserve allows for a latency that varies by a quarter, and costs at most an
+	// eighth of the time that the command has waited, so a new command keeps all of its time.
 	reserve := min(max(reserveMax, usual/4), waited/8)
 	// A latency may grow by an eighth until the next result. With two reserves here, a lasting
 	// overload leaves room for a backlog of several commands.
