@@ -29,7 +29,7 @@ func TestMovingIn(t *testing.T) {
 	if !isInside {
 		return
 	}
-	d, hosts := &drill{T: t, Site: site}, proceduretest.Hosts[:3]
+	d, hosts := &drill{T: t, Site: site}, proceduretest.Hosts[3:]
 	site.Install("newkv")
 	for _, host := range hosts {
 		dir := site.Path(host, "var/lib/old")
@@ -45,17 +45,26 @@ func TestMovingIn(t *testing.T) {
 		}
 		return nil
 	})
-	site.Run("move-in")
+	d.expectFailure("move-in", "db1 port 8000", "hosts=db4 db5 db6 db1")
+	d.await("a write to the old service after a wrong input", func() (err error) {
+		for _, host := range hosts {
+			if _, err = send(http.MethodPut, host+":8000", "late", "value"); err == nil {
+				break
+			}
+		}
+		return err
+	})
+	site.Run("move-in", "hosts=db4 db5 db6")
 
-	site.Kill("db1") // the only one with the old data
+	site.Kill("db4") // the only one with the old data
 	d.await("a write", func() error {
-		_, err := send(http.MethodPut, "db2:8080", "new", "value")
+		_, err := send(http.MethodPut, "db5:8080", "new", "value")
 		return err
 	})
 	old.stop()
 	parallel.Each(len(old.acknowledged), 16, func(k int) {
 		key := old.acknowledged[k]
-		if got, err := send(http.MethodGet, "db3:8080", key, ""); got != "value of "+key {
+		if got, err := send(http.MethodGet, "db6:8080", key, ""); got != "value of "+key {
 			t.Errorf("the key %s has %q, %v, want its acknowledged value", key, got, err)
 		}
 	})
