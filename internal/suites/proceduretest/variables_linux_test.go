@@ -34,6 +34,7 @@ func giveWrongInputs(d *drill) {
 	before := files()
 	d.expectFailure("upgrade", "cannot stat 'app'")
 	d.expectFailure("replace", "ID 2 is taken", "id=2")
+	d.expectFailure("replace", "db2 is taken", "new=db2", "id=2")
 	d.expectFailure("replace", "env lacks db9", "old=db9")
 	d.expectFailure("replace", "no route", "new=db9")
 	d.expectFailure("replace-all", "ID 3 is taken", "id=3")
