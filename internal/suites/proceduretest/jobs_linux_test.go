@@ -41,12 +41,20 @@ func (d *drill) runBackupService(host string) {
 	script := "set -ae\n"
 	onHost := strings.NewReplacer("%H", host, "/etc/", "etc/", "/var/", "var/")
 	for line := range strings.Lines(onHost.Replace(shipped(d.T, "app-backup.service"))) {
-		if key, value, _ := strings.Cut(line, "="); key == "Environment" || key == "ExecStart" {
-			script += value
+		switch key, value, _ := strings.Cut(line, "="); key {
+		case "Environment", "ExecStartPre", "ExecStart":
+			script += strings.TrimPrefix(value, "-") // with all hosts up, no step may fail
 		}
 	}
 	d.shell("ssh " + host + " '" + script + "for b in var/lib/app-backups/*; do " +
 		"raftctl verify $b; done'")
+}
+
+// catchUpOnABackup starts the service with the program, as the timer does after a missed night.
+func catchUpOnABackup(d *drill) {
+	d.Kill("db1")
+	d.shell("(sleep 1; ssh db1 systemctl start app) &>/dev/null &") // a program that starts slowly
+	d.runBackupService("db1")
 }
 
 func TestTheRenewalJobIsTheScriptOfTheManual(t *testing.T) {

@@ -14,6 +14,7 @@ var variations = map[string]procedure{
 	"in-a-row":     {run: runInARow, modes: []string{one}},
 	"divergence":   {run: keepTheMinority, modes: []string{one}},
 	"no-verdict":   {run: keepWithoutVerdict, modes: []string{one}},
+	"late-backup":  {run: catchUpOnABackup, modes: []string{many}},
 	"skip-at-once": {run: skipAtOnce, modes: []string{one}},
 }
 

@@ -52,6 +52,14 @@ func TestTheUnitWaitsForItsVolumeAndStartsTheBackups(t *testing.T) {
 	}
 }
 
+// The timer restarts with the program. By default, systemd refuses its sixth start in ten seconds.
+func TestTheBackupTimerOutlastsACrashLoop(t *testing.T) {
+	const want = "\nStartLimitIntervalSec=0\n"
+	if timer := read(t, example+"/systemd/app-backup.timer"); !strings.Contains(timer, want) {
+		t.Errorf("got\n%swant%s", timer, want)
+	}
+}
+
 // verify returns the complaints of systemd about some units, on a host that has their programs.
 // The exit code would not do, because it is 0 for a setting that systemd ignores.
 func verify(t *testing.T, units map[string]string) string {
