@@ -86,6 +86,9 @@ func (o Options) checkJoiner() (err error) {
 
 func (o Options) checkFounder(founders []raft.Member) (err error) {
 	switch own := o.founder(founders); {
+	case own == nil && o.ID == 0 && len(founders) > 1 && o.Address != "":
+		err = fmt.Errorf("ID is missing, and the Address %q is not in the Founders %q: correct "+
+			"the address, or set Join", o.Address, o.Founders)
 	case own == nil && o.ID == 0 && len(founders) > 1:
 		err = fmt.Errorf("ID is missing: which of the Founders %q is this process?", o.Founders)
 	case own == nil:

@@ -67,6 +67,7 @@ func TestOpenErrors(t *testing.T) {
 	system := newSystem(t)
 	for want, o := range map[string]raftactor.Options{
 		"want ID=HOST:PORT":               {Founders: "db1:7001", Insecure: true},
+		"is not in the Founders":          {Founders: "1=a:1,2=b:1", Address: "c:1"},
 		"ID is missing":                   {Founders: "1=db1:7001,2=db2:7001", Insecure: true},
 		"member 4 is not one of":          {ID: 4, Founders: "1=db1:7001", Insecure: true},
 		"need TLS":                        {Founders: "1=127.0.0.1:7001"},
