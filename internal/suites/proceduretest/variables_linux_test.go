@@ -40,6 +40,8 @@ func giveWrongInputs(d *drill) {
 	d.expectFailure("replace", "no route", "new=db9")
 	d.expectFailure("replace-all", "ID 3 is taken", "id=3")
 	d.expectFailure("move", "db2 has data", "pairs=db1:db2")
+	d.expectFailure("move", "repeats", "pairs=db1:db4 db2:db4")
+	d.expectFailure("replace-all", "repeats", "pairs=db1:db4 db2:db4")
 	d.expectFailure("remove", "no route", "old=db3", "others=db1 db9")
 	d.expectFailure("add-authority", "of the cluster", "cluster=typo")
 	d.expectFailure("change-authority", "new-certs/db1.crt")
