@@ -101,7 +101,8 @@ func (l *Leadership[C, R]) Propose(ctx context.Context, command C) (result R, er
 }
 
 // Ask is [Value.Ask] with the fence of [Leadership.Propose]. The commands of one Leadership are
-// applied in the order of the calls.
+// applied in the order of the calls. Commands that still wait when the leadership ends are not
+// applied, even if they have no callback.
 func (l *Leadership[C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	l.proposer.ask(ctx, command, done)
 }

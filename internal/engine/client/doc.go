@@ -136,6 +136,7 @@
 //     other clients. So does a burst of such commands that exceeds InFlightMax and gets no result
 //     in its first 200 ms, and a client with a Term after a pause of that length.
 //   - Commands that are held back are lost if their process is killed, or closes in an outage.
+//     Those of a client with a Term are also lost when that leadership ends.
 //   - When the leader changes, commands that a follower has forwarded, or that have been in flight
 //     for 100 ms, may be sent again. They take effect once, but have two entries in the log.
 //   - Many commands in flight can evict their own session if their results are much larger than the
