@@ -53,6 +53,10 @@ func (t *trial) end() {
 		t.Pass(1)
 		t.readLetters()
 	}
+	// A change of the members may have waited for the leader, and has taken effect since.
+	t.Until("a leader", func() bool { return t.Leader() != 0 })
+	members := t.group()
+	group = slices.DeleteFunc(group, func(id node.ID) bool { return !slices.Contains(members, id) })
 	t.audit(group[t.Rng.IntN(len(group))])
 	t.Pass(5)
 	t.compare(group)
