@@ -65,7 +65,8 @@
 //	Ask without a       when the backlog is      never                    at its deadline, if the
 //	callback            short; before it could                            group is silent, and the
 //	                    time out; at once in                              pace held back no such
-//	                    Await                                             command at the last result
+//	                    Await                                             command at its last
+//	                                                                      result
 //
 //	ProposeAsync        at once, with all        never                    at its deadline
 //	without a callback  commands before it

@@ -11,7 +11,7 @@
 //	succeeded, refused, unknown   the outcomes that the load's callers have got
 //	applied                       the commands without a callback that the group has applied
 //	bystander                     the bystander's calls that have failed
-//	recovery                      seconds from the end of the cause to the last call that has failed
+//	recovery                      seconds from the end of the cause to the last failed call
 //
 // The cause ends with the load, the event, and the last command without a callback.
 //
