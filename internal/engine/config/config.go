@@ -137,3 +137,8 @@ func (c Config) WithDefaults() Config {
 	c.Seed = cmp.Or(c.Seed, rand.Uint64())
 	return c
 }
+
+// IsTooLate reports whether a delay leaves a request less than a quarter of its timeout.
+func (c *Config) IsTooLate(delay time.Duration) bool {
+	return delay >= c.RequestTimeout-c.RequestTimeout/4
+}

@@ -9,12 +9,13 @@ import (
 
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 )
 
 // An addressBook knows where the other members can be reached.
 type addressBook struct {
-	*core
+	*core.Member
 
 	// unreachable are the members to which the transport has no connection.
 	unreachable []node.ID
@@ -44,11 +45,11 @@ type loggedAddress struct {
 // address. Otherwise it returns nil: without remoting, the PIDs of two actor
 // systems look the same.
 func (b *addressBook) pidAt(id node.ID, address string) *actor.PID {
-	pid := actor.NewPID(b.self.Address, process.MemberName(b.cfg.Group, id))
-	if _, here := b.system.ProcessRegistry.GetLocal(pid.Id); here {
+	pid := actor.NewPID(b.Self.Address, process.MemberName(b.Config.Group, id))
+	if _, here := b.System.ProcessRegistry.GetLocal(pid.Id); here {
 		return pid
 	}
-	if pid.Address = address; pid.Address == "" || b.self.Address == process.LocalAddress {
+	if pid.Address = address; pid.Address == "" || b.Self.Address == process.LocalAddress {
 		return nil
 	}
 	return pid
@@ -56,26 +57,26 @@ func (b *addressBook) pidAt(id node.ID, address string) *actor.PID {
 
 // reachesLeader reports whether the member knows a leader and has a connection to it.
 func (b *addressBook) reachesLeader() bool {
-	leader := b.node.Leader()
+	leader := b.Node.Leader()
 	return leader != node.None && !slices.Contains(b.unreachable, leader)
 }
 
 // ownChange returns the request that records the address of this member if it has moved, or nil.
 func (b *addressBook) ownChange() *request.Request {
-	transport := b.transport.Addressed
-	if transport == nil || !b.isIn(b.node.Configuration()) || b.node.Leader() == node.None ||
-		b.addressOf(b.cfg.ID) == transport.Address() {
+	transport := b.Transport.Addressed
+	if transport == nil || !b.IsIn(b.Node.Configuration()) || b.Node.Leader() == node.None ||
+		b.addressOf(b.Config.ID) == transport.Address() {
 		return nil
 	}
 	return &request.Request{Kind: request.Change, Change: &node.AddMember{
-		ID: b.cfg.ID, Address: transport.Address(), Incarnation: b.node.Status().Incarnation,
+		ID: b.Config.ID, Address: transport.Address(), Incarnation: b.Node.Status().Incarnation,
 	}}
 }
 
 // configuration returns the newest configuration, with the addresses at which this member looks for
 // the others. All members may have moved since the configuration was written.
 func (b *addressBook) configuration() node.Configuration {
-	c := b.node.Configuration()
+	c := b.Node.Configuration()
 	c.Members = slices.Clone(c.Members)
 	for i, m := range c.Members {
 		c.Members[i].Address = b.addressOf(m.ID)
@@ -84,8 +85,8 @@ func (b *addressBook) configuration() node.Configuration {
 }
 
 func (b *addressBook) addressOf(id node.ID) string {
-	m, ok := b.node.Configuration().Member(id)
-	if !ok && b.node.Role() == node.Leader {
+	m, ok := b.Node.Configuration().Member(id)
+	if !ok && b.Node.Role() == node.Leader {
 		m, _ = node.Configuration{Members: b.removed}.Member(id)
 	}
 	return cmp.Or(b.moved[loggedAddress{ID: id, Address: m.Address}], m.Address)
@@ -100,7 +101,7 @@ func (b *addressBook) setReachable(peer node.ID) {
 
 // setUnreachable records that the transport has lost the connection to a member.
 func (b *addressBook) setUnreachable(peer node.ID) {
-	_, isMember := b.node.Configuration().Member(peer)
+	_, isMember := b.Node.Configuration().Member(peer)
 	if isMember && !slices.Contains(b.unreachable, peer) {
 		b.unreachable = append(b.unreachable, peer)
 	}
@@ -108,7 +109,7 @@ func (b *addressBook) setUnreachable(peer node.ID) {
 
 // setStopped records that a member has said goodbye.
 func (b *addressBook) setStopped(peer node.ID) {
-	if _, isMember := b.node.Configuration().Member(peer); isMember {
+	if _, isMember := b.Node.Configuration().Member(peer); isMember {
 		b.stopped = append(b.stopped, peer)
 	}
 }
@@ -120,14 +121,14 @@ func (b *addressBook) isAbsent(peer node.ID) bool {
 
 // membershipChanged drops the moves that the configuration has recorded.
 func (b *addressBook) membershipChanged() {
-	peers := b.node.Status().Peers
+	peers := b.Node.Status().Peers
 	b.removed = slices.DeleteFunc(slices.Concat(b.linked, b.removed), func(m node.Member) bool {
 		return !slices.ContainsFunc(peers, func(p node.PeerStatus) bool {
 			return p.ID == m.ID && p.Removed
 		})
 	})
 	maps.DeleteFunc(b.moved, func(old loggedAddress, _ string) bool {
-		m, _ := b.node.Configuration().Member(old.ID)
+		m, _ := b.Node.Configuration().Member(old.ID)
 		return m.Address != old.Address
 	})
 	b.configureLink() // an older configuration may be committed now
@@ -142,20 +143,20 @@ func (b *addressBook) move(m node.Member, address string) {
 // configureLink passes the members with their current addresses to the transport.
 func (b *addressBook) configureLink() {
 	c := b.configuration()
-	if !b.isIn(c) && b.node.Status().Group == 0 {
+	if !b.IsIn(c) && b.Node.Status().Group == 0 {
 		// A new member catches up. Its leader may have had another address or system back then.
 		c = node.Configuration{}
 	}
 	b.linked = c.Members
-	b.link.Configure(c)
+	b.Link.Configure(c)
 	b.updateConnectivity()
-	transport := b.transport.Addressed
-	own, isMember := c.Member(b.cfg.ID)
+	transport := b.Transport.Addressed
+	own, isMember := c.Member(b.Config.ID)
 	b.hasMoved = transport != nil && isMember && own.Address != transport.Address()
 }
 
 func (b *addressBook) updateConnectivity() {
-	if link := b.ownLink; link != nil {
+	if link := b.OwnLink; link != nil {
 		b.disconnected, b.listening.Members = link.Disconnected(), link.Listening()
 	}
 }

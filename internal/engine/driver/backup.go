@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/internal/platform/async"
@@ -17,7 +18,7 @@ import (
 
 // backups reads snapshots for clients.
 type backups struct {
-	*core
+	*core.Member
 	publishedStatus *publishedStatus
 	streams         *backupStreams
 
@@ -34,17 +35,17 @@ const snapshotReadsMax = 64
 func (b *backups) startSnapshotRead(m *raftpb.ReadSnapshot, sender *actor.PID) {
 	if b.reads.Add(1) > snapshotReadsMax {
 		b.reads.Add(-1)
-		b.rejectSender(sender, reject.WithTag(reject.Overloaded("too many backups at once"), m.Tag))
+		b.RejectSender(sender, reject.WithTag(reject.Overloaded("too many backups at once"), m.Tag))
 		return
 	}
 	go func(m *raftpb.ReadSnapshot) {
 		defer b.reads.Add(-1)
-		async.Send(b.system, sender, b.readSnapshot(m))
+		async.Send(b.System, sender, b.readSnapshot(m))
 	}(proto.CloneOf(m))
 }
 
 func (b *backups) readSnapshot(m *raftpb.ReadSnapshot) (reply any) {
-	if b.isOutvoted.Load() {
+	if b.IsOutvoted.Load() {
 		return reject.WithTag(reject.New(raftpb.Code_FAILED_PRECONDITION,
 			raftpb.Outcome_NOT_APPLIED,
 			"this member has another state than a majority of the voters: back up another"), m.Tag)
@@ -54,7 +55,7 @@ func (b *backups) readSnapshot(m *raftpb.ReadSnapshot) (reply any) {
 	}
 	latest := b.publishedStatus.latestSnapshot()
 	index := cmp.Or(node.Index(m.Index), latest.Index)
-	storage := damageReportingStorage{b.storage, b.mailbox}
+	storage := damageReportingStorage{b.Storage, b.Mailbox}
 	meta, size, data, err := b.readers.Read(storage, latest, transfer.PartRequest{
 		Index: index, Offset: m.Offset, Bytes: m.PartBytes, AcceptsCompressed: m.AcceptsCompressed,
 	})

@@ -6,6 +6,7 @@ import (
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/node"
@@ -15,7 +16,7 @@ import (
 // backupStreams serves backups while the disk has no room for a snapshot. The machine writes its
 // next snapshot to the client instead, for one client at a time. It is safe for concurrent use.
 type backupStreams struct {
-	*core
+	*core.Member
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -78,7 +79,7 @@ func (b *backupStreams) streamFor(m *raftpb.ReadSnapshot) (*transfer.Stream, err
 	}
 	b.mu.Unlock()
 	if isNew {
-		b.mailbox.PostUserMessage(&request.Request{
+		b.Mailbox.PostUserMessage(&request.Request{
 			Kind: request.Snapshot, Timeout: request.TimeoutMax,
 			Responder: streamRequest{b, stream},
 		})

@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -15,7 +16,7 @@ import (
 // each longer time without a leader, and after the member has lacked committed entries for seconds.
 // Only a read index shows that: a heartbeat may come from a leader that has been replaced.
 type catchUp struct {
-	*core
+	*core.Member
 	// target is the index to reach, or zero while that is unknown. Any goroutine reads it.
 	target atomic.Uint64
 	// wasDone: isDone has been set since the start.
@@ -30,7 +31,7 @@ type catchUp struct {
 	// leaderCommit is the highest commit index that a leader has named, and missing times the
 	// entries up to there that the member lacks, for example because its disk is full.
 	leaderCommit node.Index
-	missing      backlog
+	missing      core.Backlog
 	// group is the id of the member's group. A namesake's indices mean nothing.
 	group node.GroupID
 }
@@ -42,25 +43,25 @@ func (c *catchUp) restart() {
 
 // needsTicks reports whether only a tick shows that the member has to ask again, or has caught up.
 func (c *catchUp) needsTicks() bool {
-	return !c.isDone && !c.isAsking && c.node.Configuration().Group != 0
+	return !c.isDone && !c.isAsking && c.Node.Configuration().Group != 0
 }
 
 // needsReadIndex reports whether the member has to ask for a read index now.
 func (c *catchUp) needsReadIndex() bool {
-	if c.target.Load() != 0 || c.isAsking || c.clock < c.askAt || c.node.Leader() == node.None ||
-		c.node.Status().Group == 0 {
+	if c.target.Load() != 0 || c.isAsking || c.Clock < c.askAt || c.Node.Leader() == node.None ||
+		c.Node.Status().Group == 0 {
 		return false
 	}
-	c.isAsking, c.askAt = true, c.clock+int64(c.cfg.Ticks(c.cfg.HeartbeatInterval))
+	c.isAsking, c.askAt = true, c.Clock+c.Ticks(c.Config.HeartbeatInterval)
 	return true
 }
 
 // ticksUntilDue returns the time after which the member has to look at its missing entries again.
 func (c *catchUp) ticksUntilDue() int64 {
-	if c.missing.isEmpty() || !c.isDone {
+	if c.missing.IsEmpty() || !c.isDone {
 		return math.MaxInt64
 	}
-	return int64(c.cfg.Ticks(c.cfg.ElectionTimeout))
+	return c.ElectionTicks()
 }
 
 func (c *catchUp) onReadIndex(index node.Index) {
@@ -82,7 +83,7 @@ func (c *catchUp) onMessage(message node.Message) {
 		commit = m.Commit + m.Lag
 	}
 	h := message.Head()
-	if commit > c.leaderCommit && h.From == c.node.Leader() && h.Term == c.node.Term() &&
+	if commit > c.leaderCommit && h.From == c.Node.Leader() && h.Term == c.Node.Term() &&
 		h.Group == c.group {
 		c.leaderCommit = commit
 	}
@@ -95,8 +96,8 @@ func (c *catchUp) update(s *node.Status, applied node.Index) {
 	if s.ContradictedBy != node.None { // no read index arrives until that ends
 		c.restart()
 	}
-	c.missing.update(s.Commit, c.leaderCommit, c.clock)
-	if isTooLate(c.cfg, time.Duration(c.missing.delay(c.clock))*c.cfg.TickInterval) {
+	c.missing.Update(s.Commit, c.leaderCommit, c.Clock)
+	if c.Config.IsTooLate(time.Duration(c.missing.Delay(c.Clock)) * c.Config.TickInterval) {
 		if c.isDone {
 			c.restart()
 		} else if c.target.Load() != 0 { // an earlier target would end the problem too soon
@@ -106,7 +107,7 @@ func (c *catchUp) update(s *node.Status, applied node.Index) {
 	}
 	if target := c.target.Load(); !c.isDone && target != 0 && uint64(applied) >= target {
 		c.isDone, c.wasDone = true, true
-		c.notify(keeper.CaughtUp{})
+		c.NotifyKeeper(keeper.CaughtUp{})
 	}
 }
 
@@ -117,16 +118,16 @@ func (c *catchUp) problemsOf(s *raftpb.Status) []*raftpb.Problem {
 	switch target := c.target.Load(); {
 	case s.Leader == 0, raftstatus.AwaitsVoter(s): // the status has a more precise problem
 	case incoming != nil:
-		return []*raftpb.Problem{newProblem(raftpb.Problem_CATCHING_UP, 0,
+		return []*raftpb.Problem{core.NewProblem(raftpb.Problem_CATCHING_UP, 0,
 			"catching up: this member has %s", raftstatus.DescribeTransfer(incoming))}
 	case c.lacksRoomIn.Load() == s.Term:
-		return []*raftpb.Problem{newProblem(raftpb.Problem_CATCHING_UP, 0,
+		return []*raftpb.Problem{core.NewProblem(raftpb.Problem_CATCHING_UP, 0,
 			"catching up: the disk has no space for the leader's latest entries")}
 	case target == 0:
-		return []*raftpb.Problem{newProblem(raftpb.Problem_CATCHING_UP, 0,
+		return []*raftpb.Problem{core.NewProblem(raftpb.Problem_CATCHING_UP, 0,
 			"catching up: the leader has not confirmed its commit index yet")}
 	case s.AppliedIndex < target:
-		return []*raftpb.Problem{newProblem(raftpb.Problem_CATCHING_UP, 0,
+		return []*raftpb.Problem{core.NewProblem(raftpb.Problem_CATCHING_UP, 0,
 			"catching up: %d of %d entries are applied", s.AppliedIndex, target)}
 	}
 	return nil

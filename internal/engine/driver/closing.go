@@ -30,10 +30,10 @@ const closePauseMin, closePauseMax = 200 * time.Microsecond, 2 * time.Millisecon
 func (r *raftActor) finishCommands(ctx context.Context) {
 	reply := make(chan bool, 1)
 	for range async.Attempts(ctx, closePauseMin, closePauseMax) {
-		if r.isHalted.Load() {
+		if r.IsHalted.Load() {
 			return
 		}
-		r.mailbox.PostUserMessage(closeRequested{reply})
+		r.Mailbox.PostUserMessage(closeRequested{reply})
 		select {
 		case isBusy := <-reply:
 			if !isBusy {
@@ -55,16 +55,16 @@ func (r *raftActor) onCloseRequested(m closeRequested) {
 // mayHaveQuorum is true during an election, too. A follower relies on its leader, because it gets
 // no messages from the other followers.
 func (r *raftActor) mayHaveQuorum() bool {
-	if r.node.Role() != node.Leader && r.addresses.reachesLeader() {
+	if r.Node.Role() != node.Leader && r.addresses.reachesLeader() {
 		return true
 	}
-	c, reachable := r.node.Configuration(), 0
+	c, reachable := r.Node.Configuration(), 0
 	for _, m := range c.Members {
 		if m.Suffrage == node.Voter && !r.addresses.isAbsent(m.ID) {
 			reachable++
 		}
 	}
-	isEarly := r.node.Role() == node.Leader || r.clock < r.waiting.until
+	isEarly := r.Node.Role() == node.Leader || r.Clock < r.waiting.until
 	return isEarly && 2*reachable > c.VoterCount()
 }
 

@@ -14,8 +14,8 @@ import (
 
 // beginTurn decides whether the commands of this turn wait for the next batch.
 func (d *dispatcher) beginTurn() {
-	shared := d.disk.Shared
-	d.leadsAlone = d.node.Role() == node.Leader && shared != nil && shared.WritesAlone()
+	shared := d.Disk.Shared
+	d.leadsAlone = d.Node.Role() == node.Leader && shared != nil && shared.WritesAlone()
 	if !d.leadsAlone {
 		d.batcher.reset()
 	}
@@ -33,7 +33,7 @@ func (d *dispatcher) releaseCollected() {
 // endCollecting follows the proposals of a turn. Under a test's scheduler, whose runs must be
 // repeatable, a leader measures no time, and so never lingers.
 func (d *dispatcher) endCollecting() {
-	if d.leadsAlone && d.cfg.Scheduler == nil {
+	if d.leadsAlone && d.Config.Scheduler == nil {
 		d.batcher.endTurn(d.pipeline(), d.held.latestSyncTime)
 	}
 	var deadline time.Duration
@@ -51,7 +51,7 @@ func (d *dispatcher) wakeAt(deadline time.Duration) {
 		d.timer.Stop()
 	case d.timer == nil:
 		d.timer = time.AfterFunc(deadline-stats.Now(), func() {
-			d.mailbox.PostUserMessage(ticksPassed{})
+			d.Mailbox.PostUserMessage(ticksPassed{})
 		})
 	default:
 		d.timer.Reset(deadline - stats.Now())
@@ -60,7 +60,7 @@ func (d *dispatcher) wakeAt(deadline time.Duration) {
 }
 
 func (d *dispatcher) pipeline() pipeline {
-	log := d.storage.Log()
+	log := d.Storage.Log()
 	p := pipeline{
 		now: stats.Now(), commit: log.Commit(), last: log.LastIndex(), held: len(d.waiting.held),
 	}
@@ -70,8 +70,8 @@ func (d *dispatcher) pipeline() pipeline {
 
 // isDiskQuick ignores the real time under a test's scheduler, whose runs must be repeatable.
 func (d *dispatcher) isDiskQuick() bool {
-	if d.cfg.Scheduler != nil {
-		return d.cfg.IsDiskQuick
+	if d.Config.Scheduler != nil {
+		return d.Config.IsDiskQuick
 	}
 	return max(d.held.latestSyncTime, stats.Now()-d.held.inflight[0].start) <= quickWriteMax
 }

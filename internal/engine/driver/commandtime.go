@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
@@ -29,7 +30,7 @@ const (
 //
 // All times are in nanoseconds since 1970.
 type commandTime struct {
-	*core
+	*core.Member
 
 	start time.Time // the zero of the monotonic clock
 	// log has the time of an entry, and leader that of the last heartbeat.
@@ -70,11 +71,11 @@ func (r *clockReading) add(nanoseconds int64) {
 
 // clocks returns this member's clock and the monotonic one. It is safe for concurrent use.
 func (t *commandTime) clocks() (wall, monotonic int64) {
-	if t.cfg.Clocks != nil { // a test's ticks do not follow the real time
-		return t.cfg.Clocks()
+	if t.Config.Clocks != nil { // a test's ticks do not follow the real time
+		return t.Config.Clocks()
 	}
 	now := time.Now()
-	return now.UnixNano() + persystem.ClockError(t.system), int64(now.Sub(t.start))
+	return now.UnixNano() + persystem.ClockError(t.System), int64(now.Sub(t.start))
 }
 
 // undoSlew keeps the readings from falling behind in the time that a simulation has skipped, which
@@ -97,7 +98,7 @@ func (t *commandTime) undoSlew() {
 func (t *commandTime) now() int64 {
 	t.undoSlew()
 	wall, monotonic := t.clocks()
-	if last := t.storage.Log().Time(); last > t.log.advanced(monotonic) {
+	if last := t.Storage.Log().Time(); last > t.log.advanced(monotonic) {
 		t.log = clockReading{time: last, at: monotonic}
 	}
 	trusted, isKnown := t.trustedTime(wall, monotonic)
@@ -119,15 +120,15 @@ func (t *commandTime) trustedTime(wall, monotonic int64) (trusted int64, isKnown
 		}
 		return r.advanced(monotonic)
 	}
-	if leader := t.node.Leader(); leader != node.None && leader != t.cfg.ID {
+	if leader := t.Node.Leader(); leader != node.None && leader != t.Config.ID {
 		if t.leader.member != leader {
 			return 0, false
 		}
 		return read(t.leader), true
 	}
-	members := t.node.Configuration()
+	members := t.Node.Configuration()
 	t.votes = t.votes[:0]
-	if members.IsVoter(t.cfg.ID) {
+	if members.IsVoter(t.Config.ID) {
 		t.votes = append(t.votes, wall)
 	}
 	for _, r := range t.peers {
@@ -166,7 +167,7 @@ func (t *commandTime) onMessage(m node.Message) {
 	t.undoSlew()
 	switch m := m.(type) {
 	case *node.Heartbeat:
-		if m.Round > 0 && m.From == t.node.Leader() && m.Term == t.node.Term() {
+		if m.Round > 0 && m.From == t.Node.Leader() && m.Term == t.Node.Term() {
 			_, monotonic := t.clocks()
 			t.leader = clockReading{m.From, m.Time, monotonic}
 			t.now()
@@ -180,8 +181,8 @@ func (t *commandTime) onMessage(m node.Message) {
 }
 
 func (t *commandTime) recordPeer(h *node.Header, clock int64) {
-	members := t.node.Configuration()
-	if _, isMember := members.Member(h.From); !isMember || h.Term != t.node.Term() {
+	members := t.Node.Configuration()
+	if _, isMember := members.Member(h.From); !isMember || h.Term != t.Node.Term() {
 		return
 	}
 	t.peers = slices.DeleteFunc(t.peers, func(r clockReading) bool {
@@ -205,7 +206,7 @@ func (t *commandTime) addTo(s *raftpb.Status) {
 		relation = "behind the time of commands (%s): correct the clock; if it is right, a wrong " +
 			"one has moved that time, which advances from there"
 	}
-	s.Problems = append(s.Problems, newProblem(raftpb.Problem_CLOCK_SKEW, 0,
+	s.Problems = append(s.Problems, core.NewProblem(raftpb.Problem_CLOCK_SKEW, 0,
 		"this member's clock is %v "+relation, skew.Abs().Round(time.Second),
 		time.Unix(0, s.TimeUnixNano).UTC().Format(time.RFC3339)))
 }

@@ -15,7 +15,7 @@ import (
 // handleControl handles a message of the control lane: a report from a child, the timer, the
 // storage or the transport.
 func (r *raftActor) handleControl(message any) {
-	if r.isStopped() {
+	if r.IsStopped() {
 		return
 	}
 	switch m := message.(type) {
@@ -33,11 +33,11 @@ func (r *raftActor) handleControl(message any) {
 	case *node.ResultChecksum:
 		r.results.shareResults(m)
 	case *apply.Started:
-		r.machine = m.Machine
-		r.hasOwnCodec.Store(r.machine.HasOwnCodec)
+		r.Machine = m.Machine
+		r.HasOwnCodec.Store(r.Machine.HasOwnCodec)
 		r.comparisons.reviewVerdict()
 		// After a crash, a durable machine must not be ahead of the log.
-		if r.machine.Durable == nil {
+		if r.Machine.Durable == nil {
 			r.step(&node.ApplyUnsynced{})
 		}
 	case *apply.Found:
@@ -56,7 +56,7 @@ func (r *raftActor) handleControl(message any) {
 		r.snapshots.restoring(m)
 	case *apply.Restored:
 		r.step(&node.Restored{Index: m.Index, Bytes: m.Bytes})
-		r.feed.work.Add(&subscribe.LogChunk{First: r.storage.Log().FirstIndex()})
+		r.feed.work.Add(&subscribe.LogChunk{First: r.Storage.Log().FirstIndex()})
 		r.feed.readLogForHub()
 		r.snapshots.restored(m)
 	case *apply.SnapshotEnded:
@@ -99,7 +99,7 @@ func (r *raftActor) handleControl(message any) {
 
 // stepApplied passes the machine's progress to the node and the subscription hub.
 func (r *raftActor) stepApplied() {
-	if index := r.feed.machineApplied(); index > r.applied.Index && !r.isStopped() {
+	if index := r.feed.machineApplied(); index > r.applied.Index && !r.IsStopped() {
 		r.applied.Index = index
 		r.step(&r.applied)
 		r.feed.readLogForHub()

@@ -9,6 +9,7 @@ import (
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
@@ -19,7 +20,7 @@ import (
 // faults.
 func configProblems(c config.Config, s *raftpb.Status) (found []*raftpb.Problem) {
 	if len(c.Members) == 1 && len(s.Members) > 1 {
-		found = append(found, newProblem(raftpb.Problem_LONE_FOUNDER, s.Id,
+		found = append(found, core.NewProblem(raftpb.Problem_LONE_FOUNDER, s.Id,
 			"member %d has bootstrapped the group alone, and the group now has %d members: if "+
 				"this storage were lost, the member would bootstrap a second group; start it with "+
 				"Options.ID and Options.Join, or without Config.Members", c.ID, len(s.Members)))
@@ -30,7 +31,7 @@ func configProblems(c config.Config, s *raftpb.Status) (found []*raftpb.Problem)
 		if m.Address == "" { // as after a restore
 			known = "has no address for it"
 		}
-		found = append(found, newProblem(raftpb.Problem_ADDRESS_CHANGED, s.Id,
+		found = append(found, core.NewProblem(raftpb.Problem_ADDRESS_CHANGED, s.Id,
 			"this member runs at %s, but the group %s until the leader has recorded the new "+
 				"address", s.Address, known))
 	}
@@ -42,7 +43,7 @@ func configProblems(c config.Config, s *raftpb.Status) (found []*raftpb.Problem)
 func skipProblems(s *raftpb.Status, skips []node.Index) (found []*raftpb.Problem) {
 	for _, index := range skips {
 		if uint64(index) >= s.FirstIndex {
-			found = append(found, newProblem(raftpb.Problem_SKIPPING, 0,
+			found = append(found, core.NewProblem(raftpb.Problem_SKIPPING, 0,
 				"index %d is set to be skipped, and this member's log is not compacted beyond "+
 					"it: when all members are up and agree, request a snapshot of each (raftctl "+
 					"snapshot), and remove the setting when none has this problem", index))
@@ -81,7 +82,7 @@ func statusProblems(
 	c config.Config, t hooks.Transport, s *raftpb.Status,
 ) (found []*raftpb.Problem) {
 	add := func(kind raftpb.Problem_Kind, member uint64, format string, args ...any) {
-		found = append(found, newProblem(kind, member, format, args...))
+		found = append(found, core.NewProblem(kind, member, format, args...))
 	}
 	if s.StalledMs >= c.ElectionTimeout.Milliseconds() {
 		add(raftpb.Problem_STALLED, 0, "the raft actor has not had a turn for %v",
@@ -144,11 +145,11 @@ func statusProblems(
 // problem of the member explains them.
 func handlerProblems(q *raftpb.Queues) (found []*raftpb.Problem) {
 	if nearlyFull(q.LogRecords, async.QueueMax) {
-		found = append(found, newProblem(raftpb.Problem_QUEUE_NEARLY_FULL, 0,
+		found = append(found, core.NewProblem(raftpb.Problem_QUEUE_NEARLY_FULL, 0,
 			"%d log records wait: the logger is slow or blocked", q.LogRecords))
 	}
 	if nearlyFull(q.Events, async.QueueMax) {
-		found = append(found, newProblem(raftpb.Problem_QUEUE_NEARLY_FULL, 0,
+		found = append(found, core.NewProblem(raftpb.Problem_QUEUE_NEARLY_FULL, 0,
 			"%d events wait: a handler of events is slow or blocked", q.Events))
 	}
 	return found
@@ -168,23 +169,18 @@ func hasTooMuchToApply(c config.Config, s *raftpb.Status) bool {
 		nearlyFull(s.Queues.UnappliedBytes, c.UnappliedBytesMax)
 }
 
-// isTooLate reports whether a delay leaves a request less than a quarter of its time.
-func isTooLate(c config.Config, delay time.Duration) bool {
-	return delay >= c.RequestTimeout-c.RequestTimeout/4
-}
-
 // lateMachineProblems returns the problem of a machine that applies its entries too late, unless
 // the status shows a more precise one.
 func lateMachineProblems(c config.Config, s *raftpb.Status, delay time.Duration) []*raftpb.Problem {
-	if !isTooLate(c, delay) || s.MachineStalledMs >= c.RequestTimeout.Milliseconds() ||
+	if !c.IsTooLate(delay) || s.MachineStalledMs >= c.RequestTimeout.Milliseconds() ||
 		s.AppliedIndex < s.SnapshotIndex || hasTooMuchToApply(c, s) {
 		return nil
 	}
 	if stats.Unapplied(s) == 0 {
-		return []*raftpb.Problem{newProblem(raftpb.Problem_MACHINE_BEHIND, 0,
+		return []*raftpb.Problem{core.NewProblem(raftpb.Problem_MACHINE_BEHIND, 0,
 			"the machine is %v behind with queries: send fewer, or make them faster", delay)}
 	}
-	return []*raftpb.Problem{newProblem(raftpb.Problem_MACHINE_BEHIND, 0,
+	return []*raftpb.Problem{core.NewProblem(raftpb.Problem_MACHINE_BEHIND, 0,
 		"the machine is %v behind, and has %d committed entries to apply", delay,
 		stats.Unapplied(s))}
 }
@@ -204,17 +200,17 @@ func lateLeaderProblems(
 	switch sendDelay := delayToLeader(network, s); {
 	case slices.ContainsFunc(s.Problems, isReported):
 	case sendDelay/commitStallTimeouts >= c.ElectionTimeout:
-		return []*raftpb.Problem{newProblem(raftpb.Problem_REPLICATION_STALLED, s.Leader,
+		return []*raftpb.Problem{core.NewProblem(raftpb.Problem_REPLICATION_STALLED, s.Leader,
 			"the group's messages from this process wait %v for the link to the leader: send "+
 				"fewer commands, or give the link more bandwidth",
 			sendDelay.Round(time.Millisecond))}
 	case commitDelay/commitStallTimeouts >= c.ElectionTimeout:
-		return []*raftpb.Problem{newProblem(raftpb.Problem_REPLICATION_STALLED, 0,
+		return []*raftpb.Problem{core.NewProblem(raftpb.Problem_REPLICATION_STALLED, 0,
 			"this member's entries have waited for a quorum for %v: check the load, and the "+
 				"disks and the network of the others",
 			commitDelay)}
-	case isTooLate(c, leaderDelay):
-		return []*raftpb.Problem{newProblem(raftpb.Problem_MACHINE_BEHIND, s.Leader,
+	case c.IsTooLate(leaderDelay):
+		return []*raftpb.Problem{core.NewProblem(raftpb.Problem_MACHINE_BEHIND, s.Leader,
 			"the leader, member %d, is %v behind with its commands, and no voter that may "+
 				"lead is much faster", s.Leader,
 			leaderDelay)}
@@ -234,7 +230,7 @@ func awaitedVoterProblems(
 	if t := raftstatus.TransferTo(s, uint64(voter)); t != nil {
 		progress = "it has " + raftstatus.DescribeTransfer(t)
 	}
-	return []*raftpb.Problem{newProblem(raftpb.Problem_CATCHING_UP, uint64(voter),
+	return []*raftpb.Problem{core.NewProblem(raftpb.Problem_CATCHING_UP, uint64(voter),
 		"commands wait until member %d has caught up: %s", voter, progress)}
 }
 

@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -12,7 +13,7 @@ import (
 // make its group refuse commands. The leader knows that, and notifies the others. They stay ready:
 // they serve reads, and no other member would accept a command.
 type diskRefusal struct {
-	*core
+	*core.Member
 	room   *diskRoom
 	outbox *outbox
 
@@ -34,19 +35,19 @@ const (
 
 // onNotice handles a notice of the leader.
 func (r *diskRefusal) onNotice(room *node.DiskRoom) {
-	r.isRefusing, r.term, r.noticedAt = room.IsFull, r.node.Term(), r.clock
+	r.isRefusing, r.term, r.noticedAt = room.IsFull, r.Node.Term(), r.Clock
 }
 
 // update runs after each turn.
 func (r *diskRefusal) update() {
 	cause := node.None
-	if r.node.Role() == node.Leader {
+	if r.Node.Role() == node.Leader {
 		cause = r.room.fullFollower()
-		r.notifyFollowers(cause != node.None || r.isDiskFull())
+		r.notifyFollowers(cause != node.None || r.IsDiskFull())
 	} else if r.isRefusing {
-		r.isRefusing = r.term == r.node.Term() && r.ticksSinceNotice() <= r.cfg.Ticks(noticeLife)
+		r.isRefusing = r.term == r.Node.Term() && r.ticksSinceNotice() <= r.Config.Ticks(noticeLife)
 		if r.isRefusing {
-			cause = r.node.Leader()
+			cause = r.Node.Leader()
 		}
 	}
 	if cause == r.cause {
@@ -54,41 +55,41 @@ func (r *diskRefusal) update() {
 	}
 	switch r.cause = cause; cause {
 	case node.None:
-		r.problems.resolve(raftpb.Problem_DISK_FULL)
-	case r.node.Leader():
-		r.problems.report(raftpb.Problem_DISK_FULL, uint64(cause),
+		r.Problems.Resolve(raftpb.Problem_DISK_FULL)
+	case r.Node.Leader():
+		r.Problems.Report(raftpb.Problem_DISK_FULL, uint64(cause),
 			"the leader, member %d, refuses commands, because its disk or those of too many "+
 				"voters are full: %s", cause,
 			noSpaceRemedy)
 	default:
-		r.problems.report(raftpb.Problem_DISK_FULL, uint64(cause),
+		r.Problems.Report(raftpb.Problem_DISK_FULL, uint64(cause),
 			"the group refuses commands, because too many voters have full disks, such as "+
 				"member %d: %s", cause, noSpaceRemedy)
 	}
 }
 
 func (r *diskRefusal) notifyFollowers(isRefusing bool) {
-	isDue := isRefusing && r.ticksSinceNotice() >= r.cfg.Ticks(noticeInterval)
+	isDue := isRefusing && r.ticksSinceNotice() >= r.Config.Ticks(noticeInterval)
 	if isRefusing == r.isRefusing && !isDue {
 		return
 	}
-	r.isRefusing, r.term, r.noticedAt = isRefusing, r.node.Term(), r.clock
-	for _, m := range r.node.Configuration().Members {
-		if m.ID != r.cfg.ID {
+	r.isRefusing, r.term, r.noticedAt = isRefusing, r.Node.Term(), r.Clock
+	for _, m := range r.Node.Configuration().Members {
+		if m.ID != r.Config.ID {
 			notice := &node.DiskRoom{FreeBytes: ampleBytes, IsFull: isRefusing}
 			r.outbox.send(&node.PeerEnvelope{To: m.ID, Room: notice})
 		}
 	}
 }
 
-func (r *diskRefusal) ticksSinceNotice() int { return int(r.clock - r.noticedAt) }
+func (r *diskRefusal) ticksSinceNotice() int { return int(r.Clock - r.noticedAt) }
 
 // ticksUntilDue returns the time of the next update.
 func (r *diskRefusal) ticksUntilDue() int64 {
 	if !r.isRefusing {
 		return math.MaxInt64
 	}
-	return int64(r.cfg.Ticks(noticeInterval))
+	return r.Ticks(noticeInterval)
 }
 
 // fullFollower returns a voter whose disk is full if the others are no majority, or else None. A

@@ -10,22 +10,18 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
-
-// isDiskFull reports whether a member refuses commands for lack of room. It is safe for concurrent
-// use, and waits for nothing.
-func (c *core) isDiskFull() bool { return c.disk.Shared != nil && c.disk.Shared.IsFull() }
 
 // diskRoom keeps commands from filling the disks of a group, because a write without room holds up
 // the member. The leader accepts a command only if its own disk has room, and those of a majority.
 // Followers with little room report it to the leader, and drop entries that do not fit. If a report
 // came too late, so that no majority can store an entry, the leader gives that entry up.
 type diskRoom struct {
-	*core
-	step    func(node.Event) []node.Action
+	*core.Member
 	outbox  *outbox
 	catchUp *catchUp
 	refusal diskRefusal
@@ -78,7 +74,7 @@ var makingRoom = reject.Overloaded("a disk has little space: its store is making
 
 // take takes the room for a command at the leader, or returns its rejection.
 func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
-	storage := d.disk.Shared
+	storage := d.Disk.Shared
 	if isFirstOfTurn {
 		d.ownBytes, d.majorityBytes = math.MaxInt64, d.majorityRoom()
 		if storage != nil {
@@ -96,7 +92,7 @@ func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
 	isFull := func(r roomReport) bool { return d.isFull(r) && r.FreeBytes < bytes }
 	switch {
 	case bytes > d.ownBytes && storage.NeedRoom(bytes) && !d.expectsSuccessor(bytes):
-		return d.noSpace(append(d.followersWithout(bytes), d.cfg.ID), command)
+		return d.noSpace(append(d.followersWithout(bytes), d.Config.ID), command)
 	case bytes <= d.ownBytes && !d.hasMajorityWithout(isFull):
 		return d.noSpace(d.followersWithout(bytes), command)
 	}
@@ -128,12 +124,12 @@ func (d *diskRoom) majorityRoom() int64 {
 		}
 		return math.MaxInt64
 	})
-	return room - int64(d.node.Status().UncommittedBytes)
+	return room - int64(d.Node.Status().UncommittedBytes)
 }
 
 // roomOfMajority returns the highest room that enough live followers have for a majority.
 func (d *diskRoom) roomOfMajority(roomOf func(*node.PeerStatus) int64) int64 {
-	s := d.node.Status()
+	s := d.Node.Status()
 	d.sorted = d.sorted[:0]
 	for i := range s.Peers {
 		if p := &s.Peers[i]; d.isLiveVoter(p) {
@@ -141,7 +137,7 @@ func (d *diskRoom) roomOfMajority(roomOf func(*node.PeerStatus) int64) int64 {
 		}
 	}
 	needed := s.Configuration.VoterCount()/2 + 1
-	if s.Configuration.IsVoter(d.cfg.ID) {
+	if s.Configuration.IsVoter(d.Config.ID) {
 		needed--
 	}
 	if needed == 0 || needed > len(d.sorted) {
@@ -152,26 +148,26 @@ func (d *diskRoom) roomOfMajority(roomOf func(*node.PeerStatus) int64) int64 {
 }
 
 func (d *diskRoom) isLiveVoter(p *node.PeerStatus) bool {
-	return p.Active && d.node.Configuration().IsVoter(p.ID)
+	return p.Active && d.Node.Configuration().IsVoter(p.ID)
 }
 
 // askFollowers asks the followers with little room to make enough for a command.
 func (d *diskRoom) askFollowers(bytes int64) {
 	for id := range d.reports {
-		if _, isMember := d.node.Configuration().Member(id); !isMember {
+		if _, isMember := d.Node.Configuration().Member(id); !isMember {
 			delete(d.reports, id)
 			continue
 		}
-		if d.askedAt != d.clock {
+		if d.askedAt != d.Clock {
 			d.outbox.peerMessages.envelope(id).Room = &node.DiskRoom{WantedBytes: bytes}
 		}
 	}
-	d.askedAt = d.clock
+	d.askedAt = d.Clock
 }
 
 // followersWithout returns the live voters whose last report has less room than so many bytes.
 func (d *diskRoom) followersWithout(bytes int64) (lacking []node.ID) {
-	for _, p := range d.node.Status().Peers {
+	for _, p := range d.Node.Status().Peers {
 		report, hasLittleRoom := d.reports[p.ID]
 		if hasLittleRoom && report.FreeBytes < bytes && d.isLiveVoter(&p) {
 			lacking = append(lacking, p.ID)
@@ -181,14 +177,14 @@ func (d *diskRoom) followersWithout(bytes int64) (lacking []node.ID) {
 }
 
 func (d *diskRoom) isFull(r roomReport) bool {
-	return r.IsFull && d.clock-r.receivedAt <= int64(d.cfg.Ticks(reportLife))
+	return r.IsFull && d.Clock-r.receivedAt <= d.Ticks(reportLife)
 }
 
 // fullMembers returns the members whose disks this leader knows to be full. Each message to such a
 // follower renews its report.
 func (d *diskRoom) fullMembers() (full []node.ID) {
-	if d.isDiskFull() {
-		full = append(full, d.cfg.ID)
+	if d.IsDiskFull() {
+		full = append(full, d.Config.ID)
 	}
 	for id, report := range d.reports {
 		if d.isFull(report) {
@@ -210,12 +206,12 @@ func (d *diskRoom) hasMajorityWithout(isExcluded func(roomReport) bool) bool {
 
 // onPeer handles the question or the notice of a leader, or the report of a follower.
 func (d *diskRoom) onPeer(from node.ID, room *node.DiskRoom) {
-	_, isMember := d.node.Configuration().Member(from)
+	_, isMember := d.Node.Configuration().Member(from)
 	switch {
 	case !isMember:
 	case room.WantedBytes > 0:
 		d.report(from, room.WantedBytes)
-	case from == d.node.Leader():
+	case from == d.Node.Leader():
 		d.refusal.onNotice(room)
 	case room.FreeBytes >= ampleBytes:
 		delete(d.reports, from)
@@ -223,10 +219,10 @@ func (d *diskRoom) onPeer(from node.ID, room *node.DiskRoom) {
 		if d.reports == nil {
 			d.reports = map[node.ID]roomReport{}
 		}
-		d.reports[from] = roomReport{*room, d.clock}
+		d.reports[from] = roomReport{*room, d.Clock}
 		isStuck := func(r roomReport) bool { return r.HasDropped && d.isFull(r) }
 		if isStuck(d.reports[from]) && !d.hasMajorityWithout(isStuck) {
-			d.step(&node.FollowersFull{})
+			d.Step(&node.FollowersFull{})
 		}
 	}
 }
@@ -234,7 +230,7 @@ func (d *diskRoom) onPeer(from node.ID, room *node.DiskRoom) {
 // report sends the room of this member to its leader, which lacks wantedBytes, or zero.
 func (d *diskRoom) report(leader node.ID, wantedBytes int64) {
 	room := &node.DiskRoom{FreeBytes: ampleBytes, HasDropped: d.shortage.bytes > 0}
-	if storage := d.disk.Shared; storage != nil {
+	if storage := d.Disk.Shared; storage != nil {
 		room.FreeBytes = d.freeBytes(storage)
 		wantedBytes = max(wantedBytes, d.shortage.bytes)
 		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes) || storage.IsFull()
@@ -254,8 +250,8 @@ func (d *diskRoom) freeBytes(storage hooks.SharedStorage) int64 {
 
 // allows reports whether the node may get a message.
 func (d *diskRoom) allows(message node.Message) bool {
-	storage := d.disk.Shared
-	if storage == nil || message.Head().Term < d.node.Term() {
+	storage := d.Disk.Shared
+	if storage == nil || message.Head().Term < d.Node.Term() {
 		return true
 	}
 	switch m := message.(type) {
@@ -278,7 +274,7 @@ func (d *diskRoom) onLeader(storage hooks.SharedStorage, h *node.Header) {
 	hadDropped := d.shortage.bytes > 0
 	if hadDropped {
 		_, room := storage.Room()
-		if d.shortage.bytes <= room || d.shortage.last != d.storage.Log().LastIndex() {
+		if d.shortage.bytes <= room || d.shortage.last != d.Storage.Log().LastIndex() {
 			d.endShortage()
 		}
 	}
@@ -292,7 +288,7 @@ func (d *diskRoom) onLeader(storage hooks.SharedStorage, h *node.Header) {
 // allowsEntries drops entries that do not fit, and all later ones until there is room. The node
 // would reject the later ones, and the leader would then repeat them all in each round trip.
 func (d *diskRoom) allowsEntries(storage hooks.SharedStorage, m *node.AppendEntries) bool {
-	last := d.storage.Log().LastIndex()
+	last := d.Storage.Log().LastIndex()
 	if m.PrevIndex > last {
 		return d.shortage.bytes == 0
 	}
@@ -325,15 +321,15 @@ func (d *diskRoom) endShortage() {
 // rejectRead returns the rejection of a read that needs entries which this follower has dropped,
 // or nil. Clients ask another member, or this one again while its store may still make room.
 func (d *diskRoom) rejectRead(c *request.Request, index node.Index) *raftpb.Rejected {
-	if d.shortage.bytes == 0 || index <= d.storage.Log().LastIndex() {
+	if d.shortage.bytes == 0 || index <= d.Storage.Log().LastIndex() {
 		return nil
 	}
 	const format = "member %d is behind, because its disk is full: read at another member, or %s"
-	if c.Kind == request.Ready && d.isDiskFull() {
-		return reject.New(raftpb.Code_NO_SPACE, raftpb.Outcome_NOT_APPLIED, format, d.cfg.ID,
+	if c.Kind == request.Ready && d.IsDiskFull() {
+		return reject.New(raftpb.Code_NO_SPACE, raftpb.Outcome_NOT_APPLIED, format, d.Config.ID,
 			noSpaceRemedy)
 	}
-	return reject.ForNow(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, format, d.cfg.ID,
+	return reject.ForNow(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, format, d.Config.ID,
 		noSpaceRemedy)
 }
 
@@ -341,7 +337,7 @@ func (d *diskRoom) rejectRead(c *request.Request, index node.Index) *raftpb.Reje
 // snapshots are tried only if they may fit. Otherwise the leader would fill the disk again and
 // again. The first attempt is made in any case, because a file system may compress.
 func (d *diskRoom) allowsSnapshot(meta node.SnapshotMeta, size int64) bool {
-	storage := d.disk.Shared
+	storage := d.Disk.Shared
 	if storage == nil {
 		return true
 	}
@@ -355,7 +351,7 @@ func (d *diskRoom) allowsSnapshot(meta node.SnapshotMeta, size int64) bool {
 
 // onSnapshotFailed handles a snapshot that this member could not receive.
 func (d *diskRoom) onSnapshotFailed(m *node.InstallSnapshot, err error) {
-	storage := d.disk.Shared
+	storage := d.Disk.Shared
 	if storage == nil || !oserror.IsFull(err) {
 		return
 	}
@@ -364,11 +360,11 @@ func (d *diskRoom) onSnapshotFailed(m *node.InstallSnapshot, err error) {
 	before := min(d.roomBeforeSnapshot, max(room, 0)+d.snapshotBytes)
 	d.awaitRoom(m.From, shortage{
 		bytes: max(room, before, 0) + 1,
-		last:  d.storage.Log().LastIndex(), snapshot: m.Meta.Index,
+		last:  d.Storage.Log().LastIndex(), snapshot: m.Meta.Index,
 	})
 }
 
 func (d *diskRoom) hasEntry(e *node.Entry) bool {
-	term, err := d.storage.Log().Term(e.Index)
+	term, err := d.Storage.Log().Term(e.Index)
 	return err == nil && term == e.Term
 }

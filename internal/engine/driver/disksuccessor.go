@@ -1,14 +1,12 @@
 package driver
 
-import (
-	"example.com/raftactor/node"
-)
+import "example.com/raftactor/node"
 
 // expectsSuccessor reports whether a leader whose disk is full will hand over to a voter that can
 // commit a command of so many bytes. Until then, the command has to wait rather than fail: the
 // group has room for it. Slow voters count, because room is not what they lack.
 func (d *diskRoom) expectsSuccessor(bytes int64) bool {
-	s := d.node.Status()
+	s := d.Node.Status()
 	count, mayLead := 0, false
 	for i := range s.Peers {
 		p := &s.Peers[i]
@@ -26,6 +24,6 @@ func (d *diskRoom) expectsSuccessor(bytes int64) bool {
 // never chosen, and neither are those whose machines hang.
 func (d *diskRoom) maySucceed(f node.Fitness) bool {
 	hangs := f.Condition == node.ConditionStalled && !f.DiskStalled &&
-		int(f.DelayTicks) >= d.cfg.Ticks(d.cfg.RequestTimeout)
+		int(f.DelayTicks) >= d.Config.Ticks(d.Config.RequestTimeout)
 	return f.Condition != 0 && !hangs
 }

@@ -8,13 +8,14 @@ import (
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
 // A dispatcher decides where an admitted request goes.
 type dispatcher struct {
-	*core
+	*core.Member
 	validator       *validator
 	admitted        *admittedRequests
 	waiting         *waitingRequests
@@ -44,14 +45,14 @@ type dispatcher struct {
 // forward sends a request to the leader, or rejects it if there is none or if it must not be
 // forwarded.
 func (d *dispatcher) forward(c *request.Request) {
-	leader := d.node.Leader()
-	if c.NoForward || leader == 0 || leader == d.cfg.ID {
-		c.Reject(d.system, d.rejecter.notLeader())
+	leader := d.Node.Leader()
+	if c.NoForward || leader == 0 || leader == d.Config.ID {
+		c.Reject(d.System, d.rejecter.notLeader())
 		return
 	}
 	c.Submitted, c.ForwardedTo = true, leader
 	d.admitted.accepted(c)
-	f := c.Forward(d.system, d.mailbox)
+	f := c.Forward(d.System, d.Mailbox)
 	e := d.outbox.peerMessages.envelope(leader)
 	e.Forwards = append(e.Forwards, f)
 }
@@ -59,27 +60,27 @@ func (d *dispatcher) forward(c *request.Request) {
 // dispatch executes a request, forwards it to the leader, or holds it until that is possible.
 func (d *dispatcher) dispatch(c *request.Request) {
 	if d.standing.isSuperseded {
-		c.Reject(d.system,
+		c.Reject(d.System,
 			reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, supersededDetail))
 		return
 	}
 	if p := d.standing.exclusion; p.GetKind() == raftpb.Problem_GROUP_CONFLICT &&
 		c.Class() != request.Administration {
-		c.Reject(d.system, notReadable("%s", p.Detail))
+		c.Reject(d.System, notReadable("%s", p.Detail))
 		return
 	}
-	if !c.IsWrite() && d.isOutvoted.Load() {
-		c.Reject(d.system, reject.Outvoted(raftpb.Outcome_NOT_APPLIED))
+	if !c.IsWrite() && d.IsOutvoted.Load() {
+		c.Reject(d.System, reject.Outvoted(raftpb.Outcome_NOT_APPLIED))
 		return
 	}
 	// An entry of this term is applied before all entries of later leaders, or never (§3.6).
-	if c.IsFenced && (d.node.Role() != node.Leader || d.node.Term() != c.Term) {
-		c.Reject(d.system, reject.New(raftpb.Code_FENCED, raftpb.Outcome_NOT_APPLIED,
-			"member %d does not lead in term %d", d.cfg.ID, c.Term))
+	if c.IsFenced && (d.Node.Role() != node.Leader || d.Node.Term() != c.Term) {
+		c.Reject(d.System, reject.New(raftpb.Code_FENCED, raftpb.Outcome_NOT_APPLIED,
+			"member %d does not lead in term %d", d.Config.ID, c.Term))
 		return
 	}
 	if rejected := d.validator.checkCommand(c); rejected != nil {
-		c.Reject(d.system, rejected)
+		c.Reject(d.System, rejected)
 		return
 	}
 	if d.mustWait(c) {
@@ -87,16 +88,16 @@ func (d *dispatcher) dispatch(c *request.Request) {
 		return
 	}
 	if rejected := d.localReads.check(c); rejected != nil {
-		c.Reject(d.system, rejected)
+		c.Reject(d.System, rejected)
 		return
 	}
 	d.waiting.number(c)
 	switch {
-	case c.Version > 0 && d.node.Leader() != 0 && !d.allowVersion(c.Version):
+	case c.Version > 0 && d.Node.Leader() != 0 && !d.allowVersion(c.Version):
 		d.waiting.holdOrReject(c, d.versionRejection(c))
-	case c.IsForLeader() && d.node.Role() != node.Leader:
+	case c.IsForLeader() && d.Node.Role() != node.Leader:
 		d.forward(c)
-	case c.Kind == request.Propose && d.isOutvoted.Load():
+	case c.Kind == request.Propose && d.IsOutvoted.Load():
 		d.waiting.holdOrReject(c, outvotedLeader)
 	case d.yielding.takes(c):
 		d.yielding.hold(c)
@@ -110,13 +111,13 @@ func (d *dispatcher) dispatch(c *request.Request) {
 // allowVersion reports whether a command that needs a version may continue. A leader raises the
 // group's version for it, if it can.
 func (d *dispatcher) allowVersion(version uint32) bool {
-	if d.node.Role() != node.Leader {
-		return version <= d.node.ReachedVersion()
+	if d.Node.Role() != node.Leader {
+		return version <= d.Node.ReachedVersion()
 	}
-	if version > d.node.Configuration().Version {
-		d.executor.step(&node.RequireVersion{Version: version})
+	if version > d.Node.Configuration().Version {
+		d.Step(&node.RequireVersion{Version: version})
 	}
-	return version <= d.node.Configuration().Version
+	return version <= d.Node.Configuration().Version
 }
 
 // versionRejection returns the rejection of a command that allowVersion has held back.
@@ -128,18 +129,18 @@ func (d *dispatcher) versionRejection(c *request.Request) *raftpb.Rejected {
 	}
 	return reject.ForNow(raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED,
 		"the command needs version %d, and the group has version %d: upgrade all members; %s",
-		c.Version, d.node.ReachedVersion(), absentMemberAdvice)
+		c.Version, d.Node.ReachedVersion(), absentMemberAdvice)
 }
 
 // mustWait reports whether a request has to wait for the machine, for a leader, for the next batch,
 // or for earlier requests.
 func (d *dispatcher) mustWait(c *request.Request) bool {
 	switch needsLeader := c.Class() != request.Administration && !c.AllowStale || c.IsForLeader(); {
-	case (c.Kind == request.Propose || c.AllowStale) && d.machine == nil,
+	case (c.Kind == request.Propose || c.AllowStale) && d.Machine == nil,
 		c.Kind == request.Propose && d.isCollecting:
 		return true
 	case needsLeader && !d.addresses.reachesLeader():
-		return d.clock < d.waiting.until || c.WaitsForLeader && !d.removalDetector.reported
+		return d.Clock < d.waiting.until || c.WaitsForLeader && !d.removalDetector.reported
 	case needsLeader && !c.IsWrite():
 		return d.catchUp.awaitsGroupID()
 	default:
@@ -150,14 +151,14 @@ func (d *dispatcher) mustWait(c *request.Request) bool {
 // dispatchWaiting dispatches the waiting requests again, if anything has changed.
 func (d *dispatcher) dispatchWaiting() {
 	w := d.waiting
-	if w.isEmpty() || d.isStopped() {
+	if w.isEmpty() || d.IsStopped() {
 		w.seen = waitState{}
 		return
 	}
-	status := d.node.Status()
+	status := d.Node.Status()
 	state := waitState{
-		clock: d.clock, term: status.Term, commit: status.Commit,
-		isStarted: d.machine != nil, isCollecting: d.isCollecting,
+		clock: d.Clock, term: status.Term, commit: status.Commit,
+		isStarted: d.Machine != nil, isCollecting: d.isCollecting,
 	}
 	if d.addresses.reachesLeader() {
 		state.leader = status.Leader
@@ -169,7 +170,7 @@ func (d *dispatcher) dispatchWaiting() {
 	mayReturn := func(c *request.Request) bool {
 		return c.IsOrdered() && c.ForwardedTo == state.leader && !c.Answered.Load()
 	}
-	isLate := d.clock-w.returnedAt >= returnTicksMax
+	isLate := d.Clock-w.returnedAt >= returnTicksMax
 	if state.leader != node.None && !w.awaitsFormerLeader() &&
 		(isLate || !slices.ContainsFunc(d.admitted.open, mayReturn)) {
 		w.requeue()
@@ -188,9 +189,9 @@ func (d *dispatcher) dispatchWaiting() {
 // waitCause returns the reason why requests wait.
 func (d *dispatcher) waitCause() string {
 	switch {
-	case d.machine == nil:
+	case d.Machine == nil:
 		return "newMachine has not returned"
-	case d.node.Leader() == node.None:
+	case d.Node.Leader() == node.None:
 		return d.rejecter.notLeader().Detail
 	case d.isCollecting:
 		return "earlier commands are not committed yet"
@@ -199,6 +200,6 @@ func (d *dispatcher) waitCause() string {
 	case d.catchUp.awaitsGroupID():
 		return cmp.Or(d.rejecter.founding.waitReason(), "this member has no group ID yet")
 	default:
-		return fmt.Sprintf("member %d leads, and has not accepted the request", d.node.Leader())
+		return fmt.Sprintf("member %d leads, and has not accepted the request", d.Node.Leader())
 	}
 }

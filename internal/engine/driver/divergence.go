@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"example.com/raftactor/actor/event"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
 // results are the newest blocks that this member has applied. Owned by the raft actor.
 type results struct {
-	*core
+	*core.Member
 	outbox      *outbox
 	comparisons *comparisons
 
@@ -40,14 +41,14 @@ const blocksMax = 16
 // shareResults sends the checksum of a block to all other members. Those with another checksum for
 // the block reply with theirs. An outvoted member sends none, because its fault is known.
 func (s *results) shareResults(c *node.ResultChecksum) {
-	members := s.node.Configuration()
-	c.Group, c.Incarnation = members.Group, s.node.Status().Incarnation
+	members := s.Node.Configuration()
+	c.Group, c.Incarnation = members.Group, s.Node.Status().Incarnation
 	c.Program = s.comparisons.program()
 	if s.blocks = append(s.blocks, block{mine: c}); len(s.blocks) > blocksMax {
 		s.blocks = slices.Delete(s.blocks, 0, 1)
 	}
 	for _, m := range members.Members {
-		if m.ID != s.cfg.ID && !s.isOutvoted.Load() {
+		if m.ID != s.Config.ID && !s.IsOutvoted.Load() {
 			s.outbox.send(&node.PeerEnvelope{To: m.ID, Checksum: c})
 		}
 	}
@@ -60,7 +61,7 @@ func (s *results) shareResults(c *node.ResultChecksum) {
 // compareResults compares the checksum of another member with this member's. A difference is a
 // warning. Between members with the same program, it also starts a comparison of their states.
 func (s *results) compareResults(from node.ID, c *node.ResultChecksum) {
-	members := s.node.Configuration()
+	members := s.Node.Configuration()
 	k := slices.IndexFunc(s.blocks, func(b block) bool {
 		return b.mine.First == c.First && b.mine.Last == c.Last
 	})
@@ -82,7 +83,7 @@ func (s *results) compareResults(from node.ID, c *node.ResultChecksum) {
 	b.differing = append(b.differing, from)
 	theirs := memberSum{id: from, program: c.Program, incarnation: c.Incarnation}
 	s.reportDivergence(theirs, b.mine)
-	if s.isOutvoted.Load() {
+	if s.IsOutvoted.Load() {
 		return
 	}
 	s.outbox.send(&node.PeerEnvelope{To: from, Checksum: b.mine})
@@ -113,7 +114,7 @@ func (s *results) dropOutdated(from node.ID, now *node.ResultChecksum) {
 func (s *results) resolve(hasEnded func(memberSum) bool) {
 	s.differing = slices.DeleteFunc(s.differing, hasEnded)
 	if len(s.differing) == 0 {
-		s.problems.resolve(raftpb.Problem_DIVERGED)
+		s.Problems.Resolve(raftpb.Problem_DIVERGED)
 	}
 }
 
@@ -127,15 +128,15 @@ func (s *results) reportDivergence(theirs memberSum, c *node.ResultChecksum) {
 	s.differing = append(s.differing, theirs)
 	causes := "a machine is not deterministic, the members run different versions of it, or a " +
 		"result is encoded in a random order"
-	if s.machine.HasOwnCodec {
+	if s.Machine.HasOwnCodec {
 		causes = "check that Options.Codec is deterministic (gob is not); otherwise " + causes
 	}
-	s.logger.Warn("machines have returned different results for the same commands",
+	s.Logger.Warn("machines have returned different results for the same commands",
 		"peer", uint64(peer), "first-index", uint64(c.First), "last-index", uint64(c.Last))
-	s.problems.report(raftpb.Problem_DIVERGED, uint64(peer),
+	s.Problems.Report(raftpb.Problem_DIVERGED, uint64(peer),
 		"member %d has other results for the commands %d to %d: %s", peer, c.First, c.Last, causes)
-	s.publish(&event.Diverged{
-		Group: s.cfg.Group, Member: s.cfg.ID, Peer: peer, First: c.First,
+	s.Publish(&event.Diverged{
+		Group: s.Config.Group, Member: s.Config.ID, Peer: peer, First: c.First,
 		Last: c.Last,
 	})
 }

@@ -4,7 +4,7 @@
 //
 // The struct raftActor has only the lifecycle, the order of a turn, and the switches over messages
 // and actions. The rest of its state is divided among smaller structs, its parts. All parts share
-// the core in core.go. The function wire in raftactor.go lists what else each part gets.
+// the core in ../shared/core/member.go. The function wire in raftactor.go lists what else each part gets.
 //
 // This package does not import the client. The two meet only in the types of package request, and
 // in the messages of raftpb.
@@ -16,7 +16,7 @@
 //   - The path of a proposal: turn.go, intake.go, dispatch.go, execute.go, perform.go, feed.go.
 //   - Limits on requests: admission.go and package mailbox; on uncommitted entries:
 //     /node/propose.go.
-//   - The status and its problems: status.go, diagnose.go, problems.go; which problem is the effect
+//   - The status and its problems: status.go, diagnose.go, ../shared/core/problems.go; which problem is the effect
 //     of another: causes.go, and package raftstatus for reports.
 //   - Events and log records: notices.go; metrics: package stats.
 //   - States or skipped commands that differ between members: comparisons.go,

@@ -18,7 +18,7 @@ type evictions struct {
 
 // openingEntry returns a command that opens a session, and leaves at most so many.
 func (e *executor) openingEntry(sessionsMax int) []byte {
-	return session.EncodeOpenSession(e.random.Uint64(), sessionsMax, e.cfg.SessionBytesMax)
+	return session.EncodeOpenSession(e.Random.Uint64(), sessionsMax, e.Config.SessionBytesMax)
 }
 
 // evictIfDue appends the entry that the applier has asked for. A report is outdated if the log may
@@ -30,16 +30,16 @@ func (e *executor) evictIfDue() {
 		return
 	}
 	e.evictions.due = nil
-	isOutdated := due.Term != e.node.Term() ||
+	isOutdated := due.Term != e.Node.Term() ||
 		due.Term == e.evictions.term && due.Index < e.evictions.index
-	if isOutdated || e.node.Role() != node.Leader {
+	if isOutdated || e.Node.Role() != node.Leader {
 		return
 	}
-	command := e.openingEntry(min(due.SessionsMax, e.cfg.SessionsMax))
+	command := e.openingEntry(min(due.SessionsMax, e.Config.SessionsMax))
 	if e.diskRoom.take(command, len(e.turnProposals) == 0) != nil {
 		return
 	}
-	for _, a := range e.step(&node.Propose{Commands: [][]byte{command}, Time: e.time.now()}) {
+	for _, a := range e.Step(&node.Propose{Commands: [][]byte{command}, Time: e.time.now()}) {
 		switch a := a.(type) {
 		case *node.Accepted:
 			e.evictions.index, e.evictions.term = a.First, a.Term

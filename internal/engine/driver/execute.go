@@ -6,14 +6,14 @@ import (
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
 // An executor runs the requests that this member handles itself.
 type executor struct {
-	*core
-	step      func(node.Event) []node.Action
+	*core.Member
 	admitted  *admittedRequests
 	waiting   *waitingRequests
 	queries   *queries
@@ -41,18 +41,18 @@ func (e *executor) execute(c *request.Request) {
 	case request.Propose, request.OpenSession:
 		command := c.Payload
 		if c.Kind == request.OpenSession {
-			command = e.openingEntry(e.cfg.SessionsMax)
+			command = e.openingEntry(e.Config.SessionsMax)
 		}
 		if rejected := e.diskRoom.take(command, len(e.turnProposals) == 0); rejected != nil {
-			c.Reject(e.system, rejected)
+			c.Reject(e.System, rejected)
 			return
 		}
 		// This check comes last, so that all commands that fail anyway do so in one round trip.
-		if !e.streams.allows(c.Order, e.node.Term()) {
-			c.Reject(e.system, outOfOrder)
+		if !e.streams.allows(c.Order, e.Node.Term()) {
+			c.Reject(e.System, outOfOrder)
 			return
 		}
-		e.streams.add(c.Order, e.cfg.SessionsMax)
+		e.streams.add(c.Order, e.Config.SessionsMax)
 		c.Submitted = true
 		e.turnProposals = append(e.turnProposals, c)
 		e.propose.Commands = append(e.propose.Commands, command)
@@ -69,8 +69,8 @@ func (e *executor) execute(c *request.Request) {
 			e.transfer = c
 		}
 		e.stepRequests, c.Submitted = []*request.Request{c}, true
-		before := e.node.Configuration()
-		e.step(e.rollCalls.eventOf(c, e.diskRoom))
+		before := e.Node.Configuration()
+		e.Step(e.rollCalls.eventOf(c, e.diskRoom))
 		e.stepRequests = nil
 		if c.IsOfDeletion {
 			e.reportDeletion(before)
@@ -80,7 +80,7 @@ func (e *executor) execute(c *request.Request) {
 
 // reportDeletion notifies the keeper if a step of a deletion has removed a member.
 func (e *executor) reportDeletion(before node.Configuration) {
-	now := e.node.Status()
+	now := e.Node.Status()
 	event := keeper.RemovedForDeletion{
 		GroupID: raftstatus.PublicGroupID(now.Group), Index: uint64(now.ConfigurationIndex),
 		Remaining: len(now.Configuration.Members),
@@ -91,7 +91,7 @@ func (e *executor) reportDeletion(before node.Configuration) {
 		}
 	}
 	if event.Remaining < len(before.Members) {
-		e.notify(event)
+		e.NotifyKeeper(event)
 	}
 }
 
@@ -102,7 +102,7 @@ func (e *executor) submitProposals() {
 		return
 	}
 	e.propose.Time, e.stepRequests = e.time.now(), e.turnProposals
-	e.step(&e.propose)
+	e.Step(&e.propose)
 	e.stepRequests = nil
 	clear(e.propose.Commands)
 	e.propose.Commands = e.propose.Commands[:0]
@@ -131,7 +131,7 @@ func (e *executor) onRejected(a *node.Rejected) {
 	}
 	rejected := e.rejecter.rejection(a.Err)
 	if rejected.Code == raftpb.Code_OVERLOADED {
-		e.admitted.usage[request.Proposals].Reject(e.clock)
+		e.admitted.usage[request.Proposals].Reject(e.Clock)
 	}
 	for _, c := range e.stepRequests[a.Offset:][:a.Count] {
 		if c == e.transfer {
@@ -142,7 +142,7 @@ func (e *executor) onRejected(a *node.Rejected) {
 			continue
 		}
 		if lack, isResult := lackOf(a.Err); isResult && c.Kind == request.StopCheck {
-			c.Answer(e.system, request.Reply{Lack: lack})
+			c.Answer(e.System, request.Reply{Lack: lack})
 		} else {
 			e.waiting.holdOrReject(c, rejected)
 		}
@@ -155,9 +155,9 @@ func (e *executor) transferEnded(a *node.TransferEnded) {
 	switch {
 	case c == nil: // no request waits
 	case a.Err != nil:
-		c.Reject(e.system, e.rejecter.rejection(a.Err))
+		c.Reject(e.System, e.rejecter.rejection(a.Err))
 	default:
-		c.Answer(e.system, request.Reply{})
+		c.Answer(e.System, request.Reply{})
 	}
 }
 
@@ -178,10 +178,10 @@ func (e *executor) onReadReady(a *node.ReadReady) {
 	for _, c := range e.queries.takeConfirmed(a.ID) {
 		index := max(a.Index, c.MinIndex)
 		if rejected := e.diskRoom.rejectRead(c, a.Index); rejected != nil {
-			c.Reject(e.system, rejected)
+			c.Reject(e.System, rejected)
 		} else if c.Kind == request.Ready && applied >= max(index, e.feed.startIndex) {
 			e.admitted.accepted(c)
-			c.Answer(e.system, request.Reply{Index: applied})
+			c.Answer(e.System, request.Reply{Index: applied})
 		} else {
 			e.passToApplier(c, index, 0)
 		}

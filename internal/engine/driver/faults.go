@@ -6,13 +6,14 @@ import (
 
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
 // peerFaults reports invalid messages from peers.
 type peerFaults struct {
-	*core
+	*core.Member
 
 	// faults has the time of the last report for each fault of a peer, in ticks.
 	faults map[peerFault]int64
@@ -69,17 +70,17 @@ func (f *peerFaults) isFromPredecessor(m node.Message) bool {
 			}
 		}
 	}
-	own := f.node.Status().Group
+	own := f.Node.Status().Group
 	return own == m.Head().Group.Successor(uint32(own>>32))
 }
 
 func (f *peerFaults) isContradicted() bool {
-	return f.node.Status().ContradictedBy != node.None
+	return f.Node.Status().ContradictedBy != node.None
 }
 
 // reportNamesake reports a member of another group.
 func (f *peerFaults) reportNamesake(n namesakeHeard) {
-	key := namesakeFault(n.id, n.address, f.node.Status().Group == 0)
+	key := namesakeFault(n.id, n.address, f.Node.Status().Group == 0)
 	whose := "another group of this name"
 	if key.isUndecided {
 		whose = "a group that this member's options do not name"
@@ -95,7 +96,7 @@ func namesakeFault(peer node.ID, address string, isUndecided bool) peerFault {
 // contradicts committed entries, or leads with an old copy of its storage.
 func (f *peerFaults) report(key peerFault, detail string) {
 	isConflict := key.fault == node.OtherGroup || key.fault == node.ConflictingEntry ||
-		key.fault == node.CopiedStorage && f.isFromLeader && f.node.Leader() == node.None
+		key.fault == node.CopiedStorage && f.isFromLeader && f.Node.Leader() == node.None
 	if _, isKnown := f.conflicts[key]; isConflict && !isKnown {
 		delete(f.faults, key) // it may have been a lesser fault so far
 	}
@@ -103,21 +104,21 @@ func (f *peerFaults) report(key peerFault, detail string) {
 		if f.conflicts == nil || len(f.conflicts) == faultsMax {
 			f.conflicts = map[peerFault]int64{}
 		}
-		f.conflicts[key] = f.clock
+		f.conflicts[key] = f.Clock
 	}
-	if last, ok := f.faults[key]; ok && f.clock-last < int64(f.cfg.Ticks(faultInterval)) {
+	if last, ok := f.faults[key]; ok && f.Clock-last < f.Ticks(faultInterval) {
 		return
 	}
 	if f.faults == nil || len(f.faults) == faultsMax {
 		f.faults = map[peerFault]int64{}
 	}
-	f.faults[key] = f.clock
+	f.faults[key] = f.Clock
 	if !isConflict {
-		f.logger.Warn("invalid message from a peer", "peer", uint64(key.peer), "fault",
+		f.Logger.Warn("invalid message from a peer", "peer", uint64(key.peer), "fault",
 			key.fault.String(), "detail", detail)
 		return
 	}
-	f.logger.Error("a peer contradicts this member's group; this member keeps its data", "peer",
+	f.Logger.Error("a peer contradicts this member's group; this member keeps its data", "peer",
 		uint64(key.peer), "detail", detail)
 	remedy := "if the other group lists this member by mistake, remove the member there; to move " +
 		"a member to another group, start it with another, empty directory, and an address of " +
@@ -139,10 +140,10 @@ func (f *peerFaults) report(key peerFault, detail string) {
 		remedy = "committed entries were lost elsewhere, by members with emptied or old " +
 			"directories: keep the directory of the member that has them"
 	}
-	f.problems.report(raftpb.Problem_GROUP_CONFLICT, uint64(key.peer),
+	f.Problems.Report(raftpb.Problem_GROUP_CONFLICT, uint64(key.peer),
 		"member %d contradicts this group: %s; %s", key.peer, detail, remedy)
-	f.publish(&event.GroupConflict{
-		Group: f.cfg.Group, Member: f.cfg.ID, Peer: key.peer, Detail: detail,
+	f.Publish(&event.GroupConflict{
+		Group: f.Config.Group, Member: f.Config.ID, Peer: key.peer, Detail: detail,
 	})
 }
 
@@ -152,7 +153,7 @@ func (f *peerFaults) onMessage(m node.Message, address string) {
 	_, hasEntries := m.(*node.AppendEntries)
 	f.isFromLeader = isHeartbeat || hasEntries
 	h := m.Head()
-	if len(f.conflicts) > 0 && h.Group == f.node.Status().Group {
+	if len(f.conflicts) > 0 && h.Group == f.Node.Status().Group {
 		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup})
 		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup, isPredecessor: true})
 		f.endConflict(namesakeFault(h.From, address, false))
@@ -163,7 +164,7 @@ func (f *peerFaults) onMessage(m node.Message, address string) {
 // tick ends the conflicts with peers that have fallen silent. A contradiction outlasts a silence.
 func (f *peerFaults) tick() {
 	for key, last := range f.conflicts {
-		isOver := f.clock-last >= f.silenceTicks(key)
+		isOver := f.Clock-last >= f.silenceTicks(key)
 		if key.isContradicted {
 			isOver = !f.isContradicted()
 		}
@@ -178,7 +179,7 @@ func (f *peerFaults) ticksUntilDue() int64 {
 	due := int64(math.MaxInt64)
 	for key, last := range f.conflicts {
 		if key.isPredecessor {
-			due = min(due, last+f.silenceTicks(key)-f.clock)
+			due = min(due, last+f.silenceTicks(key)-f.Clock)
 		}
 	}
 	return due
@@ -191,15 +192,15 @@ func (f *peerFaults) silenceTicks(key peerFault) int64 {
 	case key.address != "":
 		silence = namesakeSilence
 	case key.isPredecessor:
-		silence = max(predecessorSilenceMin, listenTimeouts*f.cfg.ElectionTimeout)
+		silence = max(predecessorSilenceMin, listenTimeouts*f.Config.ElectionTimeout)
 	}
-	return int64(f.cfg.Ticks(silence))
+	return f.Ticks(silence)
 }
 
 func (f *peerFaults) endConflict(key peerFault) {
 	delete(f.conflicts, key)
 	delete(f.faults, key) // so that a new conflict is reported at once
 	if len(f.conflicts) == 0 {
-		f.problems.resolve(raftpb.Problem_GROUP_CONFLICT)
+		f.Problems.Resolve(raftpb.Problem_GROUP_CONFLICT)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/logread"
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
@@ -17,7 +18,7 @@ import (
 
 // An applierFeed supplies the applier with work.
 type applierFeed struct {
-	*core
+	*core.Member
 	streams         *backupStreams
 	fail            func(error)
 	hub             *subscribe.Hub
@@ -51,32 +52,32 @@ type applierFeed struct {
 }
 
 // start spawns the applier and the reader of the log.
-func (f *applierFeed) start(children *children, newMachine func() machine.Machine) {
-	lastIndex := f.storage.Log().LastIndex()
+func (f *applierFeed) start(newMachine func() machine.Machine) {
+	lastIndex := f.Storage.Log().LastIndex()
 	f.startIndex = lastIndex
-	for _, index := range f.cfg.Skip {
+	for _, index := range f.Config.Skip {
 		f.skips.Add(index)
 		f.work.Add(&apply.Compare{Subject: node.SubjectSkipped, Index: index})
 	}
-	applier := children.spawnChild("applier", func() actor.Actor {
+	applier := f.SpawnChild("applier", func() actor.Actor {
 		return apply.New(apply.Config{
-			Storage: f.storage, CreateSnapshot: f.createSnapshot,
-			NewMachine: newMachine, System: f.system, Member: f.self,
-			Stats: &f.stats, Logger: f.logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
-			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.ChecksumEntries,
-			Group: f.cfg.Group, Skip: f.cfg.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
+			Storage: f.Storage, CreateSnapshot: f.createSnapshot,
+			NewMachine: newMachine, System: f.System, Member: f.Self,
+			Stats: &f.Stats, Logger: f.Logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
+			UnappliedBytesMax: f.Config.UnappliedBytesMax, ChecksumEntries: f.Config.ChecksumEntries,
+			Group: f.Config.Group, Skip: f.Config.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
 			LastIndex: lastIndex,
 			ChildProps: func(owner *actor.PID, producer actor.Producer) *actor.Props {
-				return criticalChildProps(f.cfg, owner, producer)
+				return core.CriticalChildProps(f.Config, owner, producer)
 			},
 			IsSnapshotAwaited: &f.isSnapshotAwaited, FinishedCount: &f.finishedCount,
-			IsOutvoted: &f.isOutvoted, IsHalted: &f.isHalted, OnApplied: f.witness(),
+			IsOutvoted: &f.IsOutvoted, IsHalted: &f.IsHalted, OnApplied: f.witness(),
 			History: machineHistory{f.history, f.hub, f.publishedStatus},
 		})
 	}, actor.WithDispatcher(f.runner))
-	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)
-	f.logReader = children.spawnChild("reader", func() actor.Actor {
-		return &logread.Reader{Storage: f.storage, Member: f.self}
+	f.applier, _ = f.System.ProcessRegistry.GetLocal(applier.Id)
+	f.logReader = f.SpawnChild("reader", func() actor.Actor {
+		return &logread.Reader{Storage: f.Storage, Member: f.Self}
 	})
 }
 
@@ -85,24 +86,24 @@ func (f *applierFeed) start(children *children, newMachine func() machine.Machin
 func (f *applierFeed) createSnapshot(
 	meta node.SnapshotMeta,
 ) (w node.SnapshotWriter, isCompressed bool, err error) {
-	isCompressed = f.cfg.Compress
+	isCompressed = f.Config.Compress
 	if stream := f.streams.takeWaiting(); stream != nil {
 		w, isCompressed = stream.Begin(meta), isCompressed && stream.AcceptsCompressed
-	} else if w, err = f.storage.CreateSnapshot(meta); err != nil {
+	} else if w, err = f.Storage.CreateSnapshot(meta); err != nil {
 		return nil, false, err
 	}
-	return reportStalls(w, meta.Index, f.mailbox), isCompressed, nil
+	return reportStalls(w, meta.Index, f.Mailbox), isCompressed, nil
 }
 
 // witness returns the function that passes results to a simulation, or nil.
 func (f *applierFeed) witness() func(machine.Command, []byte) {
-	onApplied := persystem.EdgesOf(f.system).OnApplied
+	onApplied := persystem.EdgesOf(f.System).OnApplied
 	if onApplied == nil {
 		return nil
 	}
 	return func(c machine.Command, result []byte) {
 		onApplied(persystem.Applied{
-			Group: f.cfg.Group, Version: f.cfg.Version,
+			Group: f.Config.Group, Version: f.Config.Version,
 			Index: uint64(c.Index), Term: uint64(c.Term), TimeUnixNano: c.Time.UnixNano(),
 			Command: c.Data, Result: result,
 		})
@@ -118,7 +119,7 @@ func (f *applierFeed) flush(syncs *heldMessages) {
 	if !w.IsDue() || syncs.completed < f.heldSeq {
 		return
 	}
-	f.isLeader.Store(f.node.Role() == node.Leader)
+	f.isLeader.Store(f.Node.Role() == node.Leader)
 	f.work = apply.NewWork()
 	f.sentCount += uint64(w.Steps())
 	f.applier.SendUserMessage(nil, w)
@@ -139,17 +140,17 @@ func (f *applierFeed) due() node.Index {
 // logread.Reader for other members.
 func (f *applierFeed) readEntries(a *node.ReadEntries) {
 	read := &logread.Request{Requester: a.Requester, Lo: a.Lo, Hi: a.Hi, BytesMax: a.BytesMax}
-	if a.Requester == f.cfg.ID {
+	if a.Requester == f.Config.ID {
 		f.work.Add(read)
 		return
 	}
-	async.Post(f.system, f.logReader, read)
+	async.Post(f.System, f.logReader, read)
 }
 
 // machineApplied returns the index that the machine has applied, or zero before it has restored its
 // snapshot. It is safe for concurrent use.
 func (f *applierFeed) machineApplied() node.Index {
-	if f.stats.IsRestoring.Load() {
+	if f.Stats.IsRestoring.Load() {
 		return 0
 	}
 	return node.Index(f.hub.Applied.Load())
@@ -158,7 +159,7 @@ func (f *applierFeed) machineApplied() node.Index {
 // restore has the machine restore a snapshot, and skip older ones.
 func (f *applierFeed) restore(meta node.SnapshotMeta) {
 	f.restoreIndex.Store(uint64(meta.Index))
-	log := f.storage.Log()
+	log := f.Storage.Log()
 	m := &apply.RestoreSnapshot{Meta: meta, First: log.FirstIndex()}
 	if m.First <= meta.Index {
 		// after an error, the applier reads them from the disk if it needs them

@@ -11,7 +11,7 @@ import (
 // readLogForHub reads the entries of the hub's subscribe.LogRequest when the machine has applied
 // the index: from memory or, through the logread.Reader, from the disk.
 func (f *applierFeed) readLogForHub() {
-	from, applied, log := node.Index(f.hub.Awaited.Load()), f.machineApplied(), f.storage.Log()
+	from, applied, log := node.Index(f.hub.Awaited.Load()), f.machineApplied(), f.Storage.Log()
 	if from == 0 || from > applied {
 		return
 	}
@@ -25,7 +25,7 @@ func (f *applierFeed) readLogForHub() {
 	case err == nil:
 		f.work.Add(&subscribe.LogChunk{From: from, Entries: entries})
 	case err == node.ErrNotInMemory: //nolint:errorlint // documented to be returned as it is
-		async.Post(f.system, f.logReader, &logread.Request{
+		async.Post(f.System, f.logReader, &logread.Request{
 			Lo: from, Hi: applied + 1,
 			BytesMax: subscribe.ReplayBytesMax,
 		})
@@ -42,14 +42,14 @@ func (r *raftActor) reportCatchUpToHub() {
 }
 
 func (r *raftActor) catchUpOfHub() subscribe.CatchUp {
-	last := r.storage.Log().Snapshot()
+	last := r.Storage.Log().Snapshot()
 	// A founder with only the founding entry does not wait for its first leader.
 	isFounding := r.history.atStart.Index == 1
 	c := subscribe.CatchUp{
 		Commit:    r.publishedStatus.now.Commit,
 		Snapshot:  hooks.Position{Index: last.Index, Term: last.Term, Time: last.Time},
 		HasLeader: r.publishedStatus.now.Leader != node.None,
-		IsLate:    r.clock >= leaderWaitTimeouts*int64(r.cfg.Ticks(r.cfg.ElectionTimeout)),
+		IsLate:    r.Clock >= leaderWaitTimeouts*r.ElectionTicks(),
 		IsDone:    r.catchUp.wasDone || isFounding,
 	}
 	if r.history.isTimed {

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 )
 
@@ -30,21 +31,19 @@ const (
 
 // fitness judges whether the member is fit to lead. The node compares the result with that of the
 // others, in elections and transfers. The balancer of the process reads it from the status.
+//
+// All times are on the ActiveClock, so that a busy host makes no member unfit.
 type fitness struct {
-	*core
-	step      func(node.Event) []node.Action
+	*core.Member
 	catchUp   *catchUp
 	held      *heldMessages
 	feed      *applierFeed
 	addresses *addressBook
 	ticks     *tickCounter
 
-	// now counts the ticks without those in which the process was suspended or short of CPU. All
-	// times below are on this clock, so a busy host makes no member unfit.
-	now int64
 	// unapplied times the committed entries, and work all that waits for the applier, such as
 	// queries.
-	unapplied backlog
+	unapplied core.Backlog
 	work      workProgress
 	// delay is the present one of the machine or the disk, or -1 if neither has work.
 	delay int64
@@ -66,44 +65,44 @@ type peak struct{ delay, until int64 }
 // update judges the member after a turn. It reports whether the node has something to send or to
 // sync because of that.
 func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
-	f.unapplied.update(applied, s.Applicable, f.now)
+	f.unapplied.Update(applied, s.Applicable, f.ActiveClock)
 	finished := f.feed.finished()
-	f.work.update(finished, f.feed.due(), f.now)
-	machine, work := f.unapplied.delay(f.now), f.work.stall(finished, f.now)
+	f.work.update(finished, f.feed.due(), f.ActiveClock)
+	machine, work := f.unapplied.Delay(f.ActiveClock), f.work.stall(finished, f.ActiveClock)
 	disk := int64(s.UnsyncedTicks)
 	f.delay = max(machine, work, disk)
-	if f.unapplied.isEmpty() && f.work.waiting.isEmpty() && s.UnsyncedSeq == 0 {
+	if f.unapplied.IsEmpty() && f.work.waiting.IsEmpty() && s.UnsyncedSeq == 0 {
 		f.delay = -1
 	}
 	// Queries that hold up no command are no reason for an election, because the next leader would
 	// get the same ones. Only one that seems to hang is.
-	if work >= int64(f.cfg.Ticks(f.cfg.RequestTimeout/2)) {
+	if work >= f.Ticks(f.Config.RequestTimeout/2) {
 		machine = max(machine, work)
 	}
 	condition, cause := f.judge(machine, disk)
 	isLeader := s.Role == node.Leader
-	if f.probation.update(f.now, s, f.doubt(s, cause)) {
-		f.step(&node.ProbeDisk{})
+	if f.probation.update(f.ActiveClock, s, f.doubt(s, cause)) {
+		f.Step(&node.ProbeDisk{})
 		f.probation.probe, hasActions = f.held.requested, true
 	}
 	if !isLeader && f.probation.condition() > condition {
 		condition, cause = f.probation.condition(), f.probation.doubt.cause()
 	}
 	now := node.Fitness{
-		Condition: condition, DiskStalled: stallsDisk(cause), Priority: int16(f.cfg.Priority),
+		Condition: condition, DiskStalled: stallsDisk(cause), Priority: int16(f.Config.Priority),
 		DelayTicks:   uint32(min(f.comparableDelay(cause, isLeader), math.MaxUint32)),
-		Disconnected: f.addresses.disconnected, Diverged: f.isOutvoted.Load(),
+		Disconnected: f.addresses.disconnected, Diverged: f.IsOutvoted.Load(),
 	}
 	if now != f.reported {
 		f.reported = now
-		hasActions = len(f.step(&f.reported)) > 0 || hasActions
+		hasActions = len(f.Step(&f.reported)) > 0 || hasActions
 	}
 	f.logStall(cause, applied, finished)
 	f.publishCause(cause)
 	news := keeper.FitnessChanged{IsFit: cause == "", DoubtsProcess: f.probation.doubtsProcess()}
 	if news != f.notified {
 		f.notified = news
-		f.notify(f.notified)
+		f.NotifyKeeper(f.notified)
 	}
 	return hasActions
 }
@@ -118,21 +117,21 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 		return node.ConditionStalled, causeDiskStalled
 	case machine >= machineLimit:
 		return node.ConditionStalled, causeMachineStalled
-	case f.isDiskFull():
+	case f.IsDiskFull():
 		return node.ConditionStalled, causeDiskFull
-	case f.isOutvoted.Load():
+	case f.IsOutvoted.Load():
 		return node.ConditionStalled, causeDiverged
 	case disk > (diskLimit-1)/2:
 		return node.ConditionSlow, causeDiskSlow
 	case machine >= machineLimit/2:
 		return node.ConditionSlow, causeMachineSlow
-	case !f.catchUp.isDone && f.node.Leader() == node.None:
+	case !f.catchUp.isDone && f.Node.Leader() == node.None:
 		return node.ConditionReluctant, causeLeaderless
 	case !f.catchUp.isDone:
 		return node.ConditionReluctant, causeCatchingUp
 	}
-	if f.keeper != nil {
-		if cause := f.keeper.Reluctance(); cause != "" {
+	if f.Keeper != nil {
+		if cause := f.Keeper.Reluctance(); cause != "" {
 			return node.ConditionReluctant, cause
 		}
 	}
@@ -142,7 +141,7 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 // doubt returns the reason for a probation that has come up in this turn, if any.
 func (f *fitness) doubt(s *node.Status, cause string) doubt {
 	wasFrozen := f.ticks.takeSuspension() >= f.probation.electionTicks
-	wasCutOff := f.contact.update(f.now, s, f.probation.electionTicks)
+	wasCutOff := f.contact.update(f.ActiveClock, s, f.probation.electionTicks)
 	switch {
 	case cause == causeDiskStalled:
 		return diskStall
@@ -157,10 +156,10 @@ func (f *fitness) doubt(s *node.Status, cause string) doubt {
 }
 
 func (f *fitness) machineLimit() int64 {
-	return machineStallTimeouts * int64(f.cfg.Ticks(f.cfg.ElectionTimeout))
+	return machineStallTimeouts * f.ElectionTicks()
 }
 
-func (f *fitness) diskLimit() int64 { return int64(f.cfg.Ticks(f.cfg.DiskStallTimeout)) }
+func (f *fitness) diskLimit() int64 { return f.Ticks(f.Config.DiskStallTimeout) }
 
 // noticeableDelay is the least delay that matters in a comparison with a stalled leader.
 func (f *fitness) noticeableDelay() int64 { return max(1, min(f.machineLimit(), f.diskLimit())/4) }
@@ -174,11 +173,11 @@ func (f *fitness) comparableDelay(cause string, isLeader bool) int64 {
 		delay = 0
 	}
 	f.peaks = slices.DeleteFunc(f.peaks, func(p peak) bool {
-		return p.delay <= delay || p.until <= f.now
+		return p.delay <= delay || p.until <= f.ActiveClock
 	})
 	if delay > 0 {
-		lengthMax := peakTimeoutsMax * int64(f.cfg.Ticks(f.cfg.ElectionTimeout))
-		f.peaks = append(f.peaks, peak{delay, f.now + min(2*delay, lengthMax)})
+		lengthMax := peakTimeoutsMax * f.ElectionTicks()
+		f.peaks = append(f.peaks, peak{delay, f.ActiveClock + min(2*delay, lengthMax)})
 	}
 	if !isLeader && len(f.peaks) > 0 {
 		delay = f.peaks[0].delay
@@ -221,10 +220,10 @@ func stallsDisk(cause string) bool { return cause == causeDiskStalled || cause =
 func (f *fitness) ticksUntilDue() int64 {
 	due := int64(math.MaxInt64)
 	if f.delay >= 0 {
-		due = max(f.noticeableDelay()-f.delay, int64(f.cfg.Ticks(f.cfg.HeartbeatInterval)))
+		due = max(f.noticeableDelay()-f.delay, f.Ticks(f.Config.HeartbeatInterval))
 	}
-	if f.probation.end() > f.now {
-		due = min(due, f.probation.end()-f.now)
+	if f.probation.end() > f.ActiveClock {
+		due = min(due, f.probation.end()-f.ActiveClock)
 	}
 	return due
 }

@@ -9,13 +9,14 @@ import (
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
 // founding reports the founders that a new group waits for.
 type founding struct {
-	*core
+	*core.Member
 
 	// missing are the founders that the founding waits for.
 	missing []node.ID
@@ -37,29 +38,29 @@ const startTimeouts, listenTimeouts = 2, 4
 // tick reports missing founders whenever they change.
 func (f *founding) tick() {
 	timeouts := startTimeouts
-	if f.keeper != nil && f.keeper.DelaysFounding(true) && !f.hearsExistingGroup() {
+	if f.Keeper != nil && f.Keeper.DelaysFounding(true) && !f.hearsExistingGroup() {
 		timeouts += listenTimeouts
 	}
-	if f.clock < int64(timeouts*f.cfg.Ticks(f.cfg.ElectionTimeout)) {
+	if f.Clock < int64(timeouts*f.Config.Ticks(f.Config.ElectionTimeout)) {
 		return
 	}
-	missing := f.node.AppendMissingFounders(nil)
-	hasData := f.storage.Log().LastIndex() > 1
+	missing := f.Node.AppendMissingFounders(nil)
+	hasData := f.Storage.Log().LastIndex() > 1
 	isContacted := len(missing) > 0 && f.hearsExistingGroup()
-	isLate := len(missing) > 0 && f.clock >= int64(f.cfg.Ticks(founderDelayMax))
+	isLate := len(missing) > 0 && f.Clock >= f.Ticks(founderDelayMax)
 	if slices.Equal(missing, f.missing) && hasData == f.hasData && isContacted == f.isContacted &&
 		isLate == f.hasWarned {
 		return
 	}
 	f.missing, f.hasData, f.isContacted, f.hasWarned = missing, hasData, isContacted, isLate
 	if len(missing) == 0 {
-		f.problems.resolve(raftpb.Problem_FOUNDING)
+		f.Problems.Resolve(raftpb.Problem_FOUNDING)
 		return
 	}
-	names := memberNames(f.cfg, missing)
-	log := f.logger.Info
+	names := memberNames(f.Config, missing)
+	log := f.Logger.Info
 	if isLate {
-		log = f.logger.Warn
+		log = f.Logger.Warn
 	}
 	ports := f.describePorts()
 	log("waiting for founders: a new group accepts commands when all of them are up"+ports,
@@ -74,17 +75,17 @@ func (f *founding) tick() {
 		remedy = " or has moved, add the address of a running member to Join: a group of this " +
 			"name exists, and contacts this member"
 	}
-	f.problems.report(raftpb.Problem_FOUNDING, uint64(missing[0]),
+	f.Problems.Report(raftpb.Problem_FOUNDING, uint64(missing[0]),
 		"the group is not founded yet: it waits for the founders %s; start them. If one of them "+
 			"is gone for good%s%s", names, remedy, ports)
 }
 
 // describePorts returns a further clause if Listen may keep the founders apart, or "".
 func (f *founding) describePorts() string {
-	if f.transport.Network == nil || f.transport.Addressed == nil {
+	if f.Transport.Network == nil || f.Transport.Addressed == nil {
 		return ""
 	}
-	address, bound := f.transport.Addressed.Address(), f.transport.Network.ListenAddress()
+	address, bound := f.Transport.Addressed.Address(), f.Transport.Network.ListenAddress()
 	if cause := raftstatus.DescribePorts(address, bound); cause != "" {
 		return "; " + cause
 	}
@@ -93,19 +94,19 @@ func (f *founding) describePorts() string {
 
 // hearsExistingGroup reports whether the member ignores a group of its name, or still examines one.
 func (f *founding) hearsExistingGroup() bool {
-	return f.problems.has(raftpb.Problem_GROUP_CONFLICT) ||
-		f.keeper != nil && f.keeper.DelaysFounding(false)
+	return f.Problems.Find(raftpb.Problem_GROUP_CONFLICT) != nil ||
+		f.Keeper != nil && f.Keeper.DelaysFounding(false)
 }
 
 // waitReason returns the founders that requests wait for, with the remedy, or "".
 func (f *founding) waitReason() string {
-	missing := f.node.AppendMissingFounders(nil)
+	missing := f.Node.AppendMissingFounders(nil)
 	if len(missing) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%s: waiting for the founders %s: start them, and open the group there; if "+
 		"one is gone for good, see the problem FOUNDING in the status%s",
-		rafterr.NotFoundedText, memberNames(f.cfg, missing), f.describePorts())
+		rafterr.NotFoundedText, memberNames(f.Config, missing), f.describePorts())
 }
 
 // memberNames lists founders with their addresses.
@@ -126,7 +127,7 @@ func memberNames(c config.Config, ids []node.ID) string {
 // isDelayed reports whether an empty founder does not campaign yet. Members of an existing group
 // campaign at least twice in four election timeouts, so they contact it.
 func (f *founding) isDelayed() bool {
-	isEarly := f.clock < int64(listenTimeouts*f.cfg.Ticks(f.cfg.ElectionTimeout))
-	return !f.hasData && f.keeper != nil && f.keeper.DelaysFounding(isEarly) &&
-		f.node.Status().LastIndex == 1
+	isEarly := f.Clock < listenTimeouts*f.ElectionTicks()
+	return !f.hasData && f.Keeper != nil && f.Keeper.DelaysFounding(isEarly) &&
+		f.Node.Status().LastIndex == 1
 }

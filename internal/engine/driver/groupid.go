@@ -15,7 +15,7 @@ func (c *catchUp) awaitsGroupID() bool {
 	if c.group != 0 {
 		return false
 	}
-	s := c.node.Status()
+	s := c.Node.Status()
 	// A group of release 0.1 has commands, and no ID while one of its voters stays away. It lacks
 	// the configuration at index 2, with which the first leader of any later group begins.
 	isMigrated := s.Configuration.Group == 0 && s.LastIndex > 1 && s.ConfigurationIndex != 2

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/subscribe"
 )
 
@@ -12,7 +13,7 @@ import (
 // leader, and only their times distinguish them. Its own wall clock may be wrong. So it learns the
 // time of commands from the leader, and counts back on its monotonic clock.
 type history struct {
-	*core
+	*core.Member
 	time    *commandTime
 	catchUp *catchUp
 	// timed is closed at the first contact with a leader. timedAt is the monotonic clock then, and
@@ -34,7 +35,7 @@ type history struct {
 func (h *history) start() { h.atStart = h.logEnd() }
 
 func (h *history) logEnd() hooks.Position {
-	log := h.storage.Log()
+	log := h.Storage.Log()
 	term, _ := log.Term(log.LastIndex()) // zero for an empty log
 	return hooks.Position{Index: log.LastIndex(), Term: term, Time: log.Time()}
 }

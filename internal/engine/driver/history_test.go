@@ -6,6 +6,7 @@ import (
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/memory"
+	"example.com/raftactor/internal/engine/shared/core"
 )
 
 func TestAMomentIsAfterItsLogAndAfterEarlierTimes(t *testing.T) {
@@ -42,8 +43,8 @@ func TestTheHistoryKeepsTheFirstTimeOfALeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer storage.Close()
-	c := &core{storage: storage, system: actortest.QuietSystem()}
-	h := history{core: c, time: &commandTime{core: c}, catchUp: &catchUp{}}
+	c := &core.Member{Storage: storage, System: actortest.QuietSystem()}
+	h := history{Member: c, time: &commandTime{Member: c}, catchUp: &catchUp{}}
 	h.timed = make(chan struct{})
 	h.catchUp.target.Store(5)
 	for offset, isKnown := range []bool{false, false, true, true} {

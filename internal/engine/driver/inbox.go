@@ -39,7 +39,7 @@ type peerReceiver struct {
 }
 
 // HasDisk reports whether the member's log outlives its process.
-func (i peerReceiver) HasDisk() bool { return !i.status.disk.IsInMemory }
+func (i peerReceiver) HasDisk() bool { return !i.status.Disk.IsInMemory }
 
 // HadDisk leaves the judgement to the keeper, which knows whether the memory was a choice.
 func (i peerReceiver) HadDisk() {

@@ -2,13 +2,14 @@ package driver
 
 import (
 	"example.com/raftactor/actor/event"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
 // identity reports that the group does not accept this member's storage.
 type identity struct {
-	*core
+	*core.Member
 
 	// outdated: the group has newer information than the storage.
 	outdated bool
@@ -21,19 +22,19 @@ type identity struct {
 // storageOutdated reports that the group has newer information about this member than its storage.
 func (i *identity) storageOutdated(a *node.StorageOutdated) {
 	i.outdated = true
-	if i.keeper != nil { // it asks the leader to replace the former storage
-		i.logger.Warn("storage outdated: this member does not count until the leader has "+
+	if i.Keeper != nil { // it asks the leader to replace the former storage
+		i.Logger.Warn("storage outdated: this member does not count until the leader has "+
 			"accepted it again", "peer", uint64(a.Peer), "reason", a.Reason)
-		i.problems.report(raftpb.Problem_STORAGE_OUTDATED, uint64(i.cfg.ID),
+		i.Problems.Report(raftpb.Problem_STORAGE_OUTDATED, uint64(i.Config.ID),
 			"%s; the member returns by itself if it runs at the address that the group knows",
 			a.Reason)
 	} else {
-		i.logger.Error("storage outdated: this member does not count until the leader has "+
+		i.Logger.Error("storage outdated: this member does not count until the leader has "+
 			"removed it and added it again", "peer", uint64(a.Peer), "reason", a.Reason)
-		i.problems.report(raftpb.Problem_STORAGE_OUTDATED, uint64(i.cfg.ID),
-			"%s; have the leader remove member %d and add it again", a.Reason, i.cfg.ID)
+		i.Problems.Report(raftpb.Problem_STORAGE_OUTDATED, uint64(i.Config.ID),
+			"%s; have the leader remove member %d and add it again", a.Reason, i.Config.ID)
 	}
-	i.publish(&event.StorageOutdated{Group: i.cfg.Group, Member: i.cfg.ID, Reason: a.Reason})
+	i.Publish(&event.StorageOutdated{Group: i.Config.Group, Member: i.Config.ID, Reason: a.Reason})
 }
 
 // incarnationMismatch reports that a peer expects another storage of this member.
@@ -43,29 +44,29 @@ func (i *identity) incarnationMismatch(a *node.IncarnationMismatch) {
 	}
 	// The leader has accepted this storage, and its information is newer than the sender's. A
 	// member that was added to Founders later gets here, too, and never had a former storage.
-	if i.node.Leader() != node.None {
-		i.logger.Info("the group exists, and has accepted this new storage", "by", uint64(a.By))
+	if i.Node.Leader() != node.None {
+		i.Logger.Info("the group exists, and has accepted this new storage", "by", uint64(a.By))
 	} else {
-		i.logger.Warn("the group expects the former storage of this member", "by", uint64(a.By),
+		i.Logger.Warn("the group expects the former storage of this member", "by", uint64(a.By),
 			"remedy", "it cannot vote: at its old address, a Value returns by itself, and a "+
 				"member of Spawn needs Client.ReplaceMember and Promote")
 		i.rejected = true
-		i.problems.report(raftpb.Problem_INCARNATION_REJECTED, uint64(a.By),
+		i.Problems.Report(raftpb.Problem_INCARNATION_REJECTED, uint64(a.By),
 			"the group expects the former storage of this member, which was lost or replaced; "+
 				"at its old address, a Value returns by itself, and others need "+
 				"Client.ReplaceMember")
 	}
-	i.publish(&event.IncarnationRejected{
-		Group: i.cfg.Group, Member: i.cfg.ID, By: a.By, Address: i.senderAddress,
+	i.Publish(&event.IncarnationRejected{
+		Group: i.Config.Group, Member: i.Config.ID, By: a.By, Address: i.senderAddress,
 	})
 }
 
 // update ends both problems when the group no longer expects another storage. A member follows only
 // a leader that accepts its present incarnation.
 func (i *identity) update(isRemoved bool) {
-	if (i.outdated || i.rejected) && (i.node.Leader() != node.None || isRemoved) {
+	if (i.outdated || i.rejected) && (i.Node.Leader() != node.None || isRemoved) {
 		i.outdated, i.rejected = false, false
-		i.problems.resolve(raftpb.Problem_STORAGE_OUTDATED)
-		i.problems.resolve(raftpb.Problem_INCARNATION_REJECTED)
+		i.Problems.Resolve(raftpb.Problem_STORAGE_OUTDATED)
+		i.Problems.Resolve(raftpb.Problem_INCARNATION_REJECTED)
 	}
 }

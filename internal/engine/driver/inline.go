@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
@@ -15,7 +16,7 @@ import (
 
 // inlineRequests answers the requests that need no turn. It is safe for concurrent use.
 type inlineRequests struct {
-	*core
+	*core.Member
 	hub      *subscribe.Hub
 	backups  *backups
 	reporter *statusReporter
@@ -34,7 +35,7 @@ func (in *inlineRequests) handle(message any, sender *actor.PID) bool {
 		return false
 	}
 	if request.IsNil(message) {
-		in.rejectSender(sender, reject.Invalid("%T is nil", message))
+		in.RejectSender(sender, reject.Invalid("%T is nil", message))
 		return true
 	}
 	if m, ok := message.(subscriberRequest); ok && m.GetSubscriber() == nil && sender == nil {
@@ -54,9 +55,9 @@ func (in *inlineRequests) handle(message any, sender *actor.PID) bool {
 		if m.Details {
 			in.reporter.addDetails(status)
 		}
-		async.Send(in.system, sender, status)
+		async.Send(in.System, sender, status)
 	} else {
-		in.rejectSender(sender, reject.WithTag(reject.Stopped(raftpb.Outcome_NOT_APPLIED), m.Tag))
+		in.RejectSender(sender, reject.WithTag(reject.Stopped(raftpb.Outcome_NOT_APPLIED), m.Tag))
 	}
 	return true
 }
@@ -65,8 +66,8 @@ func (in *inlineRequests) handle(message any, sender *actor.PID) bool {
 // the first one.
 func (in *inlineRequests) dropWithoutSubscriber(m subscriberRequest) {
 	if !in.hasWarned.Swap(true) {
-		in.logger.Warn("request without a subscriber dropped: send it with ctx.Request instead of "+
+		in.Logger.Warn("request without a subscriber dropped: send it with ctx.Request instead of "+
 			"ctx.Send, or set its field Subscriber", "type", fmt.Sprintf("%T", m))
 	}
-	in.sendDeadLetter(m)
+	in.SendDeadLetter(m)
 }

@@ -36,14 +36,14 @@ func (c *comparisons) inquire(index node.Index) {
 	if c.inquiry.index != 0 || index <= c.judgedAt {
 		return
 	}
-	askAt := max(c.clock, c.quietUntil)
+	askAt := max(c.Clock, c.quietUntil)
 	c.inquiry = inquiry{index: index, askAt: askAt, deadline: askAt + c.proofTicks()}
 }
 
 // endInquiry also delays the next one, because results in a random order differ in each block.
 func (c *comparisons) endInquiry() {
 	if c.inquiry.index != 0 {
-		c.inquiry, c.quietUntil = inquiry{}, c.clock+c.inquiryInterval()
+		c.inquiry, c.quietUntil = inquiry{}, c.Clock+c.inquiryInterval()
 	}
 }
 
@@ -54,20 +54,20 @@ func (c *comparisons) advanceInquiry() {
 	if q.index == 0 {
 		return
 	}
-	isLate := c.clock >= q.deadline
-	if isLate && !c.isOutvoted.Load() {
+	isLate := c.Clock >= q.deadline
+	if isLate && !c.IsOutvoted.Load() {
 		c.endInquiry()
 		return
 	}
-	leader := c.node.Leader()
-	if !c.canHash() || leader == node.None || c.clock < q.askAt {
+	leader := c.Node.Leader()
+	if !c.canHash() || leader == node.None || c.Clock < q.askAt {
 		return
 	}
-	q.askAt = c.clock + c.attemptTicks()
+	q.askAt = c.Clock + c.attemptTicks()
 	if isLate {
 		q.askAt += c.inquiryInterval()
 	}
-	if leader == c.cfg.ID {
+	if leader == c.Config.ID {
 		c.demandHashes()
 	} else {
 		c.send(leader, node.Comparison{Subject: node.SubjectHashRequest})
@@ -76,29 +76,29 @@ func (c *comparisons) advanceInquiry() {
 
 // ticksUntilInquiryIsDue keeps a member awake until the deadline of its inquiry.
 func (c *comparisons) ticksUntilInquiryIsDue() int64 {
-	if c.clock >= c.inquiry.deadline {
+	if c.Clock >= c.inquiry.deadline {
 		return math.MaxInt64
 	}
-	return min(c.inquiry.askAt, c.inquiry.deadline) - c.clock
+	return min(c.inquiry.askAt, c.inquiry.deadline) - c.Clock
 }
 
 // attemptTicks lets all members finish a hash. One that is still busy would miss the next index.
-func (c *comparisons) attemptTicks() int64 { return int64(c.cfg.Ticks(repeatInterval + c.cost)) }
+func (c *comparisons) attemptTicks() int64 { return c.Ticks(repeatInterval + c.cost) }
 
-func (c *comparisons) proofTicks() int64 { return int64(c.cfg.Ticks(proofWait + 3*c.cost)) }
+func (c *comparisons) proofTicks() int64 { return c.Ticks(proofWait + 3*c.cost) }
 
 func (c *comparisons) inquiryInterval() int64 {
-	return int64(c.cfg.Ticks(inquiryTimeDivisor * c.cost))
+	return c.Ticks(inquiryTimeDivisor * c.cost)
 }
 
 // demandHashes has all members hash their states at the end of the leader's log. Several members
 // notice the same difference, and one comparison serves them all.
 func (c *comparisons) demandHashes() {
-	if c.node.Role() != node.Leader || c.clock < c.demandAt {
+	if c.Node.Role() != node.Leader || c.Clock < c.demandAt {
 		return
 	}
-	c.demandAt = c.clock + c.attemptTicks()
-	index := c.node.Status().LastIndex
+	c.demandAt = c.Clock + c.attemptTicks()
+	index := c.Node.Status().LastIndex
 	c.sendToAll(node.Comparison{Subject: node.SubjectHashRequest, Index: index})
 	c.hashOnDemand(index)
 }

@@ -5,13 +5,14 @@ import (
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
 )
 
 // The intake takes requests from the mailbox to the dispatcher.
 type intake struct {
-	*core
+	*core.Member
 	inline          *inlineRequests
 	validator       *validator
 	admitted        *admittedRequests
@@ -47,15 +48,15 @@ func (in *intake) handleRequest(posted any) {
 	if c == nil || c.Answered.Load() {
 		return // its client has canceled it
 	}
-	if in.isStopped() {
-		c.Reject(in.system, reject.Stopped(c.Outcome()))
+	if in.IsStopped() {
+		c.Reject(in.System, reject.Stopped(c.Outcome()))
 		return
 	}
 	if c.Kind == request.Propose && c.IsForwarded() && !c.IsIdempotent() {
 		in.hasPlainForwards = true
 	}
 	if in.isClosing && c.Class() == request.Proposals {
-		c.Reject(in.system, closingRejection(c))
+		c.Reject(in.System, closingRejection(c))
 		return
 	}
 	if m, ok := message.(*raftpb.ChangeMembers); ok {
@@ -63,16 +64,16 @@ func (in *intake) handleRequest(posted any) {
 	}
 	if m, ok := message.(interface{ GetGroupId() uint64 }); ok &&
 		m.GetGroupId() != 0 && m.GetGroupId() != in.publishedStatus.groupHash {
-		c.Reject(in.system, reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED,
-			"member %d belongs to another group of this name, or to none yet", in.cfg.ID))
+		c.Reject(in.System, reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED,
+			"member %d belongs to another group of this name, or to none yet", in.Config.ID))
 		return
 	}
 	if rejected := in.validator.validate(c); rejected != nil {
-		c.Reject(in.system, rejected)
+		c.Reject(in.System, rejected)
 		return
 	}
 	if rejected := in.admitted.admit(c); rejected != nil {
-		c.Reject(in.system, rejected)
+		c.Reject(in.System, rejected)
 		return
 	}
 	in.dispatcher.dispatch(c)
@@ -84,25 +85,25 @@ func (in *intake) decodeRequest(
 ) *request.Request {
 	c, rejected := request.Decode(message, sender)
 	if f, ok := message.(*request.Forward); ok && rejected != nil {
-		in.stats.RecordRejected(rejected.Code)
+		in.Stats.RecordRejected(rejected.Code)
 		f.OnReply(&request.Request{}, request.Reply{Rejected: rejected})
 		return nil
 	}
 	if rejected != nil {
 		if _, isRequest := message.(interface{ GetTimeoutMs() int64 }); isRequest && sender == nil {
-			in.sendDeadLetter(message)
+			in.SendDeadLetter(message)
 		}
-		in.stats.RecordRejected(rejected.Code)
-		async.Send(in.system, sender, async.WithHeaders(rejected, headers))
+		in.Stats.RecordRejected(rejected.Code)
+		async.Send(in.System, sender, async.WithHeaders(rejected, headers))
 		return nil
 	}
 	if c == nil {
 		return nil
 	}
-	c.RecordReceived(&in.stats)
-	c.EchoHeaders(in.system, headers)
+	c.RecordReceived(&in.Stats)
+	c.EchoHeaders(in.System, headers)
 	if c.Sender == nil && c.Responder == nil {
-		c.Responder = (*nilSender)(in.core)
+		c.Responder = (*nilSender)(in.Member)
 	}
 	return c
 }

@@ -47,45 +47,44 @@ func (r *raftActor) recoverPanic(hasReturned *bool) {
 // start opens the member and starts its children. An error fails the member.
 func (r *raftActor) start(ctx actor.Context) {
 	defer close(r.started)
-	r.self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
+	r.Self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
 	r.beginRunning()
-	r.logger, r.reporter.recorded = newMemberLogger(r.cfg, r.system, &r.stats)
-	r.events = newPublisher(r.cfg, r.system, &r.stats, r.logger)
+	r.StartReporting()
 	r.history.start()
 	r.comparisons.recallVerdict()
 	r.publishedStatus.update()
-	from := r.storage.Log().Snapshot().Index
-	r.stats.IsRestoring.Store(from > 0)
+	from := r.Storage.Log().Snapshot().Index
+	r.Stats.IsRestoring.Store(from > 0)
 	r.hub.Start(subscribe.Config{
-		System: r.system, Member: r.self, Stats: &r.stats, SubscribersMax: r.cfg.SubscribersMax,
+		System: r.System, Member: r.Self, Stats: &r.Stats, SubscribersMax: r.Config.SubscribersMax,
 		Applied: from, GroupID: r.publishedStatus.groupID,
 		Now: r.history.Now, CatchUp: r.catchUpOfHub(),
-	}, func(hub actor.Producer) *actor.PID { return r.children.spawnChild("subscriptions", hub) })
-	r.mailbox = mailbox.FromContext(ctx)
-	r.mailbox.Intercept(r.inline.handle)
-	clock := ticker.Of(r.system, r.cfg.Timer, r.cfg.TickInterval)
-	r.children.spawnMeter(r.reporter.status, clock)
-	link, err := r.cfg.Transport.Register(r.cfg.Group, r.cfg.ID,
-		peerReceiver{r.mailbox, &r.transportReports, r.keeper, &r.publishedStatus})
+	}, func(hub actor.Producer) *actor.PID { return r.SpawnChild("subscriptions", hub) })
+	r.Mailbox = mailbox.FromContext(ctx)
+	r.Mailbox.Intercept(r.inline.handle)
+	clock := ticker.Of(r.System, r.Config.Timer, r.Config.TickInterval)
+	r.meter.start(r.reporter.status, clock)
+	link, err := r.Config.Transport.Register(r.Config.Group, r.Config.ID,
+		peerReceiver{r.Mailbox, &r.transportReports, r.Keeper, &r.publishedStatus})
 	if err != nil {
 		r.fail(fmt.Errorf("raft: joining the transport: %w", err))
 		return
 	}
-	own, losses := hooks.LinkOf(r.cfg.Transport, link)
-	hooks.Warn(r.logger.Warn, append(r.storageLosses, losses...))
-	r.link, r.ownLink = link, own
+	own, losses := hooks.LinkOf(r.Config.Transport, link)
+	hooks.Warn(r.Logger.Warn, append(r.storageLosses, losses...))
+	r.Link, r.OwnLink = link, own
 	r.addresses.configureLink()
 	r.removalDetector.updateMembership(0)
-	r.feed.start(&r.children, r.newMachine)
-	r.transfers.lastID = r.cfg.Seed
-	r.random = rand.New(rand.NewPCG(r.cfg.Seed, r.cfg.Seed))
-	r.ticks.start(clock, r.mailbox)
-	r.storage.OnCompactionNeeded(r.snapshots.onCompactionNeeded)
+	r.feed.start(r.newMachine)
+	r.transfers.lastID = r.Config.Seed
+	r.Random = rand.New(rand.NewPCG(r.Config.Seed, r.Config.Seed))
+	r.ticks.start(clock, r.Mailbox)
+	r.Storage.OnCompactionNeeded(r.snapshots.onCompactionNeeded)
 	r.reportToKit()
-	r.storage.OnFailure(func(err error) { r.mailbox.PostUserMessage(&process.Failed{Err: err}) })
+	r.Storage.OnFailure(func(err error) { r.Mailbox.PostUserMessage(&process.Failed{Err: err}) })
 	r.notices.started()
-	r.notify(keeper.Started{
-		Status: r.reporter.status, Wake: func() { r.mailbox.PostUserMessage(ticksPassed{}) },
+	r.NotifyKeeper(keeper.Started{
+		Status: r.reporter.status, Wake: func() { r.Mailbox.PostUserMessage(ticksPassed{}) },
 		FinishCommands: r.finishCommands,
 	})
 	r.step(&node.Tick{Time: r.time.now()}) // restores the snapshot, and syncs the founding entry
@@ -100,81 +99,81 @@ func (r *raftActor) start(ctx actor.Context) {
 // open opens the storage and creates the node.
 func (r *raftActor) open() error {
 	_ = program() // an upgrade may replace the file later
-	storage, err := r.cfg.Store.Open(r.cfg.Group, r.cfg.ID)
+	storage, err := r.Config.Store.Open(r.Config.Group, r.Config.ID)
 	if err != nil {
 		return fmt.Errorf("raft: opening the store: %w", err)
 	}
-	n, err := node.New(r.cfg.NodeConfig(), storage.Log())
-	if err = errors.Join(err, r.cfg.CheckFounderAddresses()); err != nil {
+	n, err := node.New(r.Config.NodeConfig(), storage.Log())
+	if err = errors.Join(err, r.Config.CheckFounderAddresses()); err != nil {
 		return errors.Join(fmt.Errorf("raft: starting the member: %w", err), storage.Close())
 	}
-	r.storage, r.node = storage, n
-	r.disk, r.storageLosses = hooks.StorageOf(storage)
-	if !r.cfg.Compress {
+	r.Storage, r.Node = storage, n
+	r.Disk, r.storageLosses = hooks.StorageOf(storage)
+	if !r.Config.Compress {
 		r.snapshots.unwanted.index = n.Status().Snapshot
 	}
-	r.held.stats = &r.stats
+	r.held.stats = &r.Stats
 	r.held.onSynced = func(seq uint64, err error) {
 		var at time.Duration
 		if err == nil {
-			at = r.stats.SyncDone(seq)
+			at = r.Stats.SyncDone(seq)
 			if needsTurn := r.relay.onSynced(seq, at); !needsTurn {
 				return
 			}
 		}
 		// not by PID, which may belong to a restarted member
-		r.mailbox.PostUserMessage(&syncDone{seq: seq, err: err, time: at})
+		r.Mailbox.PostUserMessage(&syncDone{seq: seq, err: err, time: at})
 	}
 	return nil
 }
 
 // fail ends the member. The application can spawn it again.
 func (r *raftActor) fail(err error) {
-	if r.failure != nil || r.stopped {
+	if r.Failure != nil || r.IsStopping {
 		return
 	}
-	r.failure = err
+	r.Failure = err
 	r.halt() // before any event or reply
-	r.children.meterFailure()
-	r.logger.ErrorForced("member failed", err)
+	r.meter.recordFailure()
+	r.Logger.ErrorForced("member failed", err)
 	r.notices.publishNoLeader()
-	r.events.PostForced(&event.Failed{Group: r.cfg.Group, Member: r.cfg.ID, Err: err})
-	if r.cfg.OnFailure != nil {
+	r.Events.PostForced(&event.Failed{Group: r.Config.Group, Member: r.Config.ID, Err: err})
+	if r.Config.OnFailure != nil {
 		r.reported = make(chan struct{})
 		go func() {
 			defer close(r.reported)
-			r.cfg.OnFailure(err)
+			r.Config.OnFailure(err)
 		}()
 	}
-	if r.ownLink != nil {
-		r.ownLink.RecordFailure(err)
+	if r.OwnLink != nil {
+		r.OwnLink.RecordFailure(err)
 	}
 	r.disconnect()
-	r.children.ctx.Stop(r.children.ctx.Self())
+	r.Context.Stop(r.Context.Self())
 }
 
 // stop rejects all pending requests.
 func (r *raftActor) stop() {
 	r.halt()
 	r.disconnect()
-	if r.failure == nil {
+	if r.Failure == nil {
 		r.notices.publishNoLeader()
-		r.logger.Info("member stopped")
+		r.Logger.Info("member stopped")
 	}
-	r.stopped = true
+	r.IsStopping = true
 }
 
 // halt ends the member's status, and passes the last one to the keeper.
 func (r *raftActor) halt() {
-	r.isHalted.Store(true)
+	r.IsHalted.Store(true)
 	r.endRunning()
 	last := r.publishedStatus.ownStatus()
 	r.publishedStatus.stop()
 	if last != nil {
 		_, group, _ := r.publishedStatus.belonging()
-		r.notify(keeper.Halted{
-			Failure: r.failure, Status: last, Group: group,
-			MeterFailure: r.children.meterLateFailure, HasPlainForwards: r.intake.hasPlainForwards,
+		r.NotifyKeeper(keeper.Halted{
+			Failure: r.Failure, Status: last, Group: group,
+			MeterFailure: r.meter.recordLateFailure, HasPlainForwards: r.intake.hasPlainForwards,
 		})
 	}
 }
@@ -184,8 +183,8 @@ func (r *raftActor) disconnect() {
 	r.ticks.stop()
 	r.dispatcher.wakeAt(0)
 	r.relay.close()
-	if r.link != nil {
-		r.link.Leave()
+	if r.Link != nil {
+		r.Link.Leave()
 	}
 	r.removalDetector.stop()
 	r.admitted.stop()
@@ -194,23 +193,23 @@ func (r *raftActor) disconnect() {
 // close runs when all children have stopped, so that no actor uses the storage.
 func (r *raftActor) close() {
 	r.backups.readers.Close()
-	if r.storage != nil {
-		if err := r.storage.Close(); err != nil {
-			r.logger.Error("closing the storage", "error", err)
+	if r.Storage != nil {
+		if err := r.Storage.Close(); err != nil {
+			r.Logger.Error("closing the storage", "error", err)
 		}
 	}
 	r.endState(registry.Spawned)
-	r.notify(keeper.Stopped{Self: r.children.ctx.Self()})
+	r.NotifyKeeper(keeper.Stopped{Self: r.Context.Self()})
 	r.feed.runner.Close()
-	r.children.stopMeter()
-	r.events.Close()
-	r.logger.Close()
-	if r.cfg.OnStopped != nil {
+	r.meter.stop()
+	r.Events.Close()
+	r.Logger.Close()
+	if r.Config.OnStopped != nil {
 		go func() {
 			if r.reported != nil {
 				awaitClosed(r.reported, reportTimeout)
 			}
-			r.cfg.OnStopped()
+			r.Config.OnStopped()
 		}()
 	}
 }
@@ -229,15 +228,15 @@ func awaitClosed(done <-chan struct{}, timeout time.Duration) {
 // mayLeadAtOnce reports whether the member may campaign when it starts. A lone founder on a network
 // waits for an election timeout, because members of an existing group may contact it.
 func (r *raftActor) mayLeadAtOnce() bool {
-	isNetwork := r.transport.Addressed != nil
-	return !isNetwork || r.node.Status().LastIndex > 1 || r.node.Configuration().VoterCount() != 1
+	isNetwork := r.Transport.Addressed != nil
+	return !isNetwork || r.Node.Status().LastIndex > 1 || r.Node.Configuration().VoterCount() != 1
 }
 
 // reportToKit makes the member known to the test kit, if it runs in a process of that kit.
 func (r *raftActor) reportToKit() {
-	if kit := hooks.KitOf(r.system); kit != nil {
+	if kit := hooks.KitOf(r.System); kit != nil {
 		kit.OnRaftActor(hooks.RaftActor{
-			Group: r.cfg.Group, PID: r.self, IsSpawned: r.keeper == nil,
+			Group: r.Config.Group, PID: r.Self, IsSpawned: r.Keeper == nil,
 			Compact: func(through uint64) { r.snapshots.onCompactionNeeded(node.Index(through)) },
 		})
 	}

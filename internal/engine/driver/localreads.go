@@ -4,6 +4,7 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -16,7 +17,7 @@ import (
 // is enough that the machine has all entries that the member knows to be committed. A rejection
 // names the cause, and lets a client in another process try the next member.
 type localReads struct {
-	*core
+	*core.Member
 	catchUp  *catchUp
 	feed     *applierFeed
 	standing *standing
@@ -34,17 +35,17 @@ func (l *localReads) check(c *request.Request) *raftpb.Rejected {
 	if !c.AllowStale {
 		return nil
 	}
-	if l.machine == nil {
+	if l.Machine == nil {
 		return nil
 	}
-	reader := l.machine.LocalReader
+	reader := l.Machine.LocalReader
 	if reader == nil || !reader.IsLocalRead(c.Payload) {
 		return nil
 	}
 	if exclusion := l.standing.exclusion; exclusion != nil {
 		return notReadable("%s", exclusion.Detail)
 	}
-	s := l.node.Status()
+	s := l.Node.Status()
 	if !l.hasBegun {
 		if rejected := l.checkStart(&s, reader); rejected != nil {
 			return rejected
@@ -62,7 +63,7 @@ func (l *localReads) check(c *request.Request) *raftpb.Rejected {
 func (l *localReads) checkStart(s *node.Status, reader hooks.LocalReader) *raftpb.Rejected {
 	applied, known := l.feed.machineApplied(), max(s.Commit, l.catchUp.leaderCommit)
 	target := node.Index(l.catchUp.target.Load())
-	isEarly := l.clock < leaderWaitTimeouts*int64(l.cfg.Ticks(l.cfg.ElectionTimeout))
+	isEarly := l.Clock < leaderWaitTimeouts*l.ElectionTicks()
 	switch {
 	case l.catchUp.wasDone, target != 0 && applied >= target:
 		return nil

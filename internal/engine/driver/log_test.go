@@ -17,7 +17,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/harness/alloctest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/platform/async"
@@ -242,7 +242,9 @@ func TestALoggerThatPanicsHoldsNobodyUp(t *testing.T) {
 
 func TestNothingIsMadeOfRecordsThatAreNotEnabled(t *testing.T) {
 	f := actortest.NewFixture(t, 1)
-	l, _ := newMemberLogger(f.Config(1), f.System, new(stats.Member))
+	m := core.Member{Config: f.Config(1), System: f.System}
+	m.StartReporting()
+	l := m.Logger
 	if n := alloctest.PerRun(100, func() { l.Debug("nothing") }); n > 0 || l.Len() > 0 {
 		t.Errorf("%v allocations, and %d records", n, l.Len())
 	}

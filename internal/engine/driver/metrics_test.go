@@ -632,9 +632,9 @@ func TestARefusedCopyOfAForwardIsNotMeasured(t *testing.T) {
 	r := &raftActor{}
 	f := actortest.NewForward(&raftpb.Propose{}, func(proto.Message) {})
 	for range 3 {
-		request.RejectUnqueued(&r.stats, f)
+		request.RejectUnqueued(&r.Stats, f)
 	}
-	if n := r.stats.Overloaded.Load(); n != 1 {
+	if n := r.Stats.Overloaded.Load(); n != 1 {
 		t.Errorf("%d refusals are counted, want 1", n)
 	}
 }

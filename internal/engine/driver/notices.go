@@ -5,18 +5,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"example.com/raftactor/actor/event"
-	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/stats"
-	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 )
 
 // notices reports changes of the node to the application.
 type notices struct {
-	*core
+	*core.Member
 
 	// leader is the last published LeaderChanged.
 	leader event.LeaderChanged
@@ -34,39 +31,22 @@ func (n *notices) publishNoLeader() {
 	}
 	n.leader.Leader = node.None
 	now := n.leader
-	n.events.PostForced(&now)
+	n.Events.PostForced(&now)
 }
 
 func (n *notices) diskStalled(a *node.DiskStalled) {
-	waiting := time.Duration(a.Ticks) * n.cfg.TickInterval
-	n.logger.Warn("disk stalled", "waiting", waiting.String(), "stepped-down", a.SteppedDown)
-	n.publish(&event.DiskStalled{
-		Group: n.cfg.Group, Member: n.cfg.ID, Duration: waiting,
+	waiting := time.Duration(a.Ticks) * n.Config.TickInterval
+	n.Logger.Warn("disk stalled", "waiting", waiting.String(), "stepped-down", a.SteppedDown)
+	n.Publish(&event.DiskStalled{
+		Group: n.Config.Group, Member: n.Config.ID, Duration: waiting,
 		SteppedDown: a.SteppedDown,
 	})
 }
 
 func (n *notices) diskRecovered(a *node.DiskRecovered) {
-	after := time.Duration(a.Ticks) * n.cfg.TickInterval
-	n.logger.Info("disk recovered", "after", after.String())
-	n.publish(&event.DiskRecovered{Group: n.cfg.Group, Member: n.cfg.ID, Duration: after})
-}
-
-// newPublisher returns the queue for events. Their handlers run on the publishing goroutine.
-func newPublisher(cfg config.Config, system *actor.ActorSystem, counters *stats.Member,
-	logger *async.Logger,
-) *async.Queue[any] {
-	return &async.Queue[any]{
-		Deliver: func(event any) { system.EventStream.Publish(event) },
-		OnPanic: func(event, reason any) {
-			logger.Error("a handler of an event panics", "event", fmt.Sprintf("%T", event), "panic",
-				fmt.Sprint(reason))
-		},
-		Dropped: func(count int) any {
-			return &event.EventsDropped{Group: cfg.Group, Member: cfg.ID, Count: count}
-		},
-		OnDrop: counters.RecordDroppedNotice, Go: queueGo(cfg, system, "events"),
-	}
+	after := time.Duration(a.Ticks) * n.Config.TickInterval
+	n.Logger.Info("disk recovered", "after", after.String())
+	n.Publish(&event.DiskRecovered{Group: n.Config.Group, Member: n.Config.ID, Duration: after})
 }
 
 // memberList returns the members for log records: "1 (db1:7001), 2 (db2:7001, learner)".
@@ -90,39 +70,39 @@ func memberList(c node.Configuration) string {
 
 // started logs the start of the member.
 func (n *notices) started() {
-	n.logged, n.startIndex = n.node.Configuration(), n.node.Status().LastIndex
-	log := n.logger.Info
+	n.logged, n.startIndex = n.Node.Configuration(), n.Node.Status().LastIndex
+	log := n.Logger.Info
 	if n.logged.Group == 0 { // the record of the founding follows
-		log = n.infoUnlessAlone
+		log = n.InfoUnlessAlone
 	}
-	log("member started", "term", uint64(n.node.Term()), "last-index", uint64(n.startIndex),
+	log("member started", "term", uint64(n.Node.Term()), "last-index", uint64(n.startIndex),
 		"members", memberList(n.logged))
 }
 
 // leaderChanged reports a new leader, or the loss of one.
 func (n *notices) leaderChanged(a *node.LeaderChanged) {
 	if a.Leader == node.None {
-		n.infoUnlessAlone(stats.LeaderLost, "term", uint64(a.Term))
+		n.InfoUnlessAlone(stats.LeaderLost, "term", uint64(a.Term))
 	} else {
-		n.infoUnlessAlone(stats.LeaderChanged, "leader", uint64(a.Leader), "term", uint64(a.Term))
+		n.InfoUnlessAlone(stats.LeaderChanged, "leader", uint64(a.Leader), "term", uint64(a.Term))
 	}
 	n.leader = event.LeaderChanged{
-		Group: n.cfg.Group, Member: n.cfg.ID, Leader: a.Leader,
+		Group: n.Config.Group, Member: n.Config.ID, Leader: a.Leader,
 		Term: a.Term,
 	}
 	now := n.leader
-	n.publish(&now)
+	n.Publish(&now)
 }
 
 // logMembers logs a committed configuration, if it is news.
 func (n *notices) logMembers(a *node.MembershipChanged) {
 	if members := memberList(a.Configuration); a.Committed && a.Index > n.startIndex {
 		switch {
-		case !n.isIn(a.Configuration) && !n.isIn(n.logged): // from before this member has joined
+		case !n.IsIn(a.Configuration) && !n.IsIn(n.logged): // from before this member has joined
 		case n.logged.Group == 0 && a.Configuration.Group != 0 && n.hasVotedIn(n.logged):
-			n.logger.Info("group bootstrapped", "members", members)
+			n.Logger.Info("group bootstrapped", "members", members)
 		case members != memberList(n.logged):
-			n.logger.Info("members changed", "members", members, "index", uint64(a.Index))
+			n.Logger.Info("members changed", "members", members, "index", uint64(a.Index))
 		}
 		n.logged = a.Configuration
 	}
@@ -131,14 +111,14 @@ func (n *notices) logMembers(a *node.MembershipChanged) {
 // hasVotedIn reports whether the founders of a configuration have elected their leader with this
 // storage. An empty founder that joins an existing group has only written the founding entry.
 func (n *notices) hasVotedIn(c node.Configuration) bool {
-	m, _ := c.Member(n.cfg.ID)
-	return m.Incarnation == n.node.Status().Incarnation
+	m, _ := c.Member(n.Config.ID)
+	return m.Incarnation == n.Node.Status().Incarnation
 }
 
 // publishMembers publishes a configuration.
 func (n *notices) publishMembers(a *node.MembershipChanged) {
-	n.publish(&event.MembershipChanged{
-		Group: n.cfg.Group, Member: n.cfg.ID,
+	n.Publish(&event.MembershipChanged{
+		Group: n.Config.Group, Member: n.Config.ID,
 		Configuration: a.Configuration, Index: a.Index, Committed: a.Committed,
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 )
 
@@ -11,7 +12,7 @@ import (
 // release 0.4 or before ignores the order as the leader, and drops it when it forwards a command.
 // The leader learns of such members from their replies, and tells the others in its heartbeats.
 type orderSupport struct {
-	*core
+	*core.Member
 
 	// older are the members whose last reply came from such a release.
 	older []node.ID
@@ -32,16 +33,16 @@ func (s *orderSupport) stamp(m node.Message) {
 
 // onMessage records the field in a message that the node has handled.
 func (s *orderSupport) onMessage(m node.Message) {
-	if m.Head().Term != s.node.Term() {
+	if m.Head().Term != s.Node.Term() {
 		return
 	}
 	switch m := m.(type) {
 	case *node.Heartbeat:
-		if m.Round > 0 && m.From == s.node.Leader() {
+		if m.Round > 0 && m.From == s.Node.Leader() {
 			s.isMissing.Store(!m.KeepsOrder)
 		}
 	case *node.HeartbeatReply:
-		if m.Round > 0 && s.node.Role() == node.Leader {
+		if m.Round > 0 && s.Node.Role() == node.Leader {
 			s.older = slices.DeleteFunc(s.older, func(id node.ID) bool { return id == m.From })
 			if !m.KeepsOrder {
 				s.older = append(s.older, m.From)
@@ -54,7 +55,7 @@ func (s *orderSupport) onMessage(m node.Message) {
 // update forgets the members that have left, at the leader.
 func (s *orderSupport) update() {
 	s.older = slices.DeleteFunc(s.older, func(id node.ID) bool {
-		_, isMember := s.node.Configuration().Member(id)
+		_, isMember := s.Node.Configuration().Member(id)
 		return !isMember
 	})
 	s.isMissing.Store(len(s.older) > 0)

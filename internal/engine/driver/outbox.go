@@ -3,12 +3,13 @@ package driver
 import (
 	"math"
 
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 )
 
 // An outbox sends envelopes to the other members.
 type outbox struct {
-	*core
+	*core.Member
 	addresses *addressBook
 
 	peerMessages peerMessages
@@ -84,18 +85,18 @@ func (o *outbox) send(e *node.PeerEnvelope) {
 
 // sendTo sends an envelope to a member at an address. It is safe for concurrent use.
 func (o *outbox) sendTo(peer node.ID, address string, e *node.PeerEnvelope) {
-	e.Group, e.From, e.To = o.cfg.Group, o.cfg.ID, peer
-	if o.logger.IsTrace() {
-		traceEnvelope(o.logger, "sent", e)
+	e.Group, e.From, e.To = o.Config.Group, o.Config.ID, peer
+	if o.Logger.IsTrace() {
+		traceEnvelope(o.Logger, "sent", e)
 	}
-	o.link.Send(peer, address, e)
+	o.Link.Send(peer, address, e)
 }
 
 // chunkRoom returns the size of the largest chunk that the link takes now, or zero. It is safe for
 // concurrent use.
 func (o *outbox) chunkRoom(peer node.ID, address string) int {
-	if o.ownLink != nil {
-		return o.ownLink.ChunkRoom(peer, address)
+	if o.OwnLink != nil {
+		return o.OwnLink.ChunkRoom(peer, address)
 	}
 	return math.MaxInt
 }

@@ -203,7 +203,7 @@ func (l *load) pass(ticks int, ask func()) {
 func (l *load) checkBounds() {
 	l.f.Helper()
 	for id, r := range l.members {
-		q, cfg := r.reporter.status().Queues, &r.cfg
+		q, cfg := r.reporter.status().Queues, &r.Config
 		pending, pendingBytes := r.admitted.pending()
 		for name, bound := range map[string]struct{ got, max int }{
 			"requests":          {int(q.Requests), cfg.RequestsMax},
@@ -218,7 +218,7 @@ func (l *load) checkBounds() {
 			"open calls":    {len(r.admitted.open), 2*compactMin + 2*(2*cfg.PendingMax+adminMax)},
 			"syncs":         {len(r.held.inflight), syncsMax},
 			"held messages": {len(r.held.messages), 4 * syncsMax},
-			"control":       {r.mailbox.Stats().Control.Waiting, 2*syncsMax + 100},
+			"control":       {r.Mailbox.Stats().Control.Waiting, 2*syncsMax + 100},
 		} {
 			if bound.got > bound.max || bound.got < 0 {
 				l.f.Fatalf("member %d, part %d: %s are %d, want at most %d", id, l.part, name, bound.got, bound.max)

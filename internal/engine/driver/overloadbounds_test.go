@@ -269,7 +269,7 @@ func TestSyncsUnderWayAreBounded(t *testing.T) {
 func TestAMemberIsToldOnceThatAPeerCannotBeReached(t *testing.T) {
 	f, leader, members := spawnMembers(t, func(*config.Config) {}, 1, 2, 3)
 	inbox, box := f.Network.Links[actortest.MemberKey{Group: "g", ID: leader}].Inbox,
-		members[leader].mailbox
+		members[leader].Mailbox
 	for range 1000 {
 		inbox.Unreachable(2)
 		inbox.Unreachable(3)

@@ -6,6 +6,7 @@ import (
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/platform/async"
 )
 
@@ -13,7 +14,7 @@ import (
 // page, so they need no turn at the applier. There, each would wait for the commands before it, and
 // a read would take hundreds of times as long as a command.
 type pages struct {
-	*core
+	*core.Member
 	feed *applierFeed
 
 	// running counts the pages that are being produced. Any goroutine uses it.
@@ -28,24 +29,24 @@ func (p *pages) takes(c *request.Request) bool {
 	if c.Kind != request.Query {
 		return false
 	}
-	return p.machine != nil && p.machine.Pager != nil && p.machine.Pager.IsPageRequest(c.Payload)
+	return p.Machine != nil && p.Machine.Pager != nil && p.Machine.Pager.IsPageRequest(c.Payload)
 }
 
 // serve answers on another goroutine, because the machine may have to encode the page.
 func (p *pages) serve(c *request.Request) {
 	if p.running.Add(1) > pagesMax {
 		p.running.Add(-1)
-		c.Reject(p.system, reject.Overloaded("too many pages at once"))
+		c.Reject(p.System, reject.Overloaded("too many pages at once"))
 		return
 	}
-	pager := p.machine.Pager
+	pager := p.Machine.Pager
 	go func() {
 		r, err := request.Reply{Index: p.feed.machineApplied()}, async.ErrGoexit
 		defer func() {
 			if p.running.Add(-1); err != nil {
-				r.Rejected = apply.FailedQuery(p.logger, err)
+				r.Rejected = apply.FailedQuery(p.Logger, err)
 			}
-			c.Answer(p.system, r)
+			c.Answer(p.System, r)
 		}()
 		err = apply.CallMachine("Query", func() (err error) {
 			r.Result, err = pager.Page(c.Payload)

@@ -3,6 +3,7 @@ package driver
 import (
 	"slices"
 
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 )
 
@@ -13,7 +14,7 @@ type peerLags []peerLag
 
 type peerLag struct {
 	id      node.ID
-	missing backlog
+	missing core.Backlog
 	// ticks is the delay at the last update.
 	ticks int64
 }
@@ -27,8 +28,8 @@ func (l *peerLags) update(s *node.Status, now int64) {
 			at, lags = len(lags), append(lags, peerLag{id: peer.ID})
 		}
 		lags[k], lags[at] = lags[at], lags[k]
-		lags[k].missing.update(peer.Match, s.Commit, now)
-		lags[k].ticks = lags[k].missing.delay(now)
+		lags[k].missing.Update(peer.Match, s.Commit, now)
+		lags[k].ticks = lags[k].missing.Delay(now)
 	}
 	*l = lags[:len(s.Peers)]
 }

@@ -8,13 +8,14 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 )
 
 // admittedRequests are the admitted requests. Owned by the raft actor, except the counters in
 // usage.
 type admittedRequests struct {
-	*core
+	*core.Member
 
 	// open are the requests without a reply. Answered ones are removed in each tick, and when there
 	// are compactAt requests.
@@ -62,10 +63,10 @@ func (cs *admittedRequests) compact() {
 // also rejected when it was forwarded to an earlier leader, or when this member has no contact with
 // any leader: the client then asks another member. A stalled member reports its stranded commands.
 func (cs *admittedRequests) expire(isLeaderless, isStalled bool) {
-	leader := cs.node.Leader()
-	isReplaced := isStalled && leader != 0 && leader != cs.cfg.ID
+	leader := cs.Node.Leader()
+	isReplaced := isStalled && leader != 0 && leader != cs.Config.ID
 	cs.deadline, cs.leader = math.MaxInt64, leader
-	if cs.stoppedPeer != node.None && cs.clock >= cs.repliesDueAt {
+	if cs.stoppedPeer != node.None && cs.Clock >= cs.repliesDueAt {
 		if cs.stoppedPeer != leader { // it may have started again
 			cs.failForwarded(cs.stoppedPeer)
 		}
@@ -75,13 +76,13 @@ func (cs *admittedRequests) expire(isLeaderless, isStalled bool) {
 		cs.deadline = min(cs.deadline, c.Deadline)
 		switch {
 		case c.Answered.Load():
-		case c.Deadline <= cs.clock:
-			c.Reject(cs.system, reject.TimedOut(c.Outcome()))
+		case c.Deadline <= cs.Clock:
+			c.Reject(cs.System, reject.TimedOut(c.Outcome()))
 		case isReplaced && c.AtApplier && c.Kind == request.Propose && !c.IsFenced:
 			c.ReportStranded()
 		case c.AtApplier || !c.Submitted || !c.IsIdempotent():
 		case isLeaderless, c.ForwardedTo != 0 && leader != 0 && c.ForwardedTo != leader:
-			c.Reject(cs.system, reject.Unreachable())
+			c.Reject(cs.System, reject.Unreachable())
 		}
 	}
 	cs.compact()
@@ -93,10 +94,10 @@ func (cs *admittedRequests) ticksUntilDue() int64 {
 	switch {
 	case len(cs.open) == 0:
 		return math.MaxInt64
-	case cs.leader != cs.node.Leader(), cs.stoppedPeer != node.None:
+	case cs.leader != cs.Node.Leader(), cs.stoppedPeer != node.None:
 		return 1
 	}
-	return min(cs.deadline-cs.clock, int64(cs.cfg.Ticks(time.Second)))
+	return min(cs.deadline-cs.Clock, cs.Ticks(time.Second))
 }
 
 // dropAbandoned drops the requests whose senders do not exist any more. In another actor system, a
@@ -104,9 +105,9 @@ func (cs *admittedRequests) ticksUntilDue() int64 {
 func (cs *admittedRequests) dropAbandoned() {
 	for _, c := range cs.open {
 		if c.Sender != nil && !c.Answered.Load() {
-			sender, exists := cs.system.ProcessRegistry.Get(c.Sender)
+			sender, exists := cs.System.ProcessRegistry.Get(c.Sender)
 			if _, hasEnded := sender.(hooks.EndedSender); hasEnded || !exists {
-				c.Reject(cs.system, reject.Unreachable())
+				c.Reject(cs.System, reject.Unreachable())
 			}
 		}
 	}
@@ -116,7 +117,7 @@ func (cs *admittedRequests) dropAbandoned() {
 func (cs *admittedRequests) failForwarded(leader node.ID) {
 	for _, c := range cs.open {
 		if c.ForwardedTo == leader {
-			c.Reject(cs.system, reject.Unreachable())
+			c.Reject(cs.System, reject.Unreachable())
 		}
 	}
 }
@@ -130,10 +131,10 @@ func (cs *admittedRequests) onPeerStopped(peer node.ID) {
 		switch {
 		case c.ForwardedTo != peer:
 		case c.IsIdempotent():
-			c.Reject(cs.system, reject.Unreachable())
+			c.Reject(cs.System, reject.Unreachable())
 		default:
 			cs.stoppedPeer = peer
-			cs.repliesDueAt = cs.clock + int64(cs.cfg.Ticks(cs.cfg.ElectionTimeout))
+			cs.repliesDueAt = cs.Clock + cs.ElectionTicks()
 		}
 	}
 }
@@ -141,7 +142,7 @@ func (cs *admittedRequests) onPeerStopped(peer node.ID) {
 // stop rejects all requests.
 func (cs *admittedRequests) stop() {
 	for _, c := range cs.open {
-		c.Reject(cs.system, reject.Stopped(c.Outcome()))
+		c.Reject(cs.System, reject.Stopped(c.Outcome()))
 	}
 	cs.open = nil
 }

@@ -9,10 +9,10 @@ import (
 
 // step passes an event to the node and performs the actions. They are valid until the next step.
 func (r *raftActor) step(event node.Event) []node.Action {
-	if r.isStopped() {
+	if r.IsStopped() {
 		return nil
 	}
-	actions, err := r.node.Step(event)
+	actions, err := r.Node.Step(event)
 	if err != nil {
 		r.fail(err)
 		return nil
@@ -49,7 +49,7 @@ func (r *raftActor) perform(actions []node.Action) {
 		case *node.ReadEntries:
 			r.feed.readEntries(a)
 		case *node.TakeSnapshot:
-			r.feed.work.Add(&apply.TakeSnapshot{Meta: a.Meta, First: r.storage.Log().FirstIndex()})
+			r.feed.work.Add(&apply.TakeSnapshot{Meta: a.Meta, First: r.Storage.Log().FirstIndex()})
 		case *node.SendSnapshot:
 			r.transfers.sendSnapshot(a)
 		// onChunk handles it; otherwise the peer sends the snapshot again
@@ -73,8 +73,8 @@ func (r *raftActor) performNotification(a node.Action) {
 		r.removalDetector.onMembershipChanged(a)
 	case *node.LeaderChanged:
 		if a.Leader != node.None {
-			r.problems.resolve(raftpb.Problem_TRANSPORT)
-			r.stats.Count(stats.LeaderChanges)
+			r.Problems.Resolve(raftpb.Problem_TRANSPORT)
+			r.Stats.Count(stats.LeaderChanges)
 			r.waiting.unsettle()
 		}
 		r.time.now() // for the status

@@ -7,13 +7,14 @@ import (
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
 // queries are the queries that need a read index. Owned by the raft actor.
 type queries struct {
-	*core
+	*core.Member
 	retries  *waitingRequests
 	rejecter *rejecter
 
@@ -50,7 +51,7 @@ func (q *queries) takeBatch(clock int64) (id uint64) {
 // takeConfirmed is takeAnswered for a batch that has got its read index.
 func (q *queries) takeConfirmed(id uint64) []*request.Request {
 	if id == q.timedID {
-		q.timedID, q.confirmationTicks = 0, q.clock-q.timedStart
+		q.timedID, q.confirmationTicks = 0, q.Clock-q.timedStart
 	}
 	return q.takeAnswered(id)
 }
@@ -84,7 +85,7 @@ func (q *queries) readFailed(a *node.ReadFailed) {
 		q.timedID, q.confirmationTicks = 0, 0
 	}
 	requests := q.takeAnswered(a.ID)
-	if errors.Is(a.Err, node.ErrNotLeader) && q.clock < q.retries.until {
+	if errors.Is(a.Err, node.ErrNotLeader) && q.Clock < q.retries.until {
 		q.retries.hold(requests...)
 		return
 	}
@@ -97,8 +98,8 @@ func (q *queries) readFailed(a *node.ReadFailed) {
 // slow, it waits longer, because each further attempt would expire, too.
 func (q *queries) expire() {
 	const timeoutsMin, timeoutsMax = 4, 32
-	timeout := int64(q.cfg.Ticks(q.cfg.ElectionTimeout))
-	start := q.clock - min(max(2*q.confirmationTicks, timeoutsMin*timeout), timeoutsMax*timeout)
+	timeout := q.ElectionTicks()
+	start := q.Clock - min(max(2*q.confirmationTicks, timeoutsMin*timeout), timeoutsMax*timeout)
 	for _, c := range q.removeExpired(start) {
 		q.retries.holdOrReject(c, reject.ForNow(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED,
 			"the leader has not confirmed the read to this member; ask another member"))

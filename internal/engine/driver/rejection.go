@@ -5,13 +5,14 @@ import (
 	"strings"
 
 	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
 // A rejecter converts the node's errors to rejections.
 type rejecter struct {
-	*core
+	*core.Member
 	addresses *addressBook
 	founding  *founding
 }
@@ -32,7 +33,7 @@ func (r *rejecter) rejection(err error) *raftpb.Rejected {
 			break
 		}
 		rejected.RetryAfterMs = reject.RetryAfterMs
-		if reason := r.problems.exclusionReason(); reason != "" {
+		if reason := r.exclusionReason(); reason != "" {
 			rejected.Detail = reason + "; ask another member"
 		} else {
 			r.nameMissingFounders(rejected)
@@ -70,5 +71,16 @@ func (r *rejecter) nameMissingFounders(rejected *raftpb.Rejected) {
 
 // notLeader returns the rejection of a request that only the leader can execute.
 func (r *rejecter) notLeader() *raftpb.Rejected {
-	return r.rejection(&node.NotLeaderError{Leader: r.node.Leader(), Term: r.node.Term()})
+	return r.rejection(&node.NotLeaderError{Leader: r.Node.Leader(), Term: r.Node.Term()})
+}
+
+// exclusionReason returns the reason why the member does not belong to the group, or "".
+func (r *rejecter) exclusionReason() string {
+	for _, problem := range r.Problems.All() {
+		if problem.Kind == raftpb.Problem_REMOVED ||
+			problem.Kind == raftpb.Problem_INCARNATION_REJECTED {
+			return problem.Detail
+		}
+	}
+	return ""
 }

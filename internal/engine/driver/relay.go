@@ -106,7 +106,7 @@ func (s *syncRelay) close() {
 
 // takeQuietSync begins a turn. It comes before the ticks, which would find the disk slow.
 func (r *raftActor) takeQuietSync() {
-	if len(r.held.inflight) == 0 || r.isStopped() {
+	if len(r.held.inflight) == 0 || r.IsStopped() {
 		return
 	}
 	if seq, at := r.relay.beginTurn(); seq > r.held.completed {
@@ -117,7 +117,7 @@ func (r *raftActor) takeQuietSync() {
 // leaveToRelay ends a turn. A program's own link gets no call on the goroutine of the store, where
 // a panic or a wait would harm all groups.
 func (r *raftActor) leaveToRelay() {
-	if r.ownLink != nil && len(r.held.inflight) > 0 {
+	if r.OwnLink != nil && len(r.held.inflight) > 0 {
 		r.relay.endTurn(&r.held, !r.awaitsDisk())
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -79,7 +80,7 @@ func TestARelaySendsEachReplyOfASyncThatIsNotSuperseded(t *testing.T) {
 		&node.AppendEntriesReply{Header: node.Header{Term: 1}, Success: true, Match: 3},
 	}
 	link, logger := &collectingLink{}, async.NewLogger(slog.DiscardHandler, nil, nil, nil)
-	relay := syncRelay{outbox: &outbox{core: &core{link: link, logger: logger}}}
+	relay := syncRelay{outbox: &outbox{Member: &core.Member{Link: link, Logger: logger}}}
 	for _, m := range want {
 		relay.replies = append(relay.replies, relayedReply{heldMessage: heldMessage{1, m}})
 	}

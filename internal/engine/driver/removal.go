@@ -9,6 +9,7 @@ import (
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
@@ -19,7 +20,7 @@ import (
 // the log. A member that was down does not, because the others no longer send to it. So a member
 // without a leader asks the others for their status, and trusts that of the leader.
 type removalDetector struct {
-	*core
+	*core.Member
 	addresses       *addressBook
 	publishedStatus *publishedStatus
 	ticks           *tickCounter
@@ -53,7 +54,7 @@ type memberStatus struct{ *raftpb.Status }
 func (*memberStatus) IgnoreDeadLetterLogging() {}
 
 func (d *removalDetector) onMembershipChanged(a *node.MembershipChanged) {
-	if _, ok := a.Configuration.Member(d.cfg.ID); a.Committed && !ok {
+	if _, ok := a.Configuration.Member(d.Config.ID); a.Committed && !ok {
 		d.updateMembership(a.Index)
 	} else {
 		d.updateMembership(0)
@@ -66,14 +67,14 @@ func (d *removalDetector) onMembershipChanged(a *node.MembershipChanged) {
 // A member that joins reads the removal of an earlier one with its ID in the log. So a removal
 // counts only if the member was named before, or had learned a lower commit index from the leader.
 func (d *removalDetector) updateMembership(committed node.Index) {
-	m, ok := d.node.Configuration().Member(d.cfg.ID)
+	m, ok := d.Node.Configuration().Member(d.Config.ID)
 	known := node.Index(d.catchUp.target.Load())
 	switch {
-	case d.isIn(d.node.Configuration()):
+	case d.IsIn(d.Node.Configuration()):
 		d.isMember, d.isNamed, d.reported = true, d.isNamed || m.Incarnation != 0, false
-		d.problems.resolve(raftpb.Problem_REMOVED)
+		d.Problems.Resolve(raftpb.Problem_REMOVED)
 	case !ok && committed != 0 && d.isMember && (d.isNamed || known != 0 && known < committed):
-		d.removed(d.node.Leader())
+		d.removed(d.Node.Leader())
 	}
 }
 
@@ -85,57 +86,57 @@ func (d *removalDetector) removed(by node.ID) {
 	}
 	d.reported = true
 	detail := "the group has removed this member: stop it, or add it again"
-	isEmptyFounder := d.node.Status().LastIndex <= 1 && !d.hasJoined
+	isEmptyFounder := d.Node.Status().LastIndex <= 1 && !d.hasJoined
 	if isEmptyFounder {
 		detail = "the group exists without this member, and its founders cannot change: to add " +
 			"the member, start it with Options.Join, or without Config.Members"
 	}
 	switch {
-	case persystem.IsManaged(d.system, d.cfg.Group), d.keeper != nil && d.keeper.IsLeaving():
-		d.logger.Info("the group has removed this member", "by", uint64(by))
-	case isEmptyFounder && d.keeper != nil && d.keeper.MayJoin(): // as after a restore
-		d.logger.Debug("removed: "+detail, "by", uint64(by))
+	case persystem.IsManaged(d.System, d.Config.Group), d.Keeper != nil && d.Keeper.IsLeaving():
+		d.Logger.Info("the group has removed this member", "by", uint64(by))
+	case isEmptyFounder && d.Keeper != nil && d.Keeper.MayJoin(): // as after a restore
+		d.Logger.Debug("removed: "+detail, "by", uint64(by))
 	default:
-		d.logger.Warn("removed: "+detail, "by", uint64(by))
+		d.Logger.Warn("removed: "+detail, "by", uint64(by))
 	}
-	d.problems.report(raftpb.Problem_REMOVED, 0, "%s", detail)
-	d.publish(&event.Removed{Group: d.cfg.Group, Member: d.cfg.ID})
+	d.Problems.Report(raftpb.Problem_REMOVED, 0, "%s", detail)
+	d.Publish(&event.Removed{Group: d.Config.Group, Member: d.Config.ID})
 }
 
 // probeRemoval requests the status of another member, and of the contacts, after two election
 // timeouts without a leader. The next ones follow after four, and then eight.
 func (d *removalDetector) probeRemoval(elapsed int64) {
-	if d.leaderless += elapsed; d.node.Leader() != node.None || d.reported {
+	if d.leaderless += elapsed; d.Node.Leader() != node.None || d.reported {
 		d.leaderless, d.probes = 0, 0
 	}
 	timeouts := 2 << min(d.probes, 2)
-	if d.leaderless < int64(timeouts*d.cfg.Ticks(d.cfg.ElectionTimeout)) || d.isStopped() ||
+	if d.leaderless < int64(timeouts*d.Config.Ticks(d.Config.ElectionTimeout)) || d.IsStopped() ||
 		!d.ticks.allowProbe() {
 		return
 	}
 	d.leaderless, d.probes = 0, d.probes+1
 	var others []*actor.PID
-	for _, m := range d.node.Configuration().Members {
-		if m.ID != d.cfg.ID && !slices.Contains(d.addresses.unreachable, m.ID) {
+	for _, m := range d.Node.Configuration().Members {
+		if m.ID != d.Config.ID && !slices.Contains(d.addresses.unreachable, m.ID) {
 			if pid := d.addresses.pidAt(m.ID, d.addresses.addressOf(m.ID)); pid != nil {
 				others = append(others, pid)
 			}
 		}
 	}
 	if len(others) > 0 {
-		d.requestStatus(others[d.random.IntN(len(others))])
+		d.requestStatus(others[d.Random.IntN(len(others))])
 	}
-	if d.transport.Addressed == nil {
+	if d.Transport.Addressed == nil {
 		return
 	}
-	contacts := slices.Clone(d.cfg.Contacts)
-	for _, m := range d.cfg.Members {
+	contacts := slices.Clone(d.Config.Contacts)
+	for _, m := range d.Config.Members {
 		contacts = append(contacts, m.Address)
 	}
 	slices.Sort(contacts)
 	for _, address := range slices.Compact(contacts) {
-		if address != d.self.Address {
-			d.requestStatus(actor.NewPID(address, process.MemberName(d.cfg.Group, 0)))
+		if address != d.Self.Address {
+			d.requestStatus(actor.NewPID(address, process.MemberName(d.Config.Group, 0)))
 		}
 	}
 }
@@ -144,11 +145,11 @@ func (d *removalDetector) requestStatus(member *actor.PID) {
 	if d.sender == nil {
 		d.sender, d.cancel = async.Callback(func(reply any, _ *actor.PID) {
 			if s, ok := reply.(*raftpb.Status); ok {
-				d.mailbox.PostUserMessage(&memberStatus{s})
+				d.Mailbox.PostUserMessage(&memberStatus{s})
 			}
-		}).Register(d.system, "status")
+		}).Register(d.System, "status")
 	}
-	async.Send(d.system, member,
+	async.Send(d.System, member,
 		&actor.MessageEnvelope{Message: &raftpb.GetStatus{}, Sender: d.sender})
 }
 
@@ -161,28 +162,28 @@ func (d *removalDetector) stop() {
 // onStatus records the address of a member that has moved, and evaluates the status of a leader.
 // The status of another member names the leader, to which the next request goes.
 func (d *removalDetector) onStatus(s *raftpb.Status) {
-	m, isMember := d.node.Configuration().Member(node.ID(s.Id))
+	m, isMember := d.Node.Configuration().Member(node.ID(s.Id))
 	isSameGroup := s.GroupId == d.publishedStatus.groupHash
-	if isMember && m.ID != d.cfg.ID && isSameGroup && s.Address != "" {
+	if isMember && m.ID != d.Config.ID && isSameGroup && s.Address != "" {
 		d.addresses.move(m, s.Address)
 	}
 	if s.Role == raftpb.Status_LEADER && (isSameGroup || d.publishedStatus.groupHash == 0) {
-		d.notify(keeper.LeaderFound{Address: s.Address})
+		d.NotifyKeeper(keeper.LeaderFound{Address: s.Address})
 	}
-	hasJoined := d.keeper != nil && d.keeper.HasJoinedBefore(s)
-	switch own := raftstatus.Member(s, uint64(d.cfg.ID)); {
-	case d.node.Leader() != node.None || s.Leader == 0 || node.Term(s.Term) < d.node.Term():
+	hasJoined := d.Keeper != nil && d.Keeper.HasJoinedBefore(s)
+	switch own := raftstatus.Member(s, uint64(d.Config.ID)); {
+	case d.Node.Leader() != node.None || s.Leader == 0 || node.Term(s.Term) < d.Node.Term():
 	case !isSameGroup && d.publishedStatus.groupHash != 0:
 	case s.Role != raftpb.Status_LEADER:
 		address := raftstatus.Member(s, s.Leader).GetAddress()
 		if pid := d.addresses.pidAt(node.ID(s.Leader), address); pid != nil {
 			d.requestStatus(pid)
 		}
-	case d.isConfirmed(d.cfg.ID, s) && (d.node.Status().LastIndex > 0 || hasJoined):
+	case d.isConfirmed(d.Config.ID, s) && (d.Node.Status().LastIndex > 0 || hasJoined):
 		d.hasJoined = hasJoined
 		d.removed(node.ID(s.Id))
 	case own.GetContact() == raftpb.MemberInfo_UNREACHABLE && s.Address != "":
-		d.problems.report(raftpb.Problem_TRANSPORT, s.Id,
+		d.Problems.Report(raftpb.Problem_TRANSPORT, s.Id,
 			"the leader cannot reach this member at %s: check its ID, address, port and "+
 				"certificate", own.Address)
 	}

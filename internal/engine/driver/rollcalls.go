@@ -31,7 +31,7 @@ func (r *rollCalls) eventOf(c *request.Request, room *diskRoom) node.Event {
 	} else if (*r)[c] == nil {
 		(*r)[c] = &node.RollCall{Change: c.Change, EndsGroup: c.IsOfDeletion}
 	}
-	(*r)[c].FullDisks, (*r)[c].Distant = room.fullMembers(), distantMembers(room.node)
+	(*r)[c].FullDisks, (*r)[c].Distant = room.fullMembers(), distantMembers(room.Node)
 	return (*r)[c]
 }
 

@@ -15,7 +15,7 @@ import (
 // A member runs from its start until it fails or begins to stop. So Spawn can distinguish a second
 // actor of a running member, which is a mistake, from a successor.
 
-// storages has the *core of the running member for each storageKey. It is global, because actor
+// storages has the *raftActor of the running member for each storageKey. It is global, because actor
 // systems may share a store.
 var storages sync.Map
 
@@ -31,28 +31,28 @@ func storageKeyOf(c config.Config) (storageKey, bool) {
 }
 
 // beginRunning lists the member in its actor system.
-func (c *core) beginRunning() {
-	if c.entry = c.cfg.Entry; c.entry == nil {
-		c.entry = &registry.Member{Group: c.cfg.Group, ID: c.cfg.ID}
+func (r *raftActor) beginRunning() {
+	if r.entry = r.Config.Entry; r.entry == nil {
+		r.entry = &registry.Member{Group: r.Config.Group, ID: r.Config.ID}
 	}
-	registry.Of(c.system).Set(c.entry, registry.Spawned|registry.Running, true)
+	registry.Of(r.System).Set(r.entry, registry.Spawned|registry.Running, true)
 	// Tests with a scheduler drop thousands of members without a stop, which storages would keep.
-	if key, ok := storageKeyOf(c.cfg); ok && c.cfg.Scheduler == nil {
-		storages.Store(key, c)
+	if key, ok := storageKeyOf(r.Config); ok && r.Config.Scheduler == nil {
+		storages.Store(key, r)
 	}
 }
 
 // endRunning lets a successor wait for the member, which stays listed until it is closed.
-func (c *core) endRunning() {
-	c.endState(registry.Running)
-	if key, ok := storageKeyOf(c.cfg); ok {
-		storages.CompareAndDelete(key, c)
+func (r *raftActor) endRunning() {
+	r.endState(registry.Running)
+	if key, ok := storageKeyOf(r.Config); ok {
+		storages.CompareAndDelete(key, r)
 	}
 }
 
-func (c *core) endState(s registry.State) {
-	if c.entry != nil {
-		registry.Of(c.system).Set(c.entry, s, false)
+func (r *raftActor) endState(s registry.State) {
+	if r.entry != nil {
+		registry.Of(r.System).Set(r.entry, s, false)
 	}
 }
 

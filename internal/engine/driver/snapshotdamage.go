@@ -24,10 +24,10 @@ func (snapshotDamaged) IgnoreDeadLetterLogging() {}
 // snapshotDamaged reports damage in the latest snapshot, and replaces that snapshot after the next
 // entry. The member keeps running: its machine has the state, and a restart would lose it.
 func (s *ownSnapshots) snapshotDamaged(m snapshotDamaged) {
-	if m.index != s.node.Status().Snapshot || m.index == s.damaged.index {
+	if m.index != s.Node.Status().Snapshot || m.index == s.damaged.index {
 		return
 	}
-	s.logger.Error("the snapshot is damaged", "index", uint64(m.index), "error", m.err)
+	s.Logger.Error("the snapshot is damaged", "index", uint64(m.index), "error", m.err)
 	s.damaged, s.owedAt = m, cmp.Or(s.owedAt, m.index+1)
 	s.updateProblem()
 }

@@ -5,6 +5,7 @@ import (
 
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -32,19 +33,19 @@ func (s *ownSnapshots) restoring(m apply.Restoring) {
 // replaceUnwanted makes a new snapshot possible for the waiting requests. That needs a higher
 // index, so in an idle group the member opens a session, which adds an entry without a command.
 func (s *ownSnapshots) replaceUnwanted() {
-	if !s.unwanted.isCompressed || s.node.Status().Applied > s.unwanted.index {
+	if !s.unwanted.isCompressed || s.Node.Status().Applied > s.unwanted.index {
 		return
 	}
 	s.owedAt = max(s.owedAt, s.unwanted.index+1)
-	s.mailbox.PostUserMessage(&request.Request{
+	s.Mailbox.PostUserMessage(&request.Request{
 		Kind: request.OpenSession, Timeout: request.TimeoutMax, WaitsForLeader: true,
-		Responder: entryRequest{s.core, s.unwanted.index, slices.Clone(s.requests)},
+		Responder: entryRequest{s.Member, s.unwanted.index, slices.Clone(s.requests)},
 	})
 }
 
 // An entryRequest gets the reply to the request of replaceUnwanted.
 type entryRequest struct {
-	*core
+	*core.Member
 	saved   node.Index
 	waiting []*request.Request
 }
@@ -55,9 +56,9 @@ func (e entryRequest) OnReply(_ *request.Request, r request.Reply) {
 	if r.Rejected.GetCode() != raftpb.Code_NO_SPACE {
 		return
 	}
-	e.logger.Warn("the snapshot stays compressed while the group has no space for an entry",
+	e.Logger.Warn("the snapshot stays compressed while the group has no space for an entry",
 		"index", uint64(e.saved))
 	for _, c := range e.waiting {
-		c.Answer(e.system, request.Reply{Index: e.saved})
+		c.Answer(e.System, request.Reply{Index: e.saved})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/internal/platform/oserror"
@@ -20,8 +21,7 @@ import (
 
 // ownSnapshots follows the snapshots of this member's machine.
 type ownSnapshots struct {
-	*core
-	step            func(node.Event) []node.Action
+	*core.Member
 	publishedStatus *publishedStatus
 	skips           *apply.Skips
 
@@ -60,14 +60,14 @@ type ownSnapshots struct {
 // on its own goroutine. At most one compactionNeeded waits in the mailbox.
 func (s *ownSnapshots) onCompactionNeeded(through node.Index) {
 	if s.compactIndex.Swap(uint64(through)) == 0 {
-		s.mailbox.PostUserMessage(compactionNeeded{})
+		s.Mailbox.PostUserMessage(compactionNeeded{})
 	}
 }
 
 // compact handles a compactionNeeded.
 func (s *ownSnapshots) compact() {
-	s.step(&node.RequestCompaction{
-		Through: node.Index(s.compactIndex.Swap(0)), Urgent: s.storage.Stats().DiskNearlyFull,
+	s.Step(&node.RequestCompaction{
+		Through: node.Index(s.compactIndex.Swap(0)), Urgent: s.Storage.Stats().DiskNearlyFull,
 	})
 }
 
@@ -79,7 +79,7 @@ func (compactionNeeded) IgnoreDeadLetterLogging() {}
 // serveSnapshotRequests answers the requests that the latest snapshot covers, and takes another one
 // for the rest.
 func (s *ownSnapshots) serveSnapshotRequests() {
-	saved := s.node.Status().Snapshot
+	saved := s.Node.Status().Snapshot
 	if len(s.requests) > 0 {
 		s.compactSkips(saved)
 	}
@@ -87,7 +87,7 @@ func (s *ownSnapshots) serveSnapshotRequests() {
 	isUnwanted := s.unwanted.is(saved)
 	s.requests = slices.DeleteFunc(s.requests, func(c *request.Request) bool {
 		if c.Index <= saved && !isUnwanted {
-			c.Answer(s.system, request.Reply{Index: saved})
+			c.Answer(s.System, request.Reply{Index: saved})
 		}
 		return c.Answered.Load()
 	})
@@ -96,7 +96,7 @@ func (s *ownSnapshots) serveSnapshotRequests() {
 		s.replaceUnwanted()
 	}
 	if len(s.requests) > 0 || saved < s.toCover {
-		s.step(&node.RequestSnapshot{})
+		s.Step(&node.RequestSnapshot{})
 	}
 }
 
@@ -104,8 +104,8 @@ func (s *ownSnapshots) serveSnapshotRequests() {
 // otherwise retain them. After that, no other member can get them from this one.
 func (s *ownSnapshots) compactSkips(saved node.Index) {
 	for _, index := range s.skips.All() {
-		if index <= saved && index >= s.node.Status().FirstIndex {
-			s.step(&node.RequestCompaction{Through: index})
+		if index <= saved && index >= s.Node.Status().FirstIndex {
+			s.Step(&node.RequestCompaction{Through: index})
 		}
 	}
 }
@@ -129,7 +129,7 @@ func (s *ownSnapshots) snapshotEnded(m *apply.SnapshotEnded) {
 // adoptDurable passes the saved snapshots to the node whose entries the log has stored. The machine
 // may be ahead of the disk, but no store and no backup has to expect a snapshot that is.
 func (s *ownSnapshots) adoptDurable() {
-	for len(s.unadopted) > 0 && s.unadopted[0].Meta.Index <= s.node.Status().Durable {
+	for len(s.unadopted) > 0 && s.unadopted[0].Meta.Index <= s.Node.Status().Durable {
 		m := s.unadopted[0]
 		s.unadopted = s.unadopted[1:]
 		s.adopt(m)
@@ -137,18 +137,18 @@ func (s *ownSnapshots) adoptDurable() {
 }
 
 func (s *ownSnapshots) adopt(m *apply.SnapshotEnded) {
-	s.stats.Count(stats.SnapshotsTaken)
-	s.stats.SavedSnapshot.Store(&raftpb.SavedSnapshot{
+	s.Stats.Count(stats.SnapshotsTaken)
+	s.Stats.SavedSnapshot.Store(&raftpb.SavedSnapshot{
 		Index: uint64(m.Meta.Index), Bytes: m.StoredBytes, DurationMs: m.Took.Milliseconds(),
 		TimeUnixMs: time.Now().UnixMilli(),
 	})
-	s.step(&node.SnapshotSaved{Meta: m.Meta, Bytes: int64(m.Bytes)})
+	s.Step(&node.SnapshotSaved{Meta: m.Meta, Bytes: int64(m.Bytes)})
 	s.limitKeptLog(m.Meta.Index)
 	s.lastFailure = ""
 	s.updateProblem()
 	s.serveSnapshotRequests()
 	if s.keepSnapshot(m.Meta.Handle) {
-		s.publish(&event.SnapshotSaved{Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Meta.Index})
+		s.Publish(&event.SnapshotSaved{Group: s.Config.Group, Member: s.Config.ID, Index: m.Meta.Index})
 	}
 }
 
@@ -158,13 +158,13 @@ const keptSnapshotsMax = 8
 // limitKeptLog bounds the log of an outvoted member whose store does not know its room, such as one
 // in memory. Other stores request an urgent compaction themselves.
 func (s *ownSnapshots) limitKeptLog(saved node.Index) {
-	if !s.isOutvoted.Load() || s.storage.Stats().DiskBytes != 0 {
+	if !s.IsOutvoted.Load() || s.Storage.Stats().DiskBytes != 0 {
 		s.recent = nil
 		return
 	}
 	s.recent = appendBounded(s.recent, saved, keptSnapshotsMax)
 	if len(s.recent) == keptSnapshotsMax {
-		s.step(&node.RequestCompaction{Through: s.recent[0], Urgent: true})
+		s.Step(&node.RequestCompaction{Through: s.recent[0], Urgent: true})
 	}
 }
 
@@ -175,7 +175,7 @@ func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
 	if !isStreamed {
 		s.reportFailure(m)
 	}
-	s.step(&node.SnapshotFailed{Index: m.Meta.Index})
+	s.Step(&node.SnapshotFailed{Index: m.Meta.Index})
 	if s.damaged.err != nil { // each attempt doubles the distance to the next one
 		s.owedAt = 2*m.Meta.Index - s.damaged.index
 	}
@@ -185,7 +185,7 @@ func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
 			noSpaceRemedy)
 	}
 	for _, c := range s.requests {
-		c.Reject(s.system, rejected)
+		c.Reject(s.System, rejected)
 	}
 	s.requests = nil
 	s.isAwaited.Store(false)
@@ -197,12 +197,12 @@ func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
 	if errors.As(m.Err, &panicked) {
 		args = append(args, "stack", panicked.Stack)
 	}
-	s.logger.Error("snapshot failed", args...)
+	s.Logger.Error("snapshot failed", args...)
 	s.lastFailure = fmt.Sprintf("no snapshot was taken, and the log keeps growing: %v", m.Err)
 	s.lackedRoom = oserror.IsFull(m.Err)
 	s.updateProblem()
-	s.publish(&event.SnapshotFailed{
-		Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Meta.Index,
+	s.Publish(&event.SnapshotFailed{
+		Group: s.Config.Group, Member: s.Config.ID, Index: m.Meta.Index,
 		Err: m.Err,
 	})
 }
@@ -210,21 +210,21 @@ func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
 // snapshotDeferred ends an attempt that has come too early for a durable machine.
 func (s *ownSnapshots) snapshotDeferred(m *apply.SnapshotDeferred) {
 	s.owedAt = m.Until
-	s.step(&node.SnapshotFailed{Index: m.Index})
+	s.Step(&node.SnapshotFailed{Index: m.Index})
 }
 
 // restored reports how the machine has got the state of a snapshot.
 func (s *ownSnapshots) restored(m *apply.Restored) {
 	switch {
 	case m.Err != nil:
-		s.logger.Error("the snapshot does not restore; built its state from the log",
+		s.Logger.Error("the snapshot does not restore; built its state from the log",
 			"index", uint64(m.Index), "error", m.Err)
 		s.lastFailure = fmt.Sprintf("the snapshot at %d does not restore, so "+
 			"the member has built its state from the log: %v", m.Index, m.Err)
 		s.owedAt, s.lackedRoom = m.Index+1, false
 	case !m.IsKept:
 		s.lastFailure = "" // a received one has shortened the log
-		s.publish(&event.SnapshotRestored{Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Index})
+		s.Publish(&event.SnapshotRestored{Group: s.Config.Group, Member: s.Config.ID, Index: m.Index})
 	}
 	s.updateProblem()
 	s.serveSnapshotRequests()
@@ -234,62 +234,69 @@ func (s *ownSnapshots) restored(m *apply.Restored) {
 func (s *ownSnapshots) snapshotStalled(m snapshotStalled) {
 	s.stalledAt = m.index
 	if m.index != 0 {
-		s.logger.Warn("snapshot stalled", "index", uint64(m.index), "waiting", snapshotStallTime)
+		s.Logger.Warn("snapshot stalled", "index", uint64(m.index), "waiting", snapshotStallTime)
 	}
 	s.updateProblem()
 }
 
 // updateProblem reports the most urgent cause of SNAPSHOT_FAILED, or resolves the problem.
 func (s *ownSnapshots) updateProblem() {
-	if s.damaged.index < s.node.Status().Snapshot {
+	if s.damaged.index < s.Node.Status().Snapshot {
 		s.damaged = snapshotDamaged{}
 	}
 	switch {
 	case s.damaged.err != nil:
-		problem := newProblem(raftpb.Problem_SNAPSHOT_FAILED, 0, "%s", s.describeDamage())
+		problem := core.NewProblem(raftpb.Problem_SNAPSHOT_FAILED, 0, "%s", s.describeDamage())
 		problem.PreventsStart = true
-		s.problems.set(problem)
+		s.Problems.Set(problem)
 	case s.stalledAt != 0:
-		s.problems.reportEffect(raftpb.Problem_SNAPSHOT_FAILED, raftpb.Problem_STORAGE_STALLED,
+		s.reportEffectOf(raftpb.Problem_STORAGE_STALLED,
 			"the snapshot at %d has written nothing for more than %v, and the log keeps growing: "+
 				"the encoding of the state or the disk hangs, or is very slow", s.stalledAt,
 			snapshotStallTime)
 	case s.lastFailure != "" && s.lackedRoom:
-		s.problems.reportEffect(raftpb.Problem_SNAPSHOT_FAILED, raftpb.Problem_DISK_NEARLY_FULL,
-			"%s", s.lastFailure)
+		s.reportEffectOf(raftpb.Problem_DISK_NEARLY_FULL, "%s", s.lastFailure)
 	case s.lastFailure != "":
-		s.problems.report(raftpb.Problem_SNAPSHOT_FAILED, 0, "%s", s.lastFailure)
+		s.Problems.Report(raftpb.Problem_SNAPSHOT_FAILED, 0, "%s", s.lastFailure)
 	default:
-		s.problems.resolve(raftpb.Problem_SNAPSHOT_FAILED)
+		s.Problems.Resolve(raftpb.Problem_SNAPSHOT_FAILED)
 	}
+}
+
+// reportEffectOf reports SNAPSHOT_FAILED with a suspected cause. The status names that cause only
+// if the member also has a problem of that kind.
+func (s *ownSnapshots) reportEffectOf(cause raftpb.Problem_Kind, format string, args ...any) {
+	problem := core.NewProblem(raftpb.Problem_SNAPSHOT_FAILED, 0, format, args...)
+	problem.Cause = cause
+	s.Problems.Set(problem)
 }
 
 // takeIfOwed takes the snapshot that has waited for the machine.
 func (s *ownSnapshots) takeIfOwed(applied node.Index) {
 	if s.owedAt != 0 && applied >= s.owedAt {
 		s.owedAt = 0
-		s.step(&node.RequestSnapshot{})
+		s.Step(&node.RequestSnapshot{})
 	}
 }
 
 // keepSnapshot reports whether the log uses a snapshot that the node has just received.
 // Otherwise it came too late, and keepSnapshot drops it.
 func (s *ownSnapshots) keepSnapshot(handle any) bool {
-	if s.isStopped() {
+	if s.IsStopped() {
 		return false // the store drops it when the member opens it again
 	}
-	if s.storage.Log().Snapshot().Handle == handle {
+	if s.Storage.Log().Snapshot().Handle == handle {
 		return true
 	}
-	s.storage.DropSnapshot(handle)
+	s.Storage.DropSnapshot(handle)
 	return false
 }
 
 // take has a request wait for a snapshot of all applied entries.
 func (s *ownSnapshots) take(c *request.Request) {
-	c.Index, c.Submitted = s.node.Status().Applied, true
+	c.Index, c.Submitted = s.Node.Status().Applied, true
 	if s.damaged.err != nil && c.Index <= s.damaged.index { // a new one needs a higher index
-		c.Reject(s.system, reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED,
+		c.Reject(s.System, reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED,
 			"%s", s.describeDamage()))
 		return
 	}

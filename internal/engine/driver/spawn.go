@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
@@ -52,7 +53,7 @@ func trySpawn(
 	}
 	pid, err := parent.SpawnNamed(r.props(), process.MemberName(cfg.Group, cfg.ID))
 	if err != nil {
-		r.storage.Close()
+		r.Storage.Close()
 		if errors.Is(err, actor.ErrNameExists) {
 			// the earlier actor of the member has not terminated
 			err = errors.Join(node.ErrInUse, err)
@@ -60,7 +61,7 @@ func trySpawn(
 		return nil, fmt.Errorf("raft: spawning member %d of group %q: %w", cfg.ID, cfg.Group, err)
 	}
 	if cfg.Scheduler == nil { // a test's scheduler runs the first turn only after this call
-		awaitClosed(r.started, r.cfg.RequestTimeout) // from then on, other systems find the member
+		awaitClosed(r.started, r.Config.RequestTimeout) // from then on, other systems find the member
 	}
 	return pid, nil
 }
@@ -74,9 +75,9 @@ func newRaftActor(cfg config.Config, newMachine func() machine.Machine) (*raftAc
 			cfg.Group)
 	}
 	r := &raftActor{
-		core: core{
-			cfg: cfg.WithDefaults(), keeper: cfg.Keeper,
-			transport: hooks.TransportOf(cfg.Transport),
+		Member: core.Member{
+			Config: cfg.WithDefaults(), Keeper: cfg.Keeper,
+			Transport: hooks.TransportOf(cfg.Transport),
 		},
 		newMachine: newMachine, started: make(chan struct{}),
 	}
@@ -95,19 +96,19 @@ func (r *raftActor) props() *actor.Props {
 func (r *raftActor) spawnSelf(
 	system *actor.ActorSystem, _ string, props *actor.Props, parent actor.SpawnerContext,
 ) (*actor.PID, error) {
-	r.system, r.time.idle = system, persystem.IdleGate(system)
-	if r.cfg.Scheduler == nil { // the sender's goroutines would change a test's order of messages
+	r.System, r.time.idle = system, persystem.IdleGate(system)
+	if r.Config.Scheduler == nil { // the sender's goroutines would change a test's order of messages
 		async.Start(system) // the mailbox may reject requests before the first turn
 	}
 	// The application's middleware may have set another mailbox.
 	props = props.Clone(actor.WithMailbox(r.mailboxProducer()), async.WithAddress())
-	return async.Spawn(system, process.MemberName(r.cfg.Group, r.cfg.ID), props, parent)
+	return async.Spawn(system, process.MemberName(r.Config.Group, r.Config.ID), props, parent)
 }
 
 func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 	options := mailbox.Options{
 		Classify: classify, Copy: request.Copy,
-		Overloaded: func(m any) any { return request.RejectUnqueued(&r.stats, m) },
+		Overloaded: func(m any) any { return request.RejectUnqueued(&r.Stats, m) },
 		DeadLetter: func(system *actor.ActorSystem, self *actor.PID, message any) {
 			if f, ok := message.(*request.Forward); ok {
 				f.Drop() // its follower keeps it for the next leader
@@ -117,12 +118,12 @@ func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 		},
 		Reply:         async.Send,
 		EchoesHeaders: true,
-		Dropped:       func(any) { r.stats.Count(stats.PeerDropped) },
-		PeerBytesMax:  r.cfg.PeerBytesMax,
-		RequestsMax:   r.cfg.RequestsMax, RequestBytesMax: r.cfg.RequestBytesMax,
+		Dropped:       func(any) { r.Stats.Count(stats.PeerDropped) },
+		PeerBytesMax:  r.Config.PeerBytesMax,
+		RequestsMax:   r.Config.RequestsMax, RequestBytesMax: r.Config.RequestBytesMax,
 	}
-	if r.cfg.Scheduler != nil { // the test chooses the order of turns
-		return r.cfg.Scheduler.New(options)
+	if r.Config.Scheduler != nil { // the test chooses the order of turns
+		return r.Config.Scheduler.New(options)
 	}
 	return mailbox.New(options)
 }

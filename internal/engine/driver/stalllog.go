@@ -27,20 +27,20 @@ func (f *fitness) logStall(cause string, applied, finished node.Index) {
 	const record = "machine stalled; a voter that is much faster would take over"
 	l := &f.stallLog
 	if applied != l.applied || finished != l.finished {
-		l.applied, l.finished, l.movedAt = applied, finished, f.now
+		l.applied, l.finished, l.movedAt = applied, finished, f.ActiveClock
 	}
-	isNew := cause != f.unfitCause() && f.node.Role() == node.Leader
+	isNew := cause != f.unfitCause() && f.Node.Role() == node.Leader
 	l.isOfLeader = cause == causeMachineStalled && (l.isOfLeader || isNew)
 	if !l.isOfLeader {
 		return
 	}
-	next, isStill := f.now+int64(f.cfg.Ticks(stallLogPause)), f.now-l.movedAt >= f.machineLimit()
+	next, isStill := f.ActiveClock+f.Ticks(stallLogPause), f.ActiveClock-l.movedAt >= f.machineLimit()
 	switch {
-	case isStill && f.now >= l.nextWarning:
+	case isStill && f.ActiveClock >= l.nextWarning:
 		l.isOfLeader, l.nextWarning = false, next
-		f.logger.Warn(record)
-	case !isStill && isNew && f.now >= l.nextInfo:
+		f.Logger.Warn(record)
+	case !isStill && isNew && f.ActiveClock >= l.nextInfo:
 		l.nextInfo = next
-		f.logger.Info(record)
+		f.Logger.Info(record)
 	}
 }

@@ -3,6 +3,7 @@ package driver
 import (
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -10,7 +11,7 @@ import (
 
 // standing logs and reports the problems in the node's status, for as long as they are there.
 type standing struct {
-	*core
+	*core.Member
 	hub             *subscribe.Hub
 	feed            *applierFeed
 	removalDetector *removalDetector
@@ -29,8 +30,8 @@ const supersededDetail = "the group was recovered or restored without this membe
 func (s *standing) update(now *node.Status) {
 	if now.SupersededBy != node.None && !s.isSuperseded {
 		s.isSuperseded = true
-		s.logger.Error("superseded: "+supersededDetail, "peer", uint64(now.SupersededBy))
-		s.problems.report(raftpb.Problem_SUPERSEDED, uint64(now.SupersededBy), supersededDetail)
+		s.Logger.Error("superseded: "+supersededDetail, "peer", uint64(now.SupersededBy))
+		s.Problems.Report(raftpb.Problem_SUPERSEDED, uint64(now.SupersededBy), supersededDetail)
 	}
 	s.updateExclusion(now)
 	if now.ReplicationStalled == s.isReplicationStalled {
@@ -38,24 +39,24 @@ func (s *standing) update(now *node.Status) {
 	}
 	s.isReplicationStalled = now.ReplicationStalled
 	if !now.ReplicationStalled {
-		s.problems.resolve(raftpb.Problem_REPLICATION_STALLED)
+		s.Problems.Resolve(raftpb.Problem_REPLICATION_STALLED)
 		return
 	}
 	detail := "this member's entries reach no quorum, although its heartbeats do: check " +
 		"the notes of its status, the disks of the others, and the bandwidth and the MTU of its " +
 		"network"
-	if s.isOutvoted.Load() && now.FirstIndex > 1 {
+	if s.IsOutvoted.Load() && now.FirstIndex > 1 {
 		detail = "this member's entries reach no quorum, and it sends no snapshot to a voter " +
 			"that is far behind, because it is outvoted: start a voter that has the right state"
 	}
-	s.logger.Error("replication stalled: "+detail, "stepped-down", now.Role != node.Leader)
-	s.problems.report(raftpb.Problem_REPLICATION_STALLED, 0, "%s", detail)
+	s.Logger.Error("replication stalled: "+detail, "stepped-down", now.Role != node.Leader)
+	s.Problems.Report(raftpb.Problem_REPLICATION_STALLED, 0, "%s", detail)
 }
 
 // updateExclusion ends the streams of a member that has belonged to the group, and no longer does,
 // that cannot follow its leader, or that is outvoted.
 func (s *standing) updateExclusion(now *node.Status) {
-	kind, problems := raftpb.Problem_KIND_UNSPECIFIED, &s.problems
+	kind, problems := raftpb.Problem_KIND_UNSPECIFIED, &s.Problems
 	switch {
 	case s.isSuperseded:
 		kind = raftpb.Problem_SUPERSEDED
@@ -63,13 +64,13 @@ func (s *standing) updateExclusion(now *node.Status) {
 		kind = raftpb.Problem_REMOVED
 	case now.ContradictedBy != node.None:
 		kind = raftpb.Problem_GROUP_CONFLICT
-	case s.isOutvoted.Load():
+	case s.IsOutvoted.Load():
 		kind, problems = raftpb.Problem_DIVERGED, &s.comparisons.reported
 	}
 	if kind != s.exclusion.GetKind() {
-		s.exclusion = problems.find(kind)
+		s.exclusion = problems.Find(kind)
 		s.hub.SetExclusion(s.exclusion.GetDetail())
-		s.notify(keeper.Excluded{Problem: s.exclusion})
+		s.NotifyKeeper(keeper.Excluded{Problem: s.exclusion})
 		if s.exclusion != nil {
 			s.feed.work.Add(apply.AbandonQueries{Last: now.Commit, Reason: s.exclusion.Detail})
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -15,7 +16,7 @@ import (
 // before the applier gets the work of a turn. So a status that follows an event or a reply is not
 // older. Together with stats.Member it answers GetStatus without a turn.
 type publishedStatus struct {
-	*core
+	*core.Member
 	addresses *addressBook
 	feed      *applierFeed
 	ticks     *tickCounter
@@ -38,7 +39,7 @@ type publishedStatus struct {
 	applied              node.Index
 	appliedAt, updatedAt int64
 	// unapplied and uncommitted time the entries that wait for the machine, and for a majority.
-	unapplied, uncommitted backlog
+	unapplied, uncommitted core.Backlog
 	work                   workProgress
 	hasEnded               bool
 	// groupHash is a hash of the group's id. The id itself would let a stranger speak as a leader.
@@ -80,23 +81,23 @@ func (p *publishedStatus) stop() {
 
 // update publishes the status of the node.
 func (p *publishedStatus) update() {
-	now, applied := p.node.Status(), p.feed.machineApplied()
+	now, applied := p.Node.Status(), p.feed.machineApplied()
 	p.history.update()
 	if now.Role != p.now.Role { // elections that change no leader are for Debug
-		log := p.logger.Debug
+		log := p.Logger.Debug
 		if now.Role == node.Leader || p.now.Role == node.Leader {
-			log = p.infoUnlessAlone
+			log = p.InfoUnlessAlone
 		}
 		log("role changed", "role", now.Role.String(), "term", uint64(now.Term))
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if now.Snapshot != p.now.Snapshot || p.snapshot.Index == 0 {
-		p.snapshot = p.storage.Log().Snapshot()
+		p.snapshot = p.Storage.Log().Snapshot()
 	}
 	if now.Group != p.now.Group {
 		p.groupHash = raftstatus.PublicGroupID(now.Group)
-		p.hasBegunEmpty = hasBegunEmpty(p.storage.Log(), now.Group)
+		p.hasBegunEmpty = hasBegunEmpty(p.Storage.Log(), now.Group)
 	}
 	if now.Leader != p.now.Leader {
 		if p.leaderSince = 0; now.Leader != node.None {
@@ -104,28 +105,28 @@ func (p *publishedStatus) update() {
 		}
 	}
 	p.peers = append(p.peers[:0], now.Peers...)
-	p.lags.update(&now, p.fitness.now)
+	p.lags.update(&now, p.ActiveClock)
 	now.Peers = nil
-	p.now, p.updatedAt = now, p.clock
+	p.now, p.updatedAt = now, p.Clock
 	p.unreachable = append(p.unreachable[:0], p.addresses.unreachable...)
-	p.work.update(p.feed.finished(), p.feed.due(), p.clock)
+	p.work.update(p.feed.finished(), p.feed.due(), p.Clock)
 	if applied != p.applied { // one item may have many entries
-		p.work.movedAt = p.clock
+		p.work.movedAt = p.Clock
 	}
 	if applied != p.applied || applied >= now.Applicable {
-		p.applied, p.appliedAt = applied, p.clock
+		p.applied, p.appliedAt = applied, p.Clock
 	}
-	p.unapplied.update(applied, now.Applicable, p.clock)
+	p.unapplied.Update(applied, now.Applicable, p.Clock)
 	if now.Leader != node.None {
-		p.uncommitted.update(now.Commit, now.Durable, p.clock)
+		p.uncommitted.Update(now.Commit, now.Durable, p.Clock)
 	} else {
-		p.uncommitted = backlog{}
+		p.uncommitted = core.Backlog{}
 	}
 }
 
 // ownStatus returns the published part of the status.
 func (p *publishedStatus) ownStatus() *raftpb.Status {
-	tickMs := p.cfg.TickInterval.Milliseconds()
+	tickMs := p.Config.TickInterval.Milliseconds()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.hasEnded {
@@ -133,10 +134,10 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 	}
 	now, applied, ticks := &p.now, p.feed.machineApplied(), p.ticks.elapsed()
 	s := &raftpb.Status{
-		Group: p.cfg.Group, Id: uint64(p.cfg.ID), Incarnation: uint64(now.Incarnation),
+		Group: p.Config.Group, Id: uint64(p.Config.ID), Incarnation: uint64(now.Incarnation),
 		Role: raftpb.Status_Role(now.Role), Term: uint64(now.Term), Leader: uint64(now.Leader),
 		TransferTarget: uint64(now.TransferTarget), GroupId: p.groupHash,
-		Version: p.cfg.Version, GroupVersion: now.ReachedVersion,
+		Version: p.Config.Version, GroupVersion: now.ReachedVersion,
 		Release:         raftstatus.Release,
 		RequiredVersion: new(now.Configuration.Version),
 		FirstIndex:      uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
@@ -144,8 +145,8 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		CommitIndex: uint64(now.Commit), AppliedIndex: uint64(applied),
 		StalledMs: p.ticks.overdue() * tickMs,
 		Queues:    &raftpb.Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
-		Problems:  p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
-		Priority: new(int32(p.cfg.Priority)), UnfitReason: p.fitness.unfitCause(),
+		Problems:  p.Problems.All(), LeaderSinceUnixMs: p.leaderSince,
+		Priority: new(int32(p.Config.Priority)), UnfitReason: p.fitness.unfitCause(),
 		Placed: now.Placed, Transfers: p.transfers.progress(),
 	}
 	if applied < now.Applied { // the node learns of the machine's progress a tick later
@@ -156,7 +157,7 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		s.MachineStalledMs = max(p.updatedAt-p.appliedAt, workStall) * tickMs
 	}
 	// the raft actor may hang, and not know of the last sync
-	if now.UnsyncedSeq > p.stats.Synced.Load() {
+	if now.UnsyncedSeq > p.Stats.Synced.Load() {
 		s.UnsyncedMs = (int64(now.UnsyncedTicks) + ticks) * tickMs
 	}
 	for _, m := range now.Configuration.Members {
@@ -167,18 +168,18 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 	var delay int64
 	if applied >= now.Applicable {
 		delay = p.work.delay(p.updatedAt)
-	} else if p.unapplied.delay(p.appliedAt) > 0 {
-		delay = p.unapplied.delay(clock)
+	} else if p.unapplied.Delay(p.appliedAt) > 0 {
+		delay = p.unapplied.Delay(clock)
 	}
-	s.Problems = append(s.Problems, lateMachineProblems(p.cfg, s, milliseconds(delay*tickMs))...)
-	commitDelay := milliseconds(p.uncommitted.delay(clock) * tickMs)
+	s.Problems = append(s.Problems, lateMachineProblems(p.Config, s, milliseconds(delay*tickMs))...)
+	commitDelay := milliseconds(p.uncommitted.Delay(clock) * tickMs)
 	leaderDelay := milliseconds(int64(now.LeaderDelayTicks) * tickMs)
 	if now.AwaitedVoter != node.None {
-		awaited := awaitedVoterProblems(p.cfg, s, now.AwaitedVoter, commitDelay)
+		awaited := awaitedVoterProblems(p.Config, s, now.AwaitedVoter, commitDelay)
 		s.Problems = append(s.Problems, awaited...)
 		commitDelay = 0
 	}
-	late := lateLeaderProblems(p.cfg, p.transport.Network, s, commitDelay, leaderDelay)
+	late := lateLeaderProblems(p.Config, p.Transport.Network, s, commitDelay, leaderDelay)
 	s.Problems = append(s.Problems, late...)
 	return s
 }
@@ -190,13 +191,13 @@ func (p *publishedStatus) memberInfo(m node.Member) *raftpb.MemberInfo {
 		Id: uint64(m.ID), Voter: m.Suffrage == node.Voter, Address: stats.WireText(m.Address),
 		Incarnation: uint64(m.Incarnation),
 	}
-	if m.ID == p.cfg.ID || m.ID == p.now.Leader {
+	if m.ID == p.Config.ID || m.ID == p.now.Leader {
 		info.Contact = raftpb.MemberInfo_REACHABLE
 	}
 	if p.now.Role == node.Leader {
 		match := p.now.Durable
-		if m.ID == p.cfg.ID {
-			info.Priority, info.Unfit = int32(p.cfg.Priority), p.fitness.unfitCause() != ""
+		if m.ID == p.Config.ID {
+			info.Priority, info.Unfit = int32(p.Config.Priority), p.fitness.unfitCause() != ""
 			info.DiskStalled, info.MachineStalled = p.fitness.stalls()
 		}
 		isPeer := func(p node.PeerStatus) bool { return p.ID == m.ID }
@@ -204,7 +205,7 @@ func (p *publishedStatus) memberInfo(m node.Member) *raftpb.MemberInfo {
 			peer := &p.peers[k]
 			match = peer.Match
 			info.State, info.Contact = replicationStates[peer.State], raftpb.MemberInfo_REACHABLE
-			info.LastContactMs = int64(peer.TicksSinceContact) * p.cfg.TickInterval.Milliseconds()
+			info.LastContactMs = int64(peer.TicksSinceContact) * p.Config.TickInterval.Milliseconds()
 			info.InflightMessages, info.InflightBytes = uint64(peer.InflightMessages),
 				uint64(peer.InflightBytes)
 			info.Priority = int32(peer.Fitness.Priority)
@@ -212,14 +213,14 @@ func (p *publishedStatus) memberInfo(m node.Member) *raftpb.MemberInfo {
 			info.DiskStalled = peer.Fitness.DiskStalled
 			info.MachineStalled = peer.Fitness.Condition == node.ConditionStalled &&
 				!info.DiskStalled
-			info.LogBehind = isTooLate(p.cfg, time.Duration(p.lags[k].ticks)*p.cfg.TickInterval)
+			info.LogBehind = p.Config.IsTooLate(time.Duration(p.lags[k].ticks) * p.Config.TickInterval)
 			info.DisconnectedVoters, info.Distant = uint32(peer.DisconnectedVoters), peer.Distant
 		}
 		info.MatchIndex, info.Lag = uint64(match),
 			uint64(p.now.LastIndex-min(p.now.LastIndex, match))
 	}
 	if slices.Contains(p.unreachable, m.ID) ||
-		info.LastContactMs >= p.cfg.ElectionTimeout.Milliseconds() {
+		info.LastContactMs >= p.Config.ElectionTimeout.Milliseconds() {
 		info.Contact = raftpb.MemberInfo_UNREACHABLE
 	}
 	return info

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"example.com/raftactor/internal/engine/apply"
-	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/raftpb"
@@ -29,7 +29,7 @@ const unusedVersionNote = "all voters have version %d, but no command has needed
 
 // A statusReporter completes the published status with current measurements.
 type statusReporter struct {
-	*core
+	*core.Member
 	publishedStatus  *publishedStatus
 	admitted         *admittedRequests
 	hub              *subscribe.Hub
@@ -39,8 +39,6 @@ type statusReporter struct {
 	time             *commandTime
 	orderSupport     *orderSupport
 	skips            *apply.Skips
-
-	recorded *stats.LogRecorder
 }
 
 // status returns the status of the member, or nil if it has stopped. It is safe for concurrent use,
@@ -50,8 +48,8 @@ func (r *statusReporter) status() *raftpb.Status {
 	if s == nil {
 		return nil
 	}
-	box := r.mailbox.Stats()
-	s.Sessions, s.Subscribers = uint64(r.stats.Sessions.Load()), uint64(r.hub.Count.Load())
+	box := r.Mailbox.Stats()
+	s.Sessions, s.Subscribers = uint64(r.Stats.Sessions.Load()), uint64(r.hub.Count.Load())
 	s.Unordered = r.orderSupport.isMissing.Load()
 	r.addStorageStats(s)
 	q := s.Queues
@@ -60,26 +58,26 @@ func (r *statusReporter) status() *raftpb.Status {
 		box.Peer.Rejected
 	pending, pendingBytes := r.admitted.pending()
 	q.Pending, q.PendingBytes = uint64(pending), uint64(pendingBytes)
-	q.LogRecords, q.Events = uint64(r.logger.Len()), uint64(r.events.Len())
-	q.RequestsRejected, q.NoticesDropped = r.stats.Overloaded.Load(), r.stats.NoticesDropped.Load()
-	if transport := r.transport.Addressed; transport != nil {
+	q.LogRecords, q.Events = uint64(r.Logger.Len()), uint64(r.Events.Len())
+	q.RequestsRejected, q.NoticesDropped = r.Stats.Overloaded.Load(), r.Stats.NoticesDropped.Load()
+	if transport := r.Transport.Addressed; transport != nil {
 		s.Address = transport.Address()
 	}
-	if transport := r.transport.Network; transport != nil {
+	if transport := r.Transport.Network; transport != nil {
 		s.ListenAddress, s.Notes = transport.ListenAddress(), transport.Notes()
 	}
-	if s.InMemory = r.disk.IsInMemory; s.InMemory && s.Address != "" {
+	if s.InMemory = r.Disk.IsInMemory; s.InMemory && s.Address != "" {
 		s.Notes = append(s.Notes, "this member keeps its data in memory only")
 	}
 	s.Notes = append(s.Notes, r.programNotes(s)...)
-	s.Problems = slices.Concat(s.Problems, statusProblems(r.cfg, r.transport, s),
-		configProblems(r.cfg, s), skipProblems(s, r.skips.All()), r.transportReports.problems(s),
+	s.Problems = slices.Concat(s.Problems, statusProblems(r.Config, r.Transport, s),
+		configProblems(r.Config, s), skipProblems(s, r.skips.All()), r.transportReports.problems(s),
 		r.catchUp.problemsOf(s))
 	r.time.addTo(s)
-	s.Problems = append(s.Problems, r.comparisons.reported.all()...)
-	if r.keeper != nil {
-		s.Problems = append(s.Problems, r.keeper.Problems(s)...)
-		s.Notes = append(s.Notes, r.keeper.Notes()...)
+	s.Problems = append(s.Problems, r.comparisons.reported.All()...)
+	if r.Keeper != nil {
+		s.Problems = append(s.Problems, r.Keeper.Problems(s)...)
+		s.Notes = append(s.Notes, r.Keeper.Notes()...)
 	}
 	s.Problems = append(withCauses(s.Problems), handlerProblems(q)...)
 	return s
@@ -88,16 +86,16 @@ func (r *statusReporter) status() *raftpb.Status {
 // programNotes returns the notes whose remedy lies in the program. The groups of grains get none,
 // because their state machines and commands are the library's.
 func (r *statusReporter) programNotes(s *raftpb.Status) (notes []string) {
-	if r.hasOwnCodec.Load() {
+	if r.HasOwnCodec.Load() {
 		notes = append(notes, ownCodecNote)
 	}
-	if r.stats.IsCaptureSlow.Load() && len(s.Members) > 1 {
+	if r.Stats.IsCaptureSlow.Load() && len(s.Members) > 1 {
 		notes = append(notes, slowCaptureNote)
 	}
 	if required := s.GetRequiredVersion(); s.GroupVersion > required {
 		notes = append(notes, fmt.Sprintf(unusedVersionNote, s.GroupVersion, required))
 	}
-	if len(notes) > 0 && persystem.IsManaged(r.system, r.cfg.Group) {
+	if len(notes) > 0 && persystem.IsManaged(r.System, r.Config.Group) {
 		return nil
 	}
 	return notes
@@ -105,26 +103,26 @@ func (r *statusReporter) programNotes(s *raftpb.Status) (notes []string) {
 
 // addDetails adds what GetStatus.Details asks for.
 func (r *statusReporter) addDetails(s *raftpb.Status) {
-	s.ProposalLatency, s.SyncLatency = r.stats.Latencies()
-	s.Snapshot, s.Events = r.stats.SavedSnapshot.Load(), r.recorded.Events()
+	s.ProposalLatency, s.SyncLatency = r.Stats.Latencies()
+	s.Snapshot, s.Events = r.Stats.SavedSnapshot.Load(), r.RecentLogs.Events()
 }
 
 // addStorageStats adds the sizes of the storage, and the problems of its disk.
 func (r *statusReporter) addStorageStats(s *raftpb.Status) {
-	shared := r.disk.Shared
+	shared := r.Disk.Shared
 	if shared != nil { // an idle member has no write of its own
 		s.UnsyncedMs = max(s.UnsyncedMs, shared.WriteAge().Milliseconds())
 	}
-	sizes := r.storage.Stats()
+	sizes := r.Storage.Stats()
 	s.PinnedBytes = sizes.RetainedBytes
 	s.DiskBytes, s.DiskFreeBytes = sizes.DiskBytes, sizes.DiskFreeBytes
 	if shared != nil && (shared.IsFull() || shared.HasOpenedFull()) {
-		s.Problems = append(s.Problems, newProblem(raftpb.Problem_DISK_FULL, 0,
+		s.Problems = append(s.Problems, core.NewProblem(raftpb.Problem_DISK_FULL, 0,
 			"the disk of %d MiB is full, so the member refuses commands: %s", s.DiskBytes>>20,
 			noSpaceRemedy))
 	}
 	if sizes.DiskNearlyFull {
-		s.Problems = append(s.Problems, newProblem(raftpb.Problem_DISK_NEARLY_FULL, 0,
+		s.Problems = append(s.Problems, core.NewProblem(raftpb.Problem_DISK_NEARLY_FULL, 0,
 			"the disk has %d of %d MiB free, which is less than the store reserves for its next "+
 				"snapshots and log segments, and the member refuses commands when it is full: "+
 				"enlarge it, or delete files of other programs; if df shows more free space, "+

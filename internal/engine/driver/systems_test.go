@@ -17,6 +17,7 @@ import (
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/memory"
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 	"example.com/raftactor/timer"
@@ -298,7 +299,7 @@ func TestAnActorOwnsAMember(t *testing.T) {
 	o := &owner{pids: make(chan *actor.PID, 1), spawn: func(ctx actor.SpawnerContext) (*actor.PID, error) {
 		return Spawn(ctx, f.Config(1), actortest.NewJournal)
 	}}
-	parent := f.System.Root.Spawn(childProps(f.Config(1), func() actor.Actor { return o }))
+	parent := f.System.Root.Spawn(core.ChildProps(f.Config(1), func() actor.Actor { return o }))
 	f.Settle()
 	f.PIDs[1] = <-o.pids
 	if f.PIDs[1].Id != process.MemberName("g", 1) {

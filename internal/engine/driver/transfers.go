@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/node"
@@ -22,9 +23,7 @@ const retryDelayTicksMax = 200
 // snapshotTransfers are the transfers of a member: at most one to each peer, and one from a peer.
 // Owned by the raft actor.
 type snapshotTransfers struct {
-	*core
-	step      func(node.Event) []node.Action
-	children  *children
+	*core.Member
 	addresses *addressBook
 	outbox    *outbox
 	snapshots *ownSnapshots
@@ -51,7 +50,7 @@ func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 		if old.Index == a.Message.Meta.Index && old.Bytes.Load() > 0 {
 			return
 		}
-		s.children.ctx.Stop(old.PID)
+		s.StopChild(old.PID)
 	}
 	if s.senders == nil {
 		s.senders, s.retryDelays = map[node.ID]*transfer.Transfer{}, map[node.ID]int{}
@@ -60,22 +59,22 @@ func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 	snapshot := node.Clone(a.Message).(*node.InstallSnapshot)
 	t := &transfer.Transfer{Peer: a.To, ID: s.lastID, Index: snapshot.Meta.Index}
 	t.Address.Store(new(s.addresses.addressOf(a.To)))
-	t.PID = s.children.spawnTransfer(&transfer.Sender{
-		Transfer: t, Owner: s.self, Snapshot: snapshot,
-		Storage:    damageReportingStorage{s.storage, s.mailbox},
+	t.PID = s.SpawnTask(&transfer.Sender{
+		Transfer: t, Owner: s.Self, Snapshot: snapshot,
+		Storage:    damageReportingStorage{s.Storage, s.Mailbox},
 		Send:       func(e *node.PeerEnvelope) { s.sendChunk(t, e) },
 		Room:       func() int { return s.outbox.chunkRoom(t.Peer, *t.Address.Load()) },
-		DelayTicks: s.retryDelays[a.To], TickInterval: s.cfg.TickInterval,
+		DelayTicks: s.retryDelays[a.To], TickInterval: s.Config.TickInterval,
 	})
 	s.senders[a.To] = t
 	s.publish()
-	s.logger.Info("sending a snapshot", "to", uint64(a.To), "index", uint64(snapshot.Meta.Index))
+	s.Logger.Info("sending a snapshot", "to", uint64(a.To), "index", uint64(snapshot.Meta.Index))
 }
 
 // sendChunk drops the chunks of an outvoted member, so that its transfers fail as on a broken link,
 // also those that have begun. It is safe for concurrent use.
 func (s *snapshotTransfers) sendChunk(t *transfer.Transfer, e *node.PeerEnvelope) {
-	if !s.isOutvoted.Load() {
+	if !s.IsOutvoted.Load() {
 		s.outbox.sendTo(t.Peer, *t.Address.Load(), e)
 	}
 }
@@ -94,12 +93,12 @@ func (s *snapshotTransfers) snapshotSent(m *transfer.Sent) {
 		delete(s.retryDelays, peer)
 	}
 	if m.Err != nil {
-		s.logger.Warn("sending a snapshot failed", "to", uint64(peer), "error", m.Err)
-		damageReportingStorage{s.storage, s.mailbox}.reportIfUndecodable(m.Transfer.Index, m.Err)
+		s.Logger.Warn("sending a snapshot failed", "to", uint64(peer), "error", m.Err)
+		damageReportingStorage{s.Storage, s.Mailbox}.reportIfUndecodable(m.Transfer.Index, m.Err)
 	} else {
-		s.stats.Count(stats.SnapshotsSent)
+		s.Stats.Count(stats.SnapshotsSent)
 	}
-	s.step(&node.SnapshotSent{Peer: peer, OK: m.Err == nil})
+	s.Step(&node.SnapshotSent{Peer: peer, OK: m.Err == nil})
 }
 
 // onAck delivers an acknowledgement to its sender.
@@ -108,10 +107,10 @@ func (s *snapshotTransfers) onAck(e *node.PeerEnvelope) {
 	if t == nil || t.ID != e.Ack.Transfer {
 		return
 	}
-	t.Deliver(s.system, e.Ack)
+	t.Deliver(s.System, e.Ack)
 	if e.Ack.Received > t.Bytes.Load() && !e.Ack.Failed {
 		t.Bytes.Store(e.Ack.Received)
-		s.step(&node.SnapshotProgressed{Peer: t.Peer})
+		s.Step(&node.SnapshotProgressed{Peer: t.Peer})
 	}
 }
 
@@ -122,30 +121,30 @@ func (s *snapshotTransfers) tick() {
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.senders)) {
 		if t := s.senders[id]; s.isRemoved(id) {
-			s.children.ctx.Stop(t.PID)
+			s.StopChild(t.PID)
 			delete(s.senders, id)
 			s.publish()
 		} else {
 			t.Address.Store(new(s.addresses.addressOf(id)))
-			t.Deliver(s.system, transfer.Tick{})
+			t.Deliver(s.System, transfer.Tick{})
 		}
 	}
 	switch t := s.receiver; {
 	case t == nil:
-	case t.Index <= s.node.Status().Commit: // another leader has sent the entries
-		s.children.ctx.Stop(t.PID)
+	case t.Index <= s.Node.Status().Commit: // another leader has sent the entries
+		s.StopChild(t.PID)
 		t.IsDone, s.receiver = true, nil
 		s.publish()
 	default:
-		t.Deliver(s.system, transfer.Tick{})
+		t.Deliver(s.System, transfer.Tick{})
 	}
 }
 
 // isRemoved reports whether the group has removed a member, and the node no longer sends to it.
 func (s *snapshotTransfers) isRemoved(id node.ID) bool {
-	_, isMember := s.node.Configuration().Member(id)
+	_, isMember := s.Node.Configuration().Member(id)
 	isPeer := func(p node.PeerStatus) bool { return p.ID == id }
-	return !isMember && !slices.ContainsFunc(s.node.Status().Peers, isPeer)
+	return !isMember && !slices.ContainsFunc(s.Node.Status().Peers, isPeer)
 }
 
 // isBusy reports whether a transfer is running.
@@ -163,16 +162,16 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 		if s.running.Load() >= receiversMax || !s.diskRoom.allowsSnapshot(c.Snapshot.Meta, size) {
 			return // the storage hangs or is full; the sender repeats its offer
 		}
-		for _, a := range s.step(&node.Receive{Message: node.Clone(c.Snapshot)}) {
+		for _, a := range s.Step(&node.Receive{Message: node.Clone(c.Snapshot)}) {
 			if _, ok := a.(*node.AcceptSnapshot); ok {
 				s.receiveSnapshot(e)
 			}
 		}
 	}
 	switch {
-	case s.failure != nil:
+	case s.Failure != nil:
 	case s.receiver.Matches(e):
-		s.receiver.Deliver(s.system, c)
+		s.receiver.Deliver(s.System, c)
 	// the first chunk is late; the sender repeats this one
 	case c.Offset > 0 && !s.newest.Matches(e):
 	default: // the snapshot is not needed, is durable, or has failed
@@ -187,7 +186,7 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 // chooseForm returns the form in which this member wants an offered snapshot, and its size. A
 // member without Config.Compress stores nothing that an older release could not open.
 func (s *snapshotTransfers) chooseForm(offer *node.SnapshotChunk) (size int64, isCompressed bool) {
-	if s.cfg.Compress && offer.CompressedSize > 0 {
+	if s.Config.Compress && offer.CompressedSize > 0 {
 		return offer.CompressedSize, true
 	}
 	return offer.Size, false
@@ -196,7 +195,7 @@ func (s *snapshotTransfers) chooseForm(offer *node.SnapshotChunk) (size int64, i
 // receiveSnapshot starts to receive a snapshot, and ends an earlier attempt.
 func (s *snapshotTransfers) receiveSnapshot(first *node.PeerEnvelope) {
 	if s.receiver != nil {
-		s.children.ctx.Stop(s.receiver.PID)
+		s.StopChild(s.receiver.PID)
 	}
 	s.running.Add(1)
 	snapshot := node.Clone(first.Chunk.Snapshot).(*node.InstallSnapshot)
@@ -205,16 +204,16 @@ func (s *snapshotTransfers) receiveSnapshot(first *node.PeerEnvelope) {
 	}
 	size, isCompressed := s.chooseForm(first.Chunk)
 	t.Size.Store(size)
-	chunksMax := min(max(s.cfg.PeerBytesMax/2/transfer.ChunkBytes, 1), transfer.InflightMax)
+	chunksMax := min(max(s.Config.PeerBytesMax/2/transfer.ChunkBytes, 1), transfer.InflightMax)
 	address := s.addresses.addressOf(t.Peer)
-	t.PID = s.children.spawnTransfer(&transfer.Receiver{
-		Transfer: t, Storage: s.storage, Owner: s.self, Snapshot: snapshot,
+	t.PID = s.SpawnTask(&transfer.Receiver{
+		Transfer: t, Storage: s.Storage, Owner: s.Self, Snapshot: snapshot,
 		Send:    func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
 		Running: &s.running, ChunksMax: uint32(chunksMax), IsCompressed: isCompressed,
 	})
 	s.receiver, s.newest = t, t
 	s.publish()
-	s.logger.Info("receiving a snapshot", "from", uint64(t.Peer), "index",
+	s.Logger.Info("receiving a snapshot", "from", uint64(t.Peer), "index",
 		uint64(snapshot.Meta.Index))
 }
 
@@ -227,14 +226,14 @@ func (s *snapshotTransfers) snapshotReceived(m *transfer.Received) {
 		s.publish()
 	}
 	if m.Err != nil {
-		s.logger.Warn("receiving a snapshot failed", "from", uint64(t.Peer), "error", m.Err)
+		s.Logger.Warn("receiving a snapshot failed", "from", uint64(t.Peer), "error", m.Err)
 		s.diskRoom.onSnapshotFailed(m.Snapshot, m.Err)
 	} else {
-		s.stats.Count(stats.SnapshotsInstalled)
-		s.step(&node.SnapshotReceived{Message: m.Snapshot, Handle: m.Handle})
+		s.Stats.Count(stats.SnapshotsInstalled)
+		s.Step(&node.SnapshotReceived{Message: m.Snapshot, Handle: m.Handle})
 		s.snapshots.keepSnapshot(m.Handle)
 	}
-	if s.failure == nil {
+	if s.Failure == nil {
 		s.outbox.send(&node.PeerEnvelope{To: t.Peer, Ack: &node.SnapshotAck{
 			Transfer: t.ID, Received: m.Bytes, Done: m.Err == nil, Failed: m.Err != nil,
 		}})
@@ -259,7 +258,7 @@ func (s *snapshotTransfers) progress() (all []*raftpb.SnapshotTransfer) {
 		return nil
 	}
 	for _, t := range *published {
-		from, to := s.cfg.ID, t.Peer
+		from, to := s.Config.ID, t.Peer
 		if t.IsIncoming {
 			from, to = to, from
 		}

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -69,7 +70,7 @@ func (l *transportReports) problems(s *raftpb.Status) (found []*raftpb.Problem) 
 	for _, m := range s.Members {
 		if e := l.tooLarge[node.ID(m.Id)]; uint64(e.term) == s.Term &&
 			uint64(e.index) > m.MatchIndex {
-			found = append(found, newProblem(raftpb.Problem_ENTRY_TOO_LARGE, m.Id,
+			found = append(found, core.NewProblem(raftpb.Problem_ENTRY_TOO_LARGE, m.Id,
 				"entry %d of %d bytes is too large for the transport to member %d, which gets "+
 					"nothing after it: raise the transport's limit on that member, and restart it",
 				e.index, e.bytes, m.Id))

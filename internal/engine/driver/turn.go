@@ -18,7 +18,7 @@ import (
 // sync.
 func (r *raftActor) turn(b *mailbox.Batch) {
 	r.intake.unprocessed = b.Requests
-	r.stats.StartTurn()
+	r.Stats.StartTurn()
 	r.takeQuietSync()
 	r.handleTicks(r.ticks.takeIdle())
 	for _, m := range b.Control {
@@ -29,7 +29,7 @@ func (r *raftActor) turn(b *mailbox.Batch) {
 		case *node.PeerEnvelope:
 			r.handleEnvelope(m)
 		case peerSilent:
-			r.step(&node.PeerSilent{Peer: m.id, Ticks: r.cfg.Ticks(m.duration)})
+			r.step(&node.PeerSilent{Peer: m.id, Ticks: r.Config.Ticks(m.duration)})
 		case namesakeHeard:
 			r.faults.reportNamesake(m)
 		}
@@ -43,7 +43,7 @@ func (r *raftActor) turn(b *mailbox.Batch) {
 	r.dispatcher.endCollecting()
 	r.yielding.update()
 	if len(r.queries.pending) > 0 || r.catchUp.needsReadIndex() {
-		r.step(&node.ReadIndex{ID: r.queries.takeBatch(r.clock)})
+		r.step(&node.ReadIndex{ID: r.queries.takeBatch(r.Clock)})
 	}
 	r.endTurn()
 	r.ticks.wakeAfter(r.ticksUntilDue())
@@ -81,13 +81,13 @@ func (r *raftActor) endTurn() {
 // member still runs. It sends the messages that need no sync first, so that the followers' disks
 // work at the same time (§10.2.1). A sync that completes at once leads to more messages.
 func (r *raftActor) sendAndSync() bool {
-	if !r.isStopped() {
+	if !r.IsStopped() {
 		r.sendMessages()
 	}
-	for !r.isStopped() && r.held.startSync(r.storage) {
-		r.completeSync(r.held.started, r.stats.SyncDone(r.held.started))
+	for !r.IsStopped() && r.held.startSync(r.Storage) {
+		r.completeSync(r.held.started, r.Stats.SyncDone(r.held.started))
 	}
-	if r.isStopped() {
+	if r.IsStopped() {
 		return false
 	}
 	r.sendMessages()
@@ -110,11 +110,11 @@ func (r *raftActor) sendMessages() {
 const busyRequests = 8
 
 func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
-	if r.isStopped() {
+	if r.IsStopped() {
 		return
 	}
-	if r.logger.IsTrace() {
-		traceEnvelope(r.logger, "received", e)
+	if r.Logger.IsTrace() {
+		traceEnvelope(r.Logger, "received", e)
 	}
 	r.addresses.setReachable(e.From)
 	r.identity.senderAddress = e.FromAddress
@@ -159,7 +159,7 @@ func (r *raftActor) ticksUntilDue() int64 {
 	isBusy := !r.waiting.isEmpty() || r.yielding.term != 0 || r.transfers.isBusy() ||
 		hasLeader && r.catchUp.needsTicks() || !hasLeader && len(r.admitted.open) > 0 ||
 		r.admitted.isOverloaded // only a tick ends that problem
-	if isBusy || r.isStopped() {
+	if isBusy || r.IsStopped() {
 		return 1
 	}
 	sleep := config.SleepMax
@@ -167,11 +167,11 @@ func (r *raftActor) ticksUntilDue() int64 {
 		sleep = time.Second
 	}
 	// For a while after the loss of a leader, the member has reports to make between its campaigns.
-	reportsEnd := r.waiting.until + int64(2*r.cfg.Ticks(r.cfg.ElectionTimeout))
-	if !hasLeader && (r.clock < reportsEnd || r.founding.isDelayed()) {
-		sleep = r.cfg.ElectionTimeout / 2
+	reportsEnd := r.waiting.until + 2*r.ElectionTicks()
+	if !hasLeader && (r.Clock < reportsEnd || r.founding.isDelayed()) {
+		sleep = r.Config.ElectionTimeout / 2
 	}
-	due := min(r.ticksUntilNodeIsDue(), int64(r.cfg.Ticks(sleep)))
+	due := min(r.ticksUntilNodeIsDue(), r.Ticks(sleep))
 	return max(1, min(due, r.admitted.ticksUntilDue(), r.fitness.ticksUntilDue(),
 		r.diskRoom.refusal.ticksUntilDue(), r.catchUp.ticksUntilDue(), r.faults.ticksUntilDue(),
 		r.comparisons.ticksUntilDue(r.publishedStatus.now.Applied)))
@@ -180,12 +180,12 @@ func (r *raftActor) ticksUntilDue() int64 {
 // ticksUntilNodeIsDue rounds the end of a leader's pause up to a tick that all groups share. Their
 // heartbeats and the replies then share frames, system calls and wake-ups of the processes.
 func (r *raftActor) ticksUntilNodeIsDue() int64 {
-	due := r.node.TicksUntilDue()
-	isInPause := r.node.Role() == node.Leader && due > r.cfg.Ticks(r.cfg.ElectionTimeout)
+	due := r.Node.TicksUntilDue()
+	isInPause := r.Node.Role() == node.Leader && due > r.Config.Ticks(r.Config.ElectionTimeout)
 	if !isInPause {
 		return int64(due)
 	}
-	return r.ticks.align(int64(due), int64(r.cfg.Ticks(config.IdleHeartbeatSlack)))
+	return r.ticks.align(int64(due), r.Ticks(config.IdleHeartbeatSlack))
 }
 
 // handleTicks advances the clock of the node, the requests and the transfers.
@@ -193,22 +193,22 @@ func (r *raftActor) handleTicks(elapsed, events int64) {
 	if elapsed == 0 {
 		return
 	}
-	r.clock += elapsed
-	r.fitness.now += events
+	r.Clock += elapsed
+	r.ActiveClock += events
 	r.stepApplied()
 	r.tick = node.Tick{Elapsed: int(elapsed), Collected: int(events - 1), Time: r.time.now()}
 	if !r.founding.isDelayed() {
 		r.step(&r.tick)
 	}
 	r.waiting.tick(r.addresses.reachesLeader())
-	perSecond := int64(r.cfg.Ticks(time.Second))
-	if r.clock/perSecond != (r.clock-elapsed)/perSecond {
+	perSecond := r.Ticks(time.Second)
+	if r.Clock/perSecond != (r.Clock-elapsed)/perSecond {
 		r.admitted.dropAbandoned()
 		if c := r.addresses.ownChange(); c != nil {
 			r.intake.handleRequest(c)
 		}
 	}
-	isLeaderless := !r.addresses.reachesLeader() && r.clock >= r.waiting.until
+	isLeaderless := !r.addresses.reachesLeader() && r.Clock >= r.waiting.until
 	if isLeaderless {
 		r.catchUp.restart()
 	}
@@ -221,7 +221,7 @@ func (r *raftActor) handleTicks(elapsed, events int64) {
 	r.admitted.reportOverload()
 	r.transfers.tick()
 	r.removalDetector.probeRemoval(events)
-	r.hub.Tick(r.clock, r.cfg.Ticks(subscribe.ProbeInterval))
+	r.hub.Tick(r.Clock, r.Config.Ticks(subscribe.ProbeInterval))
 	r.comparisons.tick(r.catchUp.isDone)
 	r.snapshots.takeIfOwed(r.feed.machineApplied())
 	r.faults.tick()

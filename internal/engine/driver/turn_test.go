@@ -32,7 +32,7 @@ func TestTicksAreCountedOnce(t *testing.T) {
 	r := members[leader]
 	source := timer.NewManual()
 	r.ticks.stop()
-	r.ticks.start(ticker.New(source, time.Second), r.mailbox)
+	r.ticks.start(ticker.New(source, time.Second), r.Mailbox)
 	r.ticks.wakeAfter(100)
 	round := func(calls, elapsed int64) (last uint64) {
 		source.Advance(time.Duration(calls-1) * time.Second)
@@ -78,7 +78,7 @@ func TestAMemberIsDueAtTheFirstDeadline(t *testing.T) {
 		if rejected := cs.admit(&request.Request{Timeout: timeout}); rejected != nil {
 			t.Fatal(rejected)
 		}
-		want := int64(min(cs.cfg.Ticks(timeout)+1, cs.cfg.Ticks(time.Second)))
+		want := int64(min(cs.Config.Ticks(timeout)+1, cs.Config.Ticks(time.Second)))
 		if got := cs.ticksUntilDue(); got != want {
 			t.Errorf("got %d ticks with a timeout of %v, want %d", got, timeout, want)
 		}
@@ -89,15 +89,15 @@ func TestAMemberThatStaysWithoutALeaderWakesOnlyToCampaign(t *testing.T) {
 	f, leader, members := spawnMembers(t, func(*config.Config) {}, 1, 2, 3)
 	alone := members[leader%3+1]
 	for id, pid := range f.PIDs {
-		if id != alone.cfg.ID {
+		if id != alone.Config.ID {
 			f.System.Root.Stop(pid)
 		}
 	}
-	timeout := alone.cfg.Ticks(alone.cfg.ElectionTimeout)
+	timeout := alone.Config.Ticks(alone.Config.ElectionTimeout)
 	f.Pass(4 * timeout)
 	for range 2 * timeout {
 		f.Pass(1)
-		got, want := alone.ticksUntilDue(), int64(alone.node.TicksUntilDue())
+		got, want := alone.ticksUntilDue(), int64(alone.Node.TicksUntilDue())
 		if got != want {
 			t.Fatalf("got %d ticks, want %d", got, want)
 		}

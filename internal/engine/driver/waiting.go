@@ -6,6 +6,7 @@ import (
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -17,7 +18,7 @@ import (
 // returns it without an effect. A client's request, and a direct one, wait only for an election
 // timeout, because their sender asks another member then.
 type waitingRequests struct {
-	*core
+	*core.Member
 	removalDetector *removalDetector
 
 	// held are the requests that were not sent, in the order of their arrival.
@@ -62,11 +63,11 @@ func (w *waitingRequests) isEmpty() bool { return len(w.held)+len(w.returned) ==
 // A removed member gets no leader.
 func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Rejected) {
 	// A new leader needs a moment to learn of its members and their versions.
-	isLasting := rejected.Code == raftpb.Code_CHANGE_IN_PROGRESS && w.clock >= w.settledAt &&
+	isLasting := rejected.Code == raftpb.Code_CHANGE_IN_PROGRESS && w.Clock >= w.settledAt &&
 		!w.isVersionDue(c)
 	if !c.WaitsForLeader || !reject.IsTransient(rejected) || isLasting ||
 		w.removalDetector.reported {
-		c.Reject(w.system, rejected)
+		c.Reject(w.System, rejected)
 		return
 	}
 	if w.isAtFormerLeader(c) { // the present one may accept it at once
@@ -75,27 +76,27 @@ func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Reje
 	c.Submitted, c.ForwardedTo = false, node.None
 	if c.IsOrdered() {
 		w.returned = append(w.returned, request.Returned{Request: c, Rejected: rejected})
-		w.returnedAt = w.clock
+		w.returnedAt = w.Clock
 	} else {
 		w.held = append(w.held, c)
 	}
 }
 
 func (w *waitingRequests) isAtFormerLeader(c *request.Request) bool {
-	return c.ForwardedTo != node.None && c.ForwardedTo != w.node.Leader() && !c.Answered.Load()
+	return c.ForwardedTo != node.None && c.ForwardedTo != w.Node.Leader() && !c.Answered.Load()
 }
 
 // awaitsFormerLeader reports whether the last command of an actor may still return from a leader
 // that has just been replaced. A later command would overtake it, and so make it fail.
 func (w *waitingRequests) awaitsFormerLeader() bool {
-	return w.clock-w.changedAt <= returnTicksMax && w.lastSent != nil &&
+	return w.Clock-w.changedAt <= returnTicksMax && w.lastSent != nil &&
 		w.isAtFormerLeader(w.lastSent)
 }
 
 // isVersionDue reports whether a command needs a version that all voters have. The leader raises
 // that of the group as soon as no other change is in progress.
 func (w *waitingRequests) isVersionDue(c *request.Request) bool {
-	return c.Version > 0 && c.Version <= w.node.ReachedVersion()
+	return c.Version > 0 && c.Version <= w.Node.ReachedVersion()
 }
 
 // requeue puts the returned requests before the held ones. It rejects those that a later request
@@ -113,7 +114,7 @@ func (w *waitingRequests) requeue() {
 			again = append(again, r.Request)
 			w.tickets--
 		} else {
-			r.Request.Reject(w.system, r.Rejected)
+			r.Request.Reject(w.System, r.Rejected)
 		}
 	}
 	slices.Reverse(again)
@@ -123,16 +124,16 @@ func (w *waitingRequests) requeue() {
 // expire rejects the requests that have timed out, with the cause of their wait.
 func (w *waitingRequests) expire(cause func() string) {
 	timeOut := func(c *request.Request, cause string) {
-		c.Reject(w.system,
+		c.Reject(w.System,
 			reject.New(raftpb.Code_DEADLINE, raftpb.Outcome_NOT_APPLIED, "timed out: %s", cause))
 	}
 	for _, r := range w.returned {
-		if r.Request.Deadline <= w.clock {
+		if r.Request.Deadline <= w.Clock {
 			timeOut(r.Request, r.Rejected.Detail)
 		}
 	}
 	for _, c := range w.held {
-		if c.Deadline <= w.clock {
+		if c.Deadline <= w.Clock {
 			timeOut(c, cause())
 		}
 	}
@@ -141,9 +142,9 @@ func (w *waitingRequests) expire(cause func() string) {
 // tick extends the times for which requests wait.
 func (w *waitingRequests) tick(reachesLeader bool) {
 	if reachesLeader {
-		w.until = w.clock + int64(w.cfg.Ticks(w.cfg.ElectionTimeout))
+		w.until = w.Clock + w.ElectionTicks()
 	}
-	if w.node.Configuration().Group == 0 { // the founding lasts
+	if w.Node.Configuration().Group == 0 { // the founding lasts
 		w.unsettle()
 	}
 }
@@ -163,5 +164,5 @@ func (w *waitingRequests) hold(requests ...*request.Request) {
 
 // unsettle lets the leader count as new for an election timeout.
 func (w *waitingRequests) unsettle() {
-	w.changedAt, w.settledAt = w.clock, w.clock+int64(w.cfg.Ticks(w.cfg.ElectionTimeout))
+	w.changedAt, w.settledAt = w.Clock, w.Clock+w.ElectionTicks()
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 )
 
@@ -15,7 +16,7 @@ const doubtTimeouts = 4
 // work that would be lost with it. Such a request is a transfer, or a change that takes the
 // leader's vote away. Transfers that the node begins by itself do not wait.
 type yielding struct {
-	*core
+	*core.Member
 	executor *executor
 	rejecter *rejecter
 
@@ -30,22 +31,22 @@ type yielding struct {
 
 // takes reports whether a request for this member has to pass through hold.
 func (y *yielding) takes(c *request.Request) bool {
-	if y.machine == nil || y.machine.Yielder == nil || c == y.begun {
+	if y.Machine == nil || y.Machine.Yielder == nil || c == y.begun {
 		return false
 	}
 	switch change := c.Change.(type) {
 	case *node.TransferLeadership: // the node rejects one to a learner at once
-		return change.Target != y.cfg.ID && y.isVoter(change.Target)
+		return change.Target != y.Config.ID && y.isVoter(change.Target)
 	case *node.RemoveMember:
-		return change.ID == y.cfg.ID && !c.IsOfDeletion
+		return change.ID == y.Config.ID && !c.IsOfDeletion
 	case *node.Demote:
-		return change.ID == y.cfg.ID
+		return change.ID == y.Config.ID
 	}
 	return false
 }
 
 func (y *yielding) isVoter(id node.ID) bool {
-	members := y.node.Configuration()
+	members := y.Node.Configuration()
 	return members.IsVoter(id)
 }
 
@@ -56,37 +57,37 @@ func (y *yielding) hold(c *request.Request) {
 		y.executor.waiting.holdOrReject(c, y.rejecter.rejection(node.ErrTransferring))
 		return
 	}
-	y.held, y.term, c.Submitted = c, y.node.Term(), true
+	y.held, y.term, c.Submitted = c, y.Node.Term(), true
 }
 
 // onTransferEnded keeps the machine from new work that a late successor would repeat.
 func (y *yielding) onTransferEnded(a *node.TransferEnded) {
 	if failure, ok := errors.AsType[*node.TransferError](a.Err); ok && failure.OutcomeUnknown {
-		y.doubtUntil = y.clock + int64(doubtTimeouts*y.cfg.Ticks(y.cfg.ElectionTimeout))
+		y.doubtUntil = y.Clock + doubtTimeouts*y.ElectionTicks()
 	}
 }
 
 // update begins the held request when the machine is ready, and has the machine resume after a
 // failure. It is called in each turn.
 func (y *yielding) update() {
-	if y.term == 0 || y.isStopped() {
+	if y.term == 0 || y.IsStopped() {
 		return
 	}
 	c := y.held
-	if y.node.Role() != node.Leader || y.node.Term() != y.term {
+	if y.Node.Role() != node.Leader || y.Node.Term() != y.term {
 		y.held, y.begun, y.term = nil, nil, 0
 		if c != nil {
 			y.executor.waiting.holdOrReject(c, y.rejecter.notLeader())
 		}
 		return
 	}
-	if c != nil && y.machine.Yielder.PrepareToYield() {
+	if c != nil && y.Machine.Yielder.PrepareToYield() {
 		y.held, y.begun = nil, c
 		y.executor.execute(c)
 	}
 	if y.held == nil && !y.mayLoseLeadership() {
 		y.begun, y.term = nil, 0
-		y.machine.Yielder.Resume()
+		y.Machine.Yielder.Resume()
 	}
 }
 
@@ -94,6 +95,6 @@ func (y *yielding) update() {
 // waits for its roll call until it is answered, and then for its commit.
 func (y *yielding) mayLoseLeadership() bool {
 	awaitsRollCall := y.executor.rollCalls[y.begun] != nil && !y.begun.Answered.Load()
-	return y.executor.transfer != nil || y.clock < y.doubtUntil || awaitsRollCall ||
-		!y.isVoter(y.cfg.ID)
+	return y.executor.transfer != nil || y.Clock < y.doubtUntil || awaitsRollCall ||
+		!y.isVoter(y.Config.ID)
 }

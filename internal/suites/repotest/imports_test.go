@@ -59,7 +59,8 @@ var imports = map[string]string{
 		"actor/machine raftpb node mailbox timer leaves protoactor protobuf hclog otel",
 	"internal/engine/config": "internal/engine/apply internal/engine/keeper " +
 		"internal/engine/session node mailbox timer leaves hclog",
-	"internal/engine/driver": "internal/engine/apply internal/engine/config " +
+	"internal/engine/driver": "internal/engine/shared " +
+		"internal/engine/apply internal/engine/config " +
 		"internal/engine/keeper internal/engine/logread internal/engine/process " +
 		"internal/engine/reject internal/engine/request internal/engine/session " +
 		"internal/engine/stats internal/engine/subscribe internal/engine/ticker " +
@@ -81,6 +82,9 @@ var imports = map[string]string{
 		"protoactor protobuf",
 	"internal/engine/ticker":   "timer internal/platform protoactor",
 	"internal/engine/transfer": "node leaves protoactor",
+
+	// The subjects of the raft actor, from the top down.
+	"internal/engine/shared": "parts leaves protoactor protobuf",
 
 	"internal/engine/rafterr":            "raftpb node internal/platform",
 	"internal/engine/raftstatus":         "raftpb node",
@@ -149,6 +153,16 @@ var libraries = map[string][]string{
 		module + "/internal/engine/request/querybatch", module + "/internal/engine/request/quickpb",
 		module + "/internal/engine/tracing", module + "/internal/engine/transfer/stream",
 		module + "/internal/platform", module + "/internal/raftctl/grainadmin",
+	},
+	"parts": { // what the subjects of the raft actor build on
+		module + "/internal/engine/apply", module + "/internal/engine/config",
+		module + "/internal/engine/keeper", module + "/internal/engine/logread",
+		module + "/internal/engine/process", module + "/internal/engine/reject",
+		module + "/internal/engine/request", module + "/internal/engine/session",
+		module + "/internal/engine/stats", module + "/internal/engine/subscribe",
+		module + "/internal/engine/ticker", module + "/internal/engine/transfer",
+		module + "/actor/event", module + "/actor/machine", module + "/raftpb", module + "/node",
+		module + "/mailbox",
 	},
 	"btree":    {"github.com/tidwall/btree"},
 	"grains":   {protoActor + "cluster"},

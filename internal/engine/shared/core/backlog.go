@@ -1,4 +1,4 @@
-package driver
+package core
 
 import (
 	"slices"
@@ -6,9 +6,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A backlog measures for how long a position has been behind a target that only rises, such as the
+// A Backlog measures for how long a position has been behind a target that only rises, such as the
 // applied index behind the commit index. Times are in ticks.
-type backlog struct {
+type Backlog struct {
 	// marks are earlier targets that the position has not reached, the oldest first. Their distance
 	// grows with the delay, so there are few of them, and the error is an eighth of the delay.
 	marks []backlogMark
@@ -19,25 +19,25 @@ type backlogMark struct {
 	since  int64
 }
 
-func (b *backlog) update(position, target node.Index, now int64) {
+func (b *Backlog) Update(position, target node.Index, now int64) {
 	b.marks = slices.DeleteFunc(b.marks, func(m backlogMark) bool {
 		return m.target <= position || position >= target
 	})
 	isDue := position < target
-	if !b.isEmpty() {
+	if !b.IsEmpty() {
 		last := b.marks[len(b.marks)-1]
-		isDue = last.target < target && now-last.since > b.delay(now)/8
+		isDue = last.target < target && now-last.since > b.Delay(now)/8
 	}
 	if isDue {
 		b.marks = append(b.marks, backlogMark{target, now})
 	}
 }
 
-func (b *backlog) isEmpty() bool { return len(b.marks) == 0 }
+func (b *Backlog) IsEmpty() bool { return len(b.marks) == 0 }
 
-// delay returns the time for which the oldest work has waited, as far as the last update shows.
-func (b *backlog) delay(now int64) int64 {
-	if b.isEmpty() {
+// Delay returns the time for which the oldest work has waited, as far as the last update shows.
+func (b *Backlog) Delay(now int64) int64 {
+	if b.IsEmpty() {
 		return 0
 	}
 	return now - b.marks[0].since

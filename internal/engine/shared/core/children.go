@@ -1,0 +1,64 @@
+package core
+
+import (
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/platform/async"
+)
+
+// SpawnChild spawns a child that lives as long as the raft actor.
+func (m *Member) SpawnChild(
+	name string, producer actor.Producer, options ...actor.PropsOption,
+) *actor.PID {
+	props := CriticalChildProps(m.Config, m.Self, producer).Configure(options...)
+	pid, err := m.Context.SpawnNamed(props, name)
+	if err != nil {
+		panic(fmt.Errorf("raft: spawning %s: %w", name, err))
+	}
+	return pid
+}
+
+// ChildProps returns the props of an actor of this package, other than the raft actor.
+func ChildProps(c config.Config, producer actor.Producer) *actor.Props {
+	if c.Scheduler != nil { // the test chooses the order of turns
+		return actor.PropsFromProducer(producer, actor.WithMailbox(c.Scheduler.NewSingleLane()))
+	}
+	return actor.PropsFromProducer(producer, actor.WithSpawnFunc(async.Spawn), async.WithAddress())
+}
+
+// queueGo returns the field Go of a member's [async.Queue]. Under a test's scheduler, an actor
+// takes the place of each goroutine, so that the test chooses when it runs.
+func queueGo(c config.Config, system *actor.ActorSystem, name string) func(func()) {
+	if c.Scheduler == nil {
+		return nil
+	}
+	lane := actor.WithMailbox(c.Scheduler.NewSingleLane())
+	prefix := process.MemberName(c.Group, c.ID) + "/" + name + "/"
+	return func(run func()) {
+		system.Root.SpawnPrefix(actor.PropsFromFunc(func(ctx actor.Context) {
+			if _, ok := ctx.Message().(*actor.Started); ok {
+				run()
+				ctx.Stop(ctx.Self())
+			}
+		}, lane), prefix)
+	}
+}
+
+// CriticalChildProps returns the props of a child whose panic fails the member.
+func CriticalChildProps(c config.Config, owner *actor.PID, producer actor.Producer) *actor.Props {
+	return ChildProps(c, func() actor.Actor {
+		return &process.Guard{Actor: producer(), Member: owner}
+	}).Configure(actor.WithDispatcher(process.Transient))
+}
+
+// SpawnTask spawns a child for a single task, such as the transfer of a snapshot.
+func (m *Member) SpawnTask(child actor.Actor) *actor.PID {
+	return m.Context.Spawn(CriticalChildProps(m.Config, m.Self, func() actor.Actor { return child }))
+}
+
+// StopChild stops a child of the raft actor.
+func (m *Member) StopChild(pid *actor.PID) { m.Context.Stop(pid) }
