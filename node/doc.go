@@ -236,7 +236,7 @@ package node
 //     /internal/engine/driver/standing.go.
 //   - Elections, succession of a stopped leader: election.go, succession.go.
 //   - Founding, moved or removed members: founding.go, /internal/engine/driver/founding.go,
-//     /internal/engine/driver/addresses.go, /internal/engine/driver/removal.go.
+//     /internal/engine/shared/peers/addresses.go, /internal/engine/driver/removal.go.
 //   - Lost or copied storage: incarnation.go, starts.go, memo.go,
 //     /internal/engine/driver/incarnation.go.
 //   - Sending snapshots: install.go, /internal/engine/driver/transfers.go,

@@ -123,7 +123,7 @@ package raftremote
 //   - Which certificate is a member's: tlsnames.go, constraints.go, internal/link/claim.go.
 //   - Requests from other processes: internal/link/caller.go, internal/link/replies.go.
 //   - Followers that do not reach each other: internal/link/connectivity.go, /node/connectivity.go.
-//   - A follower whose log is behind: /internal/engine/driver/catchup.go,
+//   - A follower whose log is behind: /internal/engine/shared/catchup/tracker.go,
 //     /internal/engine/driver/peerlags.go.
 //   - Redialing: internal/link/dial.go.
 //   - The handshake: internal/link/handshake.go, internal/link/hello.go, internal/link/identity.go.

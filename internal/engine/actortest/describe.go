@@ -9,6 +9,7 @@ import (
 
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -49,8 +50,8 @@ func Describe(message any) string {
 			all = append(all, fmt.Sprintf("%T", item))
 		}
 		return "work " + strings.Join(all, " ")
-	case interface{ Sequence() uint64 }: // the end of a sync
-		return fmt.Sprintf("%T%d", m, m.Sequence())
+	case *peers.SyncDone:
+		return fmt.Sprintf("%T%d", m, m.Seq)
 	case *raftpb.Propose, *raftpb.Query, *raftpb.ChangeMembers, *event.LeaderChanged,
 		*event.MembershipChanged:
 		return fmt.Sprintf("%T%v", m, m)

@@ -55,12 +55,12 @@ func (r *raftActor) onCloseRequested(m closeRequested) {
 // mayHaveQuorum is true during an election, too. A follower relies on its leader, because it gets
 // no messages from the other followers.
 func (r *raftActor) mayHaveQuorum() bool {
-	if r.Node.Role() != node.Leader && r.addresses.reachesLeader() {
+	if r.Node.Role() != node.Leader && r.addresses.ReachesLeader() {
 		return true
 	}
 	c, reachable := r.Node.Configuration(), 0
 	for _, m := range c.Members {
-		if m.Suffrage == node.Voter && !r.addresses.isAbsent(m.ID) {
+		if m.Suffrage == node.Voter && !r.addresses.IsAbsent(m.ID) {
 			reachable++
 		}
 	}

@@ -34,7 +34,7 @@ func (d *dispatcher) releaseCollected() {
 // repeatable, a leader measures no time, and so never lingers.
 func (d *dispatcher) endCollecting() {
 	if d.leadsAlone && d.Config.Scheduler == nil {
-		d.batcher.endTurn(d.pipeline(), d.held.latestSyncTime)
+		d.batcher.endTurn(d.pipeline(), d.syncs.LatestTime())
 	}
 	var deadline time.Duration
 	if len(d.waiting.held) > 0 {
@@ -50,9 +50,7 @@ func (d *dispatcher) wakeAt(deadline time.Duration) {
 	case deadline == 0:
 		d.timer.Stop()
 	case d.timer == nil:
-		d.timer = time.AfterFunc(deadline-stats.Now(), func() {
-			d.Mailbox.PostUserMessage(ticksPassed{})
-		})
+		d.timer = time.AfterFunc(deadline-stats.Now(), d.Wake)
 	default:
 		d.timer.Reset(deadline - stats.Now())
 	}
@@ -64,7 +62,7 @@ func (d *dispatcher) pipeline() pipeline {
 	p := pipeline{
 		now: stats.Now(), commit: log.Commit(), last: log.LastIndex(), held: len(d.waiting.held),
 	}
-	p.isWritingQuickly = len(d.held.inflight) > 0 && p.commit < p.last && d.isDiskQuick()
+	p.isWritingQuickly = d.syncs.IsWriting() && p.commit < p.last && d.isDiskQuick()
 	return p
 }
 
@@ -73,5 +71,5 @@ func (d *dispatcher) isDiskQuick() bool {
 	if d.Config.Scheduler != nil {
 		return d.Config.IsDiskQuick
 	}
-	return max(d.held.latestSyncTime, stats.Now()-d.held.inflight[0].start) <= quickWriteMax
+	return max(d.syncs.LatestTime(), d.syncs.OldestAge()) <= quickWriteMax
 }

@@ -1,12 +1,12 @@
 package driver
 
 import (
-	"time"
-
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/logread"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/node"
@@ -19,13 +19,13 @@ func (r *raftActor) handleControl(message any) {
 		return
 	}
 	switch m := message.(type) {
-	case ticksPassed: // turn reads r.ticks
-	case *syncDone:
-		if m.err != nil {
-			r.fail(m.err)
+	case core.Wakeup: // turn reads r.ticks
+	case *peers.SyncDone:
+		if m.Err != nil {
+			r.fail(m.Err)
 			return
 		}
-		r.completeSync(m.seq, m.time)
+		r.completeSync(*m)
 	case compactionNeeded:
 		r.snapshots.compact()
 	case *process.Failed:
@@ -56,8 +56,8 @@ func (r *raftActor) handleControl(message any) {
 		r.snapshots.restoring(m)
 	case *apply.Restored:
 		r.step(&node.Restored{Index: m.Index, Bytes: m.Bytes})
-		r.feed.work.Add(&subscribe.LogChunk{First: r.Storage.Log().FirstIndex()})
-		r.feed.readLogForHub()
+		r.feed.Work().Add(&subscribe.LogChunk{First: r.Storage.Log().FirstIndex()})
+		r.feed.ReadLogForHub()
 		r.snapshots.restored(m)
 	case *apply.SnapshotEnded:
 		r.snapshots.snapshotEnded(m)
@@ -72,22 +72,22 @@ func (r *raftActor) handleControl(message any) {
 		}
 		// for the subscription hub; without entries if the log was compacted
 		if m.Event.Requester == node.None {
-			r.feed.work.Add(&subscribe.LogChunk{From: m.Event.Lo, Entries: m.Event.Entries})
+			r.feed.Work().Add(&subscribe.LogChunk{From: m.Event.Lo, Entries: m.Event.Entries})
 			return
 		}
 		r.step(&m.Event)
 	case closeRequested:
 		r.onCloseRequested(m)
 	case connectivityChanged:
-		r.addresses.updateConnectivity()
+		r.addresses.UpdateConnectivity()
 	case peerUnreachable:
-		r.transportReports.remove(m.id)
-		r.addresses.setUnreachable(m.id)
+		r.transportReports.RemoveUnreachable(m.id)
+		r.addresses.SetUnreachable(m.id)
 		r.step(&node.Unreachable{Peer: m.id})
 		r.admitted.failForwarded(m.id)
 	case *subscribe.LogRequest:
 		r.hub.Awaited.Store(uint64(m.From))
-		r.feed.readLogForHub()
+		r.feed.ReadLogForHub()
 	case *transfer.Sent:
 		r.transfers.snapshotSent(m)
 	case *transfer.Received:
@@ -99,17 +99,17 @@ func (r *raftActor) handleControl(message any) {
 
 // stepApplied passes the machine's progress to the node and the subscription hub.
 func (r *raftActor) stepApplied() {
-	if index := r.feed.machineApplied(); index > r.applied.Index && !r.IsStopped() {
+	if index := r.feed.Applied(); index > r.applied.Index && !r.IsStopped() {
 		r.applied.Index = index
 		r.step(&r.applied)
-		r.feed.readLogForHub()
+		r.feed.ReadLogForHub()
 	}
 }
 
 // completeSync releases the messages that waited for a sync.
-func (r *raftActor) completeSync(seq uint64, at time.Duration) {
-	r.held.complete(seq, at, &r.outbox.peerMessages)
-	r.synced.Seq = seq
+func (r *raftActor) completeSync(done peers.SyncDone) {
+	r.syncs.Complete(done)
+	r.synced.Seq = done.Seq
 	r.step(&r.synced)
 	r.snapshots.adoptDurable()
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -15,7 +16,7 @@ import (
 type diskRefusal struct {
 	*core.Member
 	room   *diskRoom
-	outbox *outbox
+	outbox *peers.Outbox
 
 	// cause is the member that the problem names, or None without one.
 	cause node.ID
@@ -77,14 +78,14 @@ func (r *diskRefusal) notifyFollowers(isRefusing bool) {
 	for _, m := range r.Node.Configuration().Members {
 		if m.ID != r.Config.ID {
 			notice := &node.DiskRoom{FreeBytes: ampleBytes, IsFull: isRefusing}
-			r.outbox.send(&node.PeerEnvelope{To: m.ID, Room: notice})
+			r.outbox.Send(&node.PeerEnvelope{To: m.ID, Room: notice})
 		}
 	}
 }
 
 func (r *diskRefusal) ticksSinceNotice() int { return int(r.Clock - r.noticedAt) }
 
-// ticksUntilDue returns the time of the next update.
+// TicksUntilDue returns the time of the next update.
 func (r *diskRefusal) ticksUntilDue() int64 {
 	if !r.isRefusing {
 		return math.MaxInt64

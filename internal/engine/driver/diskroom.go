@@ -10,7 +10,9 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/catchup"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -22,8 +24,8 @@ import (
 // came too late, so that no majority can store an entry, the leader gives that entry up.
 type diskRoom struct {
 	*core.Member
-	outbox  *outbox
-	catchUp *catchUp
+	outbox  *peers.Outbox
+	catchUp *catchup.Tracker
 	refusal diskRefusal
 
 	// ownBytes and majorityBytes are the room that is left for the commands of this turn.
@@ -159,7 +161,7 @@ func (d *diskRoom) askFollowers(bytes int64) {
 			continue
 		}
 		if d.askedAt != d.Clock {
-			d.outbox.peerMessages.envelope(id).Room = &node.DiskRoom{WantedBytes: bytes}
+			d.outbox.Envelope(id).Room = &node.DiskRoom{WantedBytes: bytes}
 		}
 	}
 	d.askedAt = d.Clock
@@ -236,7 +238,7 @@ func (d *diskRoom) report(leader node.ID, wantedBytes int64) {
 		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes) || storage.IsFull()
 	}
 	d.reportedBytes = room.FreeBytes
-	d.outbox.peerMessages.envelope(leader).Room = room
+	d.outbox.Envelope(leader).Room = room
 }
 
 // freeBytes returns the room of this follower for new commands, which come after dropped ones.
@@ -308,14 +310,14 @@ func (d *diskRoom) allowsEntries(storage hooks.SharedStorage, m *node.AppendEntr
 
 func (d *diskRoom) awaitRoom(leader node.ID, s shortage) {
 	d.shortage = s
-	d.catchUp.restart() // the member is not ready until it has the committed entries
-	d.catchUp.lacksRoomIn.Store(uint64(d.term))
+	d.catchUp.Restart() // the member is not ready until it has the committed entries
+	d.catchUp.SetLacksRoom(d.term)
 	d.report(leader, 0)
 }
 
 func (d *diskRoom) endShortage() {
 	d.shortage = shortage{}
-	d.catchUp.lacksRoomIn.Store(0)
+	d.catchUp.SetLacksRoom(0)
 }
 
 // rejectRead returns the rejection of a read that needs entries which this follower has dropped,

@@ -8,7 +8,9 @@ import (
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/catchup"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -20,14 +22,14 @@ type dispatcher struct {
 	admitted        *admittedRequests
 	waiting         *waitingRequests
 	executor        *executor
-	held            *heldMessages
+	syncs           *peers.Syncs
 	yielding        *yielding
 	rejecter        *rejecter
-	addresses       *addressBook
+	addresses       *peers.AddressBook
 	standing        *standing
-	outbox          *outbox
+	outbox          *peers.Outbox
 	localReads      *localReads
-	catchUp         *catchUp
+	catchUp         *catchup.Tracker
 	pages           *pages
 	removalDetector *removalDetector
 
@@ -53,7 +55,7 @@ func (d *dispatcher) forward(c *request.Request) {
 	c.Submitted, c.ForwardedTo = true, leader
 	d.admitted.accepted(c)
 	f := c.Forward(d.System, d.Mailbox)
-	e := d.outbox.peerMessages.envelope(leader)
+	e := d.outbox.Envelope(leader)
 	e.Forwards = append(e.Forwards, f)
 }
 
@@ -139,10 +141,10 @@ func (d *dispatcher) mustWait(c *request.Request) bool {
 	case (c.Kind == request.Propose || c.AllowStale) && d.Machine == nil,
 		c.Kind == request.Propose && d.isCollecting:
 		return true
-	case needsLeader && !d.addresses.reachesLeader():
+	case needsLeader && !d.addresses.ReachesLeader():
 		return d.Clock < d.waiting.until || c.WaitsForLeader && !d.removalDetector.reported
 	case needsLeader && !c.IsWrite():
-		return d.catchUp.awaitsGroupID()
+		return d.catchUp.AwaitsGroupID()
 	default:
 		return c.IsOrdered() && (len(d.waiting.returned) > 0 || d.waiting.awaitsFormerLeader())
 	}
@@ -160,7 +162,7 @@ func (d *dispatcher) dispatchWaiting() {
 		clock: d.Clock, term: status.Term, commit: status.Commit,
 		isStarted: d.Machine != nil, isCollecting: d.isCollecting,
 	}
-	if d.addresses.reachesLeader() {
+	if d.addresses.ReachesLeader() {
 		state.leader = status.Leader
 	}
 	if state == w.seen {
@@ -197,9 +199,21 @@ func (d *dispatcher) waitCause() string {
 		return "earlier commands are not committed yet"
 	case len(d.waiting.returned) > 0:
 		return d.waiting.returned[0].Rejected.Detail
-	case d.catchUp.awaitsGroupID():
+	case d.catchUp.AwaitsGroupID():
 		return cmp.Or(d.rejecter.founding.waitReason(), "this member has no group ID yet")
 	default:
 		return fmt.Sprintf("member %d leads, and has not accepted the request", d.Node.Leader())
 	}
+}
+
+// ownChange returns the request that records the address of this member if it has moved, or nil.
+func (d *dispatcher) ownChange() *request.Request {
+	transport := d.Transport.Addressed
+	if transport == nil || !d.IsIn(d.Node.Configuration()) || d.Node.Leader() == node.None ||
+		d.addresses.AddressOf(d.Config.ID) == transport.Address() {
+		return nil
+	}
+	return &request.Request{Kind: request.Change, Change: &node.AddMember{
+		ID: d.Config.ID, Address: transport.Address(), Incarnation: d.Node.Status().Incarnation,
+	}}
 }

@@ -5,6 +5,7 @@ import (
 
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -12,7 +13,7 @@ import (
 // results are the newest blocks that this member has applied. Owned by the raft actor.
 type results struct {
 	*core.Member
-	outbox      *outbox
+	outbox      *peers.Outbox
 	comparisons *comparisons
 
 	blocks []block
@@ -49,7 +50,7 @@ func (s *results) shareResults(c *node.ResultChecksum) {
 	}
 	for _, m := range members.Members {
 		if m.ID != s.Config.ID && !s.IsOutvoted.Load() {
-			s.outbox.send(&node.PeerEnvelope{To: m.ID, Checksum: c})
+			s.outbox.Send(&node.PeerEnvelope{To: m.ID, Checksum: c})
 		}
 	}
 	s.resolve(func(d memberSum) bool {
@@ -86,7 +87,7 @@ func (s *results) compareResults(from node.ID, c *node.ResultChecksum) {
 	if s.IsOutvoted.Load() {
 		return
 	}
-	s.outbox.send(&node.PeerEnvelope{To: from, Checksum: b.mine})
+	s.outbox.Send(&node.PeerEnvelope{To: from, Checksum: b.mine})
 	if c.Program == b.mine.Program {
 		s.comparisons.inquire(c.Last)
 	}

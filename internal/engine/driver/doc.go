@@ -13,7 +13,7 @@
 //
 // A path that begins with a slash starts at the root of the repository.
 //
-//   - The path of a proposal: turn.go, intake.go, dispatch.go, execute.go, perform.go, feed.go.
+//   - The path of a proposal: turn.go, intake.go, dispatch.go, execute.go, perform.go, ../shared/applyfeed/feed.go.
 //   - Limits on requests: admission.go and package mailbox; on uncommitted entries:
 //     /node/propose.go.
 //   - The status and its problems: status.go, diagnose.go, ../shared/core/problems.go; which problem is the effect
@@ -26,12 +26,12 @@
 //     /internal/member/belonging.go, /internal/group/verdict/outvoted.go.
 //   - A full disk: diskroom.go, /node/fullfollowers.go, /persist/logroom.go,
 //     /persist/snapshotroom.go; a backup from it: backupstream.go.
-//   - Reads that wait for the group's ID: groupid.go.
+//   - Reads that wait for the group's ID: begunempty.go.
 //   - A graceful stop: closing.go, /internal/member/close.go.
 //   - Local reads: localreads.go, /internal/value/localread.go.
 //   - A field of the configuration: /actor/config.go; its default and its check: package config.
 //   - The end of streams at a removed member: standing.go.
-//   - Ticks after the process was suspended: handleTicks in turn.go, and ticks.go.
+//   - Ticks after the process was suspended: handleTicks in turn.go, and ../ticker/counter.go.
 //   - Applying commands, durable machines and batches: package apply; which entries the machine
 //     gets, and how many: /node/apply.go.
 //
@@ -41,9 +41,6 @@
 // actor therefore handles all messages that have arrived in one turn (turn.go). Under load, one
 // sync and one message per peer serve many proposals. A leader also keeps the proposals of several
 // turns for one batch, until that has its target size (batcher.go, collect.go).
-//
-// With few proposals, most of the CPU time goes into waking goroutines. The end of a sync therefore
-// gets no turn if the store's goroutine can send the acknowledgements (relay.go).
 //
 // Each actor system has its own timer (package ticker). A timer for the whole process would cross
 // the bubbles of testing/synctest, in which tests run actor systems in fake time.
@@ -87,22 +84,6 @@
 // its leader. That would leave a durable machine ahead of its log, so such a machine waits for the
 // member's disk. A snapshot also enters the log only after its entries (snapshots.go).
 //
-// # Readiness and time
-//
-// A member is ready when its machine has reached the leader's commit index. Heartbeats do not show
-// that index, because they carry none beyond the follower's log. The member learns it by a
-// linearizable read (catchup.go), which leaders of older releases answer, too.
-//
-// Commands carry the leader's time, and programs end leases by it. One leader with a wrong clock
-// would end all leases at once. The leader's clock therefore counts only as far as the clocks of a
-// majority confirm it (commandtime.go).
-//
-// A member that starts receives old and new entries alike, but a new subscriber wants only the
-// commands that were proposed after it subscribed. Indices do not show when a command was proposed,
-// and the member's wall clock can be set back. The member therefore learns the time of commands
-// from the leader, and counts back on its monotonic clock to the moment of the subscription
-// (history.go).
-//
 // # Full disks
 //
 // An entry that no majority can store blocks all later entries, and with them elections. A follower
@@ -111,9 +92,6 @@
 // does not require room on all members, because one full follower must not stop a group.
 //
 // # Snapshots
-//
-// A durable machine must never be ahead of the log, even after a crash. The machine therefore
-// restores a received snapshot only after the sync that records the snapshot in the log (feed.go).
 //
 // The log normally retains some entries that a snapshot covers. An empty member could get a skipped
 // command from these entries, and fail at it. A snapshot that was requested with TakeSnapshot

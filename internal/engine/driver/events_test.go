@@ -8,6 +8,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
@@ -81,7 +82,7 @@ func TestAMemberThatEndsKnowsNoLeaderAnyMore(t *testing.T) {
 			f.System.Root.Send(f.PIDs[id], &process.Failed{Err: actortest.ErrTest})
 		},
 		"failed in a step": func(f *actortest.Fixture, id node.ID) {
-			f.System.Root.Send(f.PIDs[id], &syncDone{seq: 1 << 40}) // more than was ever asked for
+			f.System.Root.Send(f.PIDs[id], &peers.SyncDone{Seq: 1 << 40}) // more than was ever asked for
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

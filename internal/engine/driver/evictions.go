@@ -39,7 +39,7 @@ func (e *executor) evictIfDue() {
 	if e.diskRoom.take(command, len(e.turnProposals) == 0) != nil {
 		return
 	}
-	for _, a := range e.Step(&node.Propose{Commands: [][]byte{command}, Time: e.time.now()}) {
+	for _, a := range e.Step(&node.Propose{Commands: [][]byte{command}, Time: e.time.Now()}) {
 		switch a := a.(type) {
 		case *node.Accepted:
 			e.evictions.index, e.evictions.term = a.First, a.Term

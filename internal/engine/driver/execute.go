@@ -6,6 +6,8 @@ import (
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
+	"example.com/raftactor/internal/engine/shared/commandtime"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -18,9 +20,9 @@ type executor struct {
 	waiting   *waitingRequests
 	queries   *queries
 	snapshots *ownSnapshots
-	feed      *applierFeed
+	feed      *applyfeed.Feed
 	rejecter  *rejecter
-	time      *commandTime
+	time      *commandtime.Clock
 	diskRoom  *diskRoom
 
 	// turnProposals are the proposals of the turn, and stepRequests are the requests for the event
@@ -101,7 +103,7 @@ func (e *executor) submitProposals() {
 	if len(e.turnProposals) == 0 {
 		return
 	}
-	e.propose.Time, e.stepRequests = e.time.now(), e.turnProposals
+	e.propose.Time, e.stepRequests = e.time.Now(), e.turnProposals
 	e.Step(&e.propose)
 	e.stepRequests = nil
 	clear(e.propose.Commands)
@@ -116,9 +118,9 @@ func (e *executor) passToApplier(c *request.Request, index node.Index, term node
 	c.Index, c.Term, c.AtApplier = index, term, true
 	e.admitted.accepted(c)
 	if c.Kind == request.Propose {
-		e.feed.work.AddEarly(c)
+		e.feed.Work().AddEarly(c)
 	} else {
-		e.feed.work.Add(c)
+		e.feed.Work().Add(c)
 	}
 }
 
@@ -174,12 +176,12 @@ func (e *executor) onAccepted(a *node.Accepted) {
 // onReadReady passes the queries that have their read index to the applier. One that only waits
 // for the machine needs no applier if the machine is there.
 func (e *executor) onReadReady(a *node.ReadReady) {
-	applied := e.feed.machineApplied()
+	applied := e.feed.Applied()
 	for _, c := range e.queries.takeConfirmed(a.ID) {
 		index := max(a.Index, c.MinIndex)
 		if rejected := e.diskRoom.rejectRead(c, a.Index); rejected != nil {
 			c.Reject(e.System, rejected)
-		} else if c.Kind == request.Ready && applied >= max(index, e.feed.startIndex) {
+		} else if c.Kind == request.Ready && applied >= max(index, e.feed.StartIndex()) {
 			e.admitted.accepted(c)
 			c.Answer(e.System, request.Reply{Index: applied})
 		} else {

@@ -23,6 +23,7 @@ import (
 	"example.com/raftactor/internal/engine/logread"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -444,7 +445,7 @@ func TestACommandOfAFailedStepIsNotCalledNotApplied(t *testing.T) {
 func TestABrokenInvariantEndsTheMember(t *testing.T) {
 	f, leader := actortest.NewGroup(t)
 	in := f.Propose(leader, "x")
-	f.System.Root.Send(f.PIDs[leader], &syncDone{seq: 1 << 40}) // more than was ever asked for
+	f.System.Root.Send(f.PIDs[leader], &peers.SyncDone{Seq: 1 << 40}) // more than was ever asked for
 	f.Settle()
 	err := f.Failure(leader, "invariant")
 	var broken *node.InvariantError

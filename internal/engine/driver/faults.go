@@ -147,7 +147,7 @@ func (f *peerFaults) report(key peerFault, detail string) {
 	})
 }
 
-// onMessage ends the conflicts with a peer that is in this group now.
+// OnMessage ends the conflicts with a peer that is in this group now.
 func (f *peerFaults) onMessage(m node.Message, address string) {
 	_, isHeartbeat := m.(*node.Heartbeat)
 	_, hasEntries := m.(*node.AppendEntries)
@@ -174,7 +174,7 @@ func (f *peerFaults) tick() {
 	}
 }
 
-// ticksUntilDue wakes an idle member when its predecessor has been silent for long enough.
+// TicksUntilDue wakes an idle member when its predecessor has been silent for long enough.
 func (f *peerFaults) ticksUntilDue() int64 {
 	due := int64(math.MaxInt64)
 	for key, last := range f.conflicts {

@@ -6,7 +6,11 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
+	"example.com/raftactor/internal/engine/shared/catchup"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/ticker"
 	"example.com/raftactor/node"
 )
 
@@ -35,11 +39,11 @@ const (
 // All times are on the ActiveClock, so that a busy host makes no member unfit.
 type fitness struct {
 	*core.Member
-	catchUp   *catchUp
-	held      *heldMessages
-	feed      *applierFeed
-	addresses *addressBook
-	ticks     *tickCounter
+	catchUp   *catchup.Tracker
+	syncs     *peers.Syncs
+	feed      *applyfeed.Feed
+	addresses *peers.AddressBook
+	ticks     *ticker.Counter
 
 	// unapplied times the committed entries, and work all that waits for the applier, such as
 	// queries.
@@ -66,8 +70,8 @@ type peak struct{ delay, until int64 }
 // sync because of that.
 func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
 	f.unapplied.Update(applied, s.Applicable, f.ActiveClock)
-	finished := f.feed.finished()
-	f.work.update(finished, f.feed.due(), f.ActiveClock)
+	finished := f.feed.Finished()
+	f.work.update(finished, f.feed.Due(), f.ActiveClock)
 	machine, work := f.unapplied.Delay(f.ActiveClock), f.work.stall(finished, f.ActiveClock)
 	disk := int64(s.UnsyncedTicks)
 	f.delay = max(machine, work, disk)
@@ -83,7 +87,7 @@ func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
 	isLeader := s.Role == node.Leader
 	if f.probation.update(f.ActiveClock, s, f.doubt(s, cause)) {
 		f.Step(&node.ProbeDisk{})
-		f.probation.probe, hasActions = f.held.requested, true
+		f.probation.probe, hasActions = f.syncs.Requested(), true
 	}
 	if !isLeader && f.probation.condition() > condition {
 		condition, cause = f.probation.condition(), f.probation.doubt.cause()
@@ -91,7 +95,7 @@ func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
 	now := node.Fitness{
 		Condition: condition, DiskStalled: stallsDisk(cause), Priority: int16(f.Config.Priority),
 		DelayTicks:   uint32(min(f.comparableDelay(cause, isLeader), math.MaxUint32)),
-		Disconnected: f.addresses.disconnected, Diverged: f.IsOutvoted.Load(),
+		Disconnected: f.addresses.Disconnected(), Diverged: f.IsOutvoted.Load(),
 	}
 	if now != f.reported {
 		f.reported = now
@@ -125,9 +129,9 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 		return node.ConditionSlow, causeDiskSlow
 	case machine >= machineLimit/2:
 		return node.ConditionSlow, causeMachineSlow
-	case !f.catchUp.isDone && f.Node.Leader() == node.None:
+	case !f.catchUp.IsDone() && f.Node.Leader() == node.None:
 		return node.ConditionReluctant, causeLeaderless
-	case !f.catchUp.isDone:
+	case !f.catchUp.IsDone():
 		return node.ConditionReluctant, causeCatchingUp
 	}
 	if f.Keeper != nil {
@@ -140,7 +144,7 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 
 // doubt returns the reason for a probation that has come up in this turn, if any.
 func (f *fitness) doubt(s *node.Status, cause string) doubt {
-	wasFrozen := f.ticks.takeSuspension() >= f.probation.electionTicks
+	wasFrozen := f.ticks.TakeSuspension() >= f.probation.electionTicks
 	wasCutOff := f.contact.update(f.ActiveClock, s, f.probation.electionTicks)
 	switch {
 	case cause == causeDiskStalled:
@@ -215,7 +219,7 @@ func (f *fitness) stalls() (disk, machine bool) {
 
 func stallsDisk(cause string) bool { return cause == causeDiskStalled || cause == causeDiskFull }
 
-// ticksUntilDue returns the time of the next update. Neither a machine nor a disk that hangs causes
+// TicksUntilDue returns the time of the next update. Neither a machine nor a disk that hangs causes
 // a turn.
 func (f *fitness) ticksUntilDue() int64 {
 	due := int64(math.MaxInt64)

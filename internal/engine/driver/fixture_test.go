@@ -28,7 +28,7 @@ func spawnSleepless(f *actortest.Fixture) (leader node.ID) {
 	}
 	f.BeforeTick = func() {
 		for _, r := range members {
-			r.ticks.wakeAfter(1)
+			r.ticks.WakeAfter(1)
 		}
 	}
 	return f.Elect()

@@ -6,6 +6,7 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -33,7 +34,7 @@ var _ hooks.Receiver = peerReceiver{}
 // A peerReceiver puts the messages from the transport into the mailbox.
 type peerReceiver struct {
 	mailbox     *mailbox.Mailbox
-	unreachable *transportReports
+	unreachable *peers.TransportReports
 	keeper      keeper.Keeper // may be nil
 	status      *publishedStatus
 }
@@ -71,7 +72,7 @@ func (i peerReceiver) NewForward(
 
 // Unreachable implements [node.Receiver].
 func (i peerReceiver) Unreachable(id node.ID) {
-	if i.unreachable.add(id) {
+	if i.unreachable.AddUnreachable(id) {
 		i.mailbox.PostUserMessage(peerUnreachable{id: id})
 	}
 }
@@ -79,7 +80,7 @@ func (i peerReceiver) Unreachable(id node.ID) {
 // Unsent records a message for which the transport has no room. The transport calls it during Send,
 // and the raft actor looks for the record afterwards. In the mailbox, the report could wait behind
 // a message that makes the node send further entries, after the gap.
-func (i peerReceiver) Unsent(m *node.AppendEntries) { i.unreachable.addUnsent(m) }
+func (i peerReceiver) Unsent(m *node.AppendEntries) { i.unreachable.AddUnsent(m) }
 
 // Silent implements [node.SilenceReceiver]. The report is in the bounded lane of the peer's
 // messages, so it overtakes no heartbeat.
@@ -93,6 +94,6 @@ func (i peerReceiver) ConnectivityChanged() { i.mailbox.PostUserMessage(connecti
 // TooLarge records an entry for the status.
 func (i peerReceiver) TooLarge(m node.Message) {
 	if m, ok := m.(*node.AppendEntries); ok && len(m.Entries) > 0 {
-		i.unreachable.addTooLarge(m)
+		i.unreachable.AddTooLarge(m)
 	}
 }

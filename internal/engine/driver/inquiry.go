@@ -108,6 +108,6 @@ func (c *comparisons) hashOnDemand(index node.Index) {
 	if own := c.find(node.Comparison{Subject: node.SubjectState, Index: index}); own != nil {
 		c.sendToAll(own.Comparison)
 	} else {
-		c.feed.work.Add(&apply.Compare{Subject: node.SubjectHashRequest, Index: index})
+		c.feed.Work().Add(&apply.Compare{Subject: node.SubjectHashRequest, Index: index})
 	}
 }

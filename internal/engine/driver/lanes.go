@@ -7,6 +7,8 @@ import (
 	"example.com/raftactor/internal/engine/logread"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/mailbox"
@@ -21,7 +23,7 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 		return mailbox.Peer, envelopeBytes(m)
 	case peerSilent, namesakeHeard:
 		return mailbox.Peer, envelopeBytes(&node.PeerEnvelope{})
-	case ticksPassed, compactionNeeded, peerUnreachable, *syncDone, *process.Failed,
+	case core.Wakeup, compactionNeeded, peerUnreachable, *peers.SyncDone, *process.Failed,
 		*apply.Started, apply.Progressed, apply.Restoring, *apply.Restored, *apply.SnapshotEnded,
 		*apply.SnapshotDeferred, *apply.Found, *apply.TrialFailed, snapshotDamaged, snapshotStalled,
 		*logread.Result, *subscribe.LogRequest, *request.Returned, connectivityChanged,

@@ -50,7 +50,6 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.Self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
 	r.beginRunning()
 	r.StartReporting()
-	r.history.start()
 	r.comparisons.recallVerdict()
 	r.publishedStatus.update()
 	from := r.Storage.Log().Snapshot().Index
@@ -73,23 +72,24 @@ func (r *raftActor) start(ctx actor.Context) {
 	own, losses := hooks.LinkOf(r.Config.Transport, link)
 	hooks.Warn(r.Logger.Warn, append(r.storageLosses, losses...))
 	r.Link, r.OwnLink = link, own
-	r.addresses.configureLink()
+	r.addresses.ConfigureLink()
 	r.removalDetector.updateMembership(0)
-	r.feed.start(r.newMachine)
+	r.feed.Start(r.newMachine, machineHistory{r.history, &r.hub, &r.publishedStatus},
+		r.streams.createSnapshot)
 	r.transfers.lastID = r.Config.Seed
 	r.Random = rand.New(rand.NewPCG(r.Config.Seed, r.Config.Seed))
-	r.ticks.start(clock, r.Mailbox)
+	r.ticks.Start(clock, r.Wake)
 	r.Storage.OnCompactionNeeded(r.snapshots.onCompactionNeeded)
 	r.reportToKit()
 	r.Storage.OnFailure(func(err error) { r.Mailbox.PostUserMessage(&process.Failed{Err: err}) })
 	r.notices.started()
 	r.NotifyKeeper(keeper.Started{
-		Status: r.reporter.status, Wake: func() { r.Mailbox.PostUserMessage(ticksPassed{}) },
+		Status: r.reporter.status, Wake: r.Wake,
 		FinishCommands: r.finishCommands,
 	})
-	r.step(&node.Tick{Time: r.time.now()}) // restores the snapshot, and syncs the founding entry
+	r.step(&node.Tick{Time: r.time.Now()}) // restores the snapshot, and syncs the founding entry
 	// The first campaign needs the priority.
-	r.fitness.update(&r.publishedStatus.now, r.feed.machineApplied())
+	r.fitness.update(&r.publishedStatus.now, r.feed.Applied())
 	if r.mayLeadAtOnce() && !r.founding.isDelayed() {
 		r.step(&node.Campaign{Yield: true})
 	}
@@ -109,21 +109,6 @@ func (r *raftActor) open() error {
 	}
 	r.Storage, r.Node = storage, n
 	r.Disk, r.storageLosses = hooks.StorageOf(storage)
-	if !r.Config.Compress {
-		r.snapshots.unwanted.index = n.Status().Snapshot
-	}
-	r.held.stats = &r.Stats
-	r.held.onSynced = func(seq uint64, err error) {
-		var at time.Duration
-		if err == nil {
-			at = r.Stats.SyncDone(seq)
-			if needsTurn := r.relay.onSynced(seq, at); !needsTurn {
-				return
-			}
-		}
-		// not by PID, which may belong to a restarted member
-		r.Mailbox.PostUserMessage(&syncDone{seq: seq, err: err, time: at})
-	}
 	return nil
 }
 
@@ -180,9 +165,9 @@ func (r *raftActor) halt() {
 
 // disconnect disconnects the member from the timer and the transport, and rejects all requests.
 func (r *raftActor) disconnect() {
-	r.ticks.stop()
+	r.ticks.Stop()
 	r.dispatcher.wakeAt(0)
-	r.relay.close()
+	r.syncs.Close()
 	if r.Link != nil {
 		r.Link.Leave()
 	}
@@ -200,7 +185,7 @@ func (r *raftActor) close() {
 	}
 	r.endState(registry.Spawned)
 	r.NotifyKeeper(keeper.Stopped{Self: r.Context.Self()})
-	r.feed.runner.Close()
+	r.feed.Close()
 	r.meter.stop()
 	r.Events.Close()
 	r.Logger.Close()

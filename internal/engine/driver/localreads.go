@@ -4,6 +4,8 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
+	"example.com/raftactor/internal/engine/shared/catchup"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -18,17 +20,13 @@ import (
 // names the cause, and lets a client in another process try the next member.
 type localReads struct {
 	*core.Member
-	catchUp  *catchUp
-	feed     *applierFeed
+	catchUp  *catchup.Tracker
+	feed     *applyfeed.Feed
 	standing *standing
 
 	// hasBegun: the member has had a state to show. Its later states are newer.
 	hasBegun bool
 }
-
-// leaderWaitTimeouts is the time after its start, in election timeouts, for which a member waits
-// for a leader if its log may have more committed entries than it knows of.
-const leaderWaitTimeouts = 3
 
 // check returns the rejection of a local read that the member cannot answer now, or nil.
 func (l *localReads) check(c *request.Request) *raftpb.Rejected {
@@ -61,11 +59,10 @@ func (l *localReads) check(c *request.Request) *raftpb.Rejected {
 
 // checkStart returns a rejection unless the member has a state to show.
 func (l *localReads) checkStart(s *node.Status, reader hooks.LocalReader) *raftpb.Rejected {
-	applied, known := l.feed.machineApplied(), max(s.Commit, l.catchUp.leaderCommit)
-	target := node.Index(l.catchUp.target.Load())
-	isEarly := l.Clock < leaderWaitTimeouts*l.ElectionTicks()
+	applied, known := l.feed.Applied(), max(s.Commit, l.catchUp.LeaderCommit())
+	target := l.catchUp.Target()
 	switch {
-	case l.catchUp.wasDone, target != 0 && applied >= target:
+	case l.catchUp.WasDone(), target != 0 && applied >= target:
 		return nil
 	case s.Group == 0:
 		return notReadable("this member has not bootstrapped or joined its group yet")
@@ -81,7 +78,7 @@ func (l *localReads) checkStart(s *node.Status, reader hooks.LocalReader) *raftp
 	case reader.IsEmpty():
 		return notReadable("this member knows of no committed command, and has had no leader " +
 			"since its start to confirm that the state is empty")
-	case isEarly && s.LastIndex > s.Commit:
+	case l.catchUp.HasJustStarted() && s.LastIndex > s.Commit:
 		return notReadable("this member has just started, and waits for a leader to confirm the "+
 			"entries after index %d", s.Commit)
 	}

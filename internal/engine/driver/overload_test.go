@@ -216,8 +216,8 @@ func (l *load) checkBounds() {
 			"pending":       {int(pending), cfg.PendingMax},
 			"pending bytes": {int(pendingBytes), cfg.PendingBytesMax},
 			"open calls":    {len(r.admitted.open), 2*compactMin + 2*(2*cfg.PendingMax+adminMax)},
-			"syncs":         {len(r.held.inflight), syncsMax},
-			"held messages": {len(r.held.messages), 4 * syncsMax},
+			"syncs":         {private(r.syncs, "inflight").Len(), syncsMax},
+			"held messages": {private(r.syncs, "messages").Len(), 4 * syncsMax},
 			"control":       {r.Mailbox.Stats().Control.Waiting, 2*syncsMax + 100},
 		} {
 			if bound.got > bound.max || bound.got < 0 {

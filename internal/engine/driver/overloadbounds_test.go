@@ -26,11 +26,8 @@ import (
 func spawnMember(f *actortest.Fixture, id node.ID) *raftActor {
 	f.Helper()
 	journal := &actortest.Journal{}
-	r, err := newRaftActor(f.Config(id), func() machine.Machine { return journal })
+	r, err := newRaftActor(f.System.Root, f.Config(id), func() machine.Machine { return journal })
 	if err != nil {
-		f.Fatal(err)
-	}
-	if err := r.open(); err != nil {
 		f.Fatal(err)
 	}
 	pid, err := f.System.Root.SpawnNamed(r.props(), process.MemberName("g", id))
@@ -233,7 +230,7 @@ func TestFewMessagesWaitForADiskThatHangs(t *testing.T) {
 		f.Apply(leader, fmt.Sprint(i))
 	}
 	f.Pass(3000) // the leader repeats its question whether the entries have arrived
-	if got := len(members[hangs].held.messages); got != heldMessagesMax {
+	if got := private(members[hangs].syncs, "messages").Len(); got != heldMessagesMax {
 		t.Errorf("%d messages wait, want %d", got, heldMessagesMax)
 	}
 	f.Store(hangs).Slow = false

@@ -6,6 +6,7 @@ import (
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/platform/async"
 )
@@ -15,7 +16,7 @@ import (
 // a read would take hundreds of times as long as a command.
 type pages struct {
 	*core.Member
-	feed *applierFeed
+	feed *applyfeed.Feed
 
 	// running counts the pages that are being produced. Any goroutine uses it.
 	running atomic.Int64
@@ -41,7 +42,7 @@ func (p *pages) serve(c *request.Request) {
 	}
 	pager := p.Machine.Pager
 	go func() {
-		r, err := request.Reply{Index: p.feed.machineApplied()}, async.ErrGoexit
+		r, err := request.Reply{Index: p.feed.Applied()}, async.ErrGoexit
 		defer func() {
 			if p.running.Add(-1); err != nil {
 				r.Rejected = apply.FailedQuery(p.Logger, err)

@@ -88,7 +88,7 @@ func (cs *admittedRequests) expire(isLeaderless, isStalled bool) {
 	cs.compact()
 }
 
-// ticksUntilDue returns the time after which expire has something to do. Requests that were
+// TicksUntilDue returns the time after which expire has something to do. Requests that were
 // answered or abandoned are removed within a second.
 func (cs *admittedRequests) ticksUntilDue() int64 {
 	switch {

@@ -29,33 +29,29 @@ func (r *raftActor) perform(actions []node.Action) {
 		switch a := a.(type) {
 		case *node.Send:
 			m := node.Clone(a.Message)
-			r.time.stamp(m)
-			r.orderSupport.stamp(m)
-			if afterSeq > r.held.completed {
-				r.held.add(afterSeq, m)
-			} else {
-				r.outbox.peerMessages.add(m)
-			}
+			r.time.Stamp(m)
+			r.orderSupport.Stamp(m)
+			r.syncs.SendAfter(afterSeq, m)
 		case *node.Sync:
 			afterSeq = a.Seq
-			r.held.requested = max(r.held.requested, a.Seq)
+			r.syncs.Request(a.Seq)
 		case *node.Apply:
-			r.feed.work.AddRun(a.Entries)
+			r.feed.Work().AddRun(a.Entries)
 		case *node.Accepted:
 			r.executor.onAccepted(a)
 		case *node.ReadReady:
-			r.catchUp.onReadIndex(a.Index)
+			r.catchUp.OnReadIndex(a.Index)
 			r.executor.onReadReady(a)
 		case *node.ReadEntries:
-			r.feed.readEntries(a)
+			r.feed.ReadEntries(a)
 		case *node.TakeSnapshot:
-			r.feed.work.Add(&apply.TakeSnapshot{Meta: a.Meta, First: r.Storage.Log().FirstIndex()})
+			r.feed.Work().Add(&apply.TakeSnapshot{Meta: a.Meta, First: r.Storage.Log().FirstIndex()})
 		case *node.SendSnapshot:
 			r.transfers.sendSnapshot(a)
 		// onChunk handles it; otherwise the peer sends the snapshot again
 		case *node.AcceptSnapshot:
 		case *node.RestoreSnapshot:
-			r.feed.restore(a.Meta)
+			r.feed.Restore(a.Meta)
 		default:
 			r.publishedStatus.update()
 			r.performNotification(a)
@@ -68,7 +64,7 @@ func (r *raftActor) performNotification(a node.Action) {
 	switch a := a.(type) {
 	case *node.MembershipChanged:
 		r.notices.logMembers(a)
-		r.addresses.membershipChanged()
+		r.addresses.OnMembershipChanged()
 		r.notices.publishMembers(a)
 		r.removalDetector.onMembershipChanged(a)
 	case *node.LeaderChanged:
@@ -77,13 +73,13 @@ func (r *raftActor) performNotification(a node.Action) {
 			r.Stats.Count(stats.LeaderChanges)
 			r.waiting.unsettle()
 		}
-		r.time.now() // for the status
+		r.time.Now() // for the status
 		r.identity.update(r.removalDetector.reported)
 		r.notices.leaderChanged(a)
 	case *node.Rejected:
 		r.executor.onRejected(a)
 	case *node.ReadFailed:
-		r.catchUp.onReadFailed()
+		r.catchUp.OnReadFailed()
 		r.queries.readFailed(a)
 	case *node.TransferEnded:
 		r.executor.transferEnded(a)
@@ -91,7 +87,7 @@ func (r *raftActor) performNotification(a node.Action) {
 	case *node.ProtocolViolation:
 		r.faults.reportFault(a)
 	case *node.StorageOutdated:
-		r.catchUp.restart()
+		r.catchUp.Restart()
 		r.identity.storageOutdated(a)
 	case *node.DiskStalled:
 		r.notices.diskStalled(a)

@@ -6,12 +6,15 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/registry"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
+	"example.com/raftactor/internal/engine/shared/catchup"
+	"example.com/raftactor/internal/engine/shared/commandtime"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/engine/ticker"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -24,8 +27,8 @@ type raftActor struct {
 	core.Member
 	// newMachine is called by the applier.
 	newMachine func() machine.Machine
-	ticks      tickCounter
-	time       commandTime
+	ticks      ticker.Counter
+	time       *commandtime.Clock
 	meter      meter
 
 	// Requests, in the order of their way.
@@ -43,15 +46,14 @@ type raftActor struct {
 	rejecter   rejecter
 
 	// Other members.
-	addresses        addressBook
-	outbox           outbox
-	transportReports transportReports
-	held             heldMessages
-	relay            syncRelay
-	orderSupport     orderSupport
+	addresses        *peers.AddressBook
+	outbox           *peers.Outbox
+	transportReports peers.TransportReports
+	syncs            *peers.Syncs
+	orderSupport     peers.OrderSupport
 
 	// The machine and its snapshots.
-	feed      applierFeed
+	feed      *applyfeed.Feed
 	hub       subscribe.Hub
 	snapshots ownSnapshots
 	transfers snapshotTransfers
@@ -61,9 +63,9 @@ type raftActor struct {
 
 	// The member's place in its group.
 	founding        founding
-	catchUp         catchUp
+	catchUp         *catchup.Tracker
 	fitness         fitness
-	history         history
+	history         *commandtime.History
 	faults          peerFaults
 	identity        identity
 	standing        standing
@@ -78,6 +80,8 @@ type raftActor struct {
 
 	// entry lists the member in its actor system. It is nil before the start.
 	entry *registry.Member
+	// isHubCurrent is true when the hub needs no further report of the catch-up.
+	isHubCurrent bool
 	// storageLosses are logged at the start.
 	storageLosses []hooks.Loss
 	// started is closed at the end of the start, and reported when OnFailure has returned.
@@ -91,10 +95,16 @@ type raftActor struct {
 }
 
 // wire hands each part what it needs.
-func (r *raftActor) wire() {
+func (r *raftActor) wire(spawnedAt time.Time) {
 	c := &r.Member
-	c.Step = r.step
-	r.time = commandTime{Member: c, start: time.Now()}
+	c.Step, c.Fail = r.step, r.fail
+	r.addresses = peers.NewAddressBook(c)
+	r.outbox = peers.NewOutbox(c, r.addresses)
+	r.syncs = peers.NewSyncs(c, r.outbox)
+	r.catchUp = catchup.New(c)
+	r.time = commandtime.NewClock(c, spawnedAt)
+	r.history = commandtime.NewHistory(c, r.time, r.catchUp)
+	r.feed = applyfeed.New(c, &r.hub, r.syncs)
 	r.inline = inlineRequests{Member: c, hub: &r.hub, backups: &r.backups, reporter: &r.reporter}
 	r.intake = intake{
 		Member: c, inline: &r.inline, validator: &r.validator, admitted: &r.admitted,
@@ -103,74 +113,67 @@ func (r *raftActor) wire() {
 	r.validator = validator{Member: c}
 	r.admitted = admittedRequests{Member: c}
 	r.dispatcher = dispatcher{
-		standing: &r.standing, held: &r.held,
+		standing: &r.standing, syncs: r.syncs,
 		Member: c, validator: &r.validator, admitted: &r.admitted, waiting: &r.waiting,
-		executor: &r.executor, rejecter: &r.rejecter, addresses: &r.addresses, outbox: &r.outbox,
+		executor: &r.executor, rejecter: &r.rejecter, addresses: r.addresses, outbox: r.outbox,
 		removalDetector: &r.removalDetector, yielding: &r.yielding, localReads: &r.localReads,
-		pages: &r.pages, catchUp: &r.catchUp,
+		pages: &r.pages, catchUp: r.catchUp,
 	}
-	r.pages = pages{Member: c, feed: &r.feed}
-	r.localReads = localReads{Member: c, catchUp: &r.catchUp, feed: &r.feed, standing: &r.standing}
+	r.pages = pages{Member: c, feed: r.feed}
+	r.localReads = localReads{Member: c, catchUp: r.catchUp, feed: r.feed, standing: &r.standing}
 	r.waiting = waitingRequests{Member: c, removalDetector: &r.removalDetector}
 	r.executor = executor{
 		Member: c, admitted: &r.admitted, waiting: &r.waiting, queries: &r.queries,
-		snapshots: &r.snapshots, feed: &r.feed, rejecter: &r.rejecter, time: &r.time,
+		snapshots: &r.snapshots, feed: r.feed, rejecter: &r.rejecter, time: r.time,
 		diskRoom: &r.diskRoom,
 	}
 	r.yielding = yielding{Member: c, executor: &r.executor, rejecter: &r.rejecter}
 	r.queries = queries{Member: c, retries: &r.waiting, rejecter: &r.rejecter}
-	r.rejecter = rejecter{Member: c, addresses: &r.addresses, founding: &r.founding}
-	r.addresses = addressBook{Member: c, moved: map[loggedAddress]string{}}
-	r.outbox = outbox{Member: c, addresses: &r.addresses}
-	r.relay.outbox = &r.outbox
-	r.orderSupport = orderSupport{Member: c}
+	r.rejecter = rejecter{Member: c, addresses: r.addresses, founding: &r.founding}
+	r.orderSupport = peers.OrderSupport{Member: c}
 	r.meter = meter{Member: c}
-	r.feed = applierFeed{
-		Member: c, fail: r.fail, hub: &r.hub, history: &r.history, runner: process.NewDispatcher(),
-		streams: &r.streams, work: apply.NewWork(), publishedStatus: &r.publishedStatus,
-	}
 	r.snapshots = ownSnapshots{
-		Member: c, publishedStatus: &r.publishedStatus, skips: &r.feed.skips,
-		isAwaited: &r.feed.isSnapshotAwaited,
+		Member: c, publishedStatus: &r.publishedStatus, feed: r.feed,
+	}
+	if !r.Config.Compress {
+		r.snapshots.unwanted.index = r.Node.Status().Snapshot
 	}
 	r.backups = backups{Member: c, publishedStatus: &r.publishedStatus, streams: &r.streams}
 	r.streams = backupStreams{Member: c}
-	r.diskRoom = diskRoom{Member: c, outbox: &r.outbox, catchUp: &r.catchUp}
-	r.diskRoom.refusal = diskRefusal{Member: c, room: &r.diskRoom, outbox: &r.outbox}
+	r.diskRoom = diskRoom{Member: c, outbox: r.outbox, catchUp: r.catchUp}
+	r.diskRoom.refusal = diskRefusal{Member: c, room: &r.diskRoom, outbox: r.outbox}
 	r.transfers = snapshotTransfers{
-		Member: c, addresses: &r.addresses, outbox: &r.outbox,
+		Member: c, addresses: r.addresses, outbox: r.outbox,
 		snapshots: &r.snapshots, diskRoom: &r.diskRoom,
 	}
 	r.founding = founding{Member: c}
-	r.catchUp = catchUp{Member: c}
 	r.fitness = fitness{
-		Member: c, catchUp: &r.catchUp, held: &r.held, feed: &r.feed,
-		addresses: &r.addresses, ticks: &r.ticks,
+		Member: c, catchUp: r.catchUp, syncs: r.syncs, feed: r.feed,
+		addresses: r.addresses, ticks: &r.ticks,
 	}
 	r.fitness.probation.electionTicks = r.ElectionTicks()
-	r.history = history{Member: c, time: &r.time, catchUp: &r.catchUp, timed: make(chan struct{})}
 	r.faults = peerFaults{Member: c}
 	r.identity = identity{Member: c}
 	r.standing = standing{
-		Member: c, hub: &r.hub, feed: &r.feed, removalDetector: &r.removalDetector,
+		Member: c, hub: &r.hub, feed: r.feed, removalDetector: &r.removalDetector,
 		comparisons: &r.comparisons,
 	}
 	r.removalDetector = removalDetector{
-		Member: c, addresses: &r.addresses, publishedStatus: &r.publishedStatus, ticks: &r.ticks,
-		catchUp: &r.catchUp,
+		Member: c, addresses: r.addresses, publishedStatus: &r.publishedStatus, ticks: &r.ticks,
+		catchUp: r.catchUp,
 	}
-	r.results = results{Member: c, outbox: &r.outbox, comparisons: &r.comparisons}
+	r.results = results{Member: c, outbox: r.outbox, comparisons: &r.comparisons}
 	r.comparisons = comparisons{
-		Member: c, outbox: &r.outbox, feed: &r.feed, onSender: r.results.dropOutdated,
+		Member: c, outbox: r.outbox, feed: r.feed, onSender: r.results.dropOutdated,
 	}
 	r.publishedStatus = publishedStatus{
-		Member: c, addresses: &r.addresses, feed: &r.feed, ticks: &r.ticks, history: &r.history,
+		Member: c, addresses: r.addresses, feed: r.feed, ticks: &r.ticks, history: r.history,
 		fitness: &r.fitness, transfers: &r.transfers,
 	}
 	r.reporter = statusReporter{
 		Member: c, publishedStatus: &r.publishedStatus, admitted: &r.admitted, hub: &r.hub,
-		transportReports: &r.transportReports, catchUp: &r.catchUp, time: &r.time,
-		comparisons: &r.comparisons, skips: &r.feed.skips, orderSupport: &r.orderSupport,
+		transportReports: &r.transportReports, catchUp: r.catchUp, time: r.time,
+		comparisons: &r.comparisons, feed: r.feed, orderSupport: &r.orderSupport,
 	}
 	r.notices = notices{Member: c}
 }

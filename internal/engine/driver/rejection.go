@@ -6,6 +6,7 @@ import (
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -13,7 +14,7 @@ import (
 // A rejecter converts the node's errors to rejections.
 type rejecter struct {
 	*core.Member
-	addresses *addressBook
+	addresses *peers.AddressBook
 	founding  *founding
 }
 
@@ -28,8 +29,8 @@ func (r *rejecter) rejection(err error) *raftpb.Rejected {
 		rejected.Code = raftpb.Code_NOT_LEADER
 		rejected.Leader = uint64(notLeader.Leader)
 		if notLeader.Leader != node.None {
-			rejected.LeaderPid = r.addresses.pidAt(notLeader.Leader,
-				r.addresses.addressOf(notLeader.Leader))
+			rejected.LeaderPid = r.addresses.PIDAt(notLeader.Leader,
+				r.addresses.AddressOf(notLeader.Leader))
 			break
 		}
 		rejected.RetryAfterMs = reject.RetryAfterMs

@@ -2,14 +2,11 @@ package driver
 
 import (
 	"errors"
-	"log/slog"
 	"slices"
 	"testing"
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/shared/core"
-	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -62,33 +59,6 @@ func TestAFollowerSendsOneAcknowledgementForTheEntriesOfASync(t *testing.T) {
 	}
 }
 
-// A collectingLink keeps the messages that it is to send.
-type collectingLink struct {
-	node.Link
-	messages []node.Message
-}
-
-func (l *collectingLink) Send(_ node.ID, _ string, e *node.PeerEnvelope) {
-	l.messages = append(l.messages, e.Messages...)
-}
-
-func TestARelaySendsEachReplyOfASyncThatIsNotSuperseded(t *testing.T) {
-	want := []node.Message{
-		&node.AppendEntriesReply{Success: true, Match: 2},
-		&node.AppendEntriesReply{Success: true, Match: 1},
-		&node.AppendEntriesReply{Rejected: 4},
-		&node.AppendEntriesReply{Header: node.Header{Term: 1}, Success: true, Match: 3},
-	}
-	link, logger := &collectingLink{}, async.NewLogger(slog.DiscardHandler, nil, nil, nil)
-	relay := syncRelay{outbox: &outbox{Member: &core.Member{Link: link, Logger: logger}}}
-	for _, m := range want {
-		relay.replies = append(relay.replies, relayedReply{heldMessage: heldMessage{1, m}})
-	}
-	if relay.onSynced(1, 0); !slices.Equal(link.messages, want) {
-		t.Errorf("got %v, want %v", link.messages, want)
-	}
-}
-
 func TestAStoppedFollowerAcknowledgesNothing(t *testing.T) {
 	f, leader := newQuickGroup(t)
 	follower := f.Others(leader)[0]
@@ -129,26 +99,6 @@ func TestAFailedSyncAcknowledgesNothing(t *testing.T) {
 		t.Error("got an acknowledgement")
 	}
 	_ = f.Failure(follower, "by the test")
-}
-
-// No further sync may follow, so the relay would keep the reply for ever.
-func TestASyncThatEndsDuringATurnKeepsItsReplyFromTheRelay(t *testing.T) {
-	var relay syncRelay
-	held := heldMessages{messages: []heldMessage{{1, &node.AppendEntriesReply{}}}}
-	if needsTurn := relay.onSynced(1, 0); !needsTurn {
-		t.Fatal("a sync during a turn gets no further turn")
-	}
-	if relay.endTurn(&held, true); len(held.messages) != 1 {
-		t.Error("the relay has taken the reply")
-	}
-}
-
-func TestAHeldMessageOtherThanAnAcknowledgementNeedsATurn(t *testing.T) {
-	var relay syncRelay
-	relay.endTurn(&heldMessages{messages: []heldMessage{{1, &node.HeartbeatReply{}}}}, true)
-	if needsTurn := relay.onSynced(1, 0); !needsTurn {
-		t.Error("the sync gets no turn")
-	}
 }
 
 // The next leader must not count an acknowledgement of its predecessor's entries.

@@ -9,7 +9,10 @@ import (
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/engine/shared/catchup"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/ticker"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
@@ -21,10 +24,10 @@ import (
 // without a leader asks the others for their status, and trusts that of the leader.
 type removalDetector struct {
 	*core.Member
-	addresses       *addressBook
+	addresses       *peers.AddressBook
 	publishedStatus *publishedStatus
-	ticks           *tickCounter
-	catchUp         *catchUp
+	ticks           *ticker.Counter
+	catchUp         *catchup.Tracker
 
 	// isMember: the newest configuration has this incarnation of the member, or had it until
 	// reported.
@@ -68,7 +71,7 @@ func (d *removalDetector) onMembershipChanged(a *node.MembershipChanged) {
 // counts only if the member was named before, or had learned a lower commit index from the leader.
 func (d *removalDetector) updateMembership(committed node.Index) {
 	m, ok := d.Node.Configuration().Member(d.Config.ID)
-	known := node.Index(d.catchUp.target.Load())
+	known := d.catchUp.Target()
 	switch {
 	case d.IsIn(d.Node.Configuration()):
 		d.isMember, d.isNamed, d.reported = true, d.isNamed || m.Incarnation != 0, false
@@ -111,14 +114,14 @@ func (d *removalDetector) probeRemoval(elapsed int64) {
 	}
 	timeouts := 2 << min(d.probes, 2)
 	if d.leaderless < int64(timeouts*d.Config.Ticks(d.Config.ElectionTimeout)) || d.IsStopped() ||
-		!d.ticks.allowProbe() {
+		!d.ticks.AllowProbe() {
 		return
 	}
 	d.leaderless, d.probes = 0, d.probes+1
 	var others []*actor.PID
 	for _, m := range d.Node.Configuration().Members {
-		if m.ID != d.Config.ID && !slices.Contains(d.addresses.unreachable, m.ID) {
-			if pid := d.addresses.pidAt(m.ID, d.addresses.addressOf(m.ID)); pid != nil {
+		if m.ID != d.Config.ID && !slices.Contains(d.addresses.Unreachable(), m.ID) {
+			if pid := d.addresses.PIDAt(m.ID, d.addresses.AddressOf(m.ID)); pid != nil {
 				others = append(others, pid)
 			}
 		}
@@ -165,7 +168,7 @@ func (d *removalDetector) onStatus(s *raftpb.Status) {
 	m, isMember := d.Node.Configuration().Member(node.ID(s.Id))
 	isSameGroup := s.GroupId == d.publishedStatus.groupHash
 	if isMember && m.ID != d.Config.ID && isSameGroup && s.Address != "" {
-		d.addresses.move(m, s.Address)
+		d.addresses.Move(m, s.Address)
 	}
 	if s.Role == raftpb.Status_LEADER && (isSameGroup || d.publishedStatus.groupHash == 0) {
 		d.NotifyKeeper(keeper.LeaderFound{Address: s.Address})
@@ -176,7 +179,7 @@ func (d *removalDetector) onStatus(s *raftpb.Status) {
 	case !isSameGroup && d.publishedStatus.groupHash != 0:
 	case s.Role != raftpb.Status_LEADER:
 		address := raftstatus.Member(s, s.Leader).GetAddress()
-		if pid := d.addresses.pidAt(node.ID(s.Leader), address); pid != nil {
+		if pid := d.addresses.PIDAt(node.ID(s.Leader), address); pid != nil {
 			d.requestStatus(pid)
 		}
 	case d.isConfirmed(d.Config.ID, s) && (d.Node.Status().LastIndex > 0 || hasJoined):

@@ -68,3 +68,11 @@ func TestTheLeaderSendsEntriesBeforeItSyncsThem(t *testing.T) {
 		t.Errorf("the leader did %v, want two sends and then the sync", *log)
 	}
 }
+
+// scriptedStorage answers syncs as a test has it.
+type scriptedStorage struct {
+	node.Storage
+	sync func(seq uint64, done func(uint64, error)) bool
+}
+
+func (s scriptedStorage) Sync(seq uint64, done func(uint64, error)) bool { return s.sync(seq, done) }

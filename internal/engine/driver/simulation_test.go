@@ -133,6 +133,3 @@ func TestWhatWasSentDoesNotChange(t *testing.T) {
 		}
 	}
 }
-
-// Sequence puts the number of a sync into the traces of a fixture.
-func (s *syncDone) Sequence() uint64 { return s.seq }

@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/engine/transfer"
@@ -23,12 +24,10 @@ import (
 type ownSnapshots struct {
 	*core.Member
 	publishedStatus *publishedStatus
-	skips           *apply.Skips
+	feed            *applyfeed.Feed
 
 	// requests wait for a snapshot that covers their index.
 	requests []*request.Request
-	// isAwaited tells the writer of a snapshot whether there are requests.
-	isAwaited *atomic.Bool
 	// toCover is an index that needs a snapshot although no request waits for one, or zero.
 	toCover node.Index
 	// owedAt is the index from which on a snapshot is to be taken out of turn, or zero.
@@ -91,7 +90,7 @@ func (s *ownSnapshots) serveSnapshotRequests() {
 		}
 		return c.Answered.Load()
 	})
-	s.isAwaited.Store(len(s.requests) > 0)
+	s.feed.SetSnapshotAwaited(len(s.requests) > 0)
 	if len(s.requests) > 0 && isUnwanted {
 		s.replaceUnwanted()
 	}
@@ -103,7 +102,7 @@ func (s *ownSnapshots) serveSnapshotRequests() {
 // compactSkips removes the skipped commands that a snapshot covers from the log, which would
 // otherwise retain them. After that, no other member can get them from this one.
 func (s *ownSnapshots) compactSkips(saved node.Index) {
-	for _, index := range s.skips.All() {
+	for _, index := range s.feed.Skips() {
 		if index <= saved && index >= s.Node.Status().FirstIndex {
 			s.Step(&node.RequestCompaction{Through: index})
 		}
@@ -188,7 +187,7 @@ func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
 		c.Reject(s.System, rejected)
 	}
 	s.requests = nil
-	s.isAwaited.Store(false)
+	s.feed.SetSnapshotAwaited(false)
 }
 
 func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {

@@ -16,7 +16,6 @@ import (
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -44,11 +43,8 @@ const respawnPauseMin, respawnPauseMax = time.Millisecond, 20 * time.Millisecond
 func trySpawn(
 	parent actor.SpawnerContext, cfg config.Config, newMachine func() machine.Machine,
 ) (*actor.PID, error) {
-	r, err := newRaftActor(cfg, newMachine)
+	r, err := newRaftActor(parent, cfg, newMachine)
 	if err != nil {
-		return nil, err
-	}
-	if err := r.open(); err != nil {
 		return nil, err
 	}
 	pid, err := parent.SpawnNamed(r.props(), process.MemberName(cfg.Group, cfg.ID))
@@ -66,7 +62,10 @@ func trySpawn(
 	return pid, nil
 }
 
-func newRaftActor(cfg config.Config, newMachine func() machine.Machine) (*raftActor, error) {
+// newRaftActor checks the configuration, and opens the storage.
+func newRaftActor(
+	parent actor.SpawnerContext, cfg config.Config, newMachine func() machine.Machine,
+) (*raftActor, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
@@ -81,7 +80,12 @@ func newRaftActor(cfg config.Config, newMachine func() machine.Machine) (*raftAc
 		},
 		newMachine: newMachine, started: make(chan struct{}),
 	}
-	r.wire()
+	spawnedAt := time.Now()
+	if err := r.open(); err != nil {
+		return nil, err
+	}
+	r.System = parent.ActorSystem()
+	r.wire(spawnedAt)
 	return r, nil
 }
 
@@ -96,7 +100,6 @@ func (r *raftActor) props() *actor.Props {
 func (r *raftActor) spawnSelf(
 	system *actor.ActorSystem, _ string, props *actor.Props, parent actor.SpawnerContext,
 ) (*actor.PID, error) {
-	r.System, r.time.idle = system, persystem.IdleGate(system)
 	if r.Config.Scheduler == nil { // the sender's goroutines would change a test's order of messages
 		async.Start(system) // the mailbox may reject requests before the first turn
 	}

@@ -3,6 +3,7 @@ package driver
 import (
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/node"
@@ -13,7 +14,7 @@ import (
 type standing struct {
 	*core.Member
 	hub             *subscribe.Hub
-	feed            *applierFeed
+	feed            *applyfeed.Feed
 	removalDetector *removalDetector
 	comparisons     *comparisons
 
@@ -72,7 +73,7 @@ func (s *standing) updateExclusion(now *node.Status) {
 		s.hub.SetExclusion(s.exclusion.GetDetail())
 		s.NotifyKeeper(keeper.Excluded{Problem: s.exclusion})
 		if s.exclusion != nil {
-			s.feed.work.Add(apply.AbandonQueries{Last: now.Commit, Reason: s.exclusion.Detail})
+			s.feed.Work().Add(apply.AbandonQueries{Last: now.Commit, Reason: s.exclusion.Detail})
 		}
 	}
 }

@@ -6,8 +6,12 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
+	"example.com/raftactor/internal/engine/shared/commandtime"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/engine/ticker"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -17,10 +21,10 @@ import (
 // older. Together with stats.Member it answers GetStatus without a turn.
 type publishedStatus struct {
 	*core.Member
-	addresses *addressBook
-	feed      *applierFeed
-	ticks     *tickCounter
-	history   *history
+	addresses *peers.AddressBook
+	feed      *applyfeed.Feed
+	ticks     *ticker.Counter
+	history   *commandtime.History
 	fitness   *fitness
 	transfers *snapshotTransfers
 
@@ -81,8 +85,8 @@ func (p *publishedStatus) stop() {
 
 // update publishes the status of the node.
 func (p *publishedStatus) update() {
-	now, applied := p.Node.Status(), p.feed.machineApplied()
-	p.history.update()
+	now, applied := p.Node.Status(), p.feed.Applied()
+	p.history.Update()
 	if now.Role != p.now.Role { // elections that change no leader are for Debug
 		log := p.Logger.Debug
 		if now.Role == node.Leader || p.now.Role == node.Leader {
@@ -108,8 +112,8 @@ func (p *publishedStatus) update() {
 	p.lags.update(&now, p.ActiveClock)
 	now.Peers = nil
 	p.now, p.updatedAt = now, p.Clock
-	p.unreachable = append(p.unreachable[:0], p.addresses.unreachable...)
-	p.work.update(p.feed.finished(), p.feed.due(), p.Clock)
+	p.unreachable = append(p.unreachable[:0], p.addresses.Unreachable()...)
+	p.work.update(p.feed.Finished(), p.feed.Due(), p.Clock)
 	if applied != p.applied { // one item may have many entries
 		p.work.movedAt = p.Clock
 	}
@@ -132,7 +136,7 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 	if p.hasEnded {
 		return nil
 	}
-	now, applied, ticks := &p.now, p.feed.machineApplied(), p.ticks.elapsed()
+	now, applied, ticks := &p.now, p.feed.Applied(), p.ticks.Elapsed()
 	s := &raftpb.Status{
 		Group: p.Config.Group, Id: uint64(p.Config.ID), Incarnation: uint64(now.Incarnation),
 		Role: raftpb.Status_Role(now.Role), Term: uint64(now.Term), Leader: uint64(now.Leader),
@@ -143,7 +147,7 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		FirstIndex:      uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
 		SnapshotIndex: uint64(now.Snapshot), MembersIndex: uint64(now.ConfigurationIndex),
 		CommitIndex: uint64(now.Commit), AppliedIndex: uint64(applied),
-		StalledMs: p.ticks.overdue() * tickMs,
+		StalledMs: p.ticks.Overdue() * tickMs,
 		Queues:    &raftpb.Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
 		Problems:  p.Problems.All(), LeaderSinceUnixMs: p.leaderSince,
 		Priority: new(int32(p.Config.Priority)), UnfitReason: p.fitness.unfitCause(),
@@ -153,7 +157,7 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)
 	}
 	if applied == p.applied {
-		workStall := p.work.stall(p.feed.finished(), p.updatedAt)
+		workStall := p.work.stall(p.feed.Finished(), p.updatedAt)
 		s.MachineStalledMs = max(p.updatedAt-p.appliedAt, workStall) * tickMs
 	}
 	// the raft actor may hang, and not know of the last sync

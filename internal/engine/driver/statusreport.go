@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
+	"example.com/raftactor/internal/engine/shared/catchup"
+	"example.com/raftactor/internal/engine/shared/commandtime"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/raftpb"
@@ -33,12 +36,12 @@ type statusReporter struct {
 	publishedStatus  *publishedStatus
 	admitted         *admittedRequests
 	hub              *subscribe.Hub
-	transportReports *transportReports
-	catchUp          *catchUp
+	transportReports *peers.TransportReports
+	catchUp          *catchup.Tracker
 	comparisons      *comparisons
-	time             *commandTime
-	orderSupport     *orderSupport
-	skips            *apply.Skips
+	time             *commandtime.Clock
+	orderSupport     *peers.OrderSupport
+	feed             *applyfeed.Feed
 }
 
 // status returns the status of the member, or nil if it has stopped. It is safe for concurrent use,
@@ -50,7 +53,7 @@ func (r *statusReporter) status() *raftpb.Status {
 	}
 	box := r.Mailbox.Stats()
 	s.Sessions, s.Subscribers = uint64(r.Stats.Sessions.Load()), uint64(r.hub.Count.Load())
-	s.Unordered = r.orderSupport.isMissing.Load()
+	s.Unordered = r.orderSupport.IsMissing()
 	r.addStorageStats(s)
 	q := s.Queues
 	q.Requests, q.RequestBytes = uint64(box.Requests.Waiting), uint64(box.Requests.Bytes)
@@ -71,9 +74,9 @@ func (r *statusReporter) status() *raftpb.Status {
 	}
 	s.Notes = append(s.Notes, r.programNotes(s)...)
 	s.Problems = slices.Concat(s.Problems, statusProblems(r.Config, r.Transport, s),
-		configProblems(r.Config, s), skipProblems(s, r.skips.All()), r.transportReports.problems(s),
-		r.catchUp.problemsOf(s))
-	r.time.addTo(s)
+		configProblems(r.Config, s), skipProblems(s, r.feed.Skips()), r.transportReports.Problems(s),
+		r.catchUp.ProblemsOf(s))
+	r.time.AddTo(s)
 	s.Problems = append(s.Problems, r.comparisons.reported.All()...)
 	if r.Keeper != nil {
 		s.Problems = append(s.Problems, r.Keeper.Problems(s)...)

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/node"
@@ -24,8 +25,8 @@ const retryDelayTicksMax = 200
 // Owned by the raft actor.
 type snapshotTransfers struct {
 	*core.Member
-	addresses *addressBook
-	outbox    *outbox
+	addresses *peers.AddressBook
+	outbox    *peers.Outbox
 	snapshots *ownSnapshots
 	diskRoom  *diskRoom
 
@@ -58,12 +59,12 @@ func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 	s.lastID++
 	snapshot := node.Clone(a.Message).(*node.InstallSnapshot)
 	t := &transfer.Transfer{Peer: a.To, ID: s.lastID, Index: snapshot.Meta.Index}
-	t.Address.Store(new(s.addresses.addressOf(a.To)))
+	t.Address.Store(new(s.addresses.AddressOf(a.To)))
 	t.PID = s.SpawnTask(&transfer.Sender{
 		Transfer: t, Owner: s.Self, Snapshot: snapshot,
 		Storage:    damageReportingStorage{s.Storage, s.Mailbox},
 		Send:       func(e *node.PeerEnvelope) { s.sendChunk(t, e) },
-		Room:       func() int { return s.outbox.chunkRoom(t.Peer, *t.Address.Load()) },
+		Room:       func() int { return s.outbox.ChunkRoom(t.Peer, *t.Address.Load()) },
 		DelayTicks: s.retryDelays[a.To], TickInterval: s.Config.TickInterval,
 	})
 	s.senders[a.To] = t
@@ -75,7 +76,7 @@ func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 // also those that have begun. It is safe for concurrent use.
 func (s *snapshotTransfers) sendChunk(t *transfer.Transfer, e *node.PeerEnvelope) {
 	if !s.IsOutvoted.Load() {
-		s.outbox.sendTo(t.Peer, *t.Address.Load(), e)
+		s.outbox.SendTo(t.Peer, *t.Address.Load(), e)
 	}
 }
 
@@ -125,7 +126,7 @@ func (s *snapshotTransfers) tick() {
 			delete(s.senders, id)
 			s.publish()
 		} else {
-			t.Address.Store(new(s.addresses.addressOf(id)))
+			t.Address.Store(new(s.addresses.AddressOf(id)))
 			t.Deliver(s.System, transfer.Tick{})
 		}
 	}
@@ -176,7 +177,7 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 	case c.Offset > 0 && !s.newest.Matches(e):
 	default: // the snapshot is not needed, is durable, or has failed
 		done := c.Offset == 0 || s.newest.IsDone
-		s.outbox.send(&node.PeerEnvelope{To: e.From, Ack: &node.SnapshotAck{
+		s.outbox.Send(&node.PeerEnvelope{To: e.From, Ack: &node.SnapshotAck{
 			Transfer: c.Transfer, Done: done,
 			Failed: !done,
 		}})
@@ -205,10 +206,10 @@ func (s *snapshotTransfers) receiveSnapshot(first *node.PeerEnvelope) {
 	size, isCompressed := s.chooseForm(first.Chunk)
 	t.Size.Store(size)
 	chunksMax := min(max(s.Config.PeerBytesMax/2/transfer.ChunkBytes, 1), transfer.InflightMax)
-	address := s.addresses.addressOf(t.Peer)
+	address := s.addresses.AddressOf(t.Peer)
 	t.PID = s.SpawnTask(&transfer.Receiver{
 		Transfer: t, Storage: s.Storage, Owner: s.Self, Snapshot: snapshot,
-		Send:    func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
+		Send:    func(e *node.PeerEnvelope) { s.outbox.SendTo(t.Peer, address, e) },
 		Running: &s.running, ChunksMax: uint32(chunksMax), IsCompressed: isCompressed,
 	})
 	s.receiver, s.newest = t, t
@@ -234,7 +235,7 @@ func (s *snapshotTransfers) snapshotReceived(m *transfer.Received) {
 		s.snapshots.keepSnapshot(m.Handle)
 	}
 	if s.Failure == nil {
-		s.outbox.send(&node.PeerEnvelope{To: t.Peer, Ack: &node.SnapshotAck{
+		s.outbox.Send(&node.PeerEnvelope{To: t.Peer, Ack: &node.SnapshotAck{
 			Transfer: t.ID, Received: m.Bytes, Done: m.Err == nil, Failed: m.Err != nil,
 		}})
 	}

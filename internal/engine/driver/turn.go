@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
@@ -19,8 +20,10 @@ import (
 func (r *raftActor) turn(b *mailbox.Batch) {
 	r.intake.unprocessed = b.Requests
 	r.Stats.StartTurn()
-	r.takeQuietSync()
-	r.handleTicks(r.ticks.takeIdle())
+	if done, isDone := r.syncs.BeginTurn(); isDone {
+		r.completeSync(done) // before the ticks, which would take the disk for slow
+	}
+	r.handleTicks(r.ticks.TakeIdle())
 	for _, m := range b.Control {
 		r.handleControl(actor.UnwrapEnvelopeMessage(m))
 	}
@@ -34,7 +37,7 @@ func (r *raftActor) turn(b *mailbox.Batch) {
 			r.faults.reportNamesake(m)
 		}
 	}
-	r.handleTicks(r.ticks.take())
+	r.handleTicks(r.ticks.Take())
 	r.dispatcher.beginTurn()
 	r.dispatcher.dispatchWaiting()
 	r.intake.handleRequests()
@@ -42,24 +45,21 @@ func (r *raftActor) turn(b *mailbox.Batch) {
 	r.executor.submitProposals()
 	r.dispatcher.endCollecting()
 	r.yielding.update()
-	if len(r.queries.pending) > 0 || r.catchUp.needsReadIndex() {
+	if len(r.queries.pending) > 0 || r.catchUp.NeedsReadIndex() {
 		r.step(&node.ReadIndex{ID: r.queries.takeBatch(r.Clock)})
 	}
 	r.endTurn()
-	r.ticks.wakeAfter(r.ticksUntilDue())
+	r.ticks.WakeAfter(r.ticksUntilDue())
 }
 
 // endTurn sends the messages of the turn, syncs, and passes entries to the applier.
 func (r *raftActor) endTurn() {
-	if b := &r.addresses; b.listening != b.reportedListening {
-		b.reportedListening = b.listening
-		r.step(&b.reportedListening)
-	}
+	r.addresses.ReportListening()
 	if !r.sendAndSync() {
 		return
 	}
-	applied := r.feed.machineApplied()
-	r.catchUp.update(&r.publishedStatus.now, applied)
+	applied := r.feed.Applied()
+	r.catchUp.Update(&r.publishedStatus.now, applied)
 	// A new condition may be announced, and a probe may be complete at once.
 	for r.fitness.update(&r.publishedStatus.now, applied) {
 		if !r.sendAndSync() {
@@ -69,8 +69,8 @@ func (r *raftActor) endTurn() {
 	r.diskRoom.refusal.update()
 	r.identity.update(r.removalDetector.reported)
 	r.standing.update(&r.publishedStatus.now)
-	r.feed.flush(&r.held)
-	r.leaveToRelay()
+	r.feed.Flush()
+	r.syncs.EndTurn(r.awaitsDisk)
 	if pending, _ := r.admitted.pending(); pending >= busyRequests {
 		// clients with a reply can send their next request, so that the next turn has more of them
 		runtime.Gosched()
@@ -84,8 +84,12 @@ func (r *raftActor) sendAndSync() bool {
 	if !r.IsStopped() {
 		r.sendMessages()
 	}
-	for !r.IsStopped() && r.held.startSync(r.Storage) {
-		r.completeSync(r.held.started, r.Stats.SyncDone(r.held.started))
+	for !r.IsStopped() {
+		done, isDone := r.syncs.Start()
+		if !isDone {
+			break
+		}
+		r.completeSync(done)
 	}
 	if r.IsStopped() {
 		return false
@@ -99,8 +103,8 @@ func (r *raftActor) sendAndSync() bool {
 // sendMessages passes the messages to the transport, and returns the entries that do not fit there
 // to the node.
 func (r *raftActor) sendMessages() {
-	r.outbox.flush()
-	unsent := r.transportReports.takeUnsent()
+	r.outbox.Flush()
+	unsent := r.transportReports.TakeUnsent()
 	for i := range unsent {
 		r.step(&unsent[i])
 	}
@@ -114,9 +118,9 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 		return
 	}
 	if r.Logger.IsTrace() {
-		traceEnvelope(r.Logger, "received", e)
+		peers.TraceEnvelope(r.Logger, "received", e)
 	}
-	r.addresses.setReachable(e.From)
+	r.addresses.SetReachable(e.From)
 	r.identity.senderAddress = e.FromAddress
 	switch {
 	case e.Chunk != nil:
@@ -135,35 +139,35 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 		if m.Head().From != e.From {
 			continue // the transport has authenticated the envelope only
 		}
-		r.catchUp.onMessage(m)
+		r.catchUp.OnMessage(m)
 		if !r.diskRoom.allows(m) {
 			continue
 		}
 		r.faults.onMessage(m, e.FromAddress)
 		r.receive.Message = m
 		r.step(&r.receive)
-		r.time.onMessage(m)
-		r.orderSupport.onMessage(m)
+		r.time.OnMessage(m)
+		r.orderSupport.OnMessage(m)
 	}
 	if e.Stopped {
-		r.addresses.setStopped(e.From)
+		r.addresses.SetStopped(e.From)
 		r.step(&node.PeerStopped{Peer: e.From})
 		r.admitted.onPeerStopped(e.From)
 	}
 }
 
-// ticksUntilDue returns the number of ticks after which this member has something to do, unless
+// TicksUntilDue returns the number of ticks after which this member has something to do, unless
 // there is a message. So an idle member is rarely woken.
 func (r *raftActor) ticksUntilDue() int64 {
-	hasLeader := r.addresses.reachesLeader()
+	hasLeader := r.addresses.ReachesLeader()
 	isBusy := !r.waiting.isEmpty() || r.yielding.term != 0 || r.transfers.isBusy() ||
-		hasLeader && r.catchUp.needsTicks() || !hasLeader && len(r.admitted.open) > 0 ||
+		hasLeader && r.catchUp.NeedsTicks() || !hasLeader && len(r.admitted.open) > 0 ||
 		r.admitted.isOverloaded // only a tick ends that problem
 	if isBusy || r.IsStopped() {
 		return 1
 	}
 	sleep := config.SleepMax
-	if r.addresses.hasMoved { // it asks the leader to record that, once a second
+	if r.addresses.HasMoved() { // it asks the leader to record that, once a second
 		sleep = time.Second
 	}
 	// For a while after the loss of a leader, the member has reports to make between its campaigns.
@@ -173,7 +177,7 @@ func (r *raftActor) ticksUntilDue() int64 {
 	}
 	due := min(r.ticksUntilNodeIsDue(), r.Ticks(sleep))
 	return max(1, min(due, r.admitted.ticksUntilDue(), r.fitness.ticksUntilDue(),
-		r.diskRoom.refusal.ticksUntilDue(), r.catchUp.ticksUntilDue(), r.faults.ticksUntilDue(),
+		r.diskRoom.refusal.ticksUntilDue(), r.catchUp.TicksUntilDue(), r.faults.ticksUntilDue(),
 		r.comparisons.ticksUntilDue(r.publishedStatus.now.Applied)))
 }
 
@@ -185,7 +189,7 @@ func (r *raftActor) ticksUntilNodeIsDue() int64 {
 	if !isInPause {
 		return int64(due)
 	}
-	return r.ticks.align(int64(due), r.Ticks(config.IdleHeartbeatSlack))
+	return r.ticks.Align(int64(due), r.Ticks(config.IdleHeartbeatSlack))
 }
 
 // handleTicks advances the clock of the node, the requests and the transfers.
@@ -196,34 +200,34 @@ func (r *raftActor) handleTicks(elapsed, events int64) {
 	r.Clock += elapsed
 	r.ActiveClock += events
 	r.stepApplied()
-	r.tick = node.Tick{Elapsed: int(elapsed), Collected: int(events - 1), Time: r.time.now()}
+	r.tick = node.Tick{Elapsed: int(elapsed), Collected: int(events - 1), Time: r.time.Now()}
 	if !r.founding.isDelayed() {
 		r.step(&r.tick)
 	}
-	r.waiting.tick(r.addresses.reachesLeader())
+	r.waiting.tick(r.addresses.ReachesLeader())
 	perSecond := r.Ticks(time.Second)
 	if r.Clock/perSecond != (r.Clock-elapsed)/perSecond {
 		r.admitted.dropAbandoned()
-		if c := r.addresses.ownChange(); c != nil {
+		if c := r.dispatcher.ownChange(); c != nil {
 			r.intake.handleRequest(c)
 		}
 	}
-	isLeaderless := !r.addresses.reachesLeader() && r.Clock >= r.waiting.until
+	isLeaderless := !r.addresses.ReachesLeader() && r.Clock >= r.waiting.until
 	if isLeaderless {
-		r.catchUp.restart()
+		r.catchUp.Restart()
 	}
 	r.waiting.expire(r.dispatcher.waitCause)
 	r.admitted.expire(isLeaderless, r.fitness.reported.Condition == node.ConditionStalled)
 	r.queries.expire()
 	if r.admitted.takeAbandoned() {
-		r.feed.work.Add(apply.DropAnswered{})
+		r.feed.Work().Add(apply.DropAnswered{})
 	}
 	r.admitted.reportOverload()
 	r.transfers.tick()
 	r.removalDetector.probeRemoval(events)
 	r.hub.Tick(r.Clock, r.Config.Ticks(subscribe.ProbeInterval))
-	r.comparisons.tick(r.catchUp.isDone)
-	r.snapshots.takeIfOwed(r.feed.machineApplied())
+	r.comparisons.tick(r.catchUp.IsDone())
+	r.snapshots.takeIfOwed(r.feed.Applied())
 	r.faults.tick()
 	r.founding.tick()
 }

@@ -6,7 +6,7 @@
 //
 // A path that begins with a slash starts at the root of the repository.
 //
-//   - Readiness: status.go (IsReady), /internal/engine/driver/catchup.go, /actor/health.go,
+//   - Readiness: status.go (IsReady), /internal/engine/shared/catchup/tracker.go, /actor/health.go,
 //     /internal/member/life.go.
 //   - How many voters a group may lose: voters.go, lack.go.
 //   - The choice of a member: ranking.go.

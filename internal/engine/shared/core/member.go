@@ -41,6 +41,8 @@ type Member struct {
 	// Step passes an event to the node, performs the resulting actions, and returns them. They are
 	// valid until the next step. Performing an action may call back into the caller's package.
 	Step func(node.Event) []node.Action
+	// Fail ends the member with an error.
+	Fail func(error)
 	// Clock counts the handled ticks.
 	Clock int64
 	// ActiveClock omits the ticks during which the process was suspended or short of CPU.
@@ -107,3 +109,12 @@ func (m *Member) IsDiskFull() bool { return m.Disk.Shared != nil && m.Disk.Share
 func (m *Member) SendDeadLetter(message any) {
 	async.SendDeadLetter(m.System, m.Self, message)
 }
+
+// Wake gives the raft actor a turn. It is safe for concurrent use.
+func (m *Member) Wake() { m.Mailbox.PostUserMessage(Wakeup{}) }
+
+// Wakeup is the message that Wake sends. Its only effect is to cause a turn.
+type Wakeup struct{}
+
+// IgnoreDeadLetterLogging keeps a late message out of Proto.Actor's log.
+func (Wakeup) IgnoreDeadLetterLogging() {}

@@ -1,4 +1,4 @@
-package driver
+package peers
 
 import (
 	"cmp"
@@ -8,13 +8,12 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/engine/process"
-	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 )
 
-// An addressBook knows where the other members can be reached.
-type addressBook struct {
+// An AddressBook knows where the other members can be reached.
+type AddressBook struct {
 	*core.Member
 
 	// unreachable are the members to which the transport has no connection.
@@ -41,10 +40,15 @@ type loggedAddress struct {
 	Address string
 }
 
-// pidAt returns the raft actor of another member: in this actor system or, with remoting, at its
+// NewAddressBook returns the address book of a member.
+func NewAddressBook(m *core.Member) *AddressBook {
+	return &AddressBook{Member: m, moved: map[loggedAddress]string{}}
+}
+
+// PIDAt returns the raft actor of another member: in this actor system or, with remoting, at its
 // address. Otherwise it returns nil: without remoting, the PIDs of two actor
 // systems look the same.
-func (b *addressBook) pidAt(id node.ID, address string) *actor.PID {
+func (b *AddressBook) PIDAt(id node.ID, address string) *actor.PID {
 	pid := actor.NewPID(b.Self.Address, process.MemberName(b.Config.Group, id))
 	if _, here := b.System.ProcessRegistry.GetLocal(pid.Id); here {
 		return pid
@@ -55,36 +59,24 @@ func (b *addressBook) pidAt(id node.ID, address string) *actor.PID {
 	return pid
 }
 
-// reachesLeader reports whether the member knows a leader and has a connection to it.
-func (b *addressBook) reachesLeader() bool {
+// ReachesLeader reports whether the member knows a leader and has a connection to it.
+func (b *AddressBook) ReachesLeader() bool {
 	leader := b.Node.Leader()
 	return leader != node.None && !slices.Contains(b.unreachable, leader)
 }
 
-// ownChange returns the request that records the address of this member if it has moved, or nil.
-func (b *addressBook) ownChange() *request.Request {
-	transport := b.Transport.Addressed
-	if transport == nil || !b.IsIn(b.Node.Configuration()) || b.Node.Leader() == node.None ||
-		b.addressOf(b.Config.ID) == transport.Address() {
-		return nil
-	}
-	return &request.Request{Kind: request.Change, Change: &node.AddMember{
-		ID: b.Config.ID, Address: transport.Address(), Incarnation: b.Node.Status().Incarnation,
-	}}
-}
-
 // configuration returns the newest configuration, with the addresses at which this member looks for
 // the others. All members may have moved since the configuration was written.
-func (b *addressBook) configuration() node.Configuration {
+func (b *AddressBook) configuration() node.Configuration {
 	c := b.Node.Configuration()
 	c.Members = slices.Clone(c.Members)
 	for i, m := range c.Members {
-		c.Members[i].Address = b.addressOf(m.ID)
+		c.Members[i].Address = b.AddressOf(m.ID)
 	}
 	return c
 }
 
-func (b *addressBook) addressOf(id node.ID) string {
+func (b *AddressBook) AddressOf(id node.ID) string {
 	m, ok := b.Node.Configuration().Member(id)
 	if !ok && b.Node.Role() == node.Leader {
 		m, _ = node.Configuration{Members: b.removed}.Member(id)
@@ -92,35 +84,35 @@ func (b *addressBook) addressOf(id node.ID) string {
 	return cmp.Or(b.moved[loggedAddress{ID: id, Address: m.Address}], m.Address)
 }
 
-// setReachable records that a member was heard from.
-func (b *addressBook) setReachable(peer node.ID) {
+// SetReachable records that a member was heard from.
+func (b *AddressBook) SetReachable(peer node.ID) {
 	isPeer := func(id node.ID) bool { return id == peer }
 	b.unreachable = slices.DeleteFunc(b.unreachable, isPeer)
 	b.stopped = slices.DeleteFunc(b.stopped, isPeer)
 }
 
-// setUnreachable records that the transport has lost the connection to a member.
-func (b *addressBook) setUnreachable(peer node.ID) {
+// SetUnreachable records that the transport has lost the connection to a member.
+func (b *AddressBook) SetUnreachable(peer node.ID) {
 	_, isMember := b.Node.Configuration().Member(peer)
 	if isMember && !slices.Contains(b.unreachable, peer) {
 		b.unreachable = append(b.unreachable, peer)
 	}
 }
 
-// setStopped records that a member has said goodbye.
-func (b *addressBook) setStopped(peer node.ID) {
+// SetStopped records that a member has said goodbye.
+func (b *AddressBook) SetStopped(peer node.ID) {
 	if _, isMember := b.Node.Configuration().Member(peer); isMember {
 		b.stopped = append(b.stopped, peer)
 	}
 }
 
-// isAbsent reports whether a member has stopped, or cannot be reached.
-func (b *addressBook) isAbsent(peer node.ID) bool {
+// IsAbsent reports whether a member has stopped, or cannot be reached.
+func (b *AddressBook) IsAbsent(peer node.ID) bool {
 	return slices.Contains(b.unreachable, peer) || slices.Contains(b.stopped, peer)
 }
 
-// membershipChanged drops the moves that the configuration has recorded.
-func (b *addressBook) membershipChanged() {
+// OnMembershipChanged drops the moves that the configuration has recorded.
+func (b *AddressBook) OnMembershipChanged() {
 	peers := b.Node.Status().Peers
 	b.removed = slices.DeleteFunc(slices.Concat(b.linked, b.removed), func(m node.Member) bool {
 		return !slices.ContainsFunc(peers, func(p node.PeerStatus) bool {
@@ -131,17 +123,17 @@ func (b *addressBook) membershipChanged() {
 		m, _ := b.Node.Configuration().Member(old.ID)
 		return m.Address != old.Address
 	})
-	b.configureLink() // an older configuration may be committed now
+	b.ConfigureLink() // an older configuration may be committed now
 }
 
-// move records the new address of a member.
-func (b *addressBook) move(m node.Member, address string) {
+// Move records the new address of a member.
+func (b *AddressBook) Move(m node.Member, address string) {
 	b.moved[loggedAddress{ID: m.ID, Address: m.Address}] = address
-	b.configureLink()
+	b.ConfigureLink()
 }
 
-// configureLink passes the members with their current addresses to the transport.
-func (b *addressBook) configureLink() {
+// ConfigureLink passes the members with their current addresses to the transport.
+func (b *AddressBook) ConfigureLink() {
 	c := b.configuration()
 	if !b.IsIn(c) && b.Node.Status().Group == 0 {
 		// A new member catches up. Its leader may have had another address or system back then.
@@ -149,14 +141,32 @@ func (b *addressBook) configureLink() {
 	}
 	b.linked = c.Members
 	b.Link.Configure(c)
-	b.updateConnectivity()
+	b.UpdateConnectivity()
 	transport := b.Transport.Addressed
 	own, isMember := c.Member(b.Config.ID)
 	b.hasMoved = transport != nil && isMember && own.Address != transport.Address()
 }
 
-func (b *addressBook) updateConnectivity() {
+func (b *AddressBook) UpdateConnectivity() {
 	if link := b.OwnLink; link != nil {
 		b.disconnected, b.listening.Members = link.Disconnected(), link.Listening()
 	}
 }
+
+// ReportListening informs the node if the set of listening peers has changed.
+func (b *AddressBook) ReportListening() {
+	if b.listening != b.reportedListening {
+		b.reportedListening = b.listening
+		b.Step(&b.reportedListening)
+	}
+}
+
+// Unreachable returns the members to which the transport has no connection. The caller must not
+// change or keep the slice.
+func (b *AddressBook) Unreachable() []node.ID { return b.unreachable }
+
+// Disconnected returns the value for node.Fitness.Disconnected.
+func (b *AddressBook) Disconnected() uint64 { return b.disconnected }
+
+// HasMoved reports whether this member runs at a different address than its configuration lists.
+func (b *AddressBook) HasMoved() bool { return b.hasMoved }

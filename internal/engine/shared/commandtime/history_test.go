@@ -1,18 +1,20 @@
-package driver
+package commandtime
 
 import (
 	"testing"
+	"time"
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/memory"
+	"example.com/raftactor/internal/engine/shared/catchup"
 	"example.com/raftactor/internal/engine/shared/core"
 )
 
 func TestAMomentIsAfterItsLogAndAfterEarlierTimes(t *testing.T) {
 	// The leader's time is the monotonic clock plus 1000, so the moment has the time 1100. Before
 	// the first contact, the drift makes that 1090.
-	h := &history{timed: make(chan struct{}), timedAt: 100 + 10*slewDivisor, firstOffset: 1000}
+	h := &History{timed: make(chan struct{}), timedAt: 100 + 10*slewDivisor, firstOffset: 1000}
 	close(h.timed)
 	type entry = hooks.Position
 	end := entry{Index: 10, Term: 2, Time: 2000}
@@ -44,13 +46,12 @@ func TestTheHistoryKeepsTheFirstTimeOfALeader(t *testing.T) {
 	}
 	defer storage.Close()
 	c := &core.Member{Storage: storage, System: actortest.QuietSystem()}
-	h := history{Member: c, time: &commandTime{Member: c}, catchUp: &catchUp{}}
-	h.timed = make(chan struct{})
-	h.catchUp.target.Store(5)
+	h := NewHistory(c, NewClock(c, time.Now()), catchup.New(c))
+	h.catchUp.OnReadIndex(5)
 	for offset, isKnown := range []bool{false, false, true, true} {
 		h.time.isKnown = isKnown
 		h.time.offset.Store(int64(offset))
-		h.update()
+		h.Update()
 	}
 	if h.firstOffset != 2 {
 		t.Errorf("got the offset %d, want 2", h.firstOffset)

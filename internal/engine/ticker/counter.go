@@ -1,17 +1,12 @@
-package driver
+package ticker
 
-import (
-	"sync/atomic"
+import "sync/atomic"
 
-	"example.com/raftactor/internal/engine/ticker"
-	"example.com/raftactor/mailbox"
-)
-
-// A tickCounter collects the ticks between two turns. Only the raft actor changes it.
-type tickCounter struct {
+// A Counter collects the ticks between two turns. Only the raft actor changes it.
+type Counter struct {
 	// ticker is nil before the start.
-	ticker atomic.Pointer[ticker.Ticker]
-	alarm  *ticker.Alarm
+	ticker atomic.Pointer[Ticker]
+	alarm  *Alarm
 	// handled is the ticker's count at the last take, and handledCalls that of its calls.
 	handled      atomic.Int64
 	handledCalls int64
@@ -20,12 +15,12 @@ type tickCounter struct {
 	// wokenAt is the ticker's count of calls at the last wake-up.
 	wokenAt atomic.Int64
 	// suspension is the last one of the process that the member knows, or nil.
-	suspension *ticker.Suspension
+	suspension *Suspension
 }
 
-// elapsed returns the ticks that have passed, but are not handled yet. It is safe for concurrent
+// Elapsed returns the ticks that have passed, but are not handled yet. It is safe for concurrent
 // use.
-func (t *tickCounter) elapsed() int64 {
+func (t *Counter) Elapsed() int64 {
 	source := t.ticker.Load()
 	if source == nil {
 		return 0
@@ -33,20 +28,20 @@ func (t *tickCounter) elapsed() int64 {
 	return max(0, source.Ticks()-t.handled.Load())
 }
 
-// overdue returns the ticks for which the member has been due, without those in which the process
+// Overdue returns the ticks for which the member has been due, without those in which the process
 // was suspended or short of CPU. It is safe for concurrent use.
-func (t *tickCounter) overdue() int64 {
+func (t *Counter) Overdue() int64 {
 	source := t.ticker.Load()
 	if source == nil {
 		return 0
 	}
-	return max(0, min(t.elapsed()-t.due.Load(), source.Calls()-t.wokenAt.Load())+1)
+	return max(0, min(t.Elapsed()-t.due.Load(), source.Calls()-t.wokenAt.Load())+1)
 }
 
-// takeIdle is take for the ticks before the one that is due. They have passed before the messages
+// TakeIdle is take for the ticks before the one that is due. They have passed before the messages
 // of a turn, which may postpone what is due.
-func (t *tickCounter) takeIdle() (elapsed, events int64) {
-	if elapsed = min(t.elapsed(), t.due.Load()-1); elapsed <= 0 {
+func (t *Counter) TakeIdle() (elapsed, events int64) {
+	if elapsed = min(t.Elapsed(), t.due.Load()-1); elapsed <= 0 {
 		return 0, 0
 	}
 	events = nodeTicks(elapsed, t.ticker.Load().Calls()-t.handledCalls, elapsed)
@@ -56,9 +51,9 @@ func (t *tickCounter) takeIdle() (elapsed, events int64) {
 	return elapsed, events
 }
 
-// take returns the elapsed ticks, and how many of them count for the node.
-func (t *tickCounter) take() (elapsed, events int64) {
-	if elapsed = t.elapsed(); elapsed == 0 {
+// Take returns the elapsed ticks, and how many of them count for the node.
+func (t *Counter) Take() (elapsed, events int64) {
+	if elapsed = t.Elapsed(); elapsed == 0 {
 		return 0, 0
 	}
 	calls := t.ticker.Load().Calls()
@@ -73,8 +68,8 @@ func (t *tickCounter) take() (elapsed, events int64) {
 // had no chance to be heard. The same applies to the ticks after due, when this actor was busy.
 func nodeTicks(elapsed, calls, due int64) int64 { return max(1, min(elapsed, calls, due)) }
 
-// takeSuspension returns the ticks for which the process was suspended since the last call.
-func (t *tickCounter) takeSuspension() int64 {
+// TakeSuspension returns the ticks for which the process was suspended since the last call.
+func (t *Counter) TakeSuspension() int64 {
 	source := t.ticker.Load()
 	if source == nil || source.LastSuspension() == t.suspension {
 		return 0
@@ -83,41 +78,36 @@ func (t *tickCounter) takeSuspension() int64 {
 	return t.suspension.Ticks
 }
 
-// allowProbe is [ticker.Ticker.AllowProbe].
-func (t *tickCounter) allowProbe() bool { return t.ticker.Load().AllowProbe() }
+// AllowProbe is [Ticker.AllowProbe].
+func (t *Counter) AllowProbe() bool { return t.ticker.Load().AllowProbe() }
 
-// ticksPassed: the member is due.
-type ticksPassed struct{}
-
-func (ticksPassed) IgnoreDeadLetterLogging() {}
-
-// start begins to count.
-func (t *tickCounter) start(source *ticker.Ticker, member *mailbox.Mailbox) {
+// Start begins to count. The ticker calls wake on its own goroutine whenever the member is due.
+func (t *Counter) Start(source *Ticker, wake func()) {
 	t.alarm = source.NewAlarm(func() {
 		t.wokenAt.Store(source.Calls())
-		member.PostUserMessage(ticksPassed{})
+		wake()
 	})
 	t.handled.Store(source.Ticks())
 	t.handledCalls, t.suspension = source.Calls(), source.LastSuspension()
 	t.ticker.Store(source)
-	t.wakeAfter(1)
+	t.WakeAfter(1)
 }
 
-// wakeAfter has the raft actor woken when so many ticks have elapsed.
-func (t *tickCounter) wakeAfter(due int64) {
+// WakeAfter has the raft actor woken when so many ticks have elapsed.
+func (t *Counter) WakeAfter(due int64) {
 	if t.due.Store(due); t.alarm != nil {
 		t.alarm.Set(t.handled.Load() + due)
 	}
 }
 
-// align lengthens a wait, so that it ends when the ticker's count is a multiple of period.
-func (t *tickCounter) align(due, period int64) int64 {
+// Align lengthens a wait, so that it ends when the ticker's count is a multiple of period.
+func (t *Counter) Align(due, period int64) int64 {
 	end := t.handled.Load() + due
 	return due + (period-end%period)%period
 }
 
-// stop ends the counting, if it has begun.
-func (t *tickCounter) stop() {
+// Stop ends the counting, if it has begun.
+func (t *Counter) Stop() {
 	if t.alarm != nil {
 		t.alarm.Close()
 		t.ticker.Store(nil)

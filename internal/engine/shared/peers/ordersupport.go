@@ -1,4 +1,4 @@
-package driver
+package peers
 
 import (
 	"slices"
@@ -8,10 +8,10 @@ import (
 	"example.com/raftactor/node"
 )
 
-// orderSupport finds out whether all members keep the order of a sender's commands. A member of
+// OrderSupport finds out whether all members keep the order of a sender's commands. A member of
 // release 0.4 or before ignores the order as the leader, and drops it when it forwards a command.
 // The leader learns of such members from their replies, and tells the others in its heartbeats.
-type orderSupport struct {
+type OrderSupport struct {
 	*core.Member
 
 	// older are the members whose last reply came from such a release.
@@ -20,8 +20,8 @@ type orderSupport struct {
 	isMissing atomic.Bool
 }
 
-// stamp sets the field in a message for another member, if it has one.
-func (s *orderSupport) stamp(m node.Message) {
+// Stamp sets the field in a message for another member, if it has one.
+func (s *OrderSupport) Stamp(m node.Message) {
 	switch m := m.(type) {
 	case *node.Heartbeat:
 		s.update()
@@ -31,8 +31,8 @@ func (s *orderSupport) stamp(m node.Message) {
 	}
 }
 
-// onMessage records the field in a message that the node has handled.
-func (s *orderSupport) onMessage(m node.Message) {
+// OnMessage records the field in a message that the node has handled.
+func (s *OrderSupport) OnMessage(m node.Message) {
 	if m.Head().Term != s.Node.Term() {
 		return
 	}
@@ -53,10 +53,13 @@ func (s *orderSupport) onMessage(m node.Message) {
 }
 
 // update forgets the members that have left, at the leader.
-func (s *orderSupport) update() {
+func (s *OrderSupport) update() {
 	s.older = slices.DeleteFunc(s.older, func(id node.ID) bool {
 		_, isMember := s.Node.Configuration().Member(id)
 		return !isMember
 	})
 	s.isMissing.Store(len(s.older) > 0)
 }
+
+// IsMissing reports whether any member ignores the order. It is safe for concurrent use.
+func (s *OrderSupport) IsMissing() bool { return s.isMissing.Load() }

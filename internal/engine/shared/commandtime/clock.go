@@ -1,4 +1,4 @@
-package driver
+package commandtime
 
 import (
 	"slices"
@@ -24,12 +24,12 @@ const (
 	slewDivisor = 2000
 )
 
-// commandTime decides which time a command gets. That is the leader's clock, with two limits. It is
+// Clock decides which time a command gets. That is the leader's clock, with two limits. It is
 // no earlier than the last entry plus the time since then, so it neither decreases nor stands
 // still. And it is near the clocks of a majority, so one wrong clock cannot move it.
 //
 // All times are in nanoseconds since 1970.
-type commandTime struct {
+type Clock struct {
 	*core.Member
 
 	start time.Time // the zero of the monotonic clock
@@ -69,8 +69,13 @@ func (r *clockReading) add(nanoseconds int64) {
 	}
 }
 
+// NewClock returns the clock of a member that was spawned at start.
+func NewClock(m *core.Member, start time.Time) *Clock {
+	return &Clock{Member: m, start: start, idle: persystem.IdleGate(m.System)}
+}
+
 // clocks returns this member's clock and the monotonic one. It is safe for concurrent use.
-func (t *commandTime) clocks() (wall, monotonic int64) {
+func (t *Clock) clocks() (wall, monotonic int64) {
 	if t.Config.Clocks != nil { // a test's ticks do not follow the real time
 		return t.Config.Clocks()
 	}
@@ -80,7 +85,7 @@ func (t *commandTime) clocks() (wall, monotonic int64) {
 
 // undoSlew keeps the readings from falling behind in the time that a simulation has skipped, which
 // has had no heartbeats to renew them.
-func (t *commandTime) undoSlew() {
+func (t *Clock) undoSlew() {
 	skipped := t.idle.Skipped()
 	if skipped == t.skipped {
 		return
@@ -94,8 +99,8 @@ func (t *commandTime) undoSlew() {
 	}
 }
 
-// now returns the time that a command would get, and publishes it.
-func (t *commandTime) now() int64 {
+// Now returns the time that a command would get, and publishes it.
+func (t *Clock) Now() int64 {
 	t.undoSlew()
 	wall, monotonic := t.clocks()
 	if last := t.Storage.Log().Time(); last > t.log.advanced(monotonic) {
@@ -113,7 +118,7 @@ func (t *commandTime) now() int64 {
 
 // trustedTime returns the leader's time on a follower. Otherwise it returns this member's clock, or
 // the latest time that the clocks of a majority have reached if that is far from it.
-func (t *commandTime) trustedTime(wall, monotonic int64) (trusted int64, isKnown bool) {
+func (t *Clock) trustedTime(wall, monotonic int64) (trusted int64, isKnown bool) {
 	read := func(r clockReading) int64 {
 		if r.time == 0 {
 			return wall
@@ -148,12 +153,12 @@ func (t *commandTime) trustedTime(wall, monotonic int64) (trusted int64, isKnown
 	return wall, true
 }
 
-// stamp puts the time into a message for another member, if that has a field for it.
-func (t *commandTime) stamp(m node.Message) {
+// Stamp puts the time into a message for another member, if that has a field for it.
+func (t *Clock) Stamp(m node.Message) {
 	switch m := m.(type) {
 	case *node.Heartbeat:
 		if m.Round > 0 {
-			m.Time = t.now()
+			m.Time = t.Now()
 		}
 	case *node.HeartbeatReply:
 		m.Time, _ = t.clocks()
@@ -162,25 +167,25 @@ func (t *commandTime) stamp(m node.Message) {
 	}
 }
 
-// onMessage records the time in a message that the node has handled.
-func (t *commandTime) onMessage(m node.Message) {
+// OnMessage records the time in a message that the node has handled.
+func (t *Clock) OnMessage(m node.Message) {
 	t.undoSlew()
 	switch m := m.(type) {
 	case *node.Heartbeat:
 		if m.Round > 0 && m.From == t.Node.Leader() && m.Term == t.Node.Term() {
 			_, monotonic := t.clocks()
 			t.leader = clockReading{m.From, m.Time, monotonic}
-			t.now()
+			t.Now()
 		}
 	case *node.HeartbeatReply:
 		t.recordPeer(&m.Header, m.Time)
 	case *node.RequestVoteReply:
 		t.recordPeer(&m.Header, m.Time)
-		t.now() // for the status of a new leader
+		t.Now() // for the status of a new leader
 	}
 }
 
-func (t *commandTime) recordPeer(h *node.Header, clock int64) {
+func (t *Clock) recordPeer(h *node.Header, clock int64) {
 	members := t.Node.Configuration()
 	if _, isMember := members.Member(h.From); !isMember || h.Term != t.Node.Term() {
 		return
@@ -193,8 +198,8 @@ func (t *commandTime) recordPeer(h *node.Header, clock int64) {
 	t.peers = append(t.peers, clockReading{h.From, clock, monotonic})
 }
 
-// addTo adds the time and its problem to a status. It is safe for concurrent use.
-func (t *commandTime) addTo(s *raftpb.Status) {
+// AddTo adds the time and its problem to a status. It is safe for concurrent use.
+func (t *Clock) AddTo(s *raftpb.Status) {
 	_, monotonic := t.clocks()
 	s.TimeUnixNano = monotonic + t.offset.Load()
 	skew := time.Duration(t.skew.Load())

@@ -1,19 +1,6 @@
-package driver
+package peers
 
-import (
-	"math"
-
-	"example.com/raftactor/internal/engine/shared/core"
-	"example.com/raftactor/node"
-)
-
-// An outbox sends envelopes to the other members.
-type outbox struct {
-	*core.Member
-	addresses *addressBook
-
-	peerMessages peerMessages
-}
+import "example.com/raftactor/node"
 
 // peerMessages are the messages of the current turn, in one envelope for each peer. Owned by the
 // raft actor.
@@ -66,37 +53,4 @@ func newEnvelope(to node.ID) *node.PeerEnvelope {
 	}{PeerEnvelope: node.PeerEnvelope{To: to}}
 	e.Messages = e.room[:0]
 	return &e.PeerEnvelope
-}
-
-// flush sends all envelopes.
-func (o *outbox) flush() {
-	m := &o.peerMessages
-	for i, e := range m.envelopes {
-		o.send(e)
-		m.envelopes[i] = nil
-	}
-	m.envelopes = m.envelopes[:0]
-}
-
-// send sends an envelope through the transport.
-func (o *outbox) send(e *node.PeerEnvelope) {
-	o.sendTo(e.To, o.addresses.addressOf(e.To), e)
-}
-
-// sendTo sends an envelope to a member at an address. It is safe for concurrent use.
-func (o *outbox) sendTo(peer node.ID, address string, e *node.PeerEnvelope) {
-	e.Group, e.From, e.To = o.Config.Group, o.Config.ID, peer
-	if o.Logger.IsTrace() {
-		traceEnvelope(o.Logger, "sent", e)
-	}
-	o.Link.Send(peer, address, e)
-}
-
-// chunkRoom returns the size of the largest chunk that the link takes now, or zero. It is safe for
-// concurrent use.
-func (o *outbox) chunkRoom(peer node.ID, address string) int {
-	if o.OwnLink != nil {
-		return o.OwnLink.ChunkRoom(peer, address)
-	}
-	return math.MaxInt
 }

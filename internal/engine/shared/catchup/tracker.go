@@ -1,4 +1,4 @@
-package driver
+package catchup
 
 import (
 	"math"
@@ -12,10 +12,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// catchUp finds out when the machine has reached the leader's commit index, after the start, after
+// Tracker finds out when the machine has reached the leader's commit index, after the start, after
 // each longer time without a leader, and after the member has lacked committed entries for seconds.
 // Only a read index shows that: a heartbeat may come from a leader that has been replaced.
-type catchUp struct {
+type Tracker struct {
 	*core.Member
 	// target is the index to reach, or zero while that is unknown. Any goroutine reads it.
 	target atomic.Uint64
@@ -36,18 +36,38 @@ type catchUp struct {
 	group node.GroupID
 }
 
-func (c *catchUp) restart() {
+// New returns the tracker of a member that has not caught up.
+func New(m *core.Member) *Tracker { return &Tracker{Member: m} }
+
+// IsDone reports whether the member is caught up now.
+func (c *Tracker) IsDone() bool { return c.isDone }
+
+// WasDone reports whether the member has caught up at least once since its start.
+func (c *Tracker) WasDone() bool { return c.wasDone }
+
+// Target returns the index that the state machine has to reach, or zero while that is unknown.
+func (c *Tracker) Target() node.Index { return node.Index(c.target.Load()) }
+
+// LeaderCommit returns the highest commit index that a leader has reported to this member.
+func (c *Tracker) LeaderCommit() node.Index { return c.leaderCommit }
+
+// SetLacksRoom records that the disk has no room for the entries from the leader of a term. Zero
+// means that the disk has room again.
+func (c *Tracker) SetLacksRoom(term node.Term) { c.lacksRoomIn.Store(uint64(term)) }
+
+// Restart marks the member as behind, so that it requests a new read index.
+func (c *Tracker) Restart() {
 	c.target.Store(0)
 	c.isDone = false
 }
 
-// needsTicks reports whether only a tick shows that the member has to ask again, or has caught up.
-func (c *catchUp) needsTicks() bool {
+// NeedsTicks reports whether only a tick shows that the member has to ask again, or has caught up.
+func (c *Tracker) NeedsTicks() bool {
 	return !c.isDone && !c.isAsking && c.Node.Configuration().Group != 0
 }
 
-// needsReadIndex reports whether the member has to ask for a read index now.
-func (c *catchUp) needsReadIndex() bool {
+// NeedsReadIndex reports whether the member has to ask for a read index now.
+func (c *Tracker) NeedsReadIndex() bool {
 	if c.target.Load() != 0 || c.isAsking || c.Clock < c.askAt || c.Node.Leader() == node.None ||
 		c.Node.Status().Group == 0 {
 		return false
@@ -56,25 +76,25 @@ func (c *catchUp) needsReadIndex() bool {
 	return true
 }
 
-// ticksUntilDue returns the time after which the member has to look at its missing entries again.
-func (c *catchUp) ticksUntilDue() int64 {
+// TicksUntilDue returns the time after which the member has to look at its missing entries again.
+func (c *Tracker) TicksUntilDue() int64 {
 	if c.missing.IsEmpty() || !c.isDone {
 		return math.MaxInt64
 	}
 	return c.ElectionTicks()
 }
 
-func (c *catchUp) onReadIndex(index node.Index) {
+func (c *Tracker) OnReadIndex(index node.Index) {
 	c.leaderCommit = max(c.leaderCommit, index)
 	if c.isAsking = false; !c.isDone {
 		c.target.CompareAndSwap(0, uint64(index))
 	}
 }
 
-func (c *catchUp) onReadFailed() { c.isAsking = false }
+func (c *Tracker) OnReadFailed() { c.isAsking = false }
 
-// onMessage records the leader's commit index, also from entries that the member cannot store.
-func (c *catchUp) onMessage(message node.Message) {
+// OnMessage records the leader's commit index, also from entries that the member cannot store.
+func (c *Tracker) OnMessage(message node.Message) {
 	var commit node.Index
 	switch m := message.(type) {
 	case *node.AppendEntries:
@@ -89,17 +109,17 @@ func (c *catchUp) onMessage(message node.Message) {
 	}
 }
 
-// update notifies the keeper when the machine has reached the target, and begins again if the
+// Update notifies the keeper when the machine has reached the target, and begins again if the
 // member has fallen behind.
-func (c *catchUp) update(s *node.Status, applied node.Index) {
+func (c *Tracker) Update(s *node.Status, applied node.Index) {
 	c.group = s.Group
 	if s.ContradictedBy != node.None { // no read index arrives until that ends
-		c.restart()
+		c.Restart()
 	}
 	c.missing.Update(s.Commit, c.leaderCommit, c.Clock)
 	if c.Config.IsTooLate(time.Duration(c.missing.Delay(c.Clock)) * c.Config.TickInterval) {
 		if c.isDone {
-			c.restart()
+			c.Restart()
 		} else if c.target.Load() != 0 { // an earlier target would end the problem too soon
 			c.target.Store(uint64(c.leaderCommit))
 		}
@@ -111,9 +131,9 @@ func (c *catchUp) update(s *node.Status, applied node.Index) {
 	}
 }
 
-// problemsOf returns the problem of a member that has a leader, and has not caught up. It is safe
+// ProblemsOf returns the problem of a member that has a leader, and has not caught up. It is safe
 // for concurrent use.
-func (c *catchUp) problemsOf(s *raftpb.Status) []*raftpb.Problem {
+func (c *Tracker) ProblemsOf(s *raftpb.Status) []*raftpb.Problem {
 	incoming := raftstatus.TransferTo(s, s.Id)
 	switch target := c.target.Load(); {
 	case s.Leader == 0, raftstatus.AwaitsVoter(s): // the status has a more precise problem
@@ -132,3 +152,10 @@ func (c *catchUp) problemsOf(s *raftpb.Status) []*raftpb.Problem {
 	}
 	return nil
 }
+
+// leaderWaitTimeouts is the time after its start, in election timeouts, for which a member waits
+// for a leader if its log may have more committed entries than it knows of.
+const leaderWaitTimeouts = 3
+
+// HasJustStarted reports whether the member has run for less than leaderWaitTimeouts.
+func (c *Tracker) HasJustStarted() bool { return c.Clock < leaderWaitTimeouts*c.ElectionTicks() }

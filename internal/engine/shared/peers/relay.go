@@ -1,11 +1,10 @@
-package driver
+package peers
 
 import (
 	"slices"
 	"sync"
 	"time"
 
-	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/node"
 )
 
@@ -22,7 +21,7 @@ const relayedMax = 64
 
 // A syncRelay is shared by the raft actor and the goroutine that completes its syncs.
 type syncRelay struct {
-	outbox *outbox
+	outbox *Outbox
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -41,8 +40,36 @@ type relayedReply struct {
 	address string
 }
 
+// BeginTurn returns the newest sync that has ended since the last turn without waking the raft
+// actor, if there is one.
+func (s *Syncs) BeginTurn() (_ SyncDone, isDone bool) {
+	if !s.IsWriting() || s.IsStopped() {
+		return SyncDone{}, false
+	}
+	seq, at := s.relay.beginTurn()
+	return SyncDone{Seq: seq, Time: at}, seq > s.completed
+}
+
+// EndTurn passes the held acknowledgements to the relay. awaitsDisk reports whether the raft actor
+// needs a turn after the next sync anyway.
+//
+// Only the library's own link uses the relay. If an application's transport panicked or blocked on
+// the store's goroutine, it would harm all groups of that store.
+func (s *Syncs) EndTurn(awaitsDisk func() bool) {
+	if s.OwnLink != nil && s.IsWriting() {
+		s.relay.endTurn(s, !s.hasUnstarted() && !awaitsDisk())
+	}
+}
+
+// Close drops the acknowledgements in the relay, so that a stopped member sends nothing.
+func (s *Syncs) Close() {
+	s.relay.mu.Lock()
+	defer s.relay.mu.Unlock()
+	s.relay.replies = nil
+}
+
 // onSynced sends the replies that have waited for a sync, except superseded ones, and reports
-// whether the sync needs a turn. It sends them under the lock, so that none follows close.
+// whether the sync needs a turn. It sends them under the lock, so that none follows Close.
 func (s *syncRelay) onSynced(seq uint64, at time.Duration) (needsTurn bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -59,7 +86,7 @@ func (s *syncRelay) onSynced(seq uint64, at time.Duration) (needsTurn bool) {
 		}
 		e := newEnvelope(r.message.Head().To)
 		e.Messages = append(e.Messages, r.message)
-		s.outbox.sendTo(e.To, r.address, e)
+		s.outbox.SendTo(e.To, r.address, e)
 	}
 	s.replies = slices.Delete(s.replies, 0, durable)
 	return !s.isQuiet
@@ -78,7 +105,7 @@ func (s *syncRelay) beginTurn() (seq uint64, at time.Duration) {
 
 // endTurn takes over the first held messages, as far as they are acknowledgements. isQuiet reports
 // whether only these wait for the disk.
-func (s *syncRelay) endTurn(held *heldMessages, isQuiet bool) {
+func (s *syncRelay) endTurn(held *Syncs, isQuiet bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.seq > held.completed { // its message is on the way to the mailbox
@@ -90,60 +117,9 @@ func (s *syncRelay) endTurn(held *heldMessages, isQuiet bool) {
 		if _, isAcknowledgement := m.message.(*node.AppendEntriesReply); !isAcknowledgement {
 			break
 		}
-		address := s.outbox.addresses.addressOf(m.message.Head().To)
+		address := s.outbox.addresses.AddressOf(m.message.Head().To)
 		s.replies = append(s.replies, relayedReply{m, address})
 	}
 	held.messages = slices.Delete(held.messages, 0, taken)
 	s.isQuiet = isQuiet && len(held.messages) == 0
-}
-
-// close drops the replies of a member that has ended.
-func (s *syncRelay) close() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.replies = nil
-}
-
-// takeQuietSync begins a turn. It comes before the ticks, which would find the disk slow.
-func (r *raftActor) takeQuietSync() {
-	if len(r.held.inflight) == 0 || r.IsStopped() {
-		return
-	}
-	if seq, at := r.relay.beginTurn(); seq > r.held.completed {
-		r.completeSync(seq, at)
-	}
-}
-
-// leaveToRelay ends a turn. A program's own link gets no call on the goroutine of the store, where
-// a panic or a wait would harm all groups.
-func (r *raftActor) leaveToRelay() {
-	if r.OwnLink != nil && len(r.held.inflight) > 0 {
-		r.relay.endTurn(&r.held, !r.awaitsDisk())
-	}
-}
-
-// awaitsDisk reports whether the end of a sync may let this member do more than send messages.
-// Code that begins to wait for the member's own disk belongs in this list.
-func (r *raftActor) awaitsDisk() bool {
-	s, held := &r.publishedStatus.now, &r.held
-	switch {
-	case held.requested > held.started, !r.waiting.isEmpty(): // the next batch
-		return true
-	// A durable state machine waits for the disk, and the status would show a lag of this member.
-	case s.Durable < s.Commit, r.feed.heldSeq > held.completed:
-		return true
-	case len(r.snapshots.unadopted) > 0:
-		return true
-	case s.UnsyncedTicks > 0, r.fitness.unfitCause() != "", r.fitness.probation.isActive():
-		return true
-	case s.Group == 0, s.ConfigurationIndex > s.Commit:
-		return true
-	case r.admitted.usage[request.Administration].Requests.Load() > 0: // such as a roll call
-		return true
-	case s.Role == node.Leader: // this disk may complete a majority
-		isAhead := func(p node.PeerStatus) bool { return p.Match > s.Commit }
-		return s.Configuration.VoterCount() < 2 ||
-			slices.ContainsFunc(r.publishedStatus.peers, isAhead)
-	}
-	return s.Role != node.Follower || s.Leader == node.None
 }

@@ -1,4 +1,4 @@
-package driver
+package peers
 
 import (
 	"reflect"
@@ -9,8 +9,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// traceEnvelope logs an envelope that the member has sent or received, without commands.
-func traceEnvelope(l *async.Logger, message string, e *node.PeerEnvelope) {
+// TraceEnvelope logs an envelope that the member has sent or received, without commands.
+func TraceEnvelope(l *async.Logger, message string, e *node.PeerEnvelope) {
 	for _, m := range e.Messages {
 		l.Trace(message, messageArgs(m)...)
 	}

@@ -1,29 +1,27 @@
-package driver
+package commandtime
 
 import (
 	"context"
 	"sync"
 
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/shared/catchup"
 	"example.com/raftactor/internal/engine/shared/core"
-	"example.com/raftactor/internal/engine/subscribe"
 )
 
-// history has the moments of a member. A member that starts gets old and new entries from its
+// History has the moments of a member. A member that starts gets old and new entries from its
 // leader, and only their times distinguish them. Its own wall clock may be wrong. So it learns the
 // time of commands from the leader, and counts back on its monotonic clock.
-type history struct {
+type History struct {
 	*core.Member
-	time    *commandTime
-	catchUp *catchUp
+	time    *Clock
+	catchUp *catchup.Tracker
 	// timed is closed at the first contact with a leader. timedAt is the monotonic clock then, and
 	// firstOffset the time of commands minus that clock.
 	timed                chan struct{}
 	timedAt, firstOffset int64
 	// atStart is the end of the log at the member's start.
 	atStart hooks.Position
-	// isHubCurrent: the hub needs no further report of the catch-up.
-	isHubCurrent bool
 
 	mu sync.Mutex
 	// Guarded by mu. Only the raft actor writes them.
@@ -32,53 +30,41 @@ type history struct {
 	isTimed bool
 }
 
-func (h *history) start() { h.atStart = h.logEnd() }
+// NewHistory returns the history of a member whose storage has just been opened.
+func NewHistory(m *core.Member, clock *Clock, catchUp *catchup.Tracker) *History {
+	h := &History{Member: m, time: clock, catchUp: catchUp, timed: make(chan struct{})}
+	h.atStart = h.logEnd()
+	return h
+}
 
-func (h *history) logEnd() hooks.Position {
+// IsTimed reports whether the member has learned the time of commands from a leader.
+func (h *History) IsTimed() bool { return h.isTimed }
+
+func (h *History) logEnd() hooks.Position {
 	log := h.Storage.Log()
 	term, _ := log.Term(log.LastIndex()) // zero for an empty log
 	return hooks.Position{Index: log.LastIndex(), Term: term, Time: log.Time()}
 }
 
-// update publishes the end of the log, and the first time of a leader. That waits for a read index,
+// Update publishes the end of the log, and the first time of a leader. That waits for a read index,
 // because earlier heartbeats may have waited for the connection.
-func (h *history) update() {
+func (h *History) Update() {
 	end := h.logEnd()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.end = end
-	if !h.isTimed && h.time.isKnown && h.catchUp.target.Load() != 0 {
+	if !h.isTimed && h.time.isKnown && h.catchUp.Target() != 0 {
 		h.isTimed, h.firstOffset = true, h.time.offset.Load()
 		_, h.timedAt = h.time.clocks()
 		close(h.timed)
 	}
 }
 
-// A machineHistory is the [hooks.History] of a machine.
-type machineHistory struct {
-	*history
-	hub    *subscribe.Hub
-	status *publishedStatus
-}
-
-// ShareResults implements [hooks.History].
-func (h machineHistory) ShareResults(results hooks.Results) { h.hub.SetResults(results) }
-
-// GroupID implements [hooks.History].
-func (h machineHistory) GroupID() uint64 { return h.hub.GroupID() }
-
-// HasBegunEmpty implements [hooks.History].
-func (h machineHistory) HasBegunEmpty() bool {
-	h.status.mu.Lock()
-	defer h.status.mu.Unlock()
-	return h.status.hasBegunEmpty
-}
-
 // Start implements [hooks.History].
-func (h *history) Start() hooks.Moment { return &moment{history: h, end: h.atStart} }
+func (h *History) Start() hooks.Moment { return &moment{history: h, end: h.atStart} }
 
 // Now implements [hooks.History].
-func (h *history) Now() hooks.Moment {
+func (h *History) Now() hooks.Moment {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	m := &moment{history: h, end: h.end, hasOffset: h.isTimed, offset: h.time.offset.Load()}
@@ -88,7 +74,7 @@ func (h *history) Now() hooks.Moment {
 
 // A moment implements [hooks.Moment].
 type moment struct {
-	history           *history
+	history           *History
 	end               hooks.Position
 	monotonic, offset int64
 	// hasOffset is false before the first contact with a leader.

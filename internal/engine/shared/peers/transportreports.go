@@ -1,4 +1,4 @@
-package driver
+package peers
 
 import (
 	"slices"
@@ -10,11 +10,11 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// transportReports are the members for which a peerUnreachable is in the mailbox, so that there is
+// TransportReports are the members for which a peerUnreachable is in the mailbox, so that there is
 // one at most.
-type transportReports struct {
-	mu  sync.Mutex
-	ids map[node.ID]bool // guarded by mu
+type TransportReports struct {
+	mu          sync.Mutex
+	unreachable map[node.ID]bool // guarded by mu
 	// tooLarge has the last entry to a member that was too large for the transport. Guarded by mu.
 	tooLarge map[node.ID]largeEntry
 	// unsent has the messages for which the transport had no room. hasUnsent spares most turns the
@@ -29,14 +29,14 @@ type largeEntry struct {
 	bytes int
 }
 
-func (l *transportReports) addUnsent(m *node.AppendEntries) {
+func (l *TransportReports) AddUnsent(m *node.AppendEntries) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.unsent = append(l.unsent, node.Unsent{Message: m})
 	l.hasUnsent.Store(true)
 }
 
-func (l *transportReports) takeUnsent() []node.Unsent {
+func (l *TransportReports) TakeUnsent() []node.Unsent {
 	if !l.hasUnsent.Load() {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (l *transportReports) takeUnsent() []node.Unsent {
 	return unsent
 }
 
-func (l *transportReports) addTooLarge(m *node.AppendEntries) {
+func (l *TransportReports) AddTooLarge(m *node.AppendEntries) {
 	largest := slices.MaxFunc(m.Entries, func(a, b node.Entry) int {
 		return len(a.Data) - len(b.Data)
 	})
@@ -60,8 +60,8 @@ func (l *transportReports) addTooLarge(m *node.AppendEntries) {
 	l.tooLarge[m.To] = largeEntry{m.Term, largest.Index, len(largest.Data)}
 }
 
-// problems returns the entries that a leader cannot send to the members that lack them.
-func (l *transportReports) problems(s *raftpb.Status) (found []*raftpb.Problem) {
+// Problems returns the entries that a leader cannot send to the members that lack them.
+func (l *TransportReports) Problems(s *raftpb.Status) (found []*raftpb.Problem) {
 	if s.Role != raftpb.Status_LEADER {
 		return nil
 	}
@@ -79,20 +79,20 @@ func (l *transportReports) problems(s *raftpb.Status) (found []*raftpb.Problem) 
 	return found
 }
 
-// add adds a member, and reports whether it is new.
-func (l *transportReports) add(id node.ID) bool {
+// AddUnreachable adds a member, and reports whether it is new.
+func (l *TransportReports) AddUnreachable(id node.ID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	known := l.ids[id]
-	if l.ids == nil {
-		l.ids = map[node.ID]bool{}
+	known := l.unreachable[id]
+	if l.unreachable == nil {
+		l.unreachable = map[node.ID]bool{}
 	}
-	l.ids[id] = true
+	l.unreachable[id] = true
 	return !known
 }
 
-func (l *transportReports) remove(id node.ID) {
+func (l *TransportReports) RemoveUnreachable(id node.ID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delete(l.ids, id)
+	delete(l.unreachable, id)
 }

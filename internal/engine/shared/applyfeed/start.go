@@ -1,0 +1,63 @@
+package applyfeed
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/logread"
+	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/node"
+)
+
+// Start spawns the applier, and the actor that reads old entries from the disk. The applier gets
+// the three arguments: see [apply.Config].
+func (f *Feed) Start(
+	newMachine func() machine.Machine, history hooks.History,
+	createSnapshot func(node.SnapshotMeta) (node.SnapshotWriter, bool, error),
+) {
+	for _, index := range f.Config.Skip {
+		f.skips.Add(index)
+		f.work.Add(&apply.Compare{Subject: node.SubjectSkipped, Index: index})
+	}
+	applier := f.SpawnChild("applier", func() actor.Actor {
+		return apply.New(apply.Config{
+			Storage: f.Storage, CreateSnapshot: createSnapshot,
+			NewMachine: newMachine, System: f.System, Member: f.Self,
+			Stats: &f.Stats, Logger: f.Logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
+			UnappliedBytesMax: f.Config.UnappliedBytesMax, ChecksumEntries: f.Config.ChecksumEntries,
+			Group: f.Config.Group, Skip: f.Config.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
+			LastIndex: f.startIndex,
+			ChildProps: func(owner *actor.PID, producer actor.Producer) *actor.Props {
+				return core.CriticalChildProps(f.Config, owner, producer)
+			},
+			IsSnapshotAwaited: &f.isSnapshotAwaited, FinishedCount: &f.finishedCount,
+			IsOutvoted: &f.IsOutvoted, IsHalted: &f.IsHalted, OnApplied: f.witness(),
+			History: history,
+		})
+	}, actor.WithDispatcher(f.runner))
+	f.applier, _ = f.System.ProcessRegistry.GetLocal(applier.Id)
+	f.logReader = f.SpawnChild("reader", func() actor.Actor {
+		return &logread.Reader{Storage: f.Storage, Member: f.Self}
+	})
+}
+
+// witness returns the function that passes results to a simulation, or nil.
+func (f *Feed) witness() func(machine.Command, []byte) {
+	onApplied := persystem.EdgesOf(f.System).OnApplied
+	if onApplied == nil {
+		return nil
+	}
+	return func(c machine.Command, result []byte) {
+		onApplied(persystem.Applied{
+			Group: f.Config.Group, Version: f.Config.Version,
+			Index: uint64(c.Index), Term: uint64(c.Term), TimeUnixNano: c.Time.UnixNano(),
+			Command: c.Data, Result: result,
+		})
+	}
+}
+
+// Close ends the applier's goroutine, after the applier has stopped.
+func (f *Feed) Close() { f.runner.Close() }
