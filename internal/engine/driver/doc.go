@@ -24,7 +24,7 @@
 //   - Results that differ: divergence.go; the comparison of states that they start: inquiry.go.
 //   - A member whose state a majority contradicts: outvoted.go, /node/outvoted.go,
 //     /internal/member/belonging.go, /internal/group/verdict/outvoted.go.
-//   - A full disk: diskroom.go, /node/fullfollowers.go, /persist/logroom.go,
+//   - A full disk: ../diskspace/tracker.go, /node/fullfollowers.go, /persist/logroom.go,
 //     /persist/snapshotroom.go; a backup from it: backupstream.go.
 //   - Reads that wait for the group's ID: begunempty.go.
 //   - A graceful stop: closing.go, /internal/member/close.go.
@@ -83,13 +83,6 @@
 // stored it, whether or not this member has. After a crash, the member gets the entry again from
 // its leader. That would leave a durable machine ahead of its log, so such a machine waits for the
 // member's disk. A snapshot also enters the log only after its entries (snapshots.go).
-//
-// # Full disks
-//
-// An entry that no majority can store blocks all later entries, and with them elections. A follower
-// with little room therefore reports its room to the leader, and drops entries that do not fit
-// (diskroom.go). The leader accepts a command if its own disk and those of a majority have room. It
-// does not require room on all members, because one full follower must not stop a group.
 //
 // # Snapshots
 //

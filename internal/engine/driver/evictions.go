@@ -36,7 +36,7 @@ func (e *executor) evictIfDue() {
 		return
 	}
 	command := e.openingEntry(min(due.SessionsMax, e.Config.SessionsMax))
-	if e.diskRoom.take(command, len(e.turnProposals) == 0) != nil {
+	if e.diskSpace.Reserve(command, len(e.turnProposals) == 0) != nil {
 		return
 	}
 	for _, a := range e.Step(&node.Propose{Commands: [][]byte{command}, Time: e.time.Now()}) {

@@ -3,6 +3,7 @@ package driver
 import (
 	"errors"
 
+	"example.com/raftactor/internal/engine/diskspace"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/engine/request"
@@ -23,7 +24,7 @@ type executor struct {
 	feed      *applyfeed.Feed
 	rejecter  *rejecter
 	time      *commandtime.Clock
-	diskRoom  *diskRoom
+	diskSpace *diskspace.Tracker
 
 	// turnProposals are the proposals of the turn, and stepRequests are the requests for the event
 	// of the current step.
@@ -45,7 +46,7 @@ func (e *executor) execute(c *request.Request) {
 		if c.Kind == request.OpenSession {
 			command = e.openingEntry(e.Config.SessionsMax)
 		}
-		if rejected := e.diskRoom.take(command, len(e.turnProposals) == 0); rejected != nil {
+		if rejected := e.diskSpace.Reserve(command, len(e.turnProposals) == 0); rejected != nil {
 			c.Reject(e.System, rejected)
 			return
 		}
@@ -72,7 +73,7 @@ func (e *executor) execute(c *request.Request) {
 		}
 		e.stepRequests, c.Submitted = []*request.Request{c}, true
 		before := e.Node.Configuration()
-		e.Step(e.rollCalls.eventOf(c, e.diskRoom))
+		e.Step(e.rollCalls.eventOf(c, e.Node, e.diskSpace))
 		e.stepRequests = nil
 		if c.IsOfDeletion {
 			e.reportDeletion(before)
@@ -179,7 +180,7 @@ func (e *executor) onReadReady(a *node.ReadReady) {
 	applied := e.feed.Applied()
 	for _, c := range e.queries.takeConfirmed(a.ID) {
 		index := max(a.Index, c.MinIndex)
-		if rejected := e.diskRoom.rejectRead(c, a.Index); rejected != nil {
+		if rejected := e.diskSpace.RejectRead(c, a.Index); rejected != nil {
 			c.Reject(e.System, rejected)
 		} else if c.Kind == request.Ready && applied >= max(index, e.feed.StartIndex()) {
 			e.admitted.accepted(c)

@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/diskspace"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/engine/shared/applyfeed"
@@ -59,7 +60,7 @@ type raftActor struct {
 	transfers snapshotTransfers
 	backups   backups
 	streams   backupStreams
-	diskRoom  diskRoom
+	diskSpace *diskspace.Tracker
 
 	// The member's place in its group.
 	founding        founding
@@ -105,6 +106,7 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	r.time = commandtime.NewClock(c, spawnedAt)
 	r.history = commandtime.NewHistory(c, r.time, r.catchUp)
 	r.feed = applyfeed.New(c, &r.hub, r.syncs)
+	r.diskSpace = diskspace.New(c, r.outbox, r.catchUp)
 	r.inline = inlineRequests{Member: c, hub: &r.hub, backups: &r.backups, reporter: &r.reporter}
 	r.intake = intake{
 		Member: c, inline: &r.inline, validator: &r.validator, admitted: &r.admitted,
@@ -125,7 +127,7 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	r.executor = executor{
 		Member: c, admitted: &r.admitted, waiting: &r.waiting, queries: &r.queries,
 		snapshots: &r.snapshots, feed: r.feed, rejecter: &r.rejecter, time: r.time,
-		diskRoom: &r.diskRoom,
+		diskSpace: r.diskSpace,
 	}
 	r.yielding = yielding{Member: c, executor: &r.executor, rejecter: &r.rejecter}
 	r.queries = queries{Member: c, retries: &r.waiting, rejecter: &r.rejecter}
@@ -140,11 +142,9 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	}
 	r.backups = backups{Member: c, publishedStatus: &r.publishedStatus, streams: &r.streams}
 	r.streams = backupStreams{Member: c}
-	r.diskRoom = diskRoom{Member: c, outbox: r.outbox, catchUp: r.catchUp}
-	r.diskRoom.refusal = diskRefusal{Member: c, room: &r.diskRoom, outbox: r.outbox}
 	r.transfers = snapshotTransfers{
 		Member: c, addresses: r.addresses, outbox: r.outbox,
-		snapshots: &r.snapshots, diskRoom: &r.diskRoom,
+		snapshots: &r.snapshots, diskSpace: r.diskSpace,
 	}
 	r.founding = founding{Member: c}
 	r.fitness = fitness{

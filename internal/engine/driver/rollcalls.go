@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 
+	"example.com/raftactor/internal/engine/diskspace"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -15,7 +16,7 @@ import (
 type rollCalls map[*request.Request]*node.RollCall
 
 // eventOf returns the event for a request other than a proposal.
-func (r *rollCalls) eventOf(c *request.Request, room *diskRoom) node.Event {
+func (r *rollCalls) eventOf(c *request.Request, leader *node.Node, room *diskspace.Tracker) node.Event {
 	dryRun, isDryRun := c.Change.(*node.RollCall)
 	if !isDryRun && !needsRollCall(c.Change) {
 		return c.Change
@@ -31,7 +32,7 @@ func (r *rollCalls) eventOf(c *request.Request, room *diskRoom) node.Event {
 	} else if (*r)[c] == nil {
 		(*r)[c] = &node.RollCall{Change: c.Change, EndsGroup: c.IsOfDeletion}
 	}
-	(*r)[c].FullDisks, (*r)[c].Distant = room.fullMembers(), distantMembers(room.Node)
+	(*r)[c].FullDisks, (*r)[c].Distant = room.FullMembers(), distantMembers(leader)
 	return (*r)[c]
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/diskspace"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/shared/applyfeed"
@@ -181,7 +182,7 @@ func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
 	rejected := reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED, "%v", m.Err)
 	if isStreamed || oserror.IsFull(m.Err) {
 		rejected = reject.New(raftpb.Code_NO_SPACE, raftpb.Outcome_NOT_APPLIED, "%v: %s", m.Err,
-			noSpaceRemedy)
+			diskspace.Remedy)
 	}
 	for _, c := range s.requests {
 		c.Reject(s.System, rejected)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/raftactor/internal/engine/diskspace"
 	"example.com/raftactor/internal/engine/shared/applyfeed"
 	"example.com/raftactor/internal/engine/shared/catchup"
 	"example.com/raftactor/internal/engine/shared/commandtime"
@@ -122,7 +123,7 @@ func (r *statusReporter) addStorageStats(s *raftpb.Status) {
 	if shared != nil && (shared.IsFull() || shared.HasOpenedFull()) {
 		s.Problems = append(s.Problems, core.NewProblem(raftpb.Problem_DISK_FULL, 0,
 			"the disk of %d MiB is full, so the member refuses commands: %s", s.DiskBytes>>20,
-			noSpaceRemedy))
+			diskspace.Remedy))
 	}
 	if sizes.DiskNearlyFull {
 		s.Problems = append(s.Problems, core.NewProblem(raftpb.Problem_DISK_NEARLY_FULL, 0,

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"example.com/raftactor/internal/engine/diskspace"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/stats"
@@ -28,7 +29,7 @@ type snapshotTransfers struct {
 	addresses *peers.AddressBook
 	outbox    *peers.Outbox
 	snapshots *ownSnapshots
-	diskRoom  *diskRoom
+	diskSpace *diskspace.Tracker
 
 	senders map[node.ID]*transfer.Transfer
 	// receiver is the running receiver, or nil. newest is the last one that was started.
@@ -160,7 +161,7 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 	}
 	if !s.receiver.Matches(e) && c.Offset == 0 {
 		size, _ := s.chooseForm(c)
-		if s.running.Load() >= receiversMax || !s.diskRoom.allowsSnapshot(c.Snapshot.Meta, size) {
+		if s.running.Load() >= receiversMax || !s.diskSpace.AllowsSnapshot(c.Snapshot.Meta, size) {
 			return // the storage hangs or is full; the sender repeats its offer
 		}
 		for _, a := range s.Step(&node.Receive{Message: node.Clone(c.Snapshot)}) {
@@ -228,7 +229,7 @@ func (s *snapshotTransfers) snapshotReceived(m *transfer.Received) {
 	}
 	if m.Err != nil {
 		s.Logger.Warn("receiving a snapshot failed", "from", uint64(t.Peer), "error", m.Err)
-		s.diskRoom.onSnapshotFailed(m.Snapshot, m.Err)
+		s.diskSpace.OnSnapshotFailed(m.Snapshot, m.Err)
 	} else {
 		s.Stats.Count(stats.SnapshotsInstalled)
 		s.Step(&node.SnapshotReceived{Message: m.Snapshot, Handle: m.Handle})

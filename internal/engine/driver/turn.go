@@ -66,7 +66,7 @@ func (r *raftActor) endTurn() {
 			return
 		}
 	}
-	r.diskRoom.refusal.update()
+	r.diskSpace.EndTurn()
 	r.identity.update(r.removalDetector.reported)
 	r.standing.update(&r.publishedStatus.now)
 	r.feed.Flush()
@@ -133,14 +133,14 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 		r.results.compareResults(e.From, e.Checksum)
 	}
 	if e.Room != nil {
-		r.diskRoom.onPeer(e.From, e.Room)
+		r.diskSpace.OnPeer(e.From, e.Room)
 	}
 	for _, m := range e.Messages {
 		if m.Head().From != e.From {
 			continue // the transport has authenticated the envelope only
 		}
 		r.catchUp.OnMessage(m)
-		if !r.diskRoom.allows(m) {
+		if !r.diskSpace.Allows(m) {
 			continue
 		}
 		r.faults.onMessage(m, e.FromAddress)
@@ -177,7 +177,7 @@ func (r *raftActor) ticksUntilDue() int64 {
 	}
 	due := min(r.ticksUntilNodeIsDue(), r.Ticks(sleep))
 	return max(1, min(due, r.admitted.ticksUntilDue(), r.fitness.ticksUntilDue(),
-		r.diskRoom.refusal.ticksUntilDue(), r.catchUp.TicksUntilDue(), r.faults.ticksUntilDue(),
+		r.diskSpace.TicksUntilDue(), r.catchUp.TicksUntilDue(), r.faults.ticksUntilDue(),
 		r.comparisons.ticksUntilDue(r.publishedStatus.now.Applied)))
 }
 

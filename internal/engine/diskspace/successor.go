@@ -1,11 +1,11 @@
-package driver
+package diskspace
 
 import "example.com/raftactor/node"
 
 // expectsSuccessor reports whether a leader whose disk is full will hand over to a voter that can
 // commit a command of so many bytes. Until then, the command has to wait rather than fail: the
 // group has room for it. Slow voters count, because room is not what they lack.
-func (d *diskRoom) expectsSuccessor(bytes int64) bool {
+func (d *Tracker) expectsSuccessor(bytes int64) bool {
 	s := d.Node.Status()
 	count, mayLead := 0, false
 	for i := range s.Peers {
@@ -22,7 +22,7 @@ func (d *diskRoom) expectsSuccessor(bytes int64) bool {
 
 // maySucceed reports whether a voter may get the leadership soon. Voters of older releases are
 // never chosen, and neither are those whose machines hang.
-func (d *diskRoom) maySucceed(f node.Fitness) bool {
+func (d *Tracker) maySucceed(f node.Fitness) bool {
 	hangs := f.Condition == node.ConditionStalled && !f.DiskStalled &&
 		int(f.DelayTicks) >= d.Config.Ticks(d.Config.RequestTimeout)
 	return f.Condition != 0 && !hangs

@@ -1,4 +1,4 @@
-package driver
+package diskspace
 
 import (
 	"math"
@@ -15,7 +15,7 @@ import (
 // they serve reads, and no other member would accept a command.
 type diskRefusal struct {
 	*core.Member
-	room   *diskRoom
+	room   *Tracker
 	outbox *peers.Outbox
 
 	// cause is the member that the problem names, or None without one.
@@ -61,11 +61,11 @@ func (r *diskRefusal) update() {
 		r.Problems.Report(raftpb.Problem_DISK_FULL, uint64(cause),
 			"the leader, member %d, refuses commands, because its disk or those of too many "+
 				"voters are full: %s", cause,
-			noSpaceRemedy)
+			Remedy)
 	default:
 		r.Problems.Report(raftpb.Problem_DISK_FULL, uint64(cause),
 			"the group refuses commands, because too many voters have full disks, such as "+
-				"member %d: %s", cause, noSpaceRemedy)
+				"member %d: %s", cause, Remedy)
 	}
 }
 
@@ -95,7 +95,7 @@ func (r *diskRefusal) ticksUntilDue() int64 {
 
 // fullFollower returns a voter whose disk is full if the others are no majority, or else None. A
 // report may be old, so the fitness in the voter's replies has to confirm it.
-func (d *diskRoom) fullFollower() node.ID {
+func (d *Tracker) fullFollower() node.ID {
 	if len(d.reports) == 0 {
 		return node.None
 	}
