@@ -24,7 +24,7 @@
 // rarely as its own cost requires. The stride between two hashes is therefore a base times a power
 // of two (statehash.go), and members with different costs still have indices in common. The raft
 // actor also requests a hash when commands pause, because all members are then probably at the same
-// index (../driver/comparisons.go).
+// index (/internal/engine/divergence/states.go).
 //
 // Members also compare a checksum of their results, which leaves out the answers to retries: these
 // may come from an earlier version of the program. Different results make all members hash their

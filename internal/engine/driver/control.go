@@ -31,17 +31,17 @@ func (r *raftActor) handleControl(message any) {
 	case *process.Failed:
 		r.fail(m.Err)
 	case *node.ResultChecksum:
-		r.results.shareResults(m)
+		r.divergence.OnResults(m)
 	case *apply.Started:
 		r.Machine = m.Machine
 		r.HasOwnCodec.Store(r.Machine.HasOwnCodec)
-		r.comparisons.reviewVerdict()
+		r.divergence.OnMachineStarted()
 		// After a crash, a durable machine must not be ahead of the log.
 		if r.Machine.Durable == nil {
 			r.step(&node.ApplyUnsynced{})
 		}
 	case *apply.Found:
-		r.comparisons.onFound(m)
+		r.divergence.OnFound(m)
 	case *apply.EvictionDue:
 		r.executor.evictions.due = m
 	case *apply.SnapshotDeferred:

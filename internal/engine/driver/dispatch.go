@@ -217,3 +217,7 @@ func (d *dispatcher) ownChange() *request.Request {
 		ID: d.Config.ID, Address: transport.Address(), Incarnation: d.Node.Status().Incarnation,
 	}}
 }
+
+// outvotedLeader rejects the commands of an outvoted leader, which is about to hand over.
+var outvotedLeader = reject.ForNow(raftpb.Code_TRANSFERRING, raftpb.Outcome_NOT_APPLIED,
+	"the leader has another state than a majority of the voters, and takes no commands")

@@ -19,10 +19,10 @@
 //   - The status and its problems: status.go, diagnose.go, ../shared/core/problems.go; which problem is the effect
 //     of another: causes.go, and package raftstatus for reports.
 //   - Events and log records: notices.go; metrics: package stats.
-//   - States or skipped commands that differ between members: comparisons.go,
+//   - States or skipped commands that differ between members: ../divergence/states.go,
 //     ../apply/statehash.go.
-//   - Results that differ: divergence.go; the comparison of states that they start: inquiry.go.
-//   - A member whose state a majority contradicts: outvoted.go, /node/outvoted.go,
+//   - Results that differ: ../divergence/results.go; the comparison of states that they start: ../divergence/hashrequests.go.
+//   - A member whose state a majority contradicts: ../divergence/outvoted.go, /node/outvoted.go,
 //     /internal/member/belonging.go, /internal/group/verdict/outvoted.go.
 //   - A full disk: ../diskspace/tracker.go, /node/fullfollowers.go, /persist/logroom.go,
 //     /persist/snapshotroom.go; a backup from it: backupstream.go.
@@ -77,7 +77,7 @@
 // cost two elections. Stalls, freezes and outages therefore put it on probation (probation.go).
 //
 // A member whose state a majority contradicts is unfit, too. It keeps its vote, because its log is
-// right, but lets its state reach no client and no other member (outvoted.go).
+// right, but lets its state reach no client and no other member (../divergence/outvoted.go).
 //
 // A disk that is only slow needs no rule. The machine gets an entry as soon as a majority has
 // stored it, whether or not this member has. After a crash, the member gets the entry again from

@@ -50,7 +50,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.Self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
 	r.beginRunning()
 	r.StartReporting()
-	r.comparisons.recallVerdict()
+	r.divergence.Start()
 	r.publishedStatus.update()
 	from := r.Storage.Log().Snapshot().Index
 	r.Stats.IsRestoring.Store(from > 0)
@@ -98,7 +98,6 @@ func (r *raftActor) start(ctx actor.Context) {
 
 // open opens the storage and creates the node.
 func (r *raftActor) open() error {
-	_ = program() // an upgrade may replace the file later
 	storage, err := r.Config.Store.Open(r.Config.Group, r.Config.ID)
 	if err != nil {
 		return fmt.Errorf("raft: opening the store: %w", err)

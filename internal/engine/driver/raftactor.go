@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/diskspace"
+	"example.com/raftactor/internal/engine/divergence"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/engine/shared/applyfeed"
@@ -71,8 +72,7 @@ type raftActor struct {
 	identity        identity
 	standing        standing
 	removalDetector removalDetector
-	results         results
-	comparisons     comparisons
+	divergence      *divergence.Detector
 
 	// Reports.
 	publishedStatus publishedStatus
@@ -107,6 +107,7 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	r.history = commandtime.NewHistory(c, r.time, r.catchUp)
 	r.feed = applyfeed.New(c, &r.hub, r.syncs)
 	r.diskSpace = diskspace.New(c, r.outbox, r.catchUp)
+	r.divergence = divergence.New(c, r.outbox, r.feed)
 	r.inline = inlineRequests{Member: c, hub: &r.hub, backups: &r.backups, reporter: &r.reporter}
 	r.intake = intake{
 		Member: c, inline: &r.inline, validator: &r.validator, admitted: &r.admitted,
@@ -156,15 +157,11 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	r.identity = identity{Member: c}
 	r.standing = standing{
 		Member: c, hub: &r.hub, feed: r.feed, removalDetector: &r.removalDetector,
-		comparisons: &r.comparisons,
+		divergence: r.divergence,
 	}
 	r.removalDetector = removalDetector{
 		Member: c, addresses: r.addresses, publishedStatus: &r.publishedStatus, ticks: &r.ticks,
 		catchUp: r.catchUp,
-	}
-	r.results = results{Member: c, outbox: r.outbox, comparisons: &r.comparisons}
-	r.comparisons = comparisons{
-		Member: c, outbox: r.outbox, feed: r.feed, onSender: r.results.dropOutdated,
 	}
 	r.publishedStatus = publishedStatus{
 		Member: c, addresses: r.addresses, feed: r.feed, ticks: &r.ticks, history: r.history,
@@ -173,7 +170,7 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	r.reporter = statusReporter{
 		Member: c, publishedStatus: &r.publishedStatus, admitted: &r.admitted, hub: &r.hub,
 		transportReports: &r.transportReports, catchUp: r.catchUp, time: r.time,
-		comparisons: &r.comparisons, feed: r.feed, orderSupport: &r.orderSupport,
+		divergence: r.divergence, feed: r.feed, orderSupport: &r.orderSupport,
 	}
 	r.notices = notices{Member: c}
 }

@@ -162,7 +162,8 @@ func (s *ownSnapshots) limitKeptLog(saved node.Index) {
 		s.recent = nil
 		return
 	}
-	s.recent = appendBounded(s.recent, saved, keptSnapshotsMax)
+	s.recent = append(s.recent, saved)
+	s.recent = s.recent[max(0, len(s.recent)-keptSnapshotsMax):]
 	if len(s.recent) == keptSnapshotsMax {
 		s.Step(&node.RequestCompaction{Through: s.recent[0], Urgent: true})
 	}

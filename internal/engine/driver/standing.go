@@ -2,6 +2,7 @@ package driver
 
 import (
 	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/divergence"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/shared/applyfeed"
 	"example.com/raftactor/internal/engine/shared/core"
@@ -16,7 +17,7 @@ type standing struct {
 	hub             *subscribe.Hub
 	feed            *applyfeed.Feed
 	removalDetector *removalDetector
-	comparisons     *comparisons
+	divergence      *divergence.Detector
 
 	isSuperseded, isReplicationStalled bool
 	// exclusion is the problem because of which the member serves no streams, or nil.
@@ -57,7 +58,7 @@ func (s *standing) update(now *node.Status) {
 // updateExclusion ends the streams of a member that has belonged to the group, and no longer does,
 // that cannot follow its leader, or that is outvoted.
 func (s *standing) updateExclusion(now *node.Status) {
-	kind, problems := raftpb.Problem_KIND_UNSPECIFIED, &s.Problems
+	kind := raftpb.Problem_KIND_UNSPECIFIED
 	switch {
 	case s.isSuperseded:
 		kind = raftpb.Problem_SUPERSEDED
@@ -66,10 +67,13 @@ func (s *standing) updateExclusion(now *node.Status) {
 	case now.ContradictedBy != node.None:
 		kind = raftpb.Problem_GROUP_CONFLICT
 	case s.IsOutvoted.Load():
-		kind, problems = raftpb.Problem_DIVERGED, &s.comparisons.reported
+		kind = raftpb.Problem_DIVERGED
 	}
 	if kind != s.exclusion.GetKind() {
-		s.exclusion = problems.Find(kind)
+		s.exclusion = s.Problems.Find(kind)
+		if kind == raftpb.Problem_DIVERGED {
+			s.exclusion = s.divergence.StateProblem()
+		}
 		s.hub.SetExclusion(s.exclusion.GetDetail())
 		s.NotifyKeeper(keeper.Excluded{Problem: s.exclusion})
 		if s.exclusion != nil {

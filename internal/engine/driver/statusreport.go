@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/raftactor/internal/engine/diskspace"
+	"example.com/raftactor/internal/engine/divergence"
 	"example.com/raftactor/internal/engine/shared/applyfeed"
 	"example.com/raftactor/internal/engine/shared/catchup"
 	"example.com/raftactor/internal/engine/shared/commandtime"
@@ -39,7 +40,7 @@ type statusReporter struct {
 	hub              *subscribe.Hub
 	transportReports *peers.TransportReports
 	catchUp          *catchup.Tracker
-	comparisons      *comparisons
+	divergence       *divergence.Detector
 	time             *commandtime.Clock
 	orderSupport     *peers.OrderSupport
 	feed             *applyfeed.Feed
@@ -78,7 +79,9 @@ func (r *statusReporter) status() *raftpb.Status {
 		configProblems(r.Config, s), skipProblems(s, r.feed.Skips()), r.transportReports.Problems(s),
 		r.catchUp.ProblemsOf(s))
 	r.time.AddTo(s)
-	s.Problems = append(s.Problems, r.comparisons.reported.All()...)
+	if p := r.divergence.StateProblem(); p != nil {
+		s.Problems = append(s.Problems, p)
+	}
 	if r.Keeper != nil {
 		s.Problems = append(s.Problems, r.Keeper.Problems(s)...)
 		s.Notes = append(s.Notes, r.Keeper.Notes()...)

@@ -127,10 +127,8 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 		r.transfers.onChunk(e)
 	case e.Ack != nil:
 		r.transfers.onAck(e)
-	case e.Checksum != nil && e.Checksum.Comparison.Subject != 0:
-		r.comparisons.onPeer(e.From, e.Checksum)
 	case e.Checksum != nil:
-		r.results.compareResults(e.From, e.Checksum)
+		r.divergence.OnPeer(e.From, e.Checksum)
 	}
 	if e.Room != nil {
 		r.diskSpace.OnPeer(e.From, e.Room)
@@ -178,7 +176,7 @@ func (r *raftActor) ticksUntilDue() int64 {
 	due := min(r.ticksUntilNodeIsDue(), r.Ticks(sleep))
 	return max(1, min(due, r.admitted.ticksUntilDue(), r.fitness.ticksUntilDue(),
 		r.diskSpace.TicksUntilDue(), r.catchUp.TicksUntilDue(), r.faults.ticksUntilDue(),
-		r.comparisons.ticksUntilDue(r.publishedStatus.now.Applied)))
+		r.divergence.TicksUntilDue(r.publishedStatus.now.Applied)))
 }
 
 // ticksUntilNodeIsDue rounds the end of a leader's pause up to a tick that all groups share. Their
@@ -226,7 +224,7 @@ func (r *raftActor) handleTicks(elapsed, events int64) {
 	r.transfers.tick()
 	r.removalDetector.probeRemoval(events)
 	r.hub.Tick(r.Clock, r.Config.Ticks(subscribe.ProbeInterval))
-	r.comparisons.tick(r.catchUp.IsDone())
+	r.divergence.Tick(r.catchUp.IsDone())
 	r.snapshots.takeIfOwed(r.feed.Applied())
 	r.faults.tick()
 	r.founding.tick()

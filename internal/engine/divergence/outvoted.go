@@ -1,11 +1,9 @@
-package driver
+package divergence
 
 import (
 	"fmt"
 
-	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/node"
-	"example.com/raftactor/raftpb"
 )
 
 // A member is outvoted if a majority of the voters agrees on another state than its own. Its log is
@@ -27,10 +25,10 @@ import (
 // prove nothing (inquiry.go). A member that finds such a verdict in its directory keeps it only
 // while a comparison of states can replace it.
 
-// judge decides whether the member is outvoted, if a majority agrees on a state at the index of one
+// checkMajority decides whether the member is outvoted, if a majority agrees on a state at the index of one
 // of its hashes.
-func (c *comparisons) judge(own *ownValue) {
-	if own.Subject != node.SubjectState || own.Index < max(c.judgedAt, c.Node.Outvoted().Index) {
+func (c *comparisons) checkMajority(own *ownValue) {
+	if own.Subject != node.SubjectState || own.Index < max(c.agreedAt, c.Node.Outvoted().Index) {
 		return
 	}
 	values := map[node.ID]uint64{c.Config.ID: own.Value}
@@ -54,9 +52,9 @@ func (c *comparisons) judge(own *ownValue) {
 
 // onMajority handles the agreement of a majority on the state at an index.
 func (c *comparisons) onMajority(index node.Index, isOwnState bool) {
-	c.judgedAt = index
-	if index >= c.inquiry.index || !isOwnState {
-		c.endInquiry()
+	c.agreedAt = index
+	if index >= c.request.index || !isOwnState {
+		c.endRequest()
 	}
 	switch verdict := c.Node.Outvoted(); {
 	case isOwnState:
@@ -72,7 +70,7 @@ func (c *comparisons) recallVerdict() {
 	c.replayEnd = c.Node.Status().LastIndex
 	if verdict := c.Node.Outvoted(); verdict.Index != 0 {
 		c.publishVerdict()
-		c.inquire(verdict.Index)
+		c.requestHashes(verdict.Index)
 	}
 }
 
@@ -119,7 +117,3 @@ func (c *comparisons) describeVerdict() string {
 			"no majority has confirmed this member's state since", verdict.Index))
 	}
 }
-
-// outvotedLeader rejects the commands of an outvoted leader, which is about to hand over.
-var outvotedLeader = reject.ForNow(raftpb.Code_TRANSFERRING, raftpb.Outcome_NOT_APPLIED,
-	"the leader has another state than a majority of the voters, and takes no commands")

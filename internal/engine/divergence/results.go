@@ -1,4 +1,4 @@
-package driver
+package divergence
 
 import (
 	"slices"
@@ -89,7 +89,7 @@ func (s *results) compareResults(from node.ID, c *node.ResultChecksum) {
 	}
 	s.outbox.Send(&node.PeerEnvelope{To: from, Checksum: b.mine})
 	if c.Program == b.mine.Program {
-		s.comparisons.inquire(c.Last)
+		s.comparisons.requestHashes(c.Last)
 	}
 }
 

@@ -1,4 +1,4 @@
-package driver
+package divergence
 
 import (
 	"math"
@@ -18,12 +18,12 @@ const (
 	// proofWait is the time for which a member asks for a comparison of states, in addition to the
 	// time that hashes are known to take.
 	proofWait = 3 * time.Second
-	// inquiryTimeDivisor limits the hashes for results that differ all the time to 1 % of the time.
-	inquiryTimeDivisor = 100
+	// requestTimeDivisor limits the hashes for results that differ all the time to 1 % of the time.
+	requestTimeDivisor = 100
 )
 
-// An inquiry is a member's need for a comparison of states out of turn. Its times are in ticks.
-type inquiry struct {
+// An hashRequest is a member's need for a comparison of states out of turn. Its times are in ticks.
+type hashRequest struct {
 	// index is the lowest one at which a comparison helps, or zero if the member needs none.
 	index    node.Index
 	deadline int64
@@ -31,32 +31,32 @@ type inquiry struct {
 	askAt int64
 }
 
-// inquire has the members compare their states at an index or after it, unless they have done so.
-func (c *comparisons) inquire(index node.Index) {
-	if c.inquiry.index != 0 || index <= c.judgedAt {
+// requestHashes has the members compare their states at an index or after it, unless they have done so.
+func (c *comparisons) requestHashes(index node.Index) {
+	if c.request.index != 0 || index <= c.agreedAt {
 		return
 	}
 	askAt := max(c.Clock, c.quietUntil)
-	c.inquiry = inquiry{index: index, askAt: askAt, deadline: askAt + c.proofTicks()}
+	c.request = hashRequest{index: index, askAt: askAt, deadline: askAt + c.proofTicks()}
 }
 
-// endInquiry also delays the next one, because results in a random order differ in each block.
-func (c *comparisons) endInquiry() {
-	if c.inquiry.index != 0 {
-		c.inquiry, c.quietUntil = inquiry{}, c.Clock+c.inquiryInterval()
+// endRequest also delays the next one, because results in a random order differ in each block.
+func (c *comparisons) endRequest() {
+	if c.request.index != 0 {
+		c.request, c.quietUntil = hashRequest{}, c.Clock+c.requestInterval()
 	}
 }
 
-// advanceInquiry asks the leader for a comparison. After the deadline, only an outvoted member goes
+// advanceRequest asks the leader for a comparison. After the deadline, only an outvoted member goes
 // on asking, and rarely.
-func (c *comparisons) advanceInquiry() {
-	q := &c.inquiry
+func (c *comparisons) advanceRequest() {
+	q := &c.request
 	if q.index == 0 {
 		return
 	}
 	isLate := c.Clock >= q.deadline
 	if isLate && !c.IsOutvoted.Load() {
-		c.endInquiry()
+		c.endRequest()
 		return
 	}
 	leader := c.Node.Leader()
@@ -65,7 +65,7 @@ func (c *comparisons) advanceInquiry() {
 	}
 	q.askAt = c.Clock + c.attemptTicks()
 	if isLate {
-		q.askAt += c.inquiryInterval()
+		q.askAt += c.requestInterval()
 	}
 	if leader == c.Config.ID {
 		c.demandHashes()
@@ -74,12 +74,12 @@ func (c *comparisons) advanceInquiry() {
 	}
 }
 
-// ticksUntilInquiryIsDue keeps a member awake until the deadline of its inquiry.
-func (c *comparisons) ticksUntilInquiryIsDue() int64 {
-	if c.Clock >= c.inquiry.deadline {
+// ticksUntilRequestIsDue keeps a member awake until the deadline of its inquiry.
+func (c *comparisons) ticksUntilRequestIsDue() int64 {
+	if c.Clock >= c.request.deadline {
 		return math.MaxInt64
 	}
-	return min(c.inquiry.askAt, c.inquiry.deadline) - c.Clock
+	return min(c.request.askAt, c.request.deadline) - c.Clock
 }
 
 // attemptTicks lets all members finish a hash. One that is still busy would miss the next index.
@@ -87,8 +87,8 @@ func (c *comparisons) attemptTicks() int64 { return c.Ticks(repeatInterval + c.c
 
 func (c *comparisons) proofTicks() int64 { return c.Ticks(proofWait + 3*c.cost) }
 
-func (c *comparisons) inquiryInterval() int64 {
-	return c.Ticks(inquiryTimeDivisor * c.cost)
+func (c *comparisons) requestInterval() int64 {
+	return c.Ticks(requestTimeDivisor * c.cost)
 }
 
 // demandHashes has all members hash their states at the end of the leader's log. Several members

@@ -1,4 +1,4 @@
-package driver
+package divergence
 
 import (
 	"errors"
@@ -52,9 +52,9 @@ type comparisons struct {
 	early       []peerValue
 	differences []peerValue
 	repeatAt    int64 // in ticks
-	// judgedAt is the newest index at which a majority of the voters has agreed on a state.
-	judgedAt node.Index
-	inquiry  inquiry
+	// agreedAt is the newest index at which a majority of the voters has agreed on a state.
+	agreedAt node.Index
+	request  hashRequest
 	// quietUntil is the first tick for a new inquiry, and demandAt that for a leader's next demand.
 	quietUntil, demandAt int64
 	// reported has the problem. It is apart from that of different results, which may end sooner.
@@ -92,11 +92,11 @@ func (c *comparisons) hashesState() bool { return c.Machine != nil && c.Machine.
 func (c *comparisons) canHash() bool { return c.hashesState() && !c.hasHashFailed }
 
 func (c *comparisons) ticksUntilDue(applied node.Index) int64 {
-	return min(c.ticksUntilPause(applied), c.ticksUntilInquiryIsDue())
+	return min(c.ticksUntilIdleHash(applied), c.ticksUntilRequestIsDue())
 }
 
-// ticksUntilPause returns the time after which there may be a pause that is worth a hash.
-func (c *comparisons) ticksUntilPause(applied node.Index) int64 {
+// ticksUntilIdleHash returns the time after which there may be a pause that is worth a hash.
+func (c *comparisons) ticksUntilIdleHash(applied node.Index) int64 {
 	switch {
 	case !c.hashesState() || c.credit() < c.cost:
 		return math.MaxInt64
@@ -126,7 +126,7 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 		c.feed.Work().Add(&apply.Compare{Subject: node.SubjectState, Index: c.applied})
 	}
 	c.checkReplay()
-	c.advanceInquiry()
+	c.advanceRequest()
 	if c.Clock >= c.repeatAt {
 		c.repeatAt = c.Clock + c.Ticks(repeatInterval)
 		c.repeat()
@@ -145,7 +145,7 @@ func (c *comparisons) checkReplay() {
 	}
 	c.replayEnd = 0
 	if c.cost <= hashCostMin {
-		c.inquire(c.states[0].Index)
+		c.requestHashes(c.states[0].Index)
 	}
 }
 
@@ -255,7 +255,7 @@ func (c *comparisons) compare(own *ownValue, v peerValue) {
 			Group: c.Config.Group, Member: c.Config.ID, Peer: v.peer, First: v.Index, Last: v.Index,
 		})
 	}
-	c.judge(own)
+	c.checkMajority(own)
 }
 
 // record records the answer of a peer. It replaces one from before a restart of that peer.

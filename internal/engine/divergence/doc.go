@@ -1,0 +1,14 @@
+// Package divergence finds members whose state machines disagree.
+//
+// Raft gives all members the same log, but a state machine with a bug can compute different states
+// from it. Members therefore exchange checksums of their results, which are cheap, and hashes of
+// their states, which are proof. A member whose state a majority contradicts is outvoted: it keeps
+// its vote, because its log is right, but its state reaches no client and no other member.
+//
+// # Where to start
+//
+//   - Different results: results.go; the comparison of states that they start: hashrequests.go.
+//   - Different states or skipped commands: states.go, /internal/engine/apply/statehash.go.
+//   - An outvoted member: outvoted.go, /node/outvoted.go, /internal/member/belonging.go,
+//     /internal/group/verdict/outvoted.go.
+package divergence
