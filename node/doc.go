@@ -239,13 +239,13 @@ package node
 //     /internal/engine/shared/peers/addresses.go, /internal/engine/driver/removal.go.
 //   - Lost or copied storage: incarnation.go, starts.go, memo.go,
 //     /internal/engine/driver/incarnation.go.
-//   - Sending snapshots: install.go, /internal/engine/driver/transfers.go,
+//   - Sending snapshots: install.go, /internal/engine/snapshots/transfers.go,
 //     /internal/engine/transfer.
 //   - Linearizable reads: read.go, /internal/engine/driver/reads.go, /internal/member/ready.go.
 //   - Which messages are accepted: receive.go, validate.go, groupid.go.
 //   - A lost majority: recover.go, descent.go, /internal/host/rescue/recover.go.
 //   - Replication, flow control: replication.go, progress.go, follower.go.
-//   - Taking snapshots: snapshot.go, /internal/engine/driver/snapshots.go,
+//   - Taking snapshots: snapshot.go, /internal/engine/snapshots/taking.go,
 //     /persist/internal/snapshot.
 //   - Pauses while a snapshot is written: /internal/engine/apply/pacer.go.
 //   - Versions: version.go, /internal/engine/driver/dispatch.go.

@@ -8,7 +8,6 @@ import (
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/subscribe"
-	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/node"
 )
 
@@ -26,8 +25,6 @@ func (r *raftActor) handleControl(message any) {
 			return
 		}
 		r.completeSync(*m)
-	case compactionNeeded:
-		r.snapshots.compact()
 	case *process.Failed:
 		r.fail(m.Err)
 	case *node.ResultChecksum:
@@ -44,27 +41,15 @@ func (r *raftActor) handleControl(message any) {
 		r.divergence.OnFound(m)
 	case *apply.EvictionDue:
 		r.executor.evictions.due = m
-	case *apply.SnapshotDeferred:
-		r.snapshots.snapshotDeferred(m)
-	case *apply.TrialFailed:
-		r.snapshots.cover(m.Index)
 	case *request.Returned:
 		r.waiting.holdOrReject(m.Request, m.Rejected)
 	case apply.Progressed:
 		r.stepApplied()
-	case apply.Restoring:
-		r.snapshots.restoring(m)
 	case *apply.Restored:
 		r.step(&node.Restored{Index: m.Index, Bytes: m.Bytes})
 		r.feed.Work().Add(&subscribe.LogChunk{First: r.Storage.Log().FirstIndex()})
 		r.feed.ReadLogForHub()
-		r.snapshots.restored(m)
-	case *apply.SnapshotEnded:
-		r.snapshots.snapshotEnded(m)
-	case snapshotDamaged:
-		r.snapshots.snapshotDamaged(m)
-	case snapshotStalled:
-		r.snapshots.snapshotStalled(m)
+		r.snapshots.OnReport(m)
 	case *logread.Result:
 		if m.Err != nil {
 			r.fail(m.Err)
@@ -88,12 +73,10 @@ func (r *raftActor) handleControl(message any) {
 	case *subscribe.LogRequest:
 		r.hub.Awaited.Store(uint64(m.From))
 		r.feed.ReadLogForHub()
-	case *transfer.Sent:
-		r.transfers.snapshotSent(m)
-	case *transfer.Received:
-		r.transfers.snapshotReceived(m)
 	case *memberStatus:
 		r.removalDetector.onStatus(m.Status)
+	default:
+		r.snapshots.OnReport(m)
 	}
 }
 
@@ -111,5 +94,5 @@ func (r *raftActor) completeSync(done peers.SyncDone) {
 	r.syncs.Complete(done)
 	r.synced.Seq = done.Seq
 	r.step(&r.synced)
-	r.snapshots.adoptDurable()
+	r.snapshots.OnSynced()
 }

@@ -25,7 +25,7 @@
 //   - A member whose state a majority contradicts: ../divergence/outvoted.go, /node/outvoted.go,
 //     /internal/member/belonging.go, /internal/group/verdict/outvoted.go.
 //   - A full disk: ../diskspace/tracker.go, /node/fullfollowers.go, /persist/logroom.go,
-//     /persist/snapshotroom.go; a backup from it: backupstream.go.
+//     /persist/snapshotroom.go; a backup from it: ../snapshots/backupstream.go.
 //   - Reads that wait for the group's ID: begunempty.go.
 //   - A graceful stop: closing.go, /internal/member/close.go.
 //   - Local reads: localreads.go, /internal/value/localread.go.
@@ -82,14 +82,7 @@
 // A disk that is only slow needs no rule. The machine gets an entry as soon as a majority has
 // stored it, whether or not this member has. After a crash, the member gets the entry again from
 // its leader. That would leave a durable machine ahead of its log, so such a machine waits for the
-// member's disk. A snapshot also enters the log only after its entries (snapshots.go).
-//
-// # Snapshots
-//
-// The log normally retains some entries that a snapshot covers. An empty member could get a skipped
-// command from these entries, and fail at it. A snapshot that was requested with TakeSnapshot
-// therefore also compacts the log beyond each skipped command (snapshots.go). Such a request also
-// replaces a compressed snapshot if the member has lost Config.Compress (snapshotform.go).
+// member's disk. A snapshot also enters the log only after its entries (../snapshots/taking.go).
 //
 // # Known gaps
 //

@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor/internal/engine/shared/applyfeed"
 	"example.com/raftactor/internal/engine/shared/commandtime"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/snapshots"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -20,7 +21,7 @@ type executor struct {
 	admitted  *admittedRequests
 	waiting   *waitingRequests
 	queries   *queries
-	snapshots *ownSnapshots
+	snapshots *snapshots.Manager
 	feed      *applyfeed.Feed
 	rejecter  *rejecter
 	time      *commandtime.Clock
@@ -66,7 +67,7 @@ func (e *executor) execute(c *request.Request) {
 			e.queries.pending = append(e.queries.pending, c)
 		}
 	case request.Snapshot:
-		e.snapshots.take(c)
+		e.snapshots.Take(c)
 	default:
 		if c.Kind == request.Transfer && e.transfer == nil {
 			e.transfer = c

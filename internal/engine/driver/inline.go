@@ -9,6 +9,7 @@ import (
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/snapshots"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
@@ -17,9 +18,9 @@ import (
 // inlineRequests answers the requests that need no turn. It is safe for concurrent use.
 type inlineRequests struct {
 	*core.Member
-	hub      *subscribe.Hub
-	backups  *backups
-	reporter *statusReporter
+	hub       *subscribe.Hub
+	snapshots *snapshots.Manager
+	reporter  *statusReporter
 
 	// hasWarned: a request without a subscriber was logged.
 	hasWarned atomic.Bool
@@ -43,7 +44,7 @@ func (in *inlineRequests) handle(message any, sender *actor.PID) bool {
 		return true
 	}
 	if m, ok := message.(*raftpb.ReadSnapshot); ok {
-		in.backups.startSnapshotRead(m, sender)
+		in.snapshots.Read(m, sender)
 		return true
 	}
 	m, ok := message.(*raftpb.GetStatus)

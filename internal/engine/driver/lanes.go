@@ -9,8 +9,8 @@ import (
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/snapshots"
 	"example.com/raftactor/internal/engine/subscribe"
-	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -23,12 +23,10 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 		return mailbox.Peer, envelopeBytes(m)
 	case peerSilent, namesakeHeard:
 		return mailbox.Peer, envelopeBytes(&node.PeerEnvelope{})
-	case core.Wakeup, compactionNeeded, peerUnreachable, *peers.SyncDone, *process.Failed,
-		*apply.Started, apply.Progressed, apply.Restoring, *apply.Restored, *apply.SnapshotEnded,
-		*apply.SnapshotDeferred, *apply.Found, *apply.TrialFailed, snapshotDamaged, snapshotStalled,
-		*logread.Result, *subscribe.LogRequest, *request.Returned, connectivityChanged,
-		*transfer.Sent, *transfer.Received, *memberStatus, *node.ResultChecksum, *apply.EvictionDue,
-		closeRequested:
+	case core.Wakeup, *peers.SyncDone, *process.Failed, closeRequested,
+		*apply.Started, apply.Progressed, *apply.Found, *apply.EvictionDue, *node.ResultChecksum,
+		*logread.Result, *subscribe.LogRequest,
+		peerUnreachable, connectivityChanged, *request.Returned, *memberStatus:
 		return mailbox.Control, 0
 	case *request.Request:
 		return mailbox.Request, m.Bytes()
@@ -42,9 +40,11 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 		return mailbox.Request, request.BytesMin
 	case proto.Message:
 		return mailbox.Request, request.BytesMin + proto.Size(m)
-	default:
-		return mailbox.Request, request.BytesMin
 	}
+	if snapshots.IsReport(message) {
+		return mailbox.Control, 0
+	}
+	return mailbox.Request, request.BytesMin
 }
 
 // envelopeBytes returns the approximate size of an envelope in memory.

@@ -75,11 +75,10 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.addresses.ConfigureLink()
 	r.removalDetector.updateMembership(0)
 	r.feed.Start(r.newMachine, machineHistory{r.history, &r.hub, &r.publishedStatus},
-		r.streams.createSnapshot)
-	r.transfers.lastID = r.Config.Seed
+		r.snapshots.Create)
 	r.Random = rand.New(rand.NewPCG(r.Config.Seed, r.Config.Seed))
 	r.ticks.Start(clock, r.Wake)
-	r.Storage.OnCompactionNeeded(r.snapshots.onCompactionNeeded)
+	r.Storage.OnCompactionNeeded(r.snapshots.RequestCompaction)
 	r.reportToKit()
 	r.Storage.OnFailure(func(err error) { r.Mailbox.PostUserMessage(&process.Failed{Err: err}) })
 	r.notices.started()
@@ -176,7 +175,7 @@ func (r *raftActor) disconnect() {
 
 // close runs when all children have stopped, so that no actor uses the storage.
 func (r *raftActor) close() {
-	r.backups.readers.Close()
+	r.snapshots.Close()
 	if r.Storage != nil {
 		if err := r.Storage.Close(); err != nil {
 			r.Logger.Error("closing the storage", "error", err)
@@ -221,7 +220,7 @@ func (r *raftActor) reportToKit() {
 	if kit := hooks.KitOf(r.System); kit != nil {
 		kit.OnRaftActor(hooks.RaftActor{
 			Group: r.Config.Group, PID: r.Self, IsSpawned: r.Keeper == nil,
-			Compact: func(through uint64) { r.snapshots.onCompactionNeeded(node.Index(through)) },
+			Compact: func(through uint64) { r.snapshots.RequestCompaction(node.Index(through)) },
 		})
 	}
 }

@@ -4,8 +4,11 @@ import "reflect"
 
 // The limits that these tests expect. The subjects of the raft actor do not export them.
 const (
-	syncsMax        = 256
-	heldMessagesMax = 1024
+	receiversMax     = 2
+	keptSnapshotsMax = 8
+	snapshotReadsMax = 64
+	syncsMax         = 256
+	heldMessagesMax  = 1024
 )
 
 // private returns an unexported field of a subject, for checks that its queues stay bounded.

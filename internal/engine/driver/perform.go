@@ -47,7 +47,7 @@ func (r *raftActor) perform(actions []node.Action) {
 		case *node.TakeSnapshot:
 			r.feed.Work().Add(&apply.TakeSnapshot{Meta: a.Meta, First: r.Storage.Log().FirstIndex()})
 		case *node.SendSnapshot:
-			r.transfers.sendSnapshot(a)
+			r.snapshots.Send(a)
 		// onChunk handles it; otherwise the peer sends the snapshot again
 		case *node.AcceptSnapshot:
 		case *node.RestoreSnapshot:

@@ -17,7 +17,7 @@ func (r *raftActor) awaitsDisk() bool {
 	// A durable state machine waits for the disk, and the status would show a lag of this member.
 	case s.Durable < s.Commit, r.feed.AwaitsDisk():
 		return true
-	case len(r.snapshots.unadopted) > 0:
+	case r.snapshots.AwaitsDisk():
 		return true
 	case s.UnsyncedTicks > 0, r.fitness.unfitCause() != "", r.fitness.probation.isActive():
 		return true

@@ -15,6 +15,7 @@ import (
 	"example.com/raftactor/internal/engine/shared/commandtime"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/snapshots"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/engine/ticker"
 	"example.com/raftactor/mailbox"
@@ -57,10 +58,7 @@ type raftActor struct {
 	// The machine and its snapshots.
 	feed      *applyfeed.Feed
 	hub       subscribe.Hub
-	snapshots ownSnapshots
-	transfers snapshotTransfers
-	backups   backups
-	streams   backupStreams
+	snapshots *snapshots.Manager
 	diskSpace *diskspace.Tracker
 
 	// The member's place in its group.
@@ -98,7 +96,7 @@ type raftActor struct {
 // wire hands each part what it needs.
 func (r *raftActor) wire(spawnedAt time.Time) {
 	c := &r.Member
-	c.Step, c.Fail = r.step, r.fail
+	c.Step, c.Fail, c.PublishStatus = r.step, r.fail, r.publishedStatus.update
 	r.addresses = peers.NewAddressBook(c)
 	r.outbox = peers.NewOutbox(c, r.addresses)
 	r.syncs = peers.NewSyncs(c, r.outbox)
@@ -108,7 +106,8 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	r.feed = applyfeed.New(c, &r.hub, r.syncs)
 	r.diskSpace = diskspace.New(c, r.outbox, r.catchUp)
 	r.divergence = divergence.New(c, r.outbox, r.feed)
-	r.inline = inlineRequests{Member: c, hub: &r.hub, backups: &r.backups, reporter: &r.reporter}
+	r.snapshots = snapshots.New(c, r.addresses, r.outbox, r.feed, r.diskSpace)
+	r.inline = inlineRequests{Member: c, hub: &r.hub, snapshots: r.snapshots, reporter: &r.reporter}
 	r.intake = intake{
 		Member: c, inline: &r.inline, validator: &r.validator, admitted: &r.admitted,
 		dispatcher: &r.dispatcher, publishedStatus: &r.publishedStatus,
@@ -127,7 +126,7 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	r.waiting = waitingRequests{Member: c, removalDetector: &r.removalDetector}
 	r.executor = executor{
 		Member: c, admitted: &r.admitted, waiting: &r.waiting, queries: &r.queries,
-		snapshots: &r.snapshots, feed: r.feed, rejecter: &r.rejecter, time: r.time,
+		snapshots: r.snapshots, feed: r.feed, rejecter: &r.rejecter, time: r.time,
 		diskSpace: r.diskSpace,
 	}
 	r.yielding = yielding{Member: c, executor: &r.executor, rejecter: &r.rejecter}
@@ -135,18 +134,6 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	r.rejecter = rejecter{Member: c, addresses: r.addresses, founding: &r.founding}
 	r.orderSupport = peers.OrderSupport{Member: c}
 	r.meter = meter{Member: c}
-	r.snapshots = ownSnapshots{
-		Member: c, publishedStatus: &r.publishedStatus, feed: r.feed,
-	}
-	if !r.Config.Compress {
-		r.snapshots.unwanted.index = r.Node.Status().Snapshot
-	}
-	r.backups = backups{Member: c, publishedStatus: &r.publishedStatus, streams: &r.streams}
-	r.streams = backupStreams{Member: c}
-	r.transfers = snapshotTransfers{
-		Member: c, addresses: r.addresses, outbox: r.outbox,
-		snapshots: &r.snapshots, diskSpace: r.diskSpace,
-	}
 	r.founding = founding{Member: c}
 	r.fitness = fitness{
 		Member: c, catchUp: r.catchUp, syncs: r.syncs, feed: r.feed,
@@ -165,7 +152,7 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	}
 	r.publishedStatus = publishedStatus{
 		Member: c, addresses: r.addresses, feed: r.feed, ticks: &r.ticks, history: r.history,
-		fitness: &r.fitness, transfers: &r.transfers,
+		fitness: &r.fitness, snapshots: r.snapshots,
 	}
 	r.reporter = statusReporter{
 		Member: c, publishedStatus: &r.publishedStatus, admitted: &r.admitted, hub: &r.hub,

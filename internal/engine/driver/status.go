@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor/internal/engine/shared/commandtime"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/snapshots"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/engine/ticker"
 	"example.com/raftactor/node"
@@ -26,7 +27,7 @@ type publishedStatus struct {
 	ticks     *ticker.Counter
 	history   *commandtime.History
 	fitness   *fitness
-	transfers *snapshotTransfers
+	snapshots *snapshots.Manager
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -50,16 +51,8 @@ type publishedStatus struct {
 	groupHash uint64
 	// hasBegunEmpty is what the log has proved when the member learned that id.
 	hasBegunEmpty bool
-	// snapshot is the latest one in the log.
-	snapshot node.SnapshotMeta
 	// leaderSince is the Unix time in milliseconds of the last change of leader, or zero.
 	leaderSince int64
-}
-
-func (p *publishedStatus) latestSnapshot() node.SnapshotMeta {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.snapshot
 }
 
 // groupID returns Status.GroupId. It is safe for concurrent use.
@@ -96,8 +89,8 @@ func (p *publishedStatus) update() {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now.Snapshot != p.now.Snapshot || p.snapshot.Index == 0 {
-		p.snapshot = p.Storage.Log().Snapshot()
+	if now.Snapshot != p.now.Snapshot {
+		p.snapshots.PublishLatest()
 	}
 	if now.Group != p.now.Group {
 		p.groupHash = raftstatus.PublicGroupID(now.Group)
@@ -151,7 +144,7 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		Queues:    &raftpb.Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
 		Problems:  p.Problems.All(), LeaderSinceUnixMs: p.leaderSince,
 		Priority: new(int32(p.Config.Priority)), UnfitReason: p.fitness.unfitCause(),
-		Placed: now.Placed, Transfers: p.transfers.progress(),
+		Placed: now.Placed, Transfers: p.snapshots.Transfers(),
 	}
 	if applied < now.Applied { // the node learns of the machine's progress a tick later
 		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -39,7 +40,7 @@ func TestOneWordOfAReleaseWaitsAtMost(t *testing.T) {
 	f.Scheduler.Trace = func(_ *actor.PID, message any) {
 		if batch, ok := actor.UnwrapEnvelopeMessage(message).(*mailbox.Batch); ok {
 			for _, m := range batch.Control {
-				if m == (compactionNeeded{}) {
+				if fmt.Sprintf("%T", m) == "snapshots.compactionNeeded" {
 					words++
 				}
 			}

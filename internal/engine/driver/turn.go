@@ -123,10 +123,8 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 	r.addresses.SetReachable(e.From)
 	r.identity.senderAddress = e.FromAddress
 	switch {
-	case e.Chunk != nil:
-		r.transfers.onChunk(e)
-	case e.Ack != nil:
-		r.transfers.onAck(e)
+	case e.Chunk != nil, e.Ack != nil:
+		r.snapshots.OnPeer(e)
 	case e.Checksum != nil:
 		r.divergence.OnPeer(e.From, e.Checksum)
 	}
@@ -158,7 +156,7 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 // there is a message. So an idle member is rarely woken.
 func (r *raftActor) ticksUntilDue() int64 {
 	hasLeader := r.addresses.ReachesLeader()
-	isBusy := !r.waiting.isEmpty() || r.yielding.term != 0 || r.transfers.isBusy() ||
+	isBusy := !r.waiting.isEmpty() || r.yielding.term != 0 ||
 		hasLeader && r.catchUp.NeedsTicks() || !hasLeader && len(r.admitted.open) > 0 ||
 		r.admitted.isOverloaded // only a tick ends that problem
 	if isBusy || r.IsStopped() {
@@ -176,7 +174,7 @@ func (r *raftActor) ticksUntilDue() int64 {
 	due := min(r.ticksUntilNodeIsDue(), r.Ticks(sleep))
 	return max(1, min(due, r.admitted.ticksUntilDue(), r.fitness.ticksUntilDue(),
 		r.diskSpace.TicksUntilDue(), r.catchUp.TicksUntilDue(), r.faults.ticksUntilDue(),
-		r.divergence.TicksUntilDue(r.publishedStatus.now.Applied)))
+		r.snapshots.TicksUntilDue(), r.divergence.TicksUntilDue(r.publishedStatus.now.Applied)))
 }
 
 // ticksUntilNodeIsDue rounds the end of a leader's pause up to a tick that all groups share. Their
@@ -221,11 +219,10 @@ func (r *raftActor) handleTicks(elapsed, events int64) {
 		r.feed.Work().Add(apply.DropAnswered{})
 	}
 	r.admitted.reportOverload()
-	r.transfers.tick()
 	r.removalDetector.probeRemoval(events)
 	r.hub.Tick(r.Clock, r.Config.Ticks(subscribe.ProbeInterval))
 	r.divergence.Tick(r.catchUp.IsDone())
-	r.snapshots.takeIfOwed(r.feed.Applied())
+	r.snapshots.Tick()
 	r.faults.tick()
 	r.founding.tick()
 }

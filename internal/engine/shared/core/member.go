@@ -41,6 +41,8 @@ type Member struct {
 	// Step passes an event to the node, performs the resulting actions, and returns them. They are
 	// valid until the next step. Performing an action may call back into the caller's package.
 	Step func(node.Event) []node.Action
+	// PublishStatus updates the status at once. Call it before a reply that the status must reflect.
+	PublishStatus func()
 	// Fail ends the member with an error.
 	Fail func(error)
 	// Clock counts the handled ticks.

@@ -1,4 +1,4 @@
-package driver
+package snapshots
 
 import (
 	"errors"
@@ -113,18 +113,4 @@ func (b *backupStreams) takeWaiting() *transfer.Stream {
 	}
 	b.isWaiting = false
 	return b.latest
-}
-
-// createSnapshot returns the destination of the machine's next snapshot: a backup that waits for
-// it, or the storage. The applier's children call it.
-func (b *backupStreams) createSnapshot(
-	meta node.SnapshotMeta,
-) (w node.SnapshotWriter, isCompressed bool, err error) {
-	isCompressed = b.Config.Compress
-	if stream := b.takeWaiting(); stream != nil {
-		w, isCompressed = stream.Begin(meta), isCompressed && stream.AcceptsCompressed
-	} else if w, err = b.Storage.CreateSnapshot(meta); err != nil {
-		return nil, false, err
-	}
-	return reportStalls(w, meta.Index, b.Mailbox), isCompressed, nil
 }

@@ -1,4 +1,4 @@
-package driver
+package snapshots
 
 import (
 	"io"
@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// snapshotStallTime is the time without a write after which a snapshot counts as stalled.
-	snapshotStallTime = time.Minute
-	// snapshotStallChecks is the number of checks in that time. The writer counts checks instead
+	// stallTime is the time without a write after which a snapshot counts as stalled.
+	stallTime = time.Minute
+	// stallChecks is the number of checks in that time. The writer counts checks instead
 	// of reading the clock, so that a suspended process reports no stall.
-	snapshotStallChecks = 6
+	stallChecks = 6
 	// watchedWriteBytes limits a write to the storage, so that a large one shows its progress.
 	watchedWriteBytes = 1 << 20
 )
@@ -33,7 +33,7 @@ func reportStalls(
 	w := &watchedWriter{SnapshotWriter: writer, member: member, index: index}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.timer = time.AfterFunc(snapshotStallTime/snapshotStallChecks, w.check)
+	w.timer = time.AfterFunc(stallTime/stallChecks, w.check)
 	return w
 }
 
@@ -92,7 +92,7 @@ func (w *watchedWriter) endStall() {
 	if w.isStalled {
 		w.isStalled = false
 		w.member.PostUserMessage(snapshotStalled{})
-		w.timer.Reset(snapshotStallTime / snapshotStallChecks)
+		w.timer.Reset(stallTime / stallChecks)
 	}
 }
 
@@ -102,8 +102,8 @@ func (w *watchedWriter) check() {
 	w.checks++
 	switch {
 	case w.timer == nil:
-	case w.checks <= snapshotStallChecks: // the first one may have followed a write at once
-		w.timer.Reset(snapshotStallTime / snapshotStallChecks)
+	case w.checks <= stallChecks: // the first one may have followed a write at once
+		w.timer.Reset(stallTime / stallChecks)
 	default:
 		w.isStalled = true
 		w.member.PostUserMessage(snapshotStalled{w.index})

@@ -1,4 +1,4 @@
-package driver
+package snapshots
 
 import (
 	"cmp"
@@ -19,9 +19,10 @@ import (
 // backups reads snapshots for clients.
 type backups struct {
 	*core.Member
-	publishedStatus *publishedStatus
-	streams         *backupStreams
+	streams *backupStreams
 
+	// latest is the newest snapshot in the log. Any goroutine reads it.
+	latest  atomic.Pointer[node.SnapshotMeta]
 	readers transfer.Readers
 	// reads counts the parts that are being read for clients. Any goroutine uses it.
 	reads atomic.Int64
@@ -53,7 +54,7 @@ func (b *backups) readSnapshot(m *raftpb.ReadSnapshot) (reply any) {
 	if m.Index == stream.BackupIndex {
 		return b.streams.read(m)
 	}
-	latest := b.publishedStatus.latestSnapshot()
+	latest := *b.latest.Load()
 	index := cmp.Or(node.Index(m.Index), latest.Index)
 	storage := damageReportingStorage{b.Storage, b.Mailbox}
 	meta, size, data, err := b.readers.Read(storage, latest, transfer.PartRequest{
@@ -61,7 +62,7 @@ func (b *backups) readSnapshot(m *raftpb.ReadSnapshot) (reply any) {
 	})
 	storage.reportIfUndecodable(index, err)
 	switch {
-	case err != nil && b.publishedStatus.latestSnapshot().Index != latest.Index:
+	case err != nil && b.latest.Load().Index != latest.Index:
 		return b.readSnapshot(m) // a newer one has just replaced it
 	case err != nil:
 		rejected := reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED, "%v",

@@ -1,0 +1,151 @@
+package snapshots
+
+import (
+	"math"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/diskspace"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
+	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/transfer"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A Manager takes, sends and receives the snapshots of one member, and serves its backups.
+type Manager struct {
+	member    *core.Member
+	own       ownSnapshots
+	transfers snapshotTransfers
+	backups   backups
+	streams   backupStreams
+}
+
+// New returns the manager of a member whose storage has just been opened.
+func New(
+	member *core.Member, addresses *peers.AddressBook, outbox *peers.Outbox, feed *applyfeed.Feed,
+	diskSpace *diskspace.Tracker,
+) *Manager {
+	m := &Manager{member: member}
+	m.own = ownSnapshots{Member: member, feed: feed}
+	if !member.Config.Compress {
+		m.own.unwanted.index = member.Node.Status().Snapshot
+	}
+	m.transfers = snapshotTransfers{
+		Member: member, addresses: addresses, outbox: outbox, snapshots: &m.own,
+		diskSpace: diskSpace, lastID: member.Config.Seed,
+	}
+	m.streams = backupStreams{Member: member}
+	m.backups = backups{Member: member, streams: &m.streams}
+	m.PublishLatest()
+	return m
+}
+
+// IsReport reports whether a message in the raft actor's mailbox is one for OnReport.
+func IsReport(message any) bool {
+	switch message.(type) {
+	case compactionNeeded, snapshotDamaged, snapshotStalled, *apply.SnapshotEnded,
+		*apply.SnapshotDeferred, *apply.TrialFailed, apply.Restoring, *apply.Restored,
+		*transfer.Sent, *transfer.Received:
+		return true
+	}
+	return false
+}
+
+// OnReport handles a message about a snapshot from the storage, the applier or a transfer.
+func (m *Manager) OnReport(message any) {
+	switch report := message.(type) {
+	case compactionNeeded:
+		m.own.compact()
+	case snapshotDamaged:
+		m.own.snapshotDamaged(report)
+	case snapshotStalled:
+		m.own.snapshotStalled(report)
+	case *apply.SnapshotEnded:
+		m.own.snapshotEnded(report)
+	case *apply.SnapshotDeferred:
+		m.own.snapshotDeferred(report)
+	case *apply.TrialFailed:
+		m.own.cover(report.Index)
+	case apply.Restoring:
+		m.own.restoring(report)
+	case *apply.Restored:
+		m.own.restored(report)
+	case *transfer.Sent:
+		m.transfers.snapshotSent(report)
+	case *transfer.Received:
+		m.transfers.snapshotReceived(report)
+	}
+}
+
+// OnPeer handles an envelope that contains a chunk of a snapshot, or an acknowledgement of chunks.
+func (m *Manager) OnPeer(e *node.PeerEnvelope) {
+	if e.Chunk != nil {
+		m.transfers.onChunk(e)
+	} else {
+		m.transfers.onAck(e)
+	}
+}
+
+// Tick advances the transfers, and starts a snapshot that has waited for the state machine.
+func (m *Manager) Tick() {
+	m.transfers.tick()
+	m.own.takeIfOwed(m.own.feed.Applied())
+}
+
+// TicksUntilDue returns the number of ticks after which the manager needs a turn.
+func (m *Manager) TicksUntilDue() int64 {
+	if m.transfers.isBusy() {
+		return 1
+	}
+	return math.MaxInt64
+}
+
+// AwaitsDisk reports whether a saved snapshot waits until the entries that it covers are durable.
+func (m *Manager) AwaitsDisk() bool { return len(m.own.unadopted) > 0 }
+
+// OnSynced passes the saved snapshots whose entries are now durable to the node.
+func (m *Manager) OnSynced() { m.own.adoptDurable() }
+
+// Take answers a TakeSnapshot request as soon as a snapshot covers all entries applied so far.
+func (m *Manager) Take(c *request.Request) { m.own.take(c) }
+
+// Send starts the transfer that the node has requested.
+func (m *Manager) Send(a *node.SendSnapshot) { m.transfers.sendSnapshot(a) }
+
+// PublishLatest makes the log's current snapshot the one that backups read.
+func (m *Manager) PublishLatest() { m.backups.latest.Store(new(m.member.Storage.Log().Snapshot())) }
+
+// Close closes the snapshots that backups have opened.
+func (m *Manager) Close() { m.backups.readers.Close() }
+
+// Create returns the writer for the state machine's next snapshot. It writes to the storage, unless
+// a streamed backup waits for that snapshot. It is safe for concurrent use.
+func (m *Manager) Create(
+	meta node.SnapshotMeta,
+) (w node.SnapshotWriter, isCompressed bool, err error) {
+	isCompressed = m.member.Config.Compress
+	if stream := m.streams.takeWaiting(); stream != nil {
+		w, isCompressed = stream.Begin(meta), isCompressed && stream.AcceptsCompressed
+	} else if w, err = m.member.Storage.CreateSnapshot(meta); err != nil {
+		return nil, false, err
+	}
+	return reportStalls(w, meta.Index, m.member.Mailbox), isCompressed, nil
+}
+
+// RequestCompaction asks the member to compact its log up to an index. It is safe for concurrent
+// use.
+func (m *Manager) RequestCompaction(through node.Index) { m.own.onCompactionNeeded(through) }
+
+// Read sends a part of a snapshot to a client that takes a backup. It does not block, and is safe
+// for concurrent use.
+func (m *Manager) Read(read *raftpb.ReadSnapshot, sender *actor.PID) {
+	m.backups.startSnapshotRead(read, sender)
+}
+
+// Transfers returns the progress of the running transfers. It is safe for concurrent use.
+func (m *Manager) Transfers() []*raftpb.SnapshotTransfer { return m.transfers.progress() }
