@@ -232,13 +232,13 @@ package node
 //   - Who should lead, priorities: choice.go (leadsBetter).
 //   - Whether a handover can succeed: handover.go.
 //   - When an entry is committed: commit.go, quorum.go, durability.go.
-//   - A leader that lacks committed entries: conflict.go, /internal/engine/driver/faults.go,
-//     /internal/engine/driver/standing.go.
+//   - A leader that lacks committed entries: conflict.go, /internal/engine/health/membership/conflicts.go,
+//     /internal/engine/health/membership/exclusion.go.
 //   - Elections, succession of a stopped leader: election.go, succession.go.
-//   - Founding, moved or removed members: founding.go, /internal/engine/driver/founding.go,
-//     /internal/engine/shared/peers/addresses.go, /internal/engine/driver/removal.go.
+//   - Founding, moved or removed members: founding.go, /internal/engine/health/membership/founding.go,
+//     /internal/engine/shared/peers/addresses.go, /internal/engine/health/membership/removal.go.
 //   - Lost or copied storage: incarnation.go, starts.go, memo.go,
-//     /internal/engine/driver/incarnation.go.
+//     /internal/engine/health/membership/incarnation.go.
 //   - Sending snapshots: install.go, /internal/engine/snapshots/transfers.go,
 //     /internal/engine/transfer.
 //   - Linearizable reads: read.go, /internal/engine/driver/reads.go, /internal/member/ready.go.

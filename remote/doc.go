@@ -124,7 +124,7 @@ package raftremote
 //   - Requests from other processes: internal/link/caller.go, internal/link/replies.go.
 //   - Followers that do not reach each other: internal/link/connectivity.go, /node/connectivity.go.
 //   - A follower whose log is behind: /internal/engine/shared/catchup/tracker.go,
-//     /internal/engine/driver/peerlags.go.
+//     /internal/engine/health/peerlags.go.
 //   - Redialing: internal/link/dial.go.
 //   - The handshake: internal/link/handshake.go, internal/link/hello.go, internal/link/identity.go.
 //   - How groups share a connection: internal/link/flows.go, internal/link/pace.go,

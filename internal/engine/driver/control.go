@@ -2,6 +2,7 @@ package driver
 
 import (
 	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/logread"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
@@ -73,8 +74,8 @@ func (r *raftActor) handleControl(message any) {
 	case *subscribe.LogRequest:
 		r.hub.Awaited.Store(uint64(m.From))
 		r.feed.ReadLogForHub()
-	case *memberStatus:
-		r.removalDetector.onStatus(m.Status)
+	case *membership.PeerStatus:
+		r.membership.OnPeerStatus(m, r.health.Group().PublicID)
 	default:
 		r.snapshots.OnReport(m)
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"example.com/raftactor/internal/engine/health"
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/shared/catchup"
@@ -18,20 +20,19 @@ import (
 // A dispatcher decides where an admitted request goes.
 type dispatcher struct {
 	*core.Member
-	validator       *validator
-	admitted        *admittedRequests
-	waiting         *waitingRequests
-	executor        *executor
-	syncs           *peers.Syncs
-	yielding        *yielding
-	rejecter        *rejecter
-	addresses       *peers.AddressBook
-	standing        *standing
-	outbox          *peers.Outbox
-	localReads      *localReads
-	catchUp         *catchup.Tracker
-	pages           *pages
-	removalDetector *removalDetector
+	validator  *validator
+	admitted   *admittedRequests
+	waiting    *waitingRequests
+	executor   *executor
+	syncs      *peers.Syncs
+	yielding   *yielding
+	rejecter   *rejecter
+	addresses  *peers.AddressBook
+	outbox     *peers.Outbox
+	localReads *localReads
+	catchUp    *catchup.Tracker
+	pages      *pages
+	membership *membership.Tracker
 
 	// The other fields belong to collect.go.
 
@@ -61,14 +62,15 @@ func (d *dispatcher) forward(c *request.Request) {
 
 // dispatch executes a request, forwards it to the leader, or holds it until that is possible.
 func (d *dispatcher) dispatch(c *request.Request) {
-	if d.standing.isSuperseded {
+	exclusion := d.membership.Exclusion()
+	if exclusion.GetKind() == raftpb.Problem_SUPERSEDED {
 		c.Reject(d.System,
-			reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, supersededDetail))
+			reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, "%s", exclusion.Detail))
 		return
 	}
-	if p := d.standing.exclusion; p.GetKind() == raftpb.Problem_GROUP_CONFLICT &&
+	if exclusion.GetKind() == raftpb.Problem_GROUP_CONFLICT &&
 		c.Class() != request.Administration {
-		c.Reject(d.System, notReadable("%s", p.Detail))
+		c.Reject(d.System, notReadable("%s", exclusion.Detail))
 		return
 	}
 	if !c.IsWrite() && d.IsOutvoted.Load() {
@@ -131,7 +133,7 @@ func (d *dispatcher) versionRejection(c *request.Request) *raftpb.Rejected {
 	}
 	return reject.ForNow(raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED,
 		"the command needs version %d, and the group has version %d: upgrade all members; %s",
-		c.Version, d.Node.ReachedVersion(), absentMemberAdvice)
+		c.Version, d.Node.ReachedVersion(), health.AbsentMemberAdvice)
 }
 
 // mustWait reports whether a request has to wait for the machine, for a leader, for the next batch,
@@ -142,7 +144,7 @@ func (d *dispatcher) mustWait(c *request.Request) bool {
 		c.Kind == request.Propose && d.isCollecting:
 		return true
 	case needsLeader && !d.addresses.ReachesLeader():
-		return d.Clock < d.waiting.until || c.WaitsForLeader && !d.removalDetector.reported
+		return d.Clock < d.waiting.until || c.WaitsForLeader && !d.membership.IsRemoved()
 	case needsLeader && !c.IsWrite():
 		return d.catchUp.AwaitsGroupID()
 	default:
@@ -200,7 +202,7 @@ func (d *dispatcher) waitCause() string {
 	case len(d.waiting.returned) > 0:
 		return d.waiting.returned[0].Rejected.Detail
 	case d.catchUp.AwaitsGroupID():
-		return cmp.Or(d.rejecter.founding.waitReason(), "this member has no group ID yet")
+		return cmp.Or(d.membership.DescribeMissingFounders(), "this member has no group ID yet")
 	default:
 		return fmt.Sprintf("member %d leads, and has not accepted the request", d.Node.Leader())
 	}

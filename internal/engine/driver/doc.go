@@ -16,8 +16,8 @@
 //   - The path of a proposal: turn.go, intake.go, dispatch.go, execute.go, perform.go, ../shared/applyfeed/feed.go.
 //   - Limits on requests: admission.go and package mailbox; on uncommitted entries:
 //     /node/propose.go.
-//   - The status and its problems: status.go, diagnose.go, ../shared/core/problems.go; which problem is the effect
-//     of another: causes.go, and package raftstatus for reports.
+//   - The status and its problems: ../health/status.go, ../health/diagnose.go, ../shared/core/problems.go; which problem is the effect
+//     of another: ../health/causes.go, and package raftstatus for reports.
 //   - Events and log records: notices.go; metrics: package stats.
 //   - States or skipped commands that differ between members: ../divergence/states.go,
 //     ../apply/statehash.go.
@@ -26,11 +26,11 @@
 //     /internal/member/belonging.go, /internal/group/verdict/outvoted.go.
 //   - A full disk: ../diskspace/tracker.go, /node/fullfollowers.go, /persist/logroom.go,
 //     /persist/snapshotroom.go; a backup from it: ../snapshots/backupstream.go.
-//   - Reads that wait for the group's ID: begunempty.go.
+//   - Reads that wait for the group's ID: ../health/begunempty.go.
 //   - A graceful stop: closing.go, /internal/member/close.go.
 //   - Local reads: localreads.go, /internal/value/localread.go.
 //   - A field of the configuration: /actor/config.go; its default and its check: package config.
-//   - The end of streams at a removed member: standing.go.
+//   - The end of streams at a removed member: ../health/membership/exclusion.go.
 //   - Ticks after the process was suspended: handleTicks in turn.go, and ../ticker/counter.go.
 //   - Applying commands, durable machines and batches: package apply; which entries the machine
 //     gets, and how many: /node/apply.go.
@@ -65,24 +65,6 @@
 //
 // The applier could make the same check. But that would need a new kind of entry, which no member
 // of an older release could read, and each command that comes too early would cost a commit.
-//
-// # Fitness to lead
-//
-// Whether a member is fit to lead depends on measured times, which the deterministic node must not
-// read. The raft actor judges the fitness (fitness.go), and the node only compares it with that of
-// the other members. Since no higher layer takes part, a member from raft.Spawn behaves like one
-// from raftactor.Open.
-//
-// A member whose fault comes and goes looks healthy in between, and each try as the leader would
-// cost two elections. Stalls, freezes and outages therefore put it on probation (probation.go).
-//
-// A member whose state a majority contradicts is unfit, too. It keeps its vote, because its log is
-// right, but lets its state reach no client and no other member (../divergence/outvoted.go).
-//
-// A disk that is only slow needs no rule. The machine gets an entry as soon as a majority has
-// stored it, whether or not this member has. After a crash, the member gets the entry again from
-// its leader. That would leave a durable machine ahead of its log, so such a machine waits for the
-// member's disk. A snapshot also enters the log only after its entries (../snapshots/taking.go).
 //
 // # Known gaps
 //

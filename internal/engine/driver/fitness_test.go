@@ -27,8 +27,8 @@ func TestALeaderWhoseMachineHangsHandsOver(t *testing.T) {
 	f.Apply(f.Leader(), "b")
 	clear(f.Held)
 	f.Pass(5)
-	if got := f.Status(leader).UnfitReason; got != stall.cause() {
-		t.Errorf("got the cause %q, want %q", got, stall.cause())
+	if got := f.Status(leader).UnfitReason; got != causeStalledRecently {
+		t.Errorf("got the cause %q, want %q", got, causeStalledRecently)
 	}
 	f.Pass(int(5 * time.Second / actortest.Step))
 	if got := f.Status(leader).UnfitReason; got != "" {

@@ -8,6 +8,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -218,7 +219,7 @@ func TestANamesakeIsReportedUntilItFallsSilent(t *testing.T) {
 	if !strings.Contains(p.GetDetail(), "prod-1") {
 		t.Errorf("got %v, want GROUP_CONFLICT with the address", p)
 	}
-	f.Pass(int(namesakeSilence/actortest.Step) + 1)
+	f.Pass(int(otherGroupSilence/actortest.Step) + 1)
 	if p := problemOf(f, follower, raftpb.Problem_GROUP_CONFLICT); p != nil {
 		t.Errorf("after the silence the member still reports %v", p)
 	}
@@ -227,7 +228,7 @@ func TestANamesakeIsReportedUntilItFallsSilent(t *testing.T) {
 func TestTheStatusOfAnotherGroupMovesNoMember(t *testing.T) {
 	f, _ := actortest.NewGroup(t)
 	f.System.Root.Send(f.PIDs[1],
-		&memberStatus{&raftpb.Status{Id: 2, GroupId: 5, Address: "other"}})
+		&membership.PeerStatus{Status: &raftpb.Status{Id: 2, GroupId: 5, Address: "other"}})
 	f.Settle()
 	if m, _ := f.Network.Configured(1).Member(node.ID(2)); m.Address != "host-2" {
 		t.Error(m.Address)
@@ -240,7 +241,7 @@ func TestAMemberMovesBack(t *testing.T) {
 	s := f.Status(id)
 	home := raftstatus.Member(s, uint64(id)).Address
 	s.Address = "elsewhere"
-	f.System.Root.Send(f.PIDs[leader], &memberStatus{s}) // the reply to probeRemoval
+	f.System.Root.Send(f.PIDs[leader], &membership.PeerStatus{Status: s}) // the reply to probeRemoval
 	for _, address := range []string{"elsewhere", home} {
 		actortest.Done[*raftpb.MembersChanged](f, leader, &raftpb.ChangeMembers{
 			Change: raftpb.ChangeMembers_ADD, Id: s.Id, Address: address,

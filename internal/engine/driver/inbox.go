@@ -3,6 +3,7 @@ package driver
 import (
 	"time"
 
+	"example.com/raftactor/internal/engine/health"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/request"
@@ -36,11 +37,12 @@ type peerReceiver struct {
 	mailbox     *mailbox.Mailbox
 	unreachable *peers.TransportReports
 	keeper      keeper.Keeper // may be nil
-	status      *publishedStatus
+	health      *health.Monitor
+	hasDisk     bool
 }
 
 // HasDisk reports whether the member's log outlives its process.
-func (i peerReceiver) HasDisk() bool { return !i.status.Disk.IsInMemory }
+func (i peerReceiver) HasDisk() bool { return i.hasDisk }
 
 // HadDisk leaves the judgement to the keeper, which knows whether the memory was a choice.
 func (i peerReceiver) HadDisk() {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/health"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/shared/core"
@@ -20,7 +21,7 @@ type inlineRequests struct {
 	*core.Member
 	hub       *subscribe.Hub
 	snapshots *snapshots.Manager
-	reporter  *statusReporter
+	health    *health.Monitor
 
 	// hasWarned: a request without a subscriber was logged.
 	hasWarned atomic.Bool
@@ -51,10 +52,10 @@ func (in *inlineRequests) handle(message any, sender *actor.PID) bool {
 	if !ok {
 		return in.hub.HandleInline(message, sender)
 	}
-	if status := in.reporter.status(); status != nil {
+	if status := in.health.Status(); status != nil {
 		status.Tag = m.Tag
 		if m.Details {
-			in.reporter.addDetails(status)
+			in.health.AddDetails(status)
 		}
 		async.Send(in.System, sender, status)
 	} else {

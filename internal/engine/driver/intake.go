@@ -3,6 +3,7 @@ package driver
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/health"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/shared/core"
@@ -13,11 +14,11 @@ import (
 // The intake takes requests from the mailbox to the dispatcher.
 type intake struct {
 	*core.Member
-	inline          *inlineRequests
-	validator       *validator
-	admitted        *admittedRequests
-	dispatcher      *dispatcher
-	publishedStatus *publishedStatus
+	inline     *inlineRequests
+	validator  *validator
+	admitted   *admittedRequests
+	dispatcher *dispatcher
+	health     *health.Monitor
 
 	// unprocessed are the remaining requests of the turn.
 	unprocessed []any
@@ -63,7 +64,7 @@ func (in *intake) handleRequest(posted any) {
 		c.IsOfDeletion = deletesGroup(m)
 	}
 	if m, ok := message.(interface{ GetGroupId() uint64 }); ok &&
-		m.GetGroupId() != 0 && m.GetGroupId() != in.publishedStatus.groupHash {
+		m.GetGroupId() != 0 && m.GetGroupId() != in.health.Group().PublicID {
 		c.Reject(in.System, reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED,
 			"member %d belongs to another group of this name, or to none yet", in.Config.ID))
 		return

@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/logread"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
@@ -21,12 +22,12 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 	switch m := message.(type) {
 	case *node.PeerEnvelope:
 		return mailbox.Peer, envelopeBytes(m)
-	case peerSilent, namesakeHeard:
+	case peerSilent, membership.OtherGroupHeard:
 		return mailbox.Peer, envelopeBytes(&node.PeerEnvelope{})
 	case core.Wakeup, *peers.SyncDone, *process.Failed, closeRequested,
 		*apply.Started, apply.Progressed, *apply.Found, *apply.EvictionDue, *node.ResultChecksum,
 		*logread.Result, *subscribe.LogRequest,
-		peerUnreachable, connectivityChanged, *request.Returned, *memberStatus:
+		peerUnreachable, connectivityChanged, *request.Returned, *membership.PeerStatus:
 		return mailbox.Control, 0
 	case *request.Request:
 		return mailbox.Request, m.Bytes()

@@ -51,20 +51,20 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.beginRunning()
 	r.StartReporting()
 	r.divergence.Start()
-	r.publishedStatus.update()
+	r.publishStatus()
 	from := r.Storage.Log().Snapshot().Index
 	r.Stats.IsRestoring.Store(from > 0)
 	r.hub.Start(subscribe.Config{
 		System: r.System, Member: r.Self, Stats: &r.Stats, SubscribersMax: r.Config.SubscribersMax,
-		Applied: from, GroupID: r.publishedStatus.groupID,
+		Applied: from, GroupID: func() uint64 { return r.health.Group().PublicID },
 		Now: r.history.Now, CatchUp: r.catchUpOfHub(),
 	}, func(hub actor.Producer) *actor.PID { return r.SpawnChild("subscriptions", hub) })
 	r.Mailbox = mailbox.FromContext(ctx)
 	r.Mailbox.Intercept(r.inline.handle)
 	clock := ticker.Of(r.System, r.Config.Timer, r.Config.TickInterval)
-	r.meter.start(r.reporter.status, clock)
+	r.meter.start(r.health.Status, clock)
 	link, err := r.Config.Transport.Register(r.Config.Group, r.Config.ID,
-		peerReceiver{r.Mailbox, &r.transportReports, r.Keeper, &r.publishedStatus})
+		peerReceiver{r.Mailbox, &r.transportReports, r.Keeper, r.health, !r.Disk.IsInMemory})
 	if err != nil {
 		r.fail(fmt.Errorf("raft: joining the transport: %w", err))
 		return
@@ -73,8 +73,8 @@ func (r *raftActor) start(ctx actor.Context) {
 	hooks.Warn(r.Logger.Warn, append(r.storageLosses, losses...))
 	r.Link, r.OwnLink = link, own
 	r.addresses.ConfigureLink()
-	r.removalDetector.updateMembership(0)
-	r.feed.Start(r.newMachine, machineHistory{r.history, &r.hub, &r.publishedStatus},
+	r.membership.Start()
+	r.feed.Start(r.newMachine, machineHistory{r.history, &r.hub, r.health},
 		r.snapshots.Create)
 	r.Random = rand.New(rand.NewPCG(r.Config.Seed, r.Config.Seed))
 	r.ticks.Start(clock, r.Wake)
@@ -83,13 +83,13 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.Storage.OnFailure(func(err error) { r.Mailbox.PostUserMessage(&process.Failed{Err: err}) })
 	r.notices.started()
 	r.NotifyKeeper(keeper.Started{
-		Status: r.reporter.status, Wake: r.Wake,
+		Status: r.health.Status, Wake: r.Wake,
 		FinishCommands: r.finishCommands,
 	})
 	r.step(&node.Tick{Time: r.time.Now()}) // restores the snapshot, and syncs the founding entry
 	// The first campaign needs the priority.
-	r.fitness.update(&r.publishedStatus.now, r.feed.Applied())
-	if r.mayLeadAtOnce() && !r.founding.isDelayed() {
+	r.health.UpdateFitness(r.feed.Applied())
+	if r.mayLeadAtOnce() && !r.membership.DelaysFounding() {
 		r.step(&node.Campaign{Yield: true})
 	}
 	r.endTurn()
@@ -150,12 +150,9 @@ func (r *raftActor) stop() {
 func (r *raftActor) halt() {
 	r.IsHalted.Store(true)
 	r.endRunning()
-	last := r.publishedStatus.ownStatus()
-	r.publishedStatus.stop()
-	if last != nil {
-		_, group, _ := r.publishedStatus.belonging()
+	if last := r.health.Stop(); last != nil {
 		r.NotifyKeeper(keeper.Halted{
-			Failure: r.Failure, Status: last, Group: group,
+			Failure: r.Failure, Status: last, Group: r.health.Group().LoggedID,
 			MeterFailure: r.meter.recordLateFailure, HasPlainForwards: r.intake.hasPlainForwards,
 		})
 	}
@@ -169,7 +166,7 @@ func (r *raftActor) disconnect() {
 	if r.Link != nil {
 		r.Link.Leave()
 	}
-	r.removalDetector.stop()
+	r.membership.Stop()
 	r.admitted.stop()
 }
 

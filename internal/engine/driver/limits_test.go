@@ -1,6 +1,11 @@
 package driver
 
-import "reflect"
+import (
+	"reflect"
+	"time"
+
+	"example.com/raftactor/internal/engine/config"
+)
 
 // The limits that these tests expect. The subjects of the raft actor do not export them.
 const (
@@ -9,6 +14,17 @@ const (
 	snapshotReadsMax = 64
 	syncsMax         = 256
 	heldMessagesMax  = 1024
+
+	faultInterval         = time.Minute
+	otherGroupSilence     = 3 * config.IdleHeartbeatInterval
+	predecessorSilenceMin = config.IdleHeartbeatInterval + 2*time.Second
+)
+
+// The values of Status.UnfitReason that these tests expect.
+const (
+	causeMachineStalled  = "its machine is stalled, or far behind"
+	causeStalledRecently = "it was stalled a short time ago"
+	causeDiverged        = "its state differs from that of a majority"
 )
 
 // private returns an unexported field of a subject, for checks that its queues stay bounded.

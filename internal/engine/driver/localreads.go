@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
@@ -20,9 +21,9 @@ import (
 // names the cause, and lets a client in another process try the next member.
 type localReads struct {
 	*core.Member
-	catchUp  *catchup.Tracker
-	feed     *applyfeed.Feed
-	standing *standing
+	catchUp    *catchup.Tracker
+	feed       *applyfeed.Feed
+	membership *membership.Tracker
 
 	// hasBegun: the member has had a state to show. Its later states are newer.
 	hasBegun bool
@@ -40,7 +41,7 @@ func (l *localReads) check(c *request.Request) *raftpb.Rejected {
 	if reader == nil || !reader.IsLocalRead(c.Payload) {
 		return nil
 	}
-	if exclusion := l.standing.exclusion; exclusion != nil {
+	if exclusion := l.membership.Exclusion(); exclusion != nil {
 		return notReadable("%s", exclusion.Detail)
 	}
 	s := l.Node.Status()

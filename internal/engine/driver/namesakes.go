@@ -1,17 +1,10 @@
 package driver
 
 import (
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/node"
 )
-
-// namesakeHeard: a member of another group of this name has sent an envelope, which was dropped.
-type namesakeHeard struct {
-	id      node.ID
-	address string
-}
-
-func (namesakeHeard) IgnoreDeadLetterLogging() {}
 
 // Admits reports whether the transport may deliver an envelope from another system. Until the
 // member has a group id, its keeper decides.
@@ -23,15 +16,15 @@ func (i peerReceiver) Admits(e *node.PeerEnvelope) bool {
 	if m != nil && i.keeper.Ignores(m.Head()) {
 		return false
 	}
-	own, logged, last := i.status.belonging()
-	if own != 0 {
+	group := i.health.Group()
+	if group.ID != 0 {
 		return true
 	}
 	admission := i.keeper.Screen(keeper.Arrival{
-		From: e.FromAddress, Message: m, IsEmpty: last <= 1, LogGroup: logged,
+		From: e.FromAddress, Message: m, IsEmpty: group.IsLogEmpty, LogGroup: group.LoggedID,
 	})
 	if admission == keeper.Reject {
-		i.mailbox.PostUserMessage(namesakeHeard{e.From, e.FromAddress})
+		i.mailbox.PostUserMessage(membership.OtherGroupHeard{ID: e.From, Address: e.FromAddress})
 	}
 	return admission == keeper.Admit
 }
@@ -44,15 +37,15 @@ func (i peerReceiver) Vouches(e *node.PeerEnvelope) bool {
 	if i.keeper == nil || m == nil || m.Head().Group == 0 {
 		return false
 	}
-	own, logged, _ := i.status.belonging()
-	return own == 0 && logged == 0
+	group := i.health.Group()
+	return group.ID == 0 && group.LoggedID == 0
 }
 
 // Refused gets an envelope whose sender has the ID of a member that runs elsewhere.
 func (i peerReceiver) Refused(e *node.PeerEnvelope) {
-	own, _, _ := i.status.belonging()
+	own := i.health.Group().ID
 	if m := firstMessage(e); m != nil && own != 0 && m.Head().Group != 0 && m.Head().Group != own {
-		i.mailbox.PostUserMessage(namesakeHeard{e.From, e.FromAddress})
+		i.mailbox.PostUserMessage(membership.OtherGroupHeard{ID: e.From, Address: e.FromAddress})
 	}
 }
 

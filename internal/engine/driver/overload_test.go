@@ -203,7 +203,7 @@ func (l *load) pass(ticks int, ask func()) {
 func (l *load) checkBounds() {
 	l.f.Helper()
 	for id, r := range l.members {
-		q, cfg := r.reporter.status().Queues, &r.Config
+		q, cfg := r.health.Status().Queues, &r.Config
 		pending, pendingBytes := r.admitted.pending()
 		for name, bound := range map[string]struct{ got, max int }{
 			"requests":          {int(q.Requests), cfg.RequestsMax},

@@ -4,7 +4,6 @@ import (
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/node"
-	"example.com/raftactor/raftpb"
 )
 
 // step passes an event to the node and performs the actions. They are valid until the next step.
@@ -53,7 +52,7 @@ func (r *raftActor) perform(actions []node.Action) {
 		case *node.RestoreSnapshot:
 			r.feed.Restore(a.Meta)
 		default:
-			r.publishedStatus.update()
+			r.publishStatus()
 			r.performNotification(a)
 		}
 	}
@@ -66,15 +65,14 @@ func (r *raftActor) performNotification(a node.Action) {
 		r.notices.logMembers(a)
 		r.addresses.OnMembershipChanged()
 		r.notices.publishMembers(a)
-		r.removalDetector.onMembershipChanged(a)
+		r.membership.OnAction(a)
 	case *node.LeaderChanged:
 		if a.Leader != node.None {
-			r.Problems.Resolve(raftpb.Problem_TRANSPORT)
 			r.Stats.Count(stats.LeaderChanges)
 			r.waiting.unsettle()
 		}
 		r.time.Now() // for the status
-		r.identity.update(r.removalDetector.reported)
+		r.membership.OnAction(a)
 		r.notices.leaderChanged(a)
 	case *node.Rejected:
 		r.executor.onRejected(a)
@@ -84,16 +82,14 @@ func (r *raftActor) performNotification(a node.Action) {
 	case *node.TransferEnded:
 		r.executor.transferEnded(a)
 		r.yielding.onTransferEnded(a)
-	case *node.ProtocolViolation:
-		r.faults.reportFault(a)
+	case *node.ProtocolViolation, *node.IncarnationMismatch:
+		r.membership.OnAction(a)
 	case *node.StorageOutdated:
 		r.catchUp.Restart()
-		r.identity.storageOutdated(a)
+		r.membership.OnAction(a)
 	case *node.DiskStalled:
 		r.notices.diskStalled(a)
 	case *node.DiskRecovered:
 		r.notices.diskRecovered(a)
-	case *node.IncarnationMismatch:
-		r.identity.incarnationMismatch(a)
 	}
 }

@@ -10,7 +10,7 @@ import (
 // awaitsDisk reports whether the end of a sync may let this member do more than send messages.
 // Code that begins to wait for the member's own disk belongs in this list.
 func (r *raftActor) awaitsDisk() bool {
-	s := &r.publishedStatus.now
+	s := r.health.NodeStatus()
 	switch {
 	case !r.waiting.isEmpty(): // the next batch
 		return true
@@ -19,7 +19,7 @@ func (r *raftActor) awaitsDisk() bool {
 		return true
 	case r.snapshots.AwaitsDisk():
 		return true
-	case s.UnsyncedTicks > 0, r.fitness.unfitCause() != "", r.fitness.probation.isActive():
+	case s.UnsyncedTicks > 0, !r.health.IsFit():
 		return true
 	case s.Group == 0, s.ConfigurationIndex > s.Commit:
 		return true
@@ -28,7 +28,7 @@ func (r *raftActor) awaitsDisk() bool {
 	case s.Role == node.Leader: // this disk may complete a majority
 		isAhead := func(p node.PeerStatus) bool { return p.Match > s.Commit }
 		return s.Configuration.VoterCount() < 2 ||
-			slices.ContainsFunc(r.publishedStatus.peers, isAhead)
+			slices.ContainsFunc(s.Peers, isAhead)
 	}
 	return s.Role != node.Follower || s.Leader == node.None
 }

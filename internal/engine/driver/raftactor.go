@@ -8,6 +8,8 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/diskspace"
 	"example.com/raftactor/internal/engine/divergence"
+	"example.com/raftactor/internal/engine/health"
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/engine/shared/applyfeed"
@@ -62,20 +64,14 @@ type raftActor struct {
 	diskSpace *diskspace.Tracker
 
 	// The member's place in its group.
-	founding        founding
-	catchUp         *catchup.Tracker
-	fitness         fitness
-	history         *commandtime.History
-	faults          peerFaults
-	identity        identity
-	standing        standing
-	removalDetector removalDetector
-	divergence      *divergence.Detector
+	catchUp    *catchup.Tracker
+	history    *commandtime.History
+	divergence *divergence.Detector
 
 	// Reports.
-	publishedStatus publishedStatus
-	reporter        statusReporter
-	notices         notices
+	membership *membership.Tracker
+	health     *health.Monitor
+	notices    notices
 
 	// entry lists the member in its actor system. It is nil before the start.
 	entry *registry.Member
@@ -96,7 +92,7 @@ type raftActor struct {
 // wire hands each part what it needs.
 func (r *raftActor) wire(spawnedAt time.Time) {
 	c := &r.Member
-	c.Step, c.Fail, c.PublishStatus = r.step, r.fail, r.publishedStatus.update
+	c.Step, c.Fail, c.PublishStatus = r.step, r.fail, r.publishStatus
 	r.addresses = peers.NewAddressBook(c)
 	r.outbox = peers.NewOutbox(c, r.addresses)
 	r.syncs = peers.NewSyncs(c, r.outbox)
@@ -107,23 +103,33 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	r.diskSpace = diskspace.New(c, r.outbox, r.catchUp)
 	r.divergence = divergence.New(c, r.outbox, r.feed)
 	r.snapshots = snapshots.New(c, r.addresses, r.outbox, r.feed, r.diskSpace)
-	r.inline = inlineRequests{Member: c, hub: &r.hub, snapshots: r.snapshots, reporter: &r.reporter}
+	r.membership = membership.New(c, membership.Services{
+		Ticks: &r.ticks, Addresses: r.addresses, CatchUp: r.catchUp, Feed: r.feed, Hub: &r.hub,
+		Divergence: r.divergence,
+	})
+	r.health = health.New(c, health.Sources{
+		Ticks: &r.ticks, Addresses: r.addresses, Syncs: r.syncs, CatchUp: r.catchUp, Time: r.time,
+		TransportReports: &r.transportReports, OrderSupport: &r.orderSupport,
+		Feed: r.feed, Hub: &r.hub, Divergence: r.divergence, Snapshots: r.snapshots,
+		Pending: r.admitted.pending,
+	})
+	r.inline = inlineRequests{Member: c, hub: &r.hub, snapshots: r.snapshots, health: r.health}
 	r.intake = intake{
 		Member: c, inline: &r.inline, validator: &r.validator, admitted: &r.admitted,
-		dispatcher: &r.dispatcher, publishedStatus: &r.publishedStatus,
+		dispatcher: &r.dispatcher, health: r.health,
 	}
 	r.validator = validator{Member: c}
 	r.admitted = admittedRequests{Member: c}
 	r.dispatcher = dispatcher{
-		standing: &r.standing, syncs: r.syncs,
+		syncs:  r.syncs,
 		Member: c, validator: &r.validator, admitted: &r.admitted, waiting: &r.waiting,
 		executor: &r.executor, rejecter: &r.rejecter, addresses: r.addresses, outbox: r.outbox,
-		removalDetector: &r.removalDetector, yielding: &r.yielding, localReads: &r.localReads,
+		membership: r.membership, yielding: &r.yielding, localReads: &r.localReads,
 		pages: &r.pages, catchUp: r.catchUp,
 	}
 	r.pages = pages{Member: c, feed: r.feed}
-	r.localReads = localReads{Member: c, catchUp: r.catchUp, feed: r.feed, standing: &r.standing}
-	r.waiting = waitingRequests{Member: c, removalDetector: &r.removalDetector}
+	r.localReads = localReads{Member: c, catchUp: r.catchUp, feed: r.feed, membership: r.membership}
+	r.waiting = waitingRequests{Member: c, membership: r.membership}
 	r.executor = executor{
 		Member: c, admitted: &r.admitted, waiting: &r.waiting, queries: &r.queries,
 		snapshots: r.snapshots, feed: r.feed, rejecter: &r.rejecter, time: r.time,
@@ -131,34 +137,9 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	}
 	r.yielding = yielding{Member: c, executor: &r.executor, rejecter: &r.rejecter}
 	r.queries = queries{Member: c, retries: &r.waiting, rejecter: &r.rejecter}
-	r.rejecter = rejecter{Member: c, addresses: r.addresses, founding: &r.founding}
+	r.rejecter = rejecter{Member: c, addresses: r.addresses, membership: r.membership}
 	r.orderSupport = peers.OrderSupport{Member: c}
 	r.meter = meter{Member: c}
-	r.founding = founding{Member: c}
-	r.fitness = fitness{
-		Member: c, catchUp: r.catchUp, syncs: r.syncs, feed: r.feed,
-		addresses: r.addresses, ticks: &r.ticks,
-	}
-	r.fitness.probation.electionTicks = r.ElectionTicks()
-	r.faults = peerFaults{Member: c}
-	r.identity = identity{Member: c}
-	r.standing = standing{
-		Member: c, hub: &r.hub, feed: r.feed, removalDetector: &r.removalDetector,
-		divergence: r.divergence,
-	}
-	r.removalDetector = removalDetector{
-		Member: c, addresses: r.addresses, publishedStatus: &r.publishedStatus, ticks: &r.ticks,
-		catchUp: r.catchUp,
-	}
-	r.publishedStatus = publishedStatus{
-		Member: c, addresses: r.addresses, feed: r.feed, ticks: &r.ticks, history: r.history,
-		fitness: &r.fitness, snapshots: r.snapshots,
-	}
-	r.reporter = statusReporter{
-		Member: c, publishedStatus: &r.publishedStatus, admitted: &r.admitted, hub: &r.hub,
-		transportReports: &r.transportReports, catchUp: r.catchUp, time: r.time,
-		divergence: r.divergence, feed: r.feed, orderSupport: &r.orderSupport,
-	}
 	r.notices = notices{Member: c}
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/shared/peers"
@@ -14,8 +15,8 @@ import (
 // A rejecter converts the node's errors to rejections.
 type rejecter struct {
 	*core.Member
-	addresses *peers.AddressBook
-	founding  *founding
+	addresses  *peers.AddressBook
+	membership *membership.Tracker
 }
 
 // rejection converts an error of the node.
@@ -65,7 +66,7 @@ func (r *rejecter) rejection(err error) *raftpb.Rejected {
 
 // nameMissingFounders replaces the detail of a rejection if the group waits for founders.
 func (r *rejecter) nameMissingFounders(rejected *raftpb.Rejected) {
-	if detail := r.founding.waitReason(); detail != "" {
+	if detail := r.membership.DescribeMissingFounders(); detail != "" {
 		rejected.Reason, rejected.Detail = raftpb.Rejected_NOT_FOUNDED, detail
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -196,25 +197,6 @@ func TestAMemberWithoutALeaderDoesNotTakeItselfForRemoved(t *testing.T) {
 	}
 }
 
-// A leader that has not committed a removal may yet lose it.
-func TestARemovalThatIsNotCommittedIsNoRemoval(t *testing.T) {
-	f, leader := actortest.NewGroup(t)
-	alone, other := f.Others(leader)[0], f.Others(leader)[1]
-	f.Network.Isolate(alone, leader, other)
-	f.Pass(5)
-	f.Network.CutWay(other, leader) // it stays leader for an election timeout, and commits nothing
-	f.Ask(leader, actortest.Remove(alone))
-	for range 15 {
-		f.Pass(1)
-		if new(removalDetector).isConfirmed(alone, f.Status(leader)) {
-			t.Error("the removal is not committed")
-		}
-	}
-	if got := actortest.Events[*event.Removed](f); len(got) > 0 {
-		t.Errorf("got %v", got)
-	}
-}
-
 func TestAMemberThatIsAddedAgainCanBeRemovedAgain(t *testing.T) {
 	f, leader := actortest.NewGroup(t)
 	gone := f.Others(leader)[0]
@@ -227,4 +209,30 @@ func TestAMemberThatIsAddedAgainCanBeRemovedAgain(t *testing.T) {
 	f.Pass(5)
 	actortest.Done[*raftpb.MembersChanged](f, leader, actortest.Remove(gone))
 	f.Until("the member reports its removal again", func() bool { return removalsOf(f, gone) == 2 })
+}
+
+// A leader that has not committed a removal may yet lose it.
+func TestARemovalThatIsNotCommittedIsNoRemoval(t *testing.T) {
+	f, leader := actortest.NewGroup(t)
+	alone, other := f.Others(leader)[0], f.Others(leader)[1]
+	f.Network.Isolate(alone, leader, other)
+	f.Until("the loss of the leader", func() bool { return f.Status(alone).Leader == 0 })
+	f.Store(other).Slow = true
+	removal := actortest.Remove(alone)
+	removal.Force = true // a roll call would wait for the slow disk
+	f.Ask(leader, removal)
+	f.Until("the entry of the removal", func() bool { return len(f.Status(leader).Members) == 2 })
+	isRemoved := func() bool {
+		f.System.Root.Send(f.PIDs[alone], &membership.PeerStatus{Status: f.Status(leader)})
+		f.Settle()
+		return len(actortest.Events[*event.Removed](f)) > 0
+	}
+	for range 2 { // the second status shows that the commit index has not moved
+		if isRemoved() {
+			t.Fatal("the member has accepted a removal that is not committed")
+		}
+	}
+	f.Store(other).Slow = false
+	f.Store(other).Complete(1000)
+	f.Until("the removal", isRemoved)
 }

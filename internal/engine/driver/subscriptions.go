@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"example.com/raftactor/internal/engine/health"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/shared/commandtime"
 	"example.com/raftactor/internal/engine/subscribe"
@@ -19,9 +20,9 @@ func (r *raftActor) catchUpOfHub() subscribe.CatchUp {
 	// A founder with only the founding entry does not wait for its first leader.
 	isFounding := r.feed.StartIndex() == 1
 	c := subscribe.CatchUp{
-		Commit:    r.publishedStatus.now.Commit,
+		Commit:    r.health.NodeStatus().Commit,
 		Snapshot:  hooks.Position{Index: last.Index, Term: last.Term, Time: last.Time},
-		HasLeader: r.publishedStatus.now.Leader != node.None,
+		HasLeader: r.health.NodeStatus().Leader != node.None,
 		IsLate:    !r.catchUp.HasJustStarted(),
 		IsDone:    r.catchUp.WasDone() || isFounding,
 	}
@@ -35,7 +36,7 @@ func (r *raftActor) catchUpOfHub() subscribe.CatchUp {
 type machineHistory struct {
 	*commandtime.History
 	hub    *subscribe.Hub
-	status *publishedStatus
+	health *health.Monitor
 }
 
 // ShareResults implements [hooks.History].
@@ -45,8 +46,4 @@ func (h machineHistory) ShareResults(results hooks.Results) { h.hub.SetResults(r
 func (h machineHistory) GroupID() uint64 { return h.hub.GroupID() }
 
 // HasBegunEmpty implements [hooks.History].
-func (h machineHistory) HasBegunEmpty() bool {
-	h.status.mu.Lock()
-	defer h.status.mu.Unlock()
-	return h.status.hasBegunEmpty
-}
+func (h machineHistory) HasBegunEmpty() bool { return h.health.Group().HasBegunEmpty }

@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/mailbox"
@@ -33,8 +34,8 @@ func (r *raftActor) turn(b *mailbox.Batch) {
 			r.handleEnvelope(m)
 		case peerSilent:
 			r.step(&node.PeerSilent{Peer: m.id, Ticks: r.Config.Ticks(m.duration)})
-		case namesakeHeard:
-			r.faults.reportNamesake(m)
+		case membership.OtherGroupHeard:
+			r.membership.OnOtherGroup(m)
 		}
 	}
 	r.handleTicks(r.ticks.Take())
@@ -59,16 +60,15 @@ func (r *raftActor) endTurn() {
 		return
 	}
 	applied := r.feed.Applied()
-	r.catchUp.Update(&r.publishedStatus.now, applied)
+	r.catchUp.Update(r.health.NodeStatus(), applied)
 	// A new condition may be announced, and a probe may be complete at once.
-	for r.fitness.update(&r.publishedStatus.now, applied) {
+	for r.health.UpdateFitness(applied) {
 		if !r.sendAndSync() {
 			return
 		}
 	}
 	r.diskSpace.EndTurn()
-	r.identity.update(r.removalDetector.reported)
-	r.standing.update(&r.publishedStatus.now)
+	r.membership.EndTurn(r.health.NodeStatus())
 	r.feed.Flush()
 	r.syncs.EndTurn(r.awaitsDisk)
 	if pending, _ := r.admitted.pending(); pending >= busyRequests {
@@ -95,7 +95,7 @@ func (r *raftActor) sendAndSync() bool {
 		return false
 	}
 	r.sendMessages()
-	r.publishedStatus.update()
+	r.publishStatus()
 	r.reportCatchUpToHub()
 	return true
 }
@@ -121,7 +121,7 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 		peers.TraceEnvelope(r.Logger, "received", e)
 	}
 	r.addresses.SetReachable(e.From)
-	r.identity.senderAddress = e.FromAddress
+	r.membership.OnEnvelope(e)
 	switch {
 	case e.Chunk != nil, e.Ack != nil:
 		r.snapshots.OnPeer(e)
@@ -139,7 +139,7 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 		if !r.diskSpace.Allows(m) {
 			continue
 		}
-		r.faults.onMessage(m, e.FromAddress)
+		r.membership.OnMessage(m)
 		r.receive.Message = m
 		r.step(&r.receive)
 		r.time.OnMessage(m)
@@ -168,13 +168,13 @@ func (r *raftActor) ticksUntilDue() int64 {
 	}
 	// For a while after the loss of a leader, the member has reports to make between its campaigns.
 	reportsEnd := r.waiting.until + 2*r.ElectionTicks()
-	if !hasLeader && (r.Clock < reportsEnd || r.founding.isDelayed()) {
+	if !hasLeader && (r.Clock < reportsEnd || r.membership.DelaysFounding()) {
 		sleep = r.Config.ElectionTimeout / 2
 	}
 	due := min(r.ticksUntilNodeIsDue(), r.Ticks(sleep))
-	return max(1, min(due, r.admitted.ticksUntilDue(), r.fitness.ticksUntilDue(),
-		r.diskSpace.TicksUntilDue(), r.catchUp.TicksUntilDue(), r.faults.ticksUntilDue(),
-		r.snapshots.TicksUntilDue(), r.divergence.TicksUntilDue(r.publishedStatus.now.Applied)))
+	return max(1, min(due, r.admitted.ticksUntilDue(), r.health.TicksUntilDue(),
+		r.diskSpace.TicksUntilDue(), r.catchUp.TicksUntilDue(), r.membership.TicksUntilDue(),
+		r.snapshots.TicksUntilDue(), r.divergence.TicksUntilDue(r.health.NodeStatus().Applied)))
 }
 
 // ticksUntilNodeIsDue rounds the end of a leader's pause up to a tick that all groups share. Their
@@ -197,7 +197,7 @@ func (r *raftActor) handleTicks(elapsed, events int64) {
 	r.ActiveClock += events
 	r.stepApplied()
 	r.tick = node.Tick{Elapsed: int(elapsed), Collected: int(events - 1), Time: r.time.Now()}
-	if !r.founding.isDelayed() {
+	if !r.membership.DelaysFounding() {
 		r.step(&r.tick)
 	}
 	r.waiting.tick(r.addresses.ReachesLeader())
@@ -213,16 +213,20 @@ func (r *raftActor) handleTicks(elapsed, events int64) {
 		r.catchUp.Restart()
 	}
 	r.waiting.expire(r.dispatcher.waitCause)
-	r.admitted.expire(isLeaderless, r.fitness.reported.Condition == node.ConditionStalled)
+	r.admitted.expire(isLeaderless, r.health.IsStalled())
 	r.queries.expire()
 	if r.admitted.takeAbandoned() {
 		r.feed.Work().Add(apply.DropAnswered{})
 	}
 	r.admitted.reportOverload()
-	r.removalDetector.probeRemoval(events)
 	r.hub.Tick(r.Clock, r.Config.Ticks(subscribe.ProbeInterval))
 	r.divergence.Tick(r.catchUp.IsDone())
 	r.snapshots.Tick()
-	r.faults.tick()
-	r.founding.tick()
+	r.membership.Tick(events)
+}
+
+// publishStatus shows the node's current state to other goroutines.
+func (r *raftActor) publishStatus() {
+	r.history.Update()
+	r.health.Publish()
 }

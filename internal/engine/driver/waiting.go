@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/shared/core"
@@ -19,7 +20,7 @@ import (
 // timeout, because their sender asks another member then.
 type waitingRequests struct {
 	*core.Member
-	removalDetector *removalDetector
+	membership *membership.Tracker
 
 	// held are the requests that were not sent, in the order of their arrival.
 	held []*request.Request
@@ -66,7 +67,7 @@ func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Reje
 	isLasting := rejected.Code == raftpb.Code_CHANGE_IN_PROGRESS && w.Clock >= w.settledAt &&
 		!w.isVersionDue(c)
 	if !c.WaitsForLeader || !reject.IsTransient(rejected) || isLasting ||
-		w.removalDetector.reported {
+		w.membership.IsRemoved() {
 		c.Reject(w.System, rejected)
 		return
 	}

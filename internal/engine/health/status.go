@@ -1,4 +1,4 @@
-package driver
+package health
 
 import (
 	"slices"
@@ -7,7 +7,6 @@ import (
 
 	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/engine/shared/applyfeed"
-	"example.com/raftactor/internal/engine/shared/commandtime"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/internal/engine/snapshots"
@@ -25,18 +24,15 @@ type publishedStatus struct {
 	addresses *peers.AddressBook
 	feed      *applyfeed.Feed
 	ticks     *ticker.Counter
-	history   *commandtime.History
 	fitness   *fitness
 	snapshots *snapshots.Manager
 
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// now is the node's status without Peers, which the node reuses.
-	now node.Status
-	// peers are the other members, if this member leads.
-	peers []node.PeerStatus
-	lags  peerLags
+	// now is the node's status, with a copy of Peers, because the node reuses that slice.
+	now  node.Status
+	lags peerLags
 	// unreachable are the members to which the transport has no connection.
 	unreachable []node.ID
 	// applied is the index of the machine. It has not changed since tick appliedAt, although more
@@ -55,31 +51,9 @@ type publishedStatus struct {
 	leaderSince int64
 }
 
-// groupID returns Status.GroupId. It is safe for concurrent use.
-func (p *publishedStatus) groupID() uint64 {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.groupHash
-}
-
-// belonging returns the member's group id, that of its newest configuration, and its last index.
-// It is safe for concurrent use.
-func (p *publishedStatus) belonging() (own, logged node.GroupID, last node.Index) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.now.Group, p.now.Configuration.Group, p.now.LastIndex
-}
-
-func (p *publishedStatus) stop() {
-	p.mu.Lock()
-	p.hasEnded = true
-	p.mu.Unlock()
-}
-
 // update publishes the status of the node.
 func (p *publishedStatus) update() {
 	now, applied := p.Node.Status(), p.feed.Applied()
-	p.history.Update()
 	if now.Role != p.now.Role { // elections that change no leader are for Debug
 		log := p.Logger.Debug
 		if now.Role == node.Leader || p.now.Role == node.Leader {
@@ -101,9 +75,8 @@ func (p *publishedStatus) update() {
 			p.leaderSince = time.Now().UnixMilli()
 		}
 	}
-	p.peers = append(p.peers[:0], now.Peers...)
 	p.lags.update(&now, p.ActiveClock)
-	now.Peers = nil
+	now.Peers = append(p.now.Peers[:0], now.Peers...)
 	p.now, p.updatedAt = now, p.Clock
 	p.unreachable = append(p.unreachable[:0], p.addresses.Unreachable()...)
 	p.work.update(p.feed.Finished(), p.feed.Due(), p.Clock)
@@ -198,8 +171,8 @@ func (p *publishedStatus) memberInfo(m node.Member) *raftpb.MemberInfo {
 			info.DiskStalled, info.MachineStalled = p.fitness.stalls()
 		}
 		isPeer := func(p node.PeerStatus) bool { return p.ID == m.ID }
-		if k := slices.IndexFunc(p.peers, isPeer); k >= 0 {
-			peer := &p.peers[k]
+		if k := slices.IndexFunc(p.now.Peers, isPeer); k >= 0 {
+			peer := &p.now.Peers[k]
 			match = peer.Match
 			info.State, info.Contact = replicationStates[peer.State], raftpb.MemberInfo_REACHABLE
 			info.LastContactMs = int64(peer.TicksSinceContact) * p.Config.TickInterval.Milliseconds()

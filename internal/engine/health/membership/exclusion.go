@@ -1,4 +1,4 @@
-package driver
+package membership
 
 import (
 	"example.com/raftactor/internal/engine/apply"
@@ -11,8 +11,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// standing logs and reports the problems in the node's status, for as long as they are there.
-type standing struct {
+// exclusionTracker logs and reports the problems in the node's status, for as long as they are there.
+type exclusionTracker struct {
 	*core.Member
 	hub             *subscribe.Hub
 	feed            *applyfeed.Feed
@@ -29,7 +29,7 @@ const supersededDetail = "the group was recovered or restored without this membe
 	"with an empty one; to go back to the old group, stop both, and use raftctl recover on the " +
 	"old directories"
 
-func (s *standing) update(now *node.Status) {
+func (s *exclusionTracker) update(now *node.Status) {
 	if now.SupersededBy != node.None && !s.isSuperseded {
 		s.isSuperseded = true
 		s.Logger.Error("superseded: "+supersededDetail, "peer", uint64(now.SupersededBy))
@@ -57,7 +57,7 @@ func (s *standing) update(now *node.Status) {
 
 // updateExclusion ends the streams of a member that has belonged to the group, and no longer does,
 // that cannot follow its leader, or that is outvoted.
-func (s *standing) updateExclusion(now *node.Status) {
+func (s *exclusionTracker) updateExclusion(now *node.Status) {
 	kind := raftpb.Problem_KIND_UNSPECIFIED
 	switch {
 	case s.isSuperseded:

@@ -1,4 +1,4 @@
-package driver
+package health
 
 import (
 	"math"
@@ -83,7 +83,7 @@ func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
 	if work >= f.Ticks(f.Config.RequestTimeout/2) {
 		machine = max(machine, work)
 	}
-	condition, cause := f.judge(machine, disk)
+	condition, cause := f.classify(machine, disk)
 	isLeader := s.Role == node.Leader
 	if f.probation.update(f.ActiveClock, s, f.doubt(s, cause)) {
 		f.Step(&node.ProbeDisk{})
@@ -111,10 +111,10 @@ func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
 	return hasActions
 }
 
-// judge is the rule that says whether the member is fit to lead. The first cause that applies wins.
+// classify is the rule that says whether the member is fit to lead. The first cause that applies wins.
 // A member is stalled at the limit of its machine or disk, by default a second, and slow at half of
 // that limit. A leader that is only slow keeps the leadership.
-func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
+func (f *fitness) classify(machine, disk int64) (node.Condition, string) {
 	machineLimit, diskLimit := f.machineLimit(), f.diskLimit()
 	switch {
 	case disk >= diskLimit:

@@ -1,4 +1,4 @@
-package driver
+package health
 
 import (
 	"example.com/raftactor/internal/engine/shared/core"

@@ -1,8 +1,6 @@
-package driver
+package health
 
-import (
-	"example.com/raftactor/node"
-)
+import "example.com/raftactor/node"
 
 // leaderContact notices the outages of a member. Every follower loses its leader when that fails,
 // which is no reason to doubt the follower. It is the member's own outage if

@@ -1,4 +1,4 @@
-package driver
+package health
 
 import (
 	"fmt"
@@ -36,7 +36,7 @@ const unusedVersionNote = "all voters have version %d, but no command has needed
 type statusReporter struct {
 	*core.Member
 	publishedStatus  *publishedStatus
-	admitted         *admittedRequests
+	pending          func() (requests, bytes int64)
 	hub              *subscribe.Hub
 	transportReports *peers.TransportReports
 	catchUp          *catchup.Tracker
@@ -61,7 +61,7 @@ func (r *statusReporter) status() *raftpb.Status {
 	q.Requests, q.RequestBytes = uint64(box.Requests.Waiting), uint64(box.Requests.Bytes)
 	q.PeerMessages, q.PeerBytes, q.PeerDropped = uint64(box.Peer.Waiting), uint64(box.Peer.Bytes),
 		box.Peer.Rejected
-	pending, pendingBytes := r.admitted.pending()
+	pending, pendingBytes := r.pending()
 	q.Pending, q.PendingBytes = uint64(pending), uint64(pendingBytes)
 	q.LogRecords, q.Events = uint64(r.Logger.Len()), uint64(r.Events.Len())
 	q.RequestsRejected, q.NoticesDropped = r.Stats.Overloaded.Load(), r.Stats.NoticesDropped.Load()

@@ -1,4 +1,4 @@
-package driver
+package membership
 
 import (
 	"slices"
@@ -24,10 +24,9 @@ import (
 // without a leader asks the others for their status, and trusts that of the leader.
 type removalDetector struct {
 	*core.Member
-	addresses       *peers.AddressBook
-	publishedStatus *publishedStatus
-	ticks           *ticker.Counter
-	catchUp         *catchup.Tracker
+	addresses *peers.AddressBook
+	ticks     *ticker.Counter
+	catchUp   *catchup.Tracker
 
 	// isMember: the newest configuration has this incarnation of the member, or had it until
 	// reported.
@@ -51,10 +50,10 @@ type removalDetector struct {
 	lastIndex node.Index
 }
 
-// A memberStatus is the reply of another member.
-type memberStatus struct{ *raftpb.Status }
+// A PeerStatus is the reply of another member.
+type PeerStatus struct{ *raftpb.Status }
 
-func (*memberStatus) IgnoreDeadLetterLogging() {}
+func (*PeerStatus) IgnoreDeadLetterLogging() {}
 
 func (d *removalDetector) onMembershipChanged(a *node.MembershipChanged) {
 	if _, ok := a.Configuration.Member(d.Config.ID); a.Committed && !ok {
@@ -148,7 +147,7 @@ func (d *removalDetector) requestStatus(member *actor.PID) {
 	if d.sender == nil {
 		d.sender, d.cancel = async.Callback(func(reply any, _ *actor.PID) {
 			if s, ok := reply.(*raftpb.Status); ok {
-				d.Mailbox.PostUserMessage(&memberStatus{s})
+				d.Mailbox.PostUserMessage(&PeerStatus{s})
 			}
 		}).Register(d.System, "status")
 	}
@@ -164,19 +163,19 @@ func (d *removalDetector) stop() {
 
 // onStatus records the address of a member that has moved, and evaluates the status of a leader.
 // The status of another member names the leader, to which the next request goes.
-func (d *removalDetector) onStatus(s *raftpb.Status) {
+func (d *removalDetector) onStatus(s *raftpb.Status, groupID uint64) {
 	m, isMember := d.Node.Configuration().Member(node.ID(s.Id))
-	isSameGroup := s.GroupId == d.publishedStatus.groupHash
+	isSameGroup := s.GroupId == groupID
 	if isMember && m.ID != d.Config.ID && isSameGroup && s.Address != "" {
 		d.addresses.Move(m, s.Address)
 	}
-	if s.Role == raftpb.Status_LEADER && (isSameGroup || d.publishedStatus.groupHash == 0) {
+	if s.Role == raftpb.Status_LEADER && (isSameGroup || groupID == 0) {
 		d.NotifyKeeper(keeper.LeaderFound{Address: s.Address})
 	}
 	hasJoined := d.Keeper != nil && d.Keeper.HasJoinedBefore(s)
 	switch own := raftstatus.Member(s, uint64(d.Config.ID)); {
 	case d.Node.Leader() != node.None || s.Leader == 0 || node.Term(s.Term) < d.Node.Term():
-	case !isSameGroup && d.publishedStatus.groupHash != 0:
+	case !isSameGroup && groupID != 0:
 	case s.Role != raftpb.Status_LEADER:
 		address := raftstatus.Member(s, s.Leader).GetAddress()
 		if pid := d.addresses.PIDAt(node.ID(s.Leader), address); pid != nil {

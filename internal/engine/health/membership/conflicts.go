@@ -1,4 +1,4 @@
-package driver
+package membership
 
 import (
 	"math"
@@ -45,9 +45,9 @@ const faultInterval = time.Minute
 // faultsMax limits the size of peerFaults.faults: a sender can name any member.
 const faultsMax = 1024
 
-// namesakeSilence is the silence after which the conflict of a [namesakeHeard] ends. A leader
+// otherGroupSilence is the silence after which the conflict of a [OtherGroupHeard] ends. A leader
 // contacts each of its members several times in that time.
-const namesakeSilence = 3 * config.IdleHeartbeatInterval
+const otherGroupSilence = 3 * config.IdleHeartbeatInterval
 
 // predecessorSilenceMin is a silence that even an idle leader would break.
 const predecessorSilenceMin = config.IdleHeartbeatInterval + 2*time.Second
@@ -78,17 +78,17 @@ func (f *peerFaults) isContradicted() bool {
 	return f.Node.Status().ContradictedBy != node.None
 }
 
-// reportNamesake reports a member of another group.
-func (f *peerFaults) reportNamesake(n namesakeHeard) {
-	key := namesakeFault(n.id, n.address, f.Node.Status().Group == 0)
+// reportOtherGroup reports a member of another group.
+func (f *peerFaults) reportOtherGroup(n OtherGroupHeard) {
+	key := otherGroupFault(n.ID, n.Address, f.Node.Status().Group == 0)
 	whose := "another group of this name"
 	if key.isUndecided {
 		whose = "a group that this member's options do not name"
 	}
-	f.report(key, "it runs at "+n.address+", in "+whose+", and this member ignores its messages")
+	f.report(key, "it runs at "+n.Address+", in "+whose+", and this member ignores its messages")
 }
 
-func namesakeFault(peer node.ID, address string, isUndecided bool) peerFault {
+func otherGroupFault(peer node.ID, address string, isUndecided bool) peerFault {
 	return peerFault{peer: peer, fault: node.OtherGroup, address: address, isUndecided: isUndecided}
 }
 
@@ -156,8 +156,8 @@ func (f *peerFaults) onMessage(m node.Message, address string) {
 	if len(f.conflicts) > 0 && h.Group == f.Node.Status().Group {
 		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup})
 		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup, isPredecessor: true})
-		f.endConflict(namesakeFault(h.From, address, false))
-		f.endConflict(namesakeFault(h.From, address, true))
+		f.endConflict(otherGroupFault(h.From, address, false))
+		f.endConflict(otherGroupFault(h.From, address, true))
 	}
 }
 
@@ -190,7 +190,7 @@ func (f *peerFaults) silenceTicks(key peerFault) int64 {
 	silence := faultInterval
 	switch {
 	case key.address != "":
-		silence = namesakeSilence
+		silence = otherGroupSilence
 	case key.isPredecessor:
 		silence = max(predecessorSilenceMin, listenTimeouts*f.Config.ElectionTimeout)
 	}
@@ -204,3 +204,11 @@ func (f *peerFaults) endConflict(key peerFault) {
 		f.Problems.Resolve(raftpb.Problem_GROUP_CONFLICT)
 	}
 }
+
+// OtherGroupHeard: a member of another group of this name has sent an envelope, which was dropped.
+type OtherGroupHeard struct {
+	ID      node.ID
+	Address string
+}
+
+func (OtherGroupHeard) IgnoreDeadLetterLogging() {}

@@ -1,8 +1,6 @@
-package driver
+package health
 
-import (
-	"example.com/raftactor/node"
-)
+import "example.com/raftactor/node"
 
 // probationTimeouts is the length of the first probation, in election timeouts, and
 // probationTimeoutsMax that of the longest. After that long without a doubt, the next one is the

@@ -1,4 +1,4 @@
-package driver
+package membership
 
 import (
 	"example.com/raftactor/actor/event"
@@ -7,8 +7,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// identity reports that the group does not accept this member's storage.
-type identity struct {
+// incarnationCheck reports that the group does not accept this member's storage.
+type incarnationCheck struct {
 	*core.Member
 
 	// outdated: the group has newer information than the storage.
@@ -20,7 +20,7 @@ type identity struct {
 }
 
 // storageOutdated reports that the group has newer information about this member than its storage.
-func (i *identity) storageOutdated(a *node.StorageOutdated) {
+func (i *incarnationCheck) storageOutdated(a *node.StorageOutdated) {
 	i.outdated = true
 	if i.Keeper != nil { // it asks the leader to replace the former storage
 		i.Logger.Warn("storage outdated: this member does not count until the leader has "+
@@ -38,7 +38,7 @@ func (i *identity) storageOutdated(a *node.StorageOutdated) {
 }
 
 // incarnationMismatch reports that a peer expects another storage of this member.
-func (i *identity) incarnationMismatch(a *node.IncarnationMismatch) {
+func (i *incarnationCheck) incarnationMismatch(a *node.IncarnationMismatch) {
 	if i.outdated {
 		return // storageOutdated has reported it, with the reason
 	}
@@ -63,7 +63,7 @@ func (i *identity) incarnationMismatch(a *node.IncarnationMismatch) {
 
 // update ends both problems when the group no longer expects another storage. A member follows only
 // a leader that accepts its present incarnation.
-func (i *identity) update(isRemoved bool) {
+func (i *incarnationCheck) update(isRemoved bool) {
 	if (i.outdated || i.rejected) && (i.Node.Leader() != node.None || isRemoved) {
 		i.outdated, i.rejected = false, false
 		i.Problems.Resolve(raftpb.Problem_STORAGE_OUTDATED)

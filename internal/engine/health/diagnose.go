@@ -1,4 +1,4 @@
-package driver
+package health
 
 import (
 	"fmt"
@@ -70,9 +70,9 @@ func awaitedVoters(s *raftpb.Status) string {
 		strings.Join(voters, ", "))
 }
 
-// absentMemberAdvice completes the texts about a group's old version. After a restart, a leader
+// AbsentMemberAdvice completes the texts about a group's old version. After a restart, a leader
 // does not know the version of a voter that is down, even if that version has never changed.
-const absentMemberAdvice = "a member that is down may count as not upgraded: start or remove it"
+const AbsentMemberAdvice = "a member that is down may count as not upgraded: start or remove it"
 
 // applyLagMax is the number of committed entries from which on a machine counts as behind.
 const applyLagMax = 1 << 16
@@ -93,7 +93,7 @@ func statusProblems(
 	} else if s.Version > s.GroupVersion {
 		add(raftpb.Problem_UPGRADING, 0,
 			"this member has version %d, and the group has version %d until all members are "+
-				"upgraded; %s", s.Version, s.GroupVersion, absentMemberAdvice)
+				"upgraded; %s", s.Version, s.GroupVersion, AbsentMemberAdvice)
 	}
 	if t.Reporter != nil {
 		for _, problem := range t.Reporter.Problems() {

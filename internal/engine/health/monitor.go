@@ -1,0 +1,122 @@
+package health
+
+import (
+	"example.com/raftactor/internal/engine/divergence"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
+	"example.com/raftactor/internal/engine/shared/catchup"
+	"example.com/raftactor/internal/engine/shared/commandtime"
+	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/snapshots"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/engine/ticker"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A Monitor publishes the status of its member, and decides whether the member is fit to lead.
+type Monitor struct {
+	fitness   fitness
+	published publishedStatus
+	reporter  statusReporter
+}
+
+// Sources are the parts of a raft actor that contribute to its status.
+type Sources struct {
+	Ticks            *ticker.Counter
+	Addresses        *peers.AddressBook
+	Syncs            *peers.Syncs
+	TransportReports *peers.TransportReports
+	OrderSupport     *peers.OrderSupport
+	CatchUp          *catchup.Tracker
+	Time             *commandtime.Clock
+	Feed             *applyfeed.Feed
+	Hub              *subscribe.Hub
+	Divergence       *divergence.Detector
+	Snapshots        *snapshots.Manager
+	// Pending counts the requests without a reply. It must be safe for concurrent use.
+	Pending func() (requests, bytes int64)
+}
+
+// New returns the monitor of a member.
+func New(member *core.Member, s Sources) *Monitor {
+	m := new(Monitor)
+	m.fitness = fitness{
+		Member: member, catchUp: s.CatchUp, syncs: s.Syncs, feed: s.Feed, addresses: s.Addresses,
+		ticks: s.Ticks, probation: probation{electionTicks: member.ElectionTicks()},
+	}
+	m.published = publishedStatus{
+		Member: member, addresses: s.Addresses, feed: s.Feed, ticks: s.Ticks,
+		snapshots: s.Snapshots, fitness: &m.fitness,
+	}
+	m.reporter = statusReporter{
+		Member: member, publishedStatus: &m.published, pending: s.Pending, hub: s.Hub,
+		transportReports: s.TransportReports, catchUp: s.CatchUp, time: s.Time,
+		divergence: s.Divergence, feed: s.Feed, orderSupport: s.OrderSupport,
+	}
+	return m
+}
+
+// Publish copies the node's status to where other goroutines can read it.
+func (m *Monitor) Publish() { m.published.update() }
+
+// NodeStatus returns the node's status as of the last Publish. The caller must not change it.
+func (m *Monitor) NodeStatus() *node.Status { return &m.published.now }
+
+// UpdateFitness decides whether the member is fit to lead, and informs the node. applied is the
+// state machine's index. It reports whether the node now has something to send or to sync.
+func (m *Monitor) UpdateFitness(applied node.Index) (hasActions bool) {
+	return m.fitness.update(&m.published.now, applied)
+}
+
+// IsFit reports whether the member is fit to lead, and is not on probation.
+func (m *Monitor) IsFit() bool {
+	return m.fitness.unfitCause() == "" && !m.fitness.probation.isActive()
+}
+
+// IsStalled reports whether the member is so unfit that it should not stay the leader.
+func (m *Monitor) IsStalled() bool { return m.fitness.reported.Condition == node.ConditionStalled }
+
+// TicksUntilDue returns the number of ticks after which the monitor needs a turn.
+func (m *Monitor) TicksUntilDue() int64 { return m.fitness.ticksUntilDue() }
+
+// Stop returns the last status, or nil if Stop was called before. Status then returns nil.
+func (m *Monitor) Stop() *raftpb.Status {
+	last := m.published.ownStatus()
+	m.published.mu.Lock()
+	defer m.published.mu.Unlock()
+	m.published.hasEnded = true
+	return last
+}
+
+// Status returns the member's status with all its problems, or nil after Stop. It is safe for
+// concurrent use, and works even while the raft actor hangs.
+func (m *Monitor) Status() *raftpb.Status { return m.reporter.status() }
+
+// AddDetails adds the fields that GetStatus.Details asks for. It is safe for concurrent use.
+func (m *Monitor) AddDetails(s *raftpb.Status) { m.reporter.addDetails(s) }
+
+// A Group identifies the group to which a member belongs. An ID is zero while it is unknown.
+type Group struct {
+	// ID is the member's group ID, and LoggedID is the ID in its newest configuration, which may
+	// not be committed.
+	ID, LoggedID node.GroupID
+	// PublicID is the hash of ID that clients see as Status.GroupId.
+	PublicID uint64
+	// IsLogEmpty is true if the log contains at most the founding entry.
+	IsLogEmpty bool
+	// HasBegunEmpty is true if the log proves that the group was founded, and not restored,
+	// recovered or imported.
+	HasBegunEmpty bool
+}
+
+// Group returns the member's group as of the last Publish. It is safe for concurrent use.
+func (m *Monitor) Group() Group {
+	p := &m.published
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return Group{
+		ID: p.now.Group, LoggedID: p.now.Configuration.Group, PublicID: p.groupHash,
+		IsLogEmpty: p.now.LastIndex <= 1, HasBegunEmpty: p.hasBegunEmpty,
+	}
+}
