@@ -237,5 +237,5 @@ package raftcluster
 //   - What "raftctl grains" sees: internal/durable/inspect.go.
 //   - What "raftctl grains" changes: internal/durable/mend.go.
 //   - The turns of durable grains before a handover: internal/durable/yield.go,
-//     internal/durable/own.go, internal/durable/chain.go, /internal/engine/driver/yielding.go.
+//     internal/durable/own.go, internal/durable/chain.go, /internal/engine/dispatch/handover.go.
 //   - Calls and turns that the test kit fails: kit.go, internal/durable/kit.go.

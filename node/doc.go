@@ -225,10 +225,10 @@ package node
 //
 //   - A leader whose entries the network loses: blocked.go.
 //   - A wrong MTU: /remote/internal/link/mtu.go.
-//   - Membership: change.go, membership.go, /internal/engine/driver/dispatch.go.
+//   - Membership: change.go, membership.go, /internal/engine/dispatch/route.go.
 //   - System names in the configuration: change_automatic.go.
 //   - The roll call before a voter is removed or loses its vote: change_rollcall.go,
-//     /internal/engine/driver/rollcalls.go, /internal/group/older.go.
+//     /internal/engine/dispatch/rollcalls.go, /internal/group/older.go.
 //   - Who should lead, priorities: choice.go (leadsBetter).
 //   - Whether a handover can succeed: handover.go.
 //   - When an entry is committed: commit.go, quorum.go, durability.go.
@@ -241,11 +241,11 @@ package node
 //     /internal/engine/health/membership/incarnation.go.
 //   - Sending snapshots: install.go, /internal/engine/snapshots/transfers.go,
 //     /internal/engine/transfer.
-//   - Linearizable reads: read.go, /internal/engine/driver/reads.go, /internal/member/ready.go.
+//   - Linearizable reads: read.go, /internal/engine/dispatch/reads.go, /internal/member/ready.go.
 //   - Which messages are accepted: receive.go, validate.go, groupid.go.
 //   - A lost majority: recover.go, descent.go, /internal/host/rescue/recover.go.
 //   - Replication, flow control: replication.go, progress.go, follower.go.
 //   - Taking snapshots: snapshot.go, /internal/engine/snapshots/taking.go,
 //     /persist/internal/snapshot.
 //   - Pauses while a snapshot is written: /internal/engine/apply/pacer.go.
-//   - Versions: version.go, /internal/engine/driver/dispatch.go.
+//   - Versions: version.go, /internal/engine/dispatch/route.go.

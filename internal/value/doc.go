@@ -82,7 +82,7 @@
 //   - Subscriptions from a copy of the state: mirror.go.
 //   - The start of a subscription: starts.go, local_subscription.go,
 //     /internal/engine/shared/commandtime/history.go.
-//   - The pages of a large answer: package paging, /internal/engine/driver/pages.go.
+//   - The pages of a large answer: package paging, /internal/engine/dispatch/pages.go.
 //   - A value's methods for actors: proposer.go, read.go, subscribe.go, /internal/platform/reenter.
 //   - Queries and their watchers: query.go, machine_query.go, state/watcher.go.
 //   - Clients with a lower version than their group: replica.go.

@@ -2,14 +2,9 @@ package driver
 
 import (
 	"context"
-	"slices"
 	"time"
 
-	"example.com/raftactor/internal/engine/reject"
-	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/node"
-	"example.com/raftactor/raftpb"
 )
 
 // A member that stops cannot tell whether its commands in flight will be applied, and a plain
@@ -42,38 +37,4 @@ func (r *raftActor) finishCommands(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
-}
-
-func (r *raftActor) onCloseRequested(m closeRequested) {
-	r.intake.isClosing = true
-	isUnanswered := func(c *request.Request) bool {
-		return c.Kind == request.Propose && !c.IsIdempotent() && !c.Answered.Load()
-	}
-	m.isBusy <- r.mayHaveQuorum() && slices.ContainsFunc(r.admitted.open, isUnanswered)
-}
-
-// mayHaveQuorum is true during an election, too. A follower relies on its leader, because it gets
-// no messages from the other followers.
-func (r *raftActor) mayHaveQuorum() bool {
-	if r.Node.Role() != node.Leader && r.addresses.ReachesLeader() {
-		return true
-	}
-	c, reachable := r.Node.Configuration(), 0
-	for _, m := range c.Members {
-		if m.Suffrage == node.Voter && !r.addresses.IsAbsent(m.ID) {
-			reachable++
-		}
-	}
-	isEarly := r.Node.Role() == node.Leader || r.Clock < r.waiting.until
-	return isEarly && 2*reachable > c.VoterCount()
-}
-
-// closingRejection returns the rejection of a command by a member that is closing. A follower keeps
-// its command for the next leader, as during a transfer. Any other sender has to ask elsewhere.
-func closingRejection(c *request.Request) *raftpb.Rejected {
-	if c.IsForwarded() {
-		return reject.ForNow(raftpb.Code_TRANSFERRING, raftpb.Outcome_NOT_APPLIED,
-			"the leader is stopping; try again")
-	}
-	return reject.Stopped(raftpb.Outcome_NOT_APPLIED)
 }

@@ -41,9 +41,9 @@ func (r *raftActor) handleControl(message any) {
 	case *apply.Found:
 		r.divergence.OnFound(m)
 	case *apply.EvictionDue:
-		r.executor.evictions.due = m
+		r.requests.OnEvictionDue(m)
 	case *request.Returned:
-		r.waiting.holdOrReject(m.Request, m.Rejected)
+		r.requests.OnReturned(m)
 	case apply.Progressed:
 		r.stepApplied()
 	case *apply.Restored:
@@ -63,14 +63,14 @@ func (r *raftActor) handleControl(message any) {
 		}
 		r.step(&m.Event)
 	case closeRequested:
-		r.onCloseRequested(m)
+		m.isBusy <- r.requests.Drain()
 	case connectivityChanged:
 		r.addresses.UpdateConnectivity()
 	case peerUnreachable:
 		r.transportReports.RemoveUnreachable(m.id)
 		r.addresses.SetUnreachable(m.id)
 		r.step(&node.Unreachable{Peer: m.id})
-		r.admitted.failForwarded(m.id)
+		r.requests.OnPeerUnreachable(m.id)
 	case *subscribe.LogRequest:
 		r.hub.Awaited.Store(uint64(m.From))
 		r.feed.ReadLogForHub()

@@ -13,8 +13,8 @@
 //
 // A path that begins with a slash starts at the root of the repository.
 //
-//   - The path of a proposal: turn.go, intake.go, dispatch.go, execute.go, perform.go, ../shared/applyfeed/feed.go.
-//   - Limits on requests: admission.go and package mailbox; on uncommitted entries:
+//   - The path of a proposal: turn.go, ../dispatch/intake.go, ../dispatch/route.go, ../dispatch/execute.go, perform.go, ../shared/applyfeed/feed.go.
+//   - Limits on requests: ../dispatch/admission.go and package mailbox; on uncommitted entries:
 //     /node/propose.go.
 //   - The status and its problems: ../health/status.go, ../health/diagnose.go, ../shared/core/problems.go; which problem is the effect
 //     of another: ../health/causes.go, and package raftstatus for reports.
@@ -28,7 +28,7 @@
 //     /persist/snapshotroom.go; a backup from it: ../snapshots/backupstream.go.
 //   - Reads that wait for the group's ID: ../health/begunempty.go.
 //   - A graceful stop: closing.go, /internal/member/close.go.
-//   - Local reads: localreads.go, /internal/value/localread.go.
+//   - Local reads: ../dispatch/localreads.go, /internal/value/localread.go.
 //   - A field of the configuration: /actor/config.go; its default and its check: package config.
 //   - The end of streams at a removed member: ../health/membership/exclusion.go.
 //   - Ticks after the process was suspended: handleTicks in turn.go, and ../ticker/counter.go.
@@ -40,31 +40,10 @@
 // A sync and a message to each peer cost too much to spend them on a single proposal. The raft
 // actor therefore handles all messages that have arrived in one turn (turn.go). Under load, one
 // sync and one message per peer serve many proposals. A leader also keeps the proposals of several
-// turns for one batch, until that has its target size (batcher.go, collect.go).
+// turns for one batch, until that has its target size (../dispatch/batcher.go, ../dispatch/collect.go).
 //
 // Each actor system has its own timer (package ticker). A timer for the whole process would cross
 // the bubbles of testing/synctest, in which tests run actor systems in fake time.
-//
-// # Waiting and retrying
-//
-// While a group has no leader, requests wait at the member (waiting.go). An actor has no other
-// member to ask, so its request waits until its own timeout. A client can ask another member, so
-// its request waits for only one election timeout.
-//
-// A leader may return a forwarded command without having appended it, and the member then sends the
-// command again. But an actor's commands must keep their order. If a later command has overtaken
-// the returned one, the member rejects the returned command instead. So after a change of the
-// leader, new commands wait a moment for those that the former leader may still return.
-//
-// # Order
-//
-// A client's commands can pass each other whenever one is sent again, or takes another way. So each
-// ordered command names its predecessor, and the leader appends it only after that one
-// (commandstreams.go). The log then keeps the order, and no queue or connection has to be trusted.
-// After a rejection, the client sends the commands again from the oldest one (../client/order.go).
-//
-// The applier could make the same check. But that would need a new kind of entry, which no member
-// of an older release could read, and each command that comes too early would cost a commit.
 //
 // # Known gaps
 //

@@ -41,7 +41,7 @@ func (r *raftActor) recoverPanic(hasReturned *bool) {
 		}
 	}
 	r.fail(err)
-	r.intake.handleRequests() // rejects the remaining ones of the turn
+	r.requests.AbortTurn()
 }
 
 // start opens the member and starts its children. An error fails the member.
@@ -60,7 +60,7 @@ func (r *raftActor) start(ctx actor.Context) {
 		Now: r.history.Now, CatchUp: r.catchUpOfHub(),
 	}, func(hub actor.Producer) *actor.PID { return r.SpawnChild("subscriptions", hub) })
 	r.Mailbox = mailbox.FromContext(ctx)
-	r.Mailbox.Intercept(r.inline.handle)
+	r.Mailbox.Intercept(r.requests.HandleInline)
 	clock := ticker.Of(r.System, r.Config.Timer, r.Config.TickInterval)
 	r.meter.start(r.health.Status, clock)
 	link, err := r.Config.Transport.Register(r.Config.Group, r.Config.ID,
@@ -153,7 +153,7 @@ func (r *raftActor) halt() {
 	if last := r.health.Stop(); last != nil {
 		r.NotifyKeeper(keeper.Halted{
 			Failure: r.Failure, Status: last, Group: r.health.Group().LoggedID,
-			MeterFailure: r.meter.recordLateFailure, HasPlainForwards: r.intake.hasPlainForwards,
+			MeterFailure: r.meter.recordLateFailure, HasPlainForwards: r.requests.HasPlainForwards(),
 		})
 	}
 }
@@ -161,13 +161,12 @@ func (r *raftActor) halt() {
 // disconnect disconnects the member from the timer and the transport, and rejects all requests.
 func (r *raftActor) disconnect() {
 	r.ticks.Stop()
-	r.dispatcher.wakeAt(0)
 	r.syncs.Close()
 	if r.Link != nil {
 		r.Link.Leave()
 	}
 	r.membership.Stop()
-	r.admitted.stop()
+	r.requests.Stop()
 }
 
 // close runs when all children have stopped, so that no actor uses the storage.

@@ -9,6 +9,9 @@ import (
 
 // The limits that these tests expect. The subjects of the raft actor do not export them.
 const (
+	adminMax         = 1024
+	compactMin       = 1024
+	batchMin         = 8
 	receiversMax     = 2
 	keptSnapshotsMax = 8
 	snapshotReadsMax = 64

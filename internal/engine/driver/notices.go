@@ -84,6 +84,7 @@ func (n *notices) leaderChanged(a *node.LeaderChanged) {
 	if a.Leader == node.None {
 		n.InfoUnlessAlone(stats.LeaderLost, "term", uint64(a.Term))
 	} else {
+		n.Stats.Count(stats.LeaderChanges)
 		n.InfoUnlessAlone(stats.LeaderChanged, "leader", uint64(a.Leader), "term", uint64(a.Term))
 	}
 	n.leader = event.LeaderChanged{

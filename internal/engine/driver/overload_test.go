@@ -204,7 +204,7 @@ func (l *load) checkBounds() {
 	l.f.Helper()
 	for id, r := range l.members {
 		q, cfg := r.health.Status().Queues, &r.Config
-		pending, pendingBytes := r.admitted.pending()
+		pending, pendingBytes := r.requests.Pending()
 		for name, bound := range map[string]struct{ got, max int }{
 			"requests":          {int(q.Requests), cfg.RequestsMax},
 			"request bytes":     {int(q.RequestBytes), cfg.RequestBytesMax},
@@ -215,7 +215,7 @@ func (l *load) checkBounds() {
 			},
 			"pending":       {int(pending), cfg.PendingMax},
 			"pending bytes": {int(pendingBytes), cfg.PendingBytesMax},
-			"open calls":    {len(r.admitted.open), 2*compactMin + 2*(2*cfg.PendingMax+adminMax)},
+			"open calls":    {private(r.requests, "admitted", "open").Len(), 2*compactMin + 2*(2*cfg.PendingMax+adminMax)},
 			"syncs":         {private(r.syncs, "inflight").Len(), syncsMax},
 			"held messages": {private(r.syncs, "messages").Len(), 4 * syncsMax},
 			"control":       {r.Mailbox.Stats().Control.Waiting, 2*syncsMax + 100},
@@ -268,7 +268,7 @@ func (l *load) isAsBefore(single int) {
 	}
 	for id, r := range l.members {
 		l.pass(1, func() {})
-		if pending, bytes := r.admitted.pending(); pending != 0 || bytes != 0 {
+		if pending, bytes := r.requests.Pending(); pending != 0 || bytes != 0 {
 			l.f.Errorf("member %d: %d requests of %d bytes are pending", id, pending, bytes)
 		}
 	}

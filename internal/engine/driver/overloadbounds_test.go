@@ -81,13 +81,13 @@ func TestWhatWaitsForTheMachineTakesRoomAlsoWhenItsTimeIsUp(t *testing.T) {
 					}()
 				}
 				f.Pass(1)
-				if got, _ := members[1].admitted.pending(); got > pendingMax {
+				if got, _ := members[1].requests.Pending(); got > pendingMax {
 					t.Fatalf("%d calls are pending, want at most %d", got, pendingMax)
 				}
 			}
 			clear(f.Held)
 			f.Settle()
-			if got, bytes := members[1].admitted.pending(); got != 0 || bytes != 0 {
+			if got, bytes := members[1].requests.Pending(); got != 0 || bytes != 0 {
 				t.Errorf("%d requests of %d bytes are pending although all are answered", got, bytes)
 			}
 			f.Pass(2)
@@ -135,7 +135,7 @@ func TestRequestsUnderWayAreBoundedInBytes(t *testing.T) {
 		}
 	}
 	for id, r := range members {
-		if _, got := r.admitted.pending(); got > limit {
+		if _, got := r.requests.Pending(); got > limit {
 			t.Errorf("%d bytes are pending at member %d", got, id)
 		}
 	}
@@ -171,7 +171,7 @@ func TestWhatRunsTheGroupHasRoomOfItsOwn(t *testing.T) {
 			f.Rejected(in, raftpb.Code_OVERLOADED, raftpb.Outcome_NOT_APPLIED)
 		}
 	}
-	if got := members[leader].admitted.usage[request.Administration].Requests.Load(); got != adminMax {
+	if got := pendingAdministration(members[leader]); got != adminMax {
 		t.Errorf("%d are pending, want %d", got, adminMax)
 	}
 	clear(f.Held)
@@ -179,7 +179,7 @@ func TestWhatRunsTheGroupHasRoomOfItsOwn(t *testing.T) {
 	for _, in := range changes[:adminMax] {
 		actortest.Only[*raftpb.MembersChanged](f, in)
 	}
-	if got := members[leader].admitted.usage[request.Administration].Requests.Load(); got != 0 {
+	if got := pendingAdministration(members[leader]); got != 0 {
 		t.Errorf("%d are pending although all are answered", got)
 	}
 	actortest.Done[*raftpb.LeadershipTransferred](f, f.Leader(),
@@ -196,13 +196,13 @@ func TestQueriesWithoutAnIndexAreForgottenWhenTheirTimeIsUp(t *testing.T) {
 		f.Pass(1)
 	}
 	r := members[follower]
-	waiting := 0
-	for _, batch := range r.queries.waiting {
-		waiting += len(batch.requests)
+	waiting, batches := 0, private(r.requests, "queries", "waiting")
+	for _, batch := range batches.Seq2() {
+		waiting += batch.FieldByName("requests").Len()
 	}
-	pending, _ := r.admitted.pending()
-	if waiting > 10 || len(r.queries.waiting) > 10 || pending > 10 {
-		t.Errorf("%d queries wait in %d batches, %d are pending", waiting, len(r.queries.waiting), pending)
+	pending, _ := r.requests.Pending()
+	if waiting > 10 || batches.Len() > 10 || pending > 10 {
+		t.Errorf("%d queries wait in %d batches, %d are pending", waiting, batches.Len(), pending)
 	}
 }
 
@@ -217,7 +217,7 @@ func TestQueriesForAnIndexThatDoesNotComeMakeRoom(t *testing.T) {
 		}
 		f.Pass(5)
 	}
-	if got, _ := members[1].admitted.pending(); got > 20 {
+	if got, _ := members[1].requests.Pending(); got > 20 {
 		t.Errorf("%d calls are pending, of which the time of most is up", got)
 	}
 }
@@ -361,4 +361,9 @@ func TestTheSizeOfARequestIsKnown(t *testing.T) {
 			t.Errorf("%s is %d bytes in the lane %v, want more than 1000", name, bytes, lane)
 		}
 	}
+}
+
+func pendingAdministration(r *raftActor) int64 {
+	usage := private(r.requests, "admitted", "usage").Index(int(request.Administration))
+	return (*request.Usage)(usage.Addr().UnsafePointer()).Requests.Load()
 }

@@ -2,7 +2,6 @@ package driver
 
 import (
 	"example.com/raftactor/internal/engine/apply"
-	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/node"
 )
 
@@ -36,11 +35,8 @@ func (r *raftActor) perform(actions []node.Action) {
 			r.syncs.Request(a.Seq)
 		case *node.Apply:
 			r.feed.Work().AddRun(a.Entries)
-		case *node.Accepted:
-			r.executor.onAccepted(a)
-		case *node.ReadReady:
-			r.catchUp.OnReadIndex(a.Index)
-			r.executor.onReadReady(a)
+		case *node.Accepted, *node.ReadReady:
+			r.requests.OnAction(a)
 		case *node.ReadEntries:
 			r.feed.ReadEntries(a)
 		case *node.TakeSnapshot:
@@ -67,21 +63,12 @@ func (r *raftActor) performNotification(a node.Action) {
 		r.notices.publishMembers(a)
 		r.membership.OnAction(a)
 	case *node.LeaderChanged:
-		if a.Leader != node.None {
-			r.Stats.Count(stats.LeaderChanges)
-			r.waiting.unsettle()
-		}
+		r.requests.OnAction(a)
 		r.time.Now() // for the status
 		r.membership.OnAction(a)
 		r.notices.leaderChanged(a)
-	case *node.Rejected:
-		r.executor.onRejected(a)
-	case *node.ReadFailed:
-		r.catchUp.OnReadFailed()
-		r.queries.readFailed(a)
-	case *node.TransferEnded:
-		r.executor.transferEnded(a)
-		r.yielding.onTransferEnded(a)
+	case *node.Rejected, *node.ReadFailed, *node.TransferEnded:
+		r.requests.OnAction(a)
 	case *node.ProtocolViolation, *node.IncarnationMismatch:
 		r.membership.OnAction(a)
 	case *node.StorageOutdated:

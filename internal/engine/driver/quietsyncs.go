@@ -3,7 +3,6 @@ package driver
 import (
 	"slices"
 
-	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/node"
 )
 
@@ -12,7 +11,7 @@ import (
 func (r *raftActor) awaitsDisk() bool {
 	s := r.health.NodeStatus()
 	switch {
-	case !r.waiting.isEmpty(): // the next batch
+	case r.requests.AwaitsDisk():
 		return true
 	// A durable state machine waits for the disk, and the status would show a lag of this member.
 	case s.Durable < s.Commit, r.feed.AwaitsDisk():
@@ -22,8 +21,6 @@ func (r *raftActor) awaitsDisk() bool {
 	case s.UnsyncedTicks > 0, !r.health.IsFit():
 		return true
 	case s.Group == 0, s.ConfigurationIndex > s.Commit:
-		return true
-	case r.admitted.usage[request.Administration].Requests.Load() > 0: // such as a roll call
 		return true
 	case s.Role == node.Leader: // this disk may complete a majority
 		isAhead := func(p node.PeerStatus) bool { return p.Match > s.Commit }

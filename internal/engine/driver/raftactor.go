@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/diskspace"
+	"example.com/raftactor/internal/engine/dispatch"
 	"example.com/raftactor/internal/engine/divergence"
 	"example.com/raftactor/internal/engine/health"
 	"example.com/raftactor/internal/engine/health/membership"
@@ -36,19 +37,7 @@ type raftActor struct {
 	time       *commandtime.Clock
 	meter      meter
 
-	// Requests, in the order of their way.
-	inline     inlineRequests
-	intake     intake
-	validator  validator
-	admitted   admittedRequests
-	dispatcher dispatcher
-	waiting    waitingRequests
-	executor   executor
-	yielding   yielding
-	queries    queries
-	localReads localReads
-	pages      pages
-	rejecter   rejecter
+	requests *dispatch.Dispatcher
 
 	// Other members.
 	addresses        *peers.AddressBook
@@ -111,33 +100,13 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 		Ticks: &r.ticks, Addresses: r.addresses, Syncs: r.syncs, CatchUp: r.catchUp, Time: r.time,
 		TransportReports: &r.transportReports, OrderSupport: &r.orderSupport,
 		Feed: r.feed, Hub: &r.hub, Divergence: r.divergence, Snapshots: r.snapshots,
-		Pending: r.admitted.pending,
+		Pending: func() (requests, bytes int64) { return r.requests.Pending() },
 	})
-	r.inline = inlineRequests{Member: c, hub: &r.hub, snapshots: r.snapshots, health: r.health}
-	r.intake = intake{
-		Member: c, inline: &r.inline, validator: &r.validator, admitted: &r.admitted,
-		dispatcher: &r.dispatcher, health: r.health,
-	}
-	r.validator = validator{Member: c}
-	r.admitted = admittedRequests{Member: c}
-	r.dispatcher = dispatcher{
-		syncs:  r.syncs,
-		Member: c, validator: &r.validator, admitted: &r.admitted, waiting: &r.waiting,
-		executor: &r.executor, rejecter: &r.rejecter, addresses: r.addresses, outbox: r.outbox,
-		membership: r.membership, yielding: &r.yielding, localReads: &r.localReads,
-		pages: &r.pages, catchUp: r.catchUp,
-	}
-	r.pages = pages{Member: c, feed: r.feed}
-	r.localReads = localReads{Member: c, catchUp: r.catchUp, feed: r.feed, membership: r.membership}
-	r.waiting = waitingRequests{Member: c, membership: r.membership}
-	r.executor = executor{
-		Member: c, admitted: &r.admitted, waiting: &r.waiting, queries: &r.queries,
-		snapshots: r.snapshots, feed: r.feed, rejecter: &r.rejecter, time: r.time,
-		diskSpace: r.diskSpace,
-	}
-	r.yielding = yielding{Member: c, executor: &r.executor, rejecter: &r.rejecter}
-	r.queries = queries{Member: c, retries: &r.waiting, rejecter: &r.rejecter}
-	r.rejecter = rejecter{Member: c, addresses: r.addresses, membership: r.membership}
+	r.requests = dispatch.New(c, dispatch.Services{
+		Addresses: r.addresses, Outbox: r.outbox, Syncs: r.syncs, CatchUp: r.catchUp, Time: r.time,
+		Feed: r.feed, Hub: &r.hub, DiskSpace: r.diskSpace, Snapshots: r.snapshots,
+		Membership: r.membership, Health: r.health,
+	})
 	r.orderSupport = peers.OrderSupport{Member: c}
 	r.meter = meter{Member: c}
 	r.notices = notices{Member: c}

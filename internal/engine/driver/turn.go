@@ -6,7 +6,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/shared/peers"
@@ -19,7 +18,7 @@ import (
 // results leave at its end. So a turn costs one message for each peer, one for the applier, and one
 // sync.
 func (r *raftActor) turn(b *mailbox.Batch) {
-	r.intake.unprocessed = b.Requests
+	r.requests.BeginTurn(b.Requests)
 	r.Stats.StartTurn()
 	if done, isDone := r.syncs.BeginTurn(); isDone {
 		r.completeSync(done) // before the ticks, which would take the disk for slow
@@ -39,16 +38,7 @@ func (r *raftActor) turn(b *mailbox.Batch) {
 		}
 	}
 	r.handleTicks(r.ticks.Take())
-	r.dispatcher.beginTurn()
-	r.dispatcher.dispatchWaiting()
-	r.intake.handleRequests()
-	r.dispatcher.releaseCollected()
-	r.executor.submitProposals()
-	r.dispatcher.endCollecting()
-	r.yielding.update()
-	if len(r.queries.pending) > 0 || r.catchUp.NeedsReadIndex() {
-		r.step(&node.ReadIndex{ID: r.queries.takeBatch(r.Clock)})
-	}
+	r.requests.Dispatch()
 	r.endTurn()
 	r.ticks.WakeAfter(r.ticksUntilDue())
 }
@@ -71,7 +61,7 @@ func (r *raftActor) endTurn() {
 	r.membership.EndTurn(r.health.NodeStatus())
 	r.feed.Flush()
 	r.syncs.EndTurn(r.awaitsDisk)
-	if pending, _ := r.admitted.pending(); pending >= busyRequests {
+	if pending, _ := r.requests.Pending(); pending >= busyRequests {
 		// clients with a reply can send their next request, so that the next turn has more of them
 		runtime.Gosched()
 	}
@@ -148,7 +138,7 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 	if e.Stopped {
 		r.addresses.SetStopped(e.From)
 		r.step(&node.PeerStopped{Peer: e.From})
-		r.admitted.onPeerStopped(e.From)
+		r.requests.OnPeerStopped(e.From)
 	}
 }
 
@@ -156,10 +146,7 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 // there is a message. So an idle member is rarely woken.
 func (r *raftActor) ticksUntilDue() int64 {
 	hasLeader := r.addresses.ReachesLeader()
-	isBusy := !r.waiting.isEmpty() || r.yielding.term != 0 ||
-		hasLeader && r.catchUp.NeedsTicks() || !hasLeader && len(r.admitted.open) > 0 ||
-		r.admitted.isOverloaded // only a tick ends that problem
-	if isBusy || r.IsStopped() {
+	if hasLeader && r.catchUp.NeedsTicks() || r.IsStopped() {
 		return 1
 	}
 	sleep := config.SleepMax
@@ -167,12 +154,12 @@ func (r *raftActor) ticksUntilDue() int64 {
 		sleep = time.Second
 	}
 	// For a while after the loss of a leader, the member has reports to make between its campaigns.
-	reportsEnd := r.waiting.until + 2*r.ElectionTicks()
+	reportsEnd := r.requests.LeaderWaitEnd() + 2*r.ElectionTicks()
 	if !hasLeader && (r.Clock < reportsEnd || r.membership.DelaysFounding()) {
 		sleep = r.Config.ElectionTimeout / 2
 	}
 	due := min(r.ticksUntilNodeIsDue(), r.Ticks(sleep))
-	return max(1, min(due, r.admitted.ticksUntilDue(), r.health.TicksUntilDue(),
+	return max(1, min(due, r.requests.TicksUntilDue(), r.health.TicksUntilDue(),
 		r.diskSpace.TicksUntilDue(), r.catchUp.TicksUntilDue(), r.membership.TicksUntilDue(),
 		r.snapshots.TicksUntilDue(), r.divergence.TicksUntilDue(r.health.NodeStatus().Applied)))
 }
@@ -200,25 +187,7 @@ func (r *raftActor) handleTicks(elapsed, events int64) {
 	if !r.membership.DelaysFounding() {
 		r.step(&r.tick)
 	}
-	r.waiting.tick(r.addresses.ReachesLeader())
-	perSecond := r.Ticks(time.Second)
-	if r.Clock/perSecond != (r.Clock-elapsed)/perSecond {
-		r.admitted.dropAbandoned()
-		if c := r.dispatcher.ownChange(); c != nil {
-			r.intake.handleRequest(c)
-		}
-	}
-	isLeaderless := !r.addresses.ReachesLeader() && r.Clock >= r.waiting.until
-	if isLeaderless {
-		r.catchUp.Restart()
-	}
-	r.waiting.expire(r.dispatcher.waitCause)
-	r.admitted.expire(isLeaderless, r.health.IsStalled())
-	r.queries.expire()
-	if r.admitted.takeAbandoned() {
-		r.feed.Work().Add(apply.DropAnswered{})
-	}
-	r.admitted.reportOverload()
+	r.requests.Tick(elapsed)
 	r.hub.Tick(r.Clock, r.Config.Ticks(subscribe.ProbeInterval))
 	r.divergence.Tick(r.catchUp.IsDone())
 	r.snapshots.Tick()

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/ticker"
 	"example.com/raftactor/node"
 	"example.com/raftactor/timer"
@@ -35,21 +34,6 @@ func TestTicksAreCountedOnce(t *testing.T) {
 	before := round(2, 2)
 	if got := round(8, 1208) - before; got > 5 { // one for the suspension, and one for two ticks
 		t.Errorf("got %d rounds of heartbeats, want at most 5", got)
-	}
-}
-
-func TestAMemberIsDueAtTheFirstDeadline(t *testing.T) {
-	_, leader, members := spawnMembers(t, func(*config.Config) {}, 1, 2, 3)
-	cs := &members[leader].admitted
-	cs.expire(false, false)
-	for _, timeout := range []time.Duration{time.Hour, 300 * time.Millisecond} {
-		if rejected := cs.admit(&request.Request{Timeout: timeout}); rejected != nil {
-			t.Fatal(rejected)
-		}
-		want := int64(min(cs.Config.Ticks(timeout)+1, cs.Config.Ticks(time.Second)))
-		if got := cs.ticksUntilDue(); got != want {
-			t.Errorf("got %d ticks with a timeout of %v, want %d", got, timeout, want)
-		}
 	}
 }
 

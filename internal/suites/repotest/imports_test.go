@@ -59,7 +59,8 @@ var imports = map[string]string{
 		"actor/machine raftpb node mailbox timer leaves protoactor protobuf hclog otel",
 	"internal/engine/config": "internal/engine/apply internal/engine/keeper " +
 		"internal/engine/session node mailbox timer leaves hclog",
-	"internal/engine/driver": "internal/engine/health " +
+	"internal/engine/driver": "internal/engine/dispatch " +
+		"internal/engine/health " +
 		"internal/engine/snapshots " +
 		"internal/engine/divergence " +
 		"internal/engine/diskspace " +
@@ -88,6 +89,8 @@ var imports = map[string]string{
 	"internal/engine/transfer": "node leaves protoactor",
 
 	// The subjects of the raft actor, from the top down.
+	"internal/engine/dispatch": "internal/engine/health internal/engine/snapshots " +
+		"internal/engine/diskspace internal/engine/shared parts leaves protoactor protobuf",
 	"internal/engine/health": "internal/engine/snapshots internal/engine/divergence " +
 		"internal/engine/diskspace internal/engine/shared parts leaves protoactor protobuf",
 	"internal/engine/snapshots": "internal/engine/diskspace internal/engine/shared parts " +

@@ -1,53 +1,19 @@
-package driver
+package dispatch
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
-	"example.com/raftactor/internal/engine/health"
-	"example.com/raftactor/internal/engine/health/membership"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
-	"example.com/raftactor/internal/engine/shared/catchup"
-	"example.com/raftactor/internal/engine/shared/core"
-	"example.com/raftactor/internal/engine/shared/peers"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
-// A dispatcher decides where an admitted request goes.
-type dispatcher struct {
-	*core.Member
-	validator  *validator
-	admitted   *admittedRequests
-	waiting    *waitingRequests
-	executor   *executor
-	syncs      *peers.Syncs
-	yielding   *yielding
-	rejecter   *rejecter
-	addresses  *peers.AddressBook
-	outbox     *peers.Outbox
-	localReads *localReads
-	catchUp    *catchup.Tracker
-	pages      *pages
-	membership *membership.Tracker
-
-	// The other fields belong to collect.go.
-
-	// leadsAlone: the member leads, and no other one writes to its store. isCollecting: the
-	// commands of this turn wait for the next batch.
-	leadsAlone, isCollecting bool
-	batcher                  batcher
-	// timer ends the wait of a lingering leader at deadline, unless that is zero.
-	timer    *time.Timer
-	deadline time.Duration
-}
-
 // forward sends a request to the leader, or rejects it if there is none or if it must not be
 // forwarded.
-func (d *dispatcher) forward(c *request.Request) {
+func (d *Dispatcher) forward(c *request.Request) {
 	leader := d.Node.Leader()
 	if c.NoForward || leader == 0 || leader == d.Config.ID {
 		c.Reject(d.System, d.rejecter.notLeader())
@@ -61,7 +27,7 @@ func (d *dispatcher) forward(c *request.Request) {
 }
 
 // dispatch executes a request, forwards it to the leader, or holds it until that is possible.
-func (d *dispatcher) dispatch(c *request.Request) {
+func (d *Dispatcher) dispatch(c *request.Request) {
 	exclusion := d.membership.Exclusion()
 	if exclusion.GetKind() == raftpb.Problem_SUPERSEDED {
 		c.Reject(d.System,
@@ -83,7 +49,7 @@ func (d *dispatcher) dispatch(c *request.Request) {
 			"member %d does not lead in term %d", d.Config.ID, c.Term))
 		return
 	}
-	if rejected := d.validator.checkCommand(c); rejected != nil {
+	if rejected := d.checkCommand(c); rejected != nil {
 		c.Reject(d.System, rejected)
 		return
 	}
@@ -95,7 +61,7 @@ func (d *dispatcher) dispatch(c *request.Request) {
 		c.Reject(d.System, rejected)
 		return
 	}
-	d.waiting.number(c)
+	d.waiting.assignTicket(c)
 	switch {
 	case c.Version > 0 && d.Node.Leader() != 0 && !d.allowVersion(c.Version):
 		d.waiting.holdOrReject(c, d.versionRejection(c))
@@ -103,48 +69,24 @@ func (d *dispatcher) dispatch(c *request.Request) {
 		d.forward(c)
 	case c.Kind == request.Propose && d.IsOutvoted.Load():
 		d.waiting.holdOrReject(c, outvotedLeader)
-	case d.yielding.takes(c):
-		d.yielding.hold(c)
-	case d.pages.takes(c):
+	case d.handover.mustDelay(c):
+		d.handover.hold(c)
+	case d.pages.isPageRequest(c):
 		d.pages.serve(c)
 	default:
 		d.executor.execute(c)
 	}
 }
 
-// allowVersion reports whether a command that needs a version may continue. A leader raises the
-// group's version for it, if it can.
-func (d *dispatcher) allowVersion(version uint32) bool {
-	if d.Node.Role() != node.Leader {
-		return version <= d.Node.ReachedVersion()
-	}
-	if version > d.Node.Configuration().Version {
-		d.Step(&node.RequireVersion{Version: version})
-	}
-	return version <= d.Node.Configuration().Version
-}
-
-// versionRejection returns the rejection of a command that allowVersion has held back.
-func (d *dispatcher) versionRejection(c *request.Request) *raftpb.Rejected {
-	if d.waiting.isVersionDue(c) {
-		return reject.ForNow(raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED,
-			"the leader cannot raise the group's version to %d during another change; try again",
-			c.Version)
-	}
-	return reject.ForNow(raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED,
-		"the command needs version %d, and the group has version %d: upgrade all members; %s",
-		c.Version, d.Node.ReachedVersion(), health.AbsentMemberAdvice)
-}
-
 // mustWait reports whether a request has to wait for the machine, for a leader, for the next batch,
 // or for earlier requests.
-func (d *dispatcher) mustWait(c *request.Request) bool {
+func (d *Dispatcher) mustWait(c *request.Request) bool {
 	switch needsLeader := c.Class() != request.Administration && !c.AllowStale || c.IsForLeader(); {
 	case (c.Kind == request.Propose || c.AllowStale) && d.Machine == nil,
 		c.Kind == request.Propose && d.isCollecting:
 		return true
 	case needsLeader && !d.addresses.ReachesLeader():
-		return d.Clock < d.waiting.until || c.WaitsForLeader && !d.membership.IsRemoved()
+		return d.Clock < d.waiting.leaderWaitEnd || c.WaitsForLeader && !d.membership.IsRemoved()
 	case needsLeader && !c.IsWrite():
 		return d.catchUp.AwaitsGroupID()
 	default:
@@ -153,8 +95,8 @@ func (d *dispatcher) mustWait(c *request.Request) bool {
 }
 
 // dispatchWaiting dispatches the waiting requests again, if anything has changed.
-func (d *dispatcher) dispatchWaiting() {
-	w := d.waiting
+func (d *Dispatcher) dispatchWaiting() {
+	w := &d.waiting
 	if w.isEmpty() || d.IsStopped() {
 		w.seen = waitState{}
 		return
@@ -191,7 +133,7 @@ func (d *dispatcher) dispatchWaiting() {
 }
 
 // waitCause returns the reason why requests wait.
-func (d *dispatcher) waitCause() string {
+func (d *Dispatcher) waitCause() string {
 	switch {
 	case d.Machine == nil:
 		return "newMachine has not returned"
@@ -206,18 +148,6 @@ func (d *dispatcher) waitCause() string {
 	default:
 		return fmt.Sprintf("member %d leads, and has not accepted the request", d.Node.Leader())
 	}
-}
-
-// ownChange returns the request that records the address of this member if it has moved, or nil.
-func (d *dispatcher) ownChange() *request.Request {
-	transport := d.Transport.Addressed
-	if transport == nil || !d.IsIn(d.Node.Configuration()) || d.Node.Leader() == node.None ||
-		d.addresses.AddressOf(d.Config.ID) == transport.Address() {
-		return nil
-	}
-	return &request.Request{Kind: request.Change, Change: &node.AddMember{
-		ID: d.Config.ID, Address: transport.Address(), Incarnation: d.Node.Status().Incarnation,
-	}}
 }
 
 // outvotedLeader rejects the commands of an outvoted leader, which is about to hand over.

@@ -1,4 +1,4 @@
-package driver
+package dispatch
 
 import (
 	"sync/atomic"
@@ -25,8 +25,8 @@ type pages struct {
 // pagesMax limits the goroutines that wait for a codec that hangs.
 const pagesMax = 1 << 16
 
-// takes reports whether a request is one for a page.
-func (p *pages) takes(c *request.Request) bool {
+// isPageRequest reports whether a request is one for a page.
+func (p *pages) isPageRequest(c *request.Request) bool {
 	if c.Kind != request.Query {
 		return false
 	}

@@ -1,4 +1,4 @@
-package driver
+package dispatch
 
 import (
 	"errors"
@@ -85,7 +85,7 @@ func (q *queries) readFailed(a *node.ReadFailed) {
 		q.timedID, q.confirmationTicks = 0, 0
 	}
 	requests := q.takeAnswered(a.ID)
-	if errors.Is(a.Err, node.ErrNotLeader) && q.Clock < q.retries.until {
+	if errors.Is(a.Err, node.ErrNotLeader) && q.Clock < q.retries.leaderWaitEnd {
 		q.retries.hold(requests...)
 		return
 	}

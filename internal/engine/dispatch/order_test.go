@@ -1,4 +1,4 @@
-package driver
+package dispatch
 
 import (
 	"testing"
@@ -7,7 +7,7 @@ import (
 )
 
 func TestALeaderKeepsALimitedNumberOfStreams(t *testing.T) {
-	var s commandStreams
+	var s commandOrder
 	for stream := range uint64(100) {
 		order := request.Order{Stream: stream + 1, Number: 1}
 		if s.allows(order, 1) {

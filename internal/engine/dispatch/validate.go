@@ -1,63 +1,59 @@
-package driver
+package dispatch
 
 import (
 	"example.com/raftactor/internal/engine/apply"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
-	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
-
-// A validator finds invalid requests.
-type validator struct{ *core.Member }
 
 // minIndexLeadMax limits how far the minimum index of a read may be above the member's log. Such a
 // read would wait until its deadline.
 const minIndexLeadMax = 1 << 20
 
 // validate returns the rejection of an invalid request, or nil. It sets the version of a command.
-func (v *validator) validate(c *request.Request) *raftpb.Rejected {
+func (d *Dispatcher) validate(c *request.Request) *raftpb.Rejected {
 	if add, ok := c.Change.(*node.AddMember); ok {
-		if err := v.Config.CheckAddress(add.Address); err != nil {
+		if err := d.Config.CheckAddress(add.Address); err != nil {
 			return reject.Invalid("adding member %d: its address: %v", add.ID, err)
 		}
 	}
-	if c.MinIndex > minIndexLeadMax && c.MinIndex-minIndexLeadMax > v.Node.Status().LastIndex {
+	if c.MinIndex > minIndexLeadMax && c.MinIndex-minIndexLeadMax > d.Node.Status().LastIndex {
 		return reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED,
 			"min_index %d is too far above index %d, the last that this member knows: is it an "+
-				"index of this group?", c.MinIndex, v.Node.Status().LastIndex)
+				"index of this group?", c.MinIndex, d.Node.Status().LastIndex)
 	}
 	if c.Kind != request.Propose {
 		return nil
 	}
 	if !c.HasVersion {
-		c.Version, c.HasVersion = v.Config.Version, true
+		c.Version, c.HasVersion = d.Config.Version, true
 	}
-	if len(c.Payload) <= v.Config.CommandBytesMax {
+	if len(c.Payload) <= d.Config.CommandBytesMax {
 		return nil
 	}
 	command, _ := session.Decode(c.Payload)
-	if bytes := len(command.Data); bytes > v.Config.CommandBytesMax {
+	if bytes := len(command.Data); bytes > d.Config.CommandBytesMax {
 		return reject.New(raftpb.Code_TOO_LARGE, raftpb.Outcome_NOT_APPLIED,
-			"command of %d bytes exceeds the limit of %d", bytes, v.Config.CommandBytesMax)
+			"command of %d bytes exceeds the limit of %d", bytes, d.Config.CommandBytesMax)
 	}
 	return nil
 }
 
 // checkCommand has the machine check a command once, as soon as the machine exists. It returns the
 // rejection of an invalid one, or nil.
-func (v *validator) checkCommand(c *request.Request) *raftpb.Rejected {
-	isNewer := c.Version > v.Config.Version // dispatch rejects it
-	isChecking := v.Machine != nil && v.Machine.Checker != nil
+func (d *Dispatcher) checkCommand(c *request.Request) *raftpb.Rejected {
+	isNewer := c.Version > d.Config.Version // dispatch rejects it
+	isChecking := d.Machine != nil && d.Machine.Checker != nil
 	if !isChecking || c.Kind != request.Propose || c.IsChecked || isNewer {
 		return nil
 	}
 	c.IsChecked = true
 	command, _ := session.Decode(c.Payload)
 	if err := apply.CallMachine("CheckCommand", func() (err error) {
-		c.Version, err = v.Machine.Checker.CheckCommand(command.Data, c.Version)
+		c.Version, err = d.Machine.Checker.CheckCommand(command.Data, c.Version)
 		return err
 	}); err != nil {
 		return reject.Invalid("proposing: %v", err)

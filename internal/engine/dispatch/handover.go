@@ -1,4 +1,4 @@
-package driver
+package dispatch
 
 import (
 	"errors"
@@ -12,10 +12,10 @@ import (
 // has paused in its election. Callers wait as long, so it is below their usual timeout.
 const doubtTimeouts = 4
 
-// yielding delays a request that ends the leadership until the leader's machine has finished the
+// handoverGate delays a request that ends the leadership until the leader's machine has finished the
 // work that would be lost with it. Such a request is a transfer, or a change that takes the
 // leader's vote away. Transfers that the node begins by itself do not wait.
-type yielding struct {
+type handoverGate struct {
 	*core.Member
 	executor *executor
 	rejecter *rejecter
@@ -29,8 +29,8 @@ type yielding struct {
 	doubtUntil int64
 }
 
-// takes reports whether a request for this member has to pass through hold.
-func (y *yielding) takes(c *request.Request) bool {
+// mustDelay reports whether a request for this member has to pass through hold.
+func (y *handoverGate) mustDelay(c *request.Request) bool {
 	if y.Machine == nil || y.Machine.Yielder == nil || c == y.begun {
 		return false
 	}
@@ -45,14 +45,14 @@ func (y *yielding) takes(c *request.Request) bool {
 	return false
 }
 
-func (y *yielding) isVoter(id node.ID) bool {
+func (y *handoverGate) isVoter(id node.ID) bool {
 	members := y.Node.Configuration()
 	return members.IsVoter(id)
 }
 
 // hold keeps a request. A transfer takes place even if its request times out meanwhile, because the
 // machine may need longer than each request lasts. The outcome of the request is unknown then.
-func (y *yielding) hold(c *request.Request) {
+func (y *handoverGate) hold(c *request.Request) {
 	if y.held != nil && !y.held.Answered.Load() || y.executor.transfer != nil {
 		y.executor.waiting.holdOrReject(c, y.rejecter.rejection(node.ErrTransferring))
 		return
@@ -61,7 +61,7 @@ func (y *yielding) hold(c *request.Request) {
 }
 
 // onTransferEnded keeps the machine from new work that a late successor would repeat.
-func (y *yielding) onTransferEnded(a *node.TransferEnded) {
+func (y *handoverGate) onTransferEnded(a *node.TransferEnded) {
 	if failure, ok := errors.AsType[*node.TransferError](a.Err); ok && failure.OutcomeUnknown {
 		y.doubtUntil = y.Clock + doubtTimeouts*y.ElectionTicks()
 	}
@@ -69,7 +69,7 @@ func (y *yielding) onTransferEnded(a *node.TransferEnded) {
 
 // update begins the held request when the machine is ready, and has the machine resume after a
 // failure. It is called in each turn.
-func (y *yielding) update() {
+func (y *handoverGate) update() {
 	if y.term == 0 || y.IsStopped() {
 		return
 	}
@@ -93,7 +93,7 @@ func (y *yielding) update() {
 
 // mayLoseLeadership reports whether a request that has begun may still end the leadership. A change
 // waits for its roll call until it is answered, and then for its commit.
-func (y *yielding) mayLoseLeadership() bool {
+func (y *handoverGate) mayLoseLeadership() bool {
 	awaitsRollCall := y.executor.rollCalls[y.begun] != nil && !y.begun.Answered.Load()
 	return y.executor.transfer != nil || y.Clock < y.doubtUntil || awaitsRollCall ||
 		!y.isVoter(y.Config.ID)

@@ -1,4 +1,4 @@
-package driver
+package dispatch
 
 import (
 	"errors"
@@ -35,7 +35,7 @@ type executor struct {
 	propose  node.Propose // reused
 
 	rollCalls rollCalls
-	streams   commandStreams
+	order     commandOrder
 	evictions evictions
 }
 
@@ -52,11 +52,11 @@ func (e *executor) execute(c *request.Request) {
 			return
 		}
 		// This check comes last, so that all commands that fail anyway do so in one round trip.
-		if !e.streams.allows(c.Order, e.Node.Term()) {
+		if !e.order.allows(c.Order, e.Node.Term()) {
 			c.Reject(e.System, outOfOrder)
 			return
 		}
-		e.streams.add(c.Order, e.Config.SessionsMax)
+		e.order.add(c.Order, e.Config.SessionsMax)
 		c.Submitted = true
 		e.turnProposals = append(e.turnProposals, c)
 		e.propose.Commands = append(e.propose.Commands, command)
@@ -141,7 +141,7 @@ func (e *executor) onRejected(a *node.Rejected) {
 		if c == e.transfer {
 			e.transfer = nil
 		}
-		e.streams.takeBack(c.Order)
+		e.order.takeBack(c.Order)
 		if e.rollCalls.hold(c, a.Err, e.waiting) {
 			continue
 		}

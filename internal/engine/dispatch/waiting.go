@@ -1,4 +1,4 @@
-package driver
+package dispatch
 
 import (
 	"cmp"
@@ -34,12 +34,12 @@ type waitingRequests struct {
 	tickets uint32
 	// lastSent is the last of those, or nil.
 	lastSent *request.Request
-	// until is the time, in ticks, from which on only actors' requests wait: an election timeout
+	// leaderWaitEnd is the time, in ticks, from which on only actors' requests wait: an election timeout
 	// after the member last reached a leader.
-	until int64
-	// changedAt is the time of the last change of the leader, and settledAt the time from which on
+	leaderWaitEnd int64
+	// changedAt is the time of the last change of the leader, and newLeaderUntil the time from which on
 	// the leader no longer counts as new.
-	changedAt, settledAt int64
+	changedAt, newLeaderUntil int64
 	// seen is the state in which the requests were last examined.
 	seen waitState
 }
@@ -64,7 +64,7 @@ func (w *waitingRequests) isEmpty() bool { return len(w.held)+len(w.returned) ==
 // A removed member gets no leader.
 func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Rejected) {
 	// A new leader needs a moment to learn of its members and their versions.
-	isLasting := rejected.Code == raftpb.Code_CHANGE_IN_PROGRESS && w.Clock >= w.settledAt &&
+	isLasting := rejected.Code == raftpb.Code_CHANGE_IN_PROGRESS && w.Clock >= w.newLeaderUntil &&
 		!w.isVersionDue(c)
 	if !c.WaitsForLeader || !reject.IsTransient(rejected) || isLasting ||
 		w.membership.IsRemoved() {
@@ -143,15 +143,15 @@ func (w *waitingRequests) expire(cause func() string) {
 // tick extends the times for which requests wait.
 func (w *waitingRequests) tick(reachesLeader bool) {
 	if reachesLeader {
-		w.until = w.Clock + w.ElectionTicks()
+		w.leaderWaitEnd = w.Clock + w.ElectionTicks()
 	}
 	if w.Node.Configuration().Group == 0 { // the founding lasts
-		w.unsettle()
+		w.onLeaderChanged()
 	}
 }
 
-// number gives an actor's command its ticket.
-func (w *waitingRequests) number(c *request.Request) {
+// assignTicket gives an actor's command its ticket.
+func (w *waitingRequests) assignTicket(c *request.Request) {
 	if c.IsOrdered() {
 		w.tickets++
 		c.Ticket, w.lastSent = w.tickets, c
@@ -163,7 +163,7 @@ func (w *waitingRequests) hold(requests ...*request.Request) {
 	w.held = append(w.held, requests...)
 }
 
-// unsettle lets the leader count as new for an election timeout.
-func (w *waitingRequests) unsettle() {
-	w.changedAt, w.settledAt = w.Clock, w.Clock+w.ElectionTicks()
+// onLeaderChanged lets the leader count as new for an election timeout.
+func (w *waitingRequests) onLeaderChanged() {
+	w.changedAt, w.newLeaderUntil = w.Clock, w.Clock+w.ElectionTicks()
 }

@@ -1,4 +1,4 @@
-package driver
+package dispatch
 
 import (
 	"time"
@@ -12,8 +12,8 @@ import (
 //
 // Beside other busy groups, a leader holds nothing back: its batch would miss their next write.
 
-// beginTurn decides whether the commands of this turn wait for the next batch.
-func (d *dispatcher) beginTurn() {
+// beginCollecting decides whether the commands of this turn wait for the next batch.
+func (d *Dispatcher) beginCollecting() {
 	shared := d.Disk.Shared
 	d.leadsAlone = d.Node.Role() == node.Leader && shared != nil && shared.WritesAlone()
 	if !d.leadsAlone {
@@ -23,7 +23,7 @@ func (d *dispatcher) beginTurn() {
 }
 
 // releaseCollected dispatches the batch if the commands of this turn have completed it.
-func (d *dispatcher) releaseCollected() {
+func (d *Dispatcher) releaseCollected() {
 	if d.isCollecting && !d.batcher.holds(d.pipeline()) {
 		d.isCollecting = false
 		d.dispatchWaiting()
@@ -32,7 +32,7 @@ func (d *dispatcher) releaseCollected() {
 
 // endCollecting follows the proposals of a turn. Under a test's scheduler, whose runs must be
 // repeatable, a leader measures no time, and so never lingers.
-func (d *dispatcher) endCollecting() {
+func (d *Dispatcher) endCollecting() {
 	if d.leadsAlone && d.Config.Scheduler == nil {
 		d.batcher.endTurn(d.pipeline(), d.syncs.LatestTime())
 	}
@@ -44,7 +44,7 @@ func (d *dispatcher) endCollecting() {
 }
 
 // wakeAt asks for a turn at a time of stats.Now, or for none if that is zero. Ticks are too coarse.
-func (d *dispatcher) wakeAt(deadline time.Duration) {
+func (d *Dispatcher) wakeAt(deadline time.Duration) {
 	switch {
 	case deadline == d.deadline:
 	case deadline == 0:
@@ -57,7 +57,7 @@ func (d *dispatcher) wakeAt(deadline time.Duration) {
 	d.deadline = deadline
 }
 
-func (d *dispatcher) pipeline() pipeline {
+func (d *Dispatcher) pipeline() pipeline {
 	log := d.Storage.Log()
 	p := pipeline{
 		now: stats.Now(), commit: log.Commit(), last: log.LastIndex(), held: len(d.waiting.held),
@@ -67,7 +67,7 @@ func (d *dispatcher) pipeline() pipeline {
 }
 
 // isDiskQuick ignores the real time under a test's scheduler, whose runs must be repeatable.
-func (d *dispatcher) isDiskQuick() bool {
+func (d *Dispatcher) isDiskQuick() bool {
 	if d.Config.Scheduler != nil {
 		return d.Config.IsDiskQuick
 	}

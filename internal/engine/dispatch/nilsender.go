@@ -1,4 +1,4 @@
-package driver
+package dispatch
 
 import (
 	"example.com/raftactor/internal/engine/request"

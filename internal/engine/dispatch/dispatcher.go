@@ -1,0 +1,172 @@
+package dispatch
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/diskspace"
+	"example.com/raftactor/internal/engine/health"
+	"example.com/raftactor/internal/engine/health/membership"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
+	"example.com/raftactor/internal/engine/shared/catchup"
+	"example.com/raftactor/internal/engine/shared/commandtime"
+	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/snapshots"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/node"
+)
+
+// A Dispatcher owns the requests of one member, from their admission to their reply.
+type Dispatcher struct {
+	*core.Member
+	addresses  *peers.AddressBook
+	outbox     *peers.Outbox
+	syncs      *peers.Syncs
+	catchUp    *catchup.Tracker
+	feed       *applyfeed.Feed
+	membership *membership.Tracker
+	health     *health.Monitor
+
+	// The stages of a request, in the order in which it may pass them.
+	inline     inlineRequests
+	admitted   admittedRequests
+	waiting    waitingRequests
+	localReads localReads
+	handover   handoverGate
+	pages      pages
+	executor   executor
+	queries    queries
+	rejecter   rejecter
+
+	// unprocessed lists the requests of this turn that are not handled yet.
+	unprocessed []any
+	// isClosing is true when the member accepts no further commands (closing.go).
+	isClosing bool
+	// hasPlainForwards is true once a follower has forwarded a command without a session.
+	hasPlainForwards bool
+
+	// The remaining fields belong to collect.go.
+
+	// leadsAlone is true if the member leads, and no other member writes to its store.
+	leadsAlone bool
+	// isCollecting is true if the commands of this turn wait for the next batch.
+	isCollecting bool
+	batcher      batcher
+	// timer wakes a lingering leader at deadline. A zero deadline means that the timer is stopped.
+	timer    *time.Timer
+	deadline time.Duration
+}
+
+// Services are the parts of a raft actor that a Dispatcher uses.
+type Services struct {
+	Addresses  *peers.AddressBook
+	Outbox     *peers.Outbox
+	Syncs      *peers.Syncs
+	CatchUp    *catchup.Tracker
+	Time       *commandtime.Clock
+	Feed       *applyfeed.Feed
+	Hub        *subscribe.Hub
+	DiskSpace  *diskspace.Tracker
+	Snapshots  *snapshots.Manager
+	Membership *membership.Tracker
+	Health     *health.Monitor
+}
+
+// New returns the dispatcher of a member.
+func New(m *core.Member, s Services) *Dispatcher {
+	d := &Dispatcher{
+		Member: m, addresses: s.Addresses, outbox: s.Outbox, syncs: s.Syncs, catchUp: s.CatchUp,
+		feed: s.Feed, membership: s.Membership, health: s.Health,
+	}
+	d.inline = inlineRequests{Member: m, hub: s.Hub, snapshots: s.Snapshots, health: s.Health}
+	d.admitted = admittedRequests{Member: m}
+	d.waiting = waitingRequests{Member: m, membership: s.Membership}
+	d.localReads = localReads{Member: m, catchUp: s.CatchUp, feed: s.Feed, membership: s.Membership}
+	d.handover = handoverGate{Member: m, executor: &d.executor, rejecter: &d.rejecter}
+	d.pages = pages{Member: m, feed: s.Feed}
+	d.executor = executor{
+		Member: m, snapshots: s.Snapshots, feed: s.Feed, time: s.Time, diskSpace: s.DiskSpace,
+		admitted: &d.admitted, waiting: &d.waiting, queries: &d.queries, rejecter: &d.rejecter,
+	}
+	d.queries = queries{Member: m, retries: &d.waiting, rejecter: &d.rejecter}
+	d.rejecter = rejecter{Member: m, addresses: s.Addresses, membership: s.Membership}
+	return d
+}
+
+// HandleInline answers a request that needs no turn, such as GetStatus, and reports whether it has
+// done so. It runs on the sender's goroutine.
+func (d *Dispatcher) HandleInline(message any, sender *actor.PID) bool {
+	return d.inline.handle(message, sender)
+}
+
+// BeginTurn takes over the requests of a turn, so that they get a reply even if the turn panics.
+func (d *Dispatcher) BeginTurn(requests []any) { d.unprocessed = requests }
+
+// Dispatch handles the waiting requests, and then the requests of this turn. The node gets all
+// their commands in one Propose event, and all their reads in one ReadIndex event.
+func (d *Dispatcher) Dispatch() {
+	d.beginCollecting()
+	d.dispatchWaiting()
+	d.handleUnprocessed()
+	d.releaseCollected()
+	d.executor.submitProposals()
+	d.endCollecting()
+	d.handover.update()
+	if len(d.queries.pending) > 0 || d.catchUp.NeedsReadIndex() {
+		d.Step(&node.ReadIndex{ID: d.queries.takeBatch(d.Clock)})
+	}
+}
+
+// AbortTurn rejects the remaining requests of a turn in which the member has failed.
+func (d *Dispatcher) AbortTurn() { d.handleUnprocessed() }
+
+// OnAction handles an action of the node that concerns requests.
+func (d *Dispatcher) OnAction(a node.Action) {
+	switch a := a.(type) {
+	case *node.Accepted:
+		d.executor.onAccepted(a)
+	case *node.Rejected:
+		d.executor.onRejected(a)
+	case *node.ReadReady:
+		d.catchUp.OnReadIndex(a.Index)
+		d.executor.onReadReady(a)
+	case *node.ReadFailed:
+		d.catchUp.OnReadFailed()
+		d.queries.readFailed(a)
+	case *node.TransferEnded:
+		d.executor.transferEnded(a)
+		d.handover.onTransferEnded(a)
+	case *node.LeaderChanged:
+		if a.Leader != node.None {
+			d.waiting.onLeaderChanged()
+		}
+	}
+}
+
+// OnReturned keeps a request that a leader has declined for the next attempt, or rejects it.
+func (d *Dispatcher) OnReturned(m *request.Returned) {
+	d.waiting.holdOrReject(m.Request, m.Rejected)
+}
+
+// OnEvictionDue records that the sessions exceed their limit. A leader then evicts the oldest.
+func (d *Dispatcher) OnEvictionDue(m *apply.EvictionDue) { d.executor.evictions.due = m }
+
+// OnPeerStopped ends the requests that were forwarded to a member that has stopped gracefully.
+func (d *Dispatcher) OnPeerStopped(peer node.ID) { d.admitted.onPeerStopped(peer) }
+
+// OnPeerUnreachable rejects the requests that were forwarded over a connection that is now lost.
+func (d *Dispatcher) OnPeerUnreachable(peer node.ID) { d.admitted.failForwarded(peer) }
+
+// AwaitsDisk reports whether the end of a sync may let a request continue, such as the next batch
+// or a roll call.
+func (d *Dispatcher) AwaitsDisk() bool {
+	return !d.waiting.isEmpty() || d.admitted.usage[request.Administration].Requests.Load() > 0
+}
+
+// Pending returns the number and the bytes of the unanswered proposals or reads, whichever are
+// more. It is safe for concurrent use.
+func (d *Dispatcher) Pending() (requests, bytes int64) { return d.admitted.pending() }

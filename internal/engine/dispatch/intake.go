@@ -1,0 +1,91 @@
+package dispatch
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/raftpb"
+)
+
+func (d *Dispatcher) handleUnprocessed() {
+	for len(d.unprocessed) > 0 {
+		posted := d.unprocessed[0]
+		d.unprocessed = d.unprocessed[1:]
+		d.handleRequest(posted)
+	}
+}
+
+// handleRequest admits and dispatches a request, or rejects it. It may have an envelope.
+func (d *Dispatcher) handleRequest(posted any) {
+	_, message, sender := actor.UnwrapEnvelope(posted)
+	if d.inline.handle(message, sender) {
+		return // it arrived before Intercept was set
+	}
+	if _, ok := message.(*raftpb.GrantCredit); ok {
+		return // the subscription has ended
+	}
+	c := d.decodeRequest(message, sender, async.HeadersOf(posted))
+	if c == nil || c.Answered.Load() {
+		return // its client has canceled it
+	}
+	if d.IsStopped() {
+		c.Reject(d.System, reject.Stopped(c.Outcome()))
+		return
+	}
+	if c.Kind == request.Propose && c.IsForwarded() && !c.IsIdempotent() {
+		d.hasPlainForwards = true
+	}
+	if d.isClosing && c.Class() == request.Proposals {
+		c.Reject(d.System, closingRejection(c))
+		return
+	}
+	if m, ok := message.(*raftpb.ChangeMembers); ok {
+		c.IsOfDeletion = deletesGroup(m)
+	}
+	if m, ok := message.(interface{ GetGroupId() uint64 }); ok &&
+		m.GetGroupId() != 0 && m.GetGroupId() != d.health.Group().PublicID {
+		c.Reject(d.System, reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED,
+			"member %d belongs to another group of this name, or to none yet", d.Config.ID))
+		return
+	}
+	if rejected := d.validate(c); rejected != nil {
+		c.Reject(d.System, rejected)
+		return
+	}
+	if rejected := d.admitted.admit(c); rejected != nil {
+		c.Reject(d.System, rejected)
+		return
+	}
+	d.dispatch(c)
+}
+
+// decodeRequest decodes a request. It replies to an invalid one, and returns nil.
+func (d *Dispatcher) decodeRequest(
+	message any, sender *actor.PID, headers map[string]string,
+) *request.Request {
+	c, rejected := request.Decode(message, sender)
+	if f, ok := message.(*request.Forward); ok && rejected != nil {
+		d.Stats.RecordRejected(rejected.Code)
+		f.OnReply(&request.Request{}, request.Reply{Rejected: rejected})
+		return nil
+	}
+	if rejected != nil {
+		if _, isRequest := message.(interface{ GetTimeoutMs() int64 }); isRequest && sender == nil {
+			d.SendDeadLetter(message)
+		}
+		d.Stats.RecordRejected(rejected.Code)
+		async.Send(d.System, sender, async.WithHeaders(rejected, headers))
+		return nil
+	}
+	if c == nil {
+		return nil
+	}
+	c.RecordReceived(&d.Stats)
+	c.EchoHeaders(d.System, headers)
+	if c.Sender == nil && c.Responder == nil {
+		c.Responder = (*nilSender)(d.Member)
+	}
+	return c
+}

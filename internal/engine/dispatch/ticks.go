@@ -1,0 +1,62 @@
+package dispatch
+
+import (
+	"time"
+
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+)
+
+// Tick rejects the requests that have timed out. The member's clock has just advanced by elapsed
+// ticks.
+func (d *Dispatcher) Tick(elapsed int64) {
+	d.waiting.tick(d.addresses.ReachesLeader())
+	perSecond := d.Ticks(time.Second)
+	if d.Clock/perSecond != (d.Clock-elapsed)/perSecond {
+		d.admitted.dropAbandoned()
+		if c := d.addressChange(); c != nil {
+			d.handleRequest(c)
+		}
+	}
+	isLeaderless := !d.addresses.ReachesLeader() && d.Clock >= d.waiting.leaderWaitEnd
+	if isLeaderless {
+		d.catchUp.Restart()
+	}
+	d.waiting.expire(d.waitCause)
+	d.admitted.expire(isLeaderless, d.health.IsStalled())
+	d.queries.expire()
+	if d.admitted.takeAbandoned() {
+		d.feed.Work().Add(apply.DropAnswered{})
+	}
+	d.admitted.reportOverload()
+}
+
+// TicksUntilDue returns the number of ticks after which the dispatcher needs a turn.
+func (d *Dispatcher) TicksUntilDue() int64 {
+	switch {
+	case !d.waiting.isEmpty(), d.handover.term != 0:
+		return 1
+	case len(d.admitted.open) > 0 && !d.addresses.ReachesLeader():
+		return 1
+	case d.admitted.isOverloaded: // only a tick ends the problem OVERLOADED
+		return 1
+	}
+	return d.admitted.ticksUntilDue()
+}
+
+// LeaderWaitEnd returns the tick at which the requests of clients stop waiting for a leader. That
+// is one election timeout after the member has last reached a leader.
+func (d *Dispatcher) LeaderWaitEnd() int64 { return d.waiting.leaderWaitEnd }
+
+// addressChange returns the request that records the address of this member if it has moved, or nil.
+func (d *Dispatcher) addressChange() *request.Request {
+	transport := d.Transport.Addressed
+	if transport == nil || !d.IsIn(d.Node.Configuration()) || d.Node.Leader() == node.None ||
+		d.addresses.AddressOf(d.Config.ID) == transport.Address() {
+		return nil
+	}
+	return &request.Request{Kind: request.Change, Change: &node.AddMember{
+		ID: d.Config.ID, Address: transport.Address(), Incarnation: d.Node.Status().Incarnation,
+	}}
+}

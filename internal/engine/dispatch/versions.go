@@ -1,0 +1,33 @@
+package dispatch
+
+import (
+	"example.com/raftactor/internal/engine/health"
+	"example.com/raftactor/internal/engine/reject"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// allowVersion reports whether a command that needs a version may continue. A leader raises the
+// group's version for it, if it can.
+func (d *Dispatcher) allowVersion(version uint32) bool {
+	if d.Node.Role() != node.Leader {
+		return version <= d.Node.ReachedVersion()
+	}
+	if version > d.Node.Configuration().Version {
+		d.Step(&node.RequireVersion{Version: version})
+	}
+	return version <= d.Node.Configuration().Version
+}
+
+// versionRejection returns the rejection of a command that allowVersion has held back.
+func (d *Dispatcher) versionRejection(c *request.Request) *raftpb.Rejected {
+	if d.waiting.isVersionDue(c) {
+		return reject.ForNow(raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED,
+			"the leader cannot raise the group's version to %d during another change; try again",
+			c.Version)
+	}
+	return reject.ForNow(raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED,
+		"the command needs version %d, and the group has version %d: upgrade all members; %s",
+		c.Version, d.Node.ReachedVersion(), health.AbsentMemberAdvice)
+}
