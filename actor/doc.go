@@ -59,8 +59,20 @@
 // meter provider. Logs use hclog (see also [NewSlogHandler]). Neither a logger nor an event handler
 // can block a member. See docs/operating/monitoring.md and docs/reference/metrics.md.
 //
-// # Design
+// # Where to start
 //
-// This package is only the API. The raft actor is in internal/engine/driver, and the client is in
-// internal/engine/client. The comments of these packages give the reasons for the design.
+// This section is for maintainers. Begin with loop.go, which contains the actor: Receive, a turn,
+// the call of node.Step, and the actions. Each subject of the actor, such as requests or snapshots,
+// is a package in internal/engine, whose comment gives the reasons for its design.
+//
+//   - The input of a turn: loop_mailbox.go, loop_control.go, loop_peers.go, loop_ticks.go; from the
+//     transport: loop_receiver.go, loop_othergroups.go.
+//   - The output of a turn: loop_endturn.go, loop_events.go, loop_subscriptions.go,
+//     loop_metrics.go.
+//   - The start and the end of a member: spawn.go, loop_start.go, loop_drain.go, loop_stop.go.
+//   - Proposals, reads and their limits: /internal/engine/dispatch/doc.go.
+//   - Applying commands: /internal/engine/apply/doc.go; which entries the state machine gets, and
+//     how many: /node/apply.go.
+//   - A field of the configuration: config.go; its default: /internal/engine/config/config.go.
+//   - The client, to which client.go forwards: /internal/engine/client/doc.go.
 package raft

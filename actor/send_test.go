@@ -12,7 +12,6 @@ import (
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/driver"
 	"example.com/raftactor/node"
 )
 
@@ -108,7 +107,7 @@ func TestMiddlewareSeesNoInternalMessage(t *testing.T) {
 	defer mu.Unlock()
 	for _, name := range seen {
 		pkg, typ, _ := strings.Cut(strings.TrimPrefix(name, "*"), ".")
-		if (pkg == "driver" || pkg == "client") && strings.ToUpper(typ[:1]) != typ[:1] {
+		if (pkg == "raft" || pkg == "client") && strings.ToUpper(typ[:1]) != typ[:1] {
 			t.Errorf("the application's middleware is called for %s", name)
 		}
 	}
@@ -133,7 +132,7 @@ func (m *blockingChecker) CheckCommand([]byte, uint32) (uint32, error) {
 func TestRejectionsDoNotBlockACallerWithABoundedMailbox(t *testing.T) {
 	system := actortest.QuietSystem()
 	machine := &blockingChecker{entered: make(chan struct{}), release: make(chan struct{})}
-	member, err := driver.Spawn(system.Root, config.Config{
+	member, err := spawnRaftActor(system.Root, config.Config{
 		Group: "g", ID: 1, Members: []node.Member{{ID: 1}}, Store: NewMemoryStore(),
 		Transport: NewMemoryTransport(), Limits: config.Limits{RequestsMax: 1},
 	}, func() Machine { return machine })

@@ -63,7 +63,7 @@
 //
 //   - Which process leads which group: balance.go, placement.go, drain.go, handover.go.
 //   - Which of two groups of the same name an empty member follows: choice.go, namesake.go,
-//     /internal/engine/driver/namesakes.go.
+//     /actor/loop_othergroups.go.
 //   - Failed members and lists of groups: failure.go, list.go,
 //     /internal/engine/rafterr/failure.go, /internal/group/failure.go,
 //     /internal/group/verdict/failure.go.

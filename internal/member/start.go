@@ -11,9 +11,9 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/driver"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/registry"
+	"example.com/raftactor/internal/engine/spawn"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/node"
@@ -113,7 +113,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		hooks.Warn(m.Logger().Warn, losses)
 	}
 	life := newLife(m, cfg)
-	m.pid, err = driver.Spawn(m.system.Root, m.actorConfig(cfg, founders, life), newMachine)
+	m.pid, err = spawn.RaftActor(m.system.Root, m.actorConfig(cfg, founders, life), newMachine)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,6 @@
 // for each member. Equal seeds give equal runs. A [RealGroup] has real goroutines and real time,
 // for what only they show.
 //
-// The tests of the packages driver and client use private names, so this package can import
+// The tests of the packages raft and client use private names, so this package can import
 // neither. Their TestMain calls testmain.Run, which hands it the code under test.
 package actortest

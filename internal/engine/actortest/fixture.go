@@ -18,6 +18,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/spawn"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -52,8 +53,8 @@ type Fixture struct {
 	// Founders are the members that the group starts with; Configure changes every member's Config.
 	Founders  []node.Member
 	Configure func(*config.Config)
-	// BeforeTick is called before each tick of Pass, unless it is nil.
-	BeforeTick func()
+	// NeverSleeps is passed on to the configuration of each member.
+	NeverSleeps bool
 	// Held are names of actors that get no turn.
 	Held map[string]bool
 	// Trace has a line for every turn, if KeepTrace is set.
@@ -115,7 +116,7 @@ func (f *Fixture) Config(id node.ID) config.Config {
 		Timer:  f.Clock,
 		Logger: hclog.NewNullLogger(), Limits: config.Limits{SnapshotEntries: node.Unlimited},
 		Seed: f.Seed<<16 + f.starts, Scheduler: f.Scheduler,
-		Clocks: f.ClocksAhead(0),
+		Clocks: f.ClocksAhead(0), NeverSleeps: f.NeverSleeps,
 	}
 	f.Configure(&cfg)
 	return cfg
@@ -140,7 +141,7 @@ func (f *Fixture) Store(id node.ID) *Store {
 // Spawn starts a member on its store, with an empty machine unless it has been given one.
 func (f *Fixture) Spawn(id node.ID, journal *Journal) {
 	f.Helper()
-	pid, err := Spawn(f.Home(id).Root, f.Config(id), func() machine.Machine { return journal })
+	pid, err := spawn.RaftActor(f.Home(id).Root, f.Config(id), func() machine.Machine { return journal })
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -234,9 +235,6 @@ func (f *Fixture) Settle() {
 func (f *Fixture) Pass(ticks int) {
 	f.Helper()
 	for range ticks {
-		if f.BeforeTick != nil {
-			f.BeforeTick()
-		}
 		f.Clock.Advance(Step)
 		f.Settle()
 	}

@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/memory"
+	"example.com/raftactor/internal/engine/spawn"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 	"example.com/raftactor/timer"
@@ -84,7 +85,7 @@ func (g *RealGroup) Spawn(id node.ID) {
 		},
 	}
 	g.Configure(&cfg)
-	pid, err := Spawn(g.System.Root, cfg, func() machine.Machine { return journal })
+	pid, err := spawn.RaftActor(g.System.Root, cfg, func() machine.Machine { return journal })
 	if err != nil {
 		g.Fatal(err)
 	}

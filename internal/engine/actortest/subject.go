@@ -5,16 +5,12 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/raftpb"
 )
 
 // The code under test, which this package cannot import. Package testmain sets these variables
 // before the first test.
 var (
-	// Spawn is driver.Spawn.
-	Spawn func(actor.SpawnerContext, config.Config, func() machine.Machine) (*actor.PID, error)
 	// Health is raft.Health.
 	Health func(context.Context, *actor.ActorSystem, *actor.PID) error
 	// ErrNotLive and ErrNotReady are the errors of Health.

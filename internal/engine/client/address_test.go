@@ -10,8 +10,8 @@ import (
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/driver"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/spawn"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -33,7 +33,7 @@ func TestAddressesThatTheTransportDoesNotTakeAreRefused(t *testing.T) {
 	cfg.Members = []node.Member{
 		{ID: 1, Address: actortest.HostOf(1)}, {ID: 2, Address: "two"}, {ID: 3},
 	}
-	_, err := driver.Spawn(f.Home(1).Root, cfg, actortest.NewJournal)
+	_, err := spawn.RaftActor(f.Home(1).Root, cfg, actortest.NewJournal)
 	if err == nil || !strings.Contains(err.Error(), `member 2: it is "two"`) || !strings.Contains(err.Error(), `member 3: it is ""`) {
 		t.Errorf("got %v", err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
-	"example.com/raftactor/internal/engine/driver"
+	"example.com/raftactor/internal/engine/spawn"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
 )
@@ -34,7 +34,7 @@ func TestAllocationsPerProposalOfAClient(t *testing.T) {
 	machines := map[node.ID]*frugal{}
 	for _, m := range f.Founders {
 		machines[m.ID] = &frugal{}
-		pid, err := driver.Spawn(f.System.Root, f.Config(m.ID), func() machine.Machine {
+		pid, err := spawn.RaftActor(f.System.Root, f.Config(m.ID), func() machine.Machine {
 			return machines[m.ID]
 		})
 		if err != nil {

@@ -102,7 +102,7 @@
 //     drops a late attempt of any lower sequence.
 //  5. Ordered commands leave in the order of the list: only firstQueued may be sent, and only one
 //     goroutine sends them at a time. Each attempt names its predecessor, so the order also holds
-//     if attempts are lost (order.go). The comment of package driver explains the leader's part.
+//     if attempts are lost (order.go). The comment of package dispatch explains the leader's part.
 //  6. The callbacks of admitted, ordered commands run in the order of the list, except that of a
 //     command whose context has ended (callbacks.go). Package reenter orders the callbacks of an
 //     actor, including those of commands that were never admitted.

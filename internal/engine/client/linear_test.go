@@ -15,8 +15,8 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/driver"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/spawn"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -267,7 +267,7 @@ func (t *trial) start(id node.ID) {
 	if t.hooks.machine != nil {
 		state = t.hooks.machine(d)
 	}
-	pid, err := driver.Spawn(t.System.Root, t.Config(id), func() machine.Machine { return state })
+	pid, err := spawn.RaftActor(t.System.Root, t.Config(id), func() machine.Machine { return state })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,8 +15,8 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
-	"example.com/raftactor/internal/engine/driver"
 	"example.com/raftactor/internal/engine/memory"
+	"example.com/raftactor/internal/engine/spawn"
 	"example.com/raftactor/raftpb"
 )
 
@@ -40,7 +40,7 @@ func TestAMeterProviderKeepsNoEndedActor(t *testing.T) {
 		actor.WithLoggerFactory(actortest.QuietSystem().Config.LoggerFactory))
 	views, machines := make(chan weak.Pointer[bufferView], 1),
 		make(chan weak.Pointer[actortest.Journal], 1)
-	pid, err := driver.Spawn(system.Root, actortest.LoneConfig(memory.NewStore()),
+	pid, err := spawn.RaftActor(system.Root, actortest.LoneConfig(memory.NewStore()),
 		func() machine.Machine {
 			m := &actortest.Journal{OtherView: func() machine.View {
 				v := &bufferView{}

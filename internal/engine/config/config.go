@@ -53,6 +53,8 @@ type Config struct {
 	Clocks func() (wall, monotonic int64)
 	// IsDiskQuick: under the scheduler, all writes count as quick.
 	IsDiskQuick bool
+	// NeverSleeps gives the member a turn at each tick, even if it is idle.
+	NeverSleeps bool
 	// Scheduler runs the member's actors in tests.
 	Scheduler *mailbox.Scheduler
 }

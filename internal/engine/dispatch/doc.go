@@ -36,4 +36,13 @@
 //
 // The applier could make the same check. But that would need a new kind of entry, which no member
 // of an older release could read, and each command that comes too early would cost a commit.
+//
+// # Known gaps
+//
+//   - The first plain command that a follower forwards to a leader can get an unknown outcome if
+//     that leader closes within the same round trip, because only a leader that has had such
+//     commands waits for its followers.
+//   - A member that crashes and starts again without a quorum may not know that its last commands
+//     are committed. It waits three election timeouts for a leader, and its local reads then miss
+//     these commands.
 package dispatch

@@ -11,4 +11,10 @@
 //   - Different states or skipped commands: states.go, /internal/engine/apply/statehash.go.
 //   - An outvoted member: outvoted.go, /node/outvoted.go, /internal/member/belonging.go,
 //     /internal/group/verdict/outvoted.go.
+//
+// # Known gaps
+//
+//   - An outvoted member serves no snapshots. It keeps its log until the disk is nearly full, or in
+//     memory back to its eighth-last snapshot. It reports REPLICATION_STALLED if a voter needs
+//     older entries, and no correct member runs.
 package divergence

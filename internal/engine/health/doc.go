@@ -30,4 +30,24 @@
 //     to core.Problems.
 //   - Which problem is the effect of which: causes.go, and package raftstatus for reports.
 //   - Whether the member is fit to lead: fitness.go, probation.go.
+//
+// # Known gaps
+//
+//   - If the leader's raft actor hangs while the connections of its process work, the others
+//     replace it only after up to 8.5 s.
+//   - If the leader's state machine hangs and all other disks are slow, the leader is replaced only
+//     after a dozen or more fsyncs of those disks.
+//   - Commands that have waited for a voter to catch up may take seconds on its link. The leader
+//     reports REPLICATION_STALLED until it has committed them.
+//   - Only the leader measures round trips, and a new leader needs about ten seconds for that. So
+//     no status shows a slow route between two followers, or whose link is slow if most voters are
+//     far from the leader. Unless a quorum is close together, any leader change may then stop the
+//     group. If the followers are close to each other, stopping the leader's process helps, and
+//     otherwise a longer ElectionTimeout.
+//   - On a link of a few KB/s, or with a delay of 750 ms, a member can be ready while its requests
+//     time out.
+//   - No status shows a hanging disk until the group writes. A backup at that member waits until
+//     its context ends.
+//   - No member reports DISK_MISSING if all processes lose Dir at the same time, or if the peers
+//     run release 0.6.
 package health

@@ -10,4 +10,13 @@
 //
 // A member that has just started applies old commands again, which a subscription "from now on" has
 // to pass (start.go).
+//
+// # Known gaps
+//
+//   - A plain subscription gets the group ID zero, which stands for an unknown one, in its start
+//     from an index at a new group, and in the old commands at a new member.
+//   - A plain Subscribe from now on can deliver older commands at a founder's first start, and at a
+//     member that has not caught up three election timeouts after its start.
+//   - A snapshot of release 0.6 or earlier may end with an entry that is no command. After a
+//     restart, a subscriber that has the last command can then get ErrCompacted.
 package subscribe

@@ -40,27 +40,27 @@ func (t *Counter) Overdue() int64 {
 
 // TakeIdle is take for the ticks before the one that is due. They have passed before the messages
 // of a turn, which may postpone what is due.
-func (t *Counter) TakeIdle() (elapsed, events int64) {
+func (t *Counter) TakeIdle() (elapsed, active int64) {
 	if elapsed = min(t.Elapsed(), t.due.Load()-1); elapsed <= 0 {
 		return 0, 0
 	}
-	events = nodeTicks(elapsed, t.ticker.Load().Calls()-t.handledCalls, elapsed)
+	active = nodeTicks(elapsed, t.ticker.Load().Calls()-t.handledCalls, elapsed)
 	t.handled.Add(elapsed)
 	t.due.Add(-elapsed)
-	t.handledCalls += events
-	return elapsed, events
+	t.handledCalls += active
+	return elapsed, active
 }
 
 // Take returns the elapsed ticks, and how many of them count for the node.
-func (t *Counter) Take() (elapsed, events int64) {
+func (t *Counter) Take() (elapsed, active int64) {
 	if elapsed = t.Elapsed(); elapsed == 0 {
 		return 0, 0
 	}
 	calls := t.ticker.Load().Calls()
-	events = nodeTicks(elapsed, calls-t.handledCalls, t.due.Load())
+	active = nodeTicks(elapsed, calls-t.handledCalls, t.due.Load())
 	t.handled.Add(elapsed)
 	t.handledCalls = calls
-	return elapsed, events
+	return elapsed, active
 }
 
 // nodeTicks returns how many of the elapsed ticks count for the node. If the process was suspended,

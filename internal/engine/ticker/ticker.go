@@ -1,6 +1,9 @@
 // Package ticker counts ticks for many members, and wakes only those that have something to do. So
 // a tick costs nothing for an idle member.
 //
+// Each actor system has its own timer. A timer for the whole process would cross the bubbles of
+// testing/synctest, in which tests run actor systems in fake time.
+//
 // # A shortage of CPU
 //
 // While goroutines wait long for a CPU, replies are late in all groups at once. The groups would

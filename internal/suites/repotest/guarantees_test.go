@@ -35,7 +35,7 @@ var guarantees = map[string][]string{
 	"Members compare their results": {
 		"internal/suites/producttest TestAnOutvotedMemberServesNothing",
 		"internal/suites/producttest TestAnOutvotedMemberOnlyPassesItsLogOn",
-		"internal/engine/driver TestOtherResultsWithAnEqualStateOnlyWarn",
+		"internal/suites/enginetest TestOtherResultsWithAnEqualStateOnlyWarn",
 	},
 	"Corrupted data is never used": {
 		"persist TestDamageIsNeverSilent",

@@ -59,18 +59,6 @@ var imports = map[string]string{
 		"actor/machine raftpb node mailbox timer leaves protoactor protobuf hclog otel",
 	"internal/engine/config": "internal/engine/apply internal/engine/keeper " +
 		"internal/engine/session node mailbox timer leaves hclog",
-	"internal/engine/driver": "internal/engine/dispatch " +
-		"internal/engine/health " +
-		"internal/engine/snapshots " +
-		"internal/engine/divergence " +
-		"internal/engine/diskspace " +
-		"internal/engine/shared " +
-		"internal/engine/apply internal/engine/config " +
-		"internal/engine/keeper internal/engine/logread internal/engine/process " +
-		"internal/engine/reject internal/engine/request internal/engine/session " +
-		"internal/engine/stats internal/engine/subscribe internal/engine/ticker " +
-		"internal/engine/transfer actor/event actor/machine raftpb node mailbox timer leaves " +
-		"protoactor protobuf hclog otel",
 	"internal/engine/hooks":   "actor/machine node internal/platform protoactor protobuf",
 	"internal/engine/keeper":  "raftpb node protoactor",
 	"internal/engine/logread": "node protoactor",
@@ -81,6 +69,7 @@ var imports = map[string]string{
 		"internal/engine/session internal/engine/stats raftpb node leaves protoactor protobuf",
 	"internal/engine/session": "node leaves",
 	"internal/engine/share":   "raftpb leaves",
+	"internal/engine/spawn":   "internal/engine/config actor/machine protoactor",
 	"internal/engine/stats":   "raftpb node leaves protoactor otel",
 	"internal/engine/subscribe": "internal/engine/process internal/engine/reject " +
 		"internal/engine/session internal/engine/stats actor/machine raftpb node leaves " +
@@ -133,7 +122,7 @@ var imports = map[string]string{
 
 	"internal/member": "actor raftpb persist node internal/group internal/host " +
 		"internal/engine/client internal/engine/config " +
-		"internal/engine/driver internal/engine/keeper internal/engine/share leaves " +
+		"internal/engine/spawn internal/engine/keeper internal/engine/share leaves " +
 		"protoactor protobuf hclog",
 
 	"internal/raftctl": "actor raftpb persist remote node internal/host internal/group leaves " +
@@ -206,17 +195,19 @@ func TestImportsFollowTheTable(t *testing.T) {
 
 func TestTheTableRefusesImportsAgainstTheLayers(t *testing.T) {
 	for dir, imported := range map[string]string{
-		"internal/engine/client":  "internal/engine/driver",
-		"internal/engine/driver":  "actor",
-		"internal/engine/session": "internal/engine/driver",
-		"admin":                   "internal/value",
-		"cluster":                 "internal/member",
-		"internal/host":           "internal/member",
-		"internal/member":         "internal/value",
-		"internal/platform/async": "node",
-		"internal/raftctl":        "internal/harness/simtest",
-		"persist":                 "internal/engine/driver",
-		"remote/remoting":         "remote/internal/link",
+		"internal/engine/client":      "internal/engine/dispatch",
+		"internal/engine/dispatch":    "actor",
+		"internal/engine/health":      "internal/engine/dispatch",
+		"internal/engine/shared/core": "internal/engine/diskspace",
+		"internal/engine/session":     "internal/engine/shared/core",
+		"admin":                       "internal/value",
+		"cluster":                     "internal/member",
+		"internal/host":               "internal/member",
+		"internal/member":             "internal/value",
+		"internal/platform/async":     "node",
+		"internal/raftctl":            "internal/harness/simtest",
+		"persist":                     "internal/engine/snapshots",
+		"remote/remoting":             "remote/internal/link",
 	} {
 		if mayImport(dir, module+"/"+imported) {
 			t.Errorf("%s may import %s", dir, imported)

@@ -11,12 +11,10 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/actortest"
-	"example.com/raftactor/internal/engine/driver"
 )
 
 // Run connects the fixtures to the code under test, and runs the tests.
 func Run(m *testing.M) {
-	actortest.Spawn = driver.Spawn
 	actortest.Health, actortest.ProblemsOf = raft.Health, problemsOf
 	actortest.ErrNotLive, actortest.ErrNotReady = raft.ErrNotLive, raft.ErrNotReady
 	// Actor systems are cheaper with one shard: see internal/harness/simtest/registry.go.

@@ -1,0 +1,89 @@
+package raft
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/health/membership"
+	"example.com/raftactor/internal/engine/logread"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/snapshots"
+	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/mailbox"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+func (r *raftActor) mailboxProducer() actor.MailboxProducer {
+	options := mailbox.Options{
+		Classify: classify, Copy: request.Copy,
+		Overloaded: func(m any) any { return request.RejectUnqueued(&r.Stats, m) },
+		DeadLetter: func(system *actor.ActorSystem, self *actor.PID, message any) {
+			if f, ok := message.(*request.Forward); ok {
+				f.Drop() // its follower keeps it for the next leader
+				return
+			}
+			async.SendDeadLetter(system, actor.NewPID(async.Address(system), self.Id), message)
+		},
+		Reply:         async.Send,
+		EchoesHeaders: true,
+		Dropped:       func(any) { r.Stats.Count(stats.PeerDropped) },
+		PeerBytesMax:  r.Config.PeerBytesMax,
+		RequestsMax:   r.Config.RequestsMax, RequestBytesMax: r.Config.RequestBytesMax,
+	}
+	if r.Config.Scheduler != nil { // the test chooses the order of turns
+		return r.Config.Scheduler.New(options)
+	}
+	return mailbox.New(options)
+}
+
+// classify returns the lane and the size of a message.
+func classify(message any) (lane mailbox.Lane, bytes int) {
+	switch m := message.(type) {
+	case *node.PeerEnvelope:
+		return mailbox.Peer, envelopeBytes(m)
+	case peerSilent, membership.OtherGroupHeard:
+		return mailbox.Peer, envelopeBytes(&node.PeerEnvelope{})
+	case core.Wakeup, *peers.SyncDone, *process.Failed, closeRequested,
+		*apply.Started, apply.Progressed, *apply.Found, *apply.EvictionDue, *node.ResultChecksum,
+		*logread.Result, *subscribe.LogRequest,
+		peerUnreachable, connectivityChanged, *request.Returned, *membership.PeerStatus:
+		return mailbox.Control, 0
+	case *request.Request:
+		return mailbox.Request, m.Bytes()
+	case *request.Forward:
+		return mailbox.Request, m.Bytes()
+	case *raftpb.Propose:
+		return mailbox.Request, request.BytesMin + len(m.GetCommand())
+	case *raftpb.Query:
+		return mailbox.Request, request.BytesMin + len(m.GetPayload())
+	case *raftpb.GrantCredit: // it is handled inline
+		return mailbox.Request, request.BytesMin
+	case proto.Message:
+		return mailbox.Request, request.BytesMin + proto.Size(m)
+	}
+	if snapshots.IsReport(message) {
+		return mailbox.Control, 0
+	}
+	return mailbox.Request, request.BytesMin
+}
+
+// envelopeBytes returns the approximate size of an envelope in memory.
+func envelopeBytes(e *node.PeerEnvelope) int {
+	bytes := 128 * (1 + len(e.Messages))
+	if e.Chunk != nil {
+		bytes += len(e.Chunk.Data)
+	}
+	for _, m := range e.Messages {
+		if m, ok := m.(*node.AppendEntries); ok {
+			bytes += node.EntriesBytes(m.Entries)
+		}
+	}
+	return bytes
+}

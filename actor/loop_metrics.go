@@ -1,0 +1,67 @@
+package raft
+
+import (
+	"context"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/raftpb"
+)
+
+// A meter runs the member's metrics actor.
+type meter struct {
+	*core.Member
+
+	// pid is nil if the actor system has no metrics.
+	pid *actor.PID
+}
+
+var meterRegistries = persystem.NewSlot[stats.Registry](nil)
+
+// start spawns the metrics actor, if the actor system has metrics. It is no child, so that
+// stopping does not wait for the metrics provider.
+func (m *meter) start(status func() *raftpb.Status, clock stats.Clock) {
+	provider := m.System.Config.MetricsProvider
+	if provider == nil {
+		return
+	}
+	m.pid = m.System.Root.SpawnPrefix(core.ChildProps(m.Config, func() actor.Actor {
+		return &stats.Meter{
+			Provider: provider, Group: m.Config.Group, ID: m.Config.ID, Stats: &m.Stats, Logger: m.Logger,
+			Status: status, Clock: clock, Registry: meterRegistries.Of(m.System),
+		}
+	}), process.MemberName(m.Config.Group, m.Config.ID)+"/meter/")
+}
+
+// stop stops the metrics actor, if there is one.
+func (m *meter) stop() {
+	if m.pid != nil {
+		m.System.Root.Stop(m.pid)
+	}
+}
+
+// recordFailure keeps a member that has failed in the metrics: until its keeper gives it up, or it
+// is spawned again.
+func (m *meter) recordFailure() {
+	if m.pid == nil {
+		return
+	}
+	until := context.Background()
+	if m.Keeper != nil {
+		until = m.Keeper.Present()
+	}
+	async.Post(m.System, m.pid, &stats.Failed{Until: until})
+	m.pid = nil // it stops by itself
+}
+
+// recordLateFailure is recordFailure for a member that has stopped. It is safe for concurrent use.
+func (m *meter) recordLateFailure() {
+	late := meter{Member: m.Member}
+	late.start(func() *raftpb.Status { return nil }, nil)
+	late.recordFailure()
+}

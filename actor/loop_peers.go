@@ -1,0 +1,58 @@
+package raft
+
+import (
+	"example.com/raftactor/internal/engine/health/membership"
+	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/node"
+)
+
+// handlePeer handles a message of the peer lane.
+func (r *raftActor) handlePeer(message any) {
+	switch m := message.(type) {
+	case *node.PeerEnvelope:
+		r.handleEnvelope(m)
+	case peerSilent:
+		r.step(&node.PeerSilent{Peer: m.id, Ticks: r.Config.Ticks(m.duration)})
+	case membership.OtherGroupHeard:
+		r.membership.OnOtherGroup(m)
+	}
+}
+
+func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
+	if r.IsStopped() {
+		return
+	}
+	if r.Logger.IsTrace() {
+		peers.TraceEnvelope(r.Logger, "received", e)
+	}
+	r.addresses.SetReachable(e.From)
+	r.membership.OnEnvelope(e)
+	switch {
+	case e.Chunk != nil, e.Ack != nil:
+		r.snapshots.OnPeer(e)
+	case e.Checksum != nil:
+		r.divergence.OnPeer(e.From, e.Checksum)
+	}
+	if e.Room != nil {
+		r.diskSpace.OnPeer(e.From, e.Room)
+	}
+	for _, m := range e.Messages {
+		if m.Head().From != e.From {
+			continue // the transport has authenticated the envelope only
+		}
+		r.catchUp.OnMessage(m)
+		if !r.diskSpace.Allows(m) {
+			continue
+		}
+		r.membership.OnMessage(m)
+		r.receive.Message = m
+		r.step(&r.receive)
+		r.time.OnMessage(m)
+		r.orderSupport.OnMessage(m)
+	}
+	if e.Stopped {
+		r.addresses.SetStopped(e.From)
+		r.step(&node.PeerStopped{Peer: e.From})
+		r.requests.OnPeerStopped(e.From)
+	}
+}

@@ -1,0 +1,175 @@
+package raft
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/engine/diskspace"
+	"example.com/raftactor/internal/engine/dispatch"
+	"example.com/raftactor/internal/engine/divergence"
+	"example.com/raftactor/internal/engine/health"
+	"example.com/raftactor/internal/engine/health/membership"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/shared/applyfeed"
+	"example.com/raftactor/internal/engine/shared/catchup"
+	"example.com/raftactor/internal/engine/shared/commandtime"
+	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/snapshots"
+	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/engine/ticker"
+	"example.com/raftactor/mailbox"
+	"example.com/raftactor/node"
+)
+
+// newRaftActor checks the configuration, and opens the storage.
+func newRaftActor(
+	parent actor.SpawnerContext, cfg config.Config, newMachine func() machine.Machine,
+) (*raftActor, error) {
+	if err := cfg.Validate(); err != nil {
+		return nil, err
+	}
+	if newMachine == nil {
+		return nil, fmt.Errorf("raft: spawning member %d of group %q: newMachine is nil", cfg.ID,
+			cfg.Group)
+	}
+	r := &raftActor{
+		Member: core.Member{
+			Config: cfg.WithDefaults(), Keeper: cfg.Keeper,
+			Transport: hooks.TransportOf(cfg.Transport),
+		},
+		newMachine: newMachine, started: make(chan struct{}),
+	}
+	spawnedAt := time.Now()
+	if err := r.open(); err != nil {
+		return nil, err
+	}
+	r.System = parent.ActorSystem()
+	r.wire(spawnedAt)
+	return r, nil
+}
+
+// open opens the storage and creates the node.
+func (r *raftActor) open() error {
+	storage, err := r.Config.Store.Open(r.Config.Group, r.Config.ID)
+	if err != nil {
+		return fmt.Errorf("raft: opening the store: %w", err)
+	}
+	n, err := node.New(r.Config.NodeConfig(), storage.Log())
+	if err = errors.Join(err, r.Config.CheckFounderAddresses()); err != nil {
+		return errors.Join(fmt.Errorf("raft: starting the member: %w", err), storage.Close())
+	}
+	r.Storage, r.Node = storage, n
+	r.Disk, r.storageLosses = hooks.StorageOf(storage)
+	return nil
+}
+
+// wire hands each part what it needs.
+func (r *raftActor) wire(spawnedAt time.Time) {
+	c := &r.Member
+	c.Step, c.Fail, c.PublishStatus = r.step, r.fail, r.publishStatus
+	r.addresses = peers.NewAddressBook(c)
+	r.outbox = peers.NewOutbox(c, r.addresses)
+	r.syncs = peers.NewSyncs(c, r.outbox)
+	r.catchUp = catchup.New(c)
+	r.time = commandtime.NewClock(c, spawnedAt)
+	r.history = commandtime.NewHistory(c, r.time, r.catchUp)
+	r.feed = applyfeed.New(c, &r.hub, r.syncs)
+	r.diskSpace = diskspace.New(c, r.outbox, r.catchUp)
+	r.divergence = divergence.New(c, r.outbox, r.feed)
+	r.snapshots = snapshots.New(c, r.addresses, r.outbox, r.feed, r.diskSpace)
+	r.membership = membership.New(c, membership.Services{
+		Ticks: &r.ticks, Addresses: r.addresses, CatchUp: r.catchUp, Feed: r.feed, Hub: &r.hub,
+		Divergence: r.divergence,
+	})
+	r.health = health.New(c, health.Sources{
+		Ticks: &r.ticks, Addresses: r.addresses, Syncs: r.syncs, CatchUp: r.catchUp, Time: r.time,
+		TransportReports: &r.transportReports, OrderSupport: &r.orderSupport,
+		Feed: r.feed, Hub: &r.hub, Divergence: r.divergence, Snapshots: r.snapshots,
+		Pending: func() (requests, bytes int64) { return r.requests.Pending() },
+	})
+	r.requests = dispatch.New(c, dispatch.Services{
+		Addresses: r.addresses, Outbox: r.outbox, Syncs: r.syncs, CatchUp: r.catchUp, Time: r.time,
+		Feed: r.feed, Hub: &r.hub, DiskSpace: r.diskSpace, Snapshots: r.snapshots,
+		Membership: r.membership, Health: r.health,
+	})
+	r.orderSupport = peers.OrderSupport{Member: c}
+	r.meter = meter{Member: c}
+	r.notices = notices{Member: c}
+}
+
+// start opens the member and starts its children. An error fails the member.
+func (r *raftActor) start(ctx actor.Context) {
+	defer close(r.started)
+	r.Self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
+	r.beginRunning()
+	r.StartReporting()
+	r.divergence.Start()
+	r.publishStatus()
+	from := r.Storage.Log().Snapshot().Index
+	r.Stats.IsRestoring.Store(from > 0)
+	r.hub.Start(subscribe.Config{
+		System: r.System, Member: r.Self, Stats: &r.Stats, SubscribersMax: r.Config.SubscribersMax,
+		Applied: from, GroupID: func() uint64 { return r.health.Group().PublicID },
+		Now: r.history.Now, CatchUp: r.catchUpOfHub(),
+	}, func(hub actor.Producer) *actor.PID { return r.SpawnChild("subscriptions", hub) })
+	r.Mailbox = mailbox.FromContext(ctx)
+	r.Mailbox.Intercept(r.requests.HandleInline)
+	clock := ticker.Of(r.System, r.Config.Timer, r.Config.TickInterval)
+	r.meter.start(r.health.Status, clock)
+	link, err := r.Config.Transport.Register(r.Config.Group, r.Config.ID,
+		peerReceiver{r.Mailbox, &r.transportReports, r.Keeper, r.health, !r.Disk.IsInMemory})
+	if err != nil {
+		r.fail(fmt.Errorf("raft: joining the transport: %w", err))
+		return
+	}
+	own, losses := hooks.LinkOf(r.Config.Transport, link)
+	hooks.Warn(r.Logger.Warn, append(r.storageLosses, losses...))
+	r.Link, r.OwnLink = link, own
+	r.addresses.ConfigureLink()
+	r.membership.Start()
+	r.feed.Start(r.newMachine, machineHistory{r.history, &r.hub, r.health},
+		r.snapshots.Create)
+	r.Random = rand.New(rand.NewPCG(r.Config.Seed, r.Config.Seed))
+	r.ticks.Start(clock, r.Wake)
+	r.Storage.OnCompactionNeeded(r.snapshots.RequestCompaction)
+	r.reportToKit()
+	r.Storage.OnFailure(func(err error) { r.Mailbox.PostUserMessage(&process.Failed{Err: err}) })
+	r.notices.started()
+	r.NotifyKeeper(keeper.Started{
+		Status: r.health.Status, Wake: r.Wake,
+		FinishCommands: r.finishCommands,
+	})
+	r.step(&node.Tick{Time: r.time.Now()}) // restores the snapshot, and syncs the founding entry
+	// The first campaign needs the priority.
+	r.health.UpdateFitness(r.feed.Applied())
+	if r.mayLeadAtOnce() && !r.membership.DelaysFounding() {
+		r.step(&node.Campaign{Yield: true})
+	}
+	r.endTurn()
+}
+
+// mayLeadAtOnce reports whether the member may campaign when it starts. A lone founder on a network
+// waits for an election timeout, because members of an existing group may contact it.
+func (r *raftActor) mayLeadAtOnce() bool {
+	isNetwork := r.Transport.Addressed != nil
+	return !isNetwork || r.Node.Status().LastIndex > 1 || r.Node.Configuration().VoterCount() != 1
+}
+
+// reportToKit makes the member known to the test kit, if it runs in a process of that kit.
+func (r *raftActor) reportToKit() {
+	if kit := hooks.KitOf(r.System); kit != nil {
+		kit.OnRaftActor(hooks.RaftActor{
+			Group: r.Config.Group, PID: r.Self, IsSpawned: r.Keeper == nil,
+			Compact: func(through uint64) { r.snapshots.RequestCompaction(node.Index(through)) },
+		})
+	}
+}
