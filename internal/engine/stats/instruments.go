@@ -115,7 +115,8 @@ var statusMetrics = []statusMetric{
 	},
 	{
 		instrument: instrument{
-			"raftactor.problem.effect", "{problem}", "1 for each of those that another one causes.",
+			"raftactor.problem.effect", "{problem}",
+			"1 for each kind of problem that is caused by a different problem.",
 		},
 		read: readEffects,
 	},
