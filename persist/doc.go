@@ -45,7 +45,7 @@
 // A sync costs the same for the writes of one group as for those of a thousand. All groups
 // therefore share one log and one stream of syncs (writer.go).
 //
-// On Linux with ext4 or XFS, small batches bypass the page cache (direct.go).
+// On Linux with ext2, ext3, ext4 or XFS, small batches bypass the page cache (direct.go).
 //
 // After a failed sync, the content of the disk is unknown, and a second sync that succeeds proves
 // nothing about the earlier data. A failed write or sync of the log is therefore final. Only the
@@ -92,8 +92,8 @@
 //     writes then wait, and the store does not open again until the volume has more space.
 //   - On Linux, a volume without free inodes counts as full. It needs free inodes before a restart
 //     or the deletion of a group.
-//   - On ext4 and XFS, older entries cannot be read from a segment while a direct write to it
-//     hangs. A follower that is far behind then waits for the next leader.
+//   - On ext2, ext3, ext4 and XFS, older entries cannot be read from a segment while a direct write
+//     to it hangs. A follower that is far behind then waits for the next leader.
 //   - On Windows, the store may fail if another program, such as a virus scanner, keeps one of its
 //     files open for more than two seconds.
 //   - Before Windows 11, the store rejects a group whose name begins with that of a device and a
