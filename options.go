@@ -123,6 +123,11 @@ type Options struct {
 	// Each is GROUP:INDEX, as in "bank:4711", with commas between them. Set it on all members, and
 	// keep it until the problem SKIPPING has ended on each. Other groups and clients ignore it. A
 	// bare index, such as "4711", is skipped in each group whose command at that index fails.
+	//
+	// With a bare index, a member has to try the command, which does not help if the command hangs
+	// or ends the process. With your own state machine, do not combine a bare index with a
+	// corrected program: members that have recorded the failure in a file failed-*.json can then
+	// diverge from the others.
 	Skip string
 	// Codec encodes the state, the commands and their results. It must be the same on all members.
 	// The default is protobuf for protobuf messages, and JSON for everything else.
@@ -183,7 +188,8 @@ type Options struct {
 }
 
 // NeverLeads is the [Options].Priority of a voter that should not lead, for example at a third site
-// that only breaks ties.
+// that only breaks ties. Raft may still require this voter to win an election, if it has the newest
+// log. The voter then transfers the leadership at once.
 const NeverLeads = raft.NeverLeads
 
 func (o Options) id() raft.ID { return raft.ID(max(o.ID, 1)) }

@@ -207,6 +207,8 @@
 //   - A leader is not replaced if it is partitioned from some voters, and the disks of the others
 //     hang or are full. Commands wait, although another voter may reach a working quorum. A
 //     transfer to that voter helps.
+//   - A leader whose network flaps may stay the leader if each outage lasts a second or less.
+//     Commands wait during the outages. A transfer or a shorter election timeout helps.
 //   - If exactly half of the voters have full disks, and the leader restarts within seconds, no new
 //     leader can commit, so reads time out, too. Reads may also wait if a new leader has an
 //     uncommitted command for which no quorum has space.

@@ -112,6 +112,11 @@
 //     slow, the busy group may be limited to 64 KiB per round trip.
 //   - If a member cannot dial the sender of a request that came over plain remoting, the request is
 //     not applied, and the other messages on that connection are delayed once, by 3 s.
+//   - If the route from a member to a client has a wrong MTU, large reads and backups time out,
+//     while small requests work and the status is healthy. Check the MTU of both hosts and of their
+//     tunnel.
+//   - A link that carries only a few KB/s, or has a delay of 750 ms or more, needs longer timeouts
+//     in raft.Limits. Otherwise requests time out while the status is healthy.
 package raftremote
 
 // # Where to start

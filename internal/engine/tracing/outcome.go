@@ -26,7 +26,8 @@ const (
 	causeKey   = attribute.Key("raftactor.cause")
 )
 
-// The names of events.
+// The names of events. A client may learn of a new leader only after the result has arrived. Its
+// span then shows only the retry.
 const (
 	retryEvent        = "raftactor.retry"
 	LeaderChangeEvent = "raftactor.leader_change"

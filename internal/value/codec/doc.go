@@ -61,6 +61,9 @@
 // They may also lose a part of it. Release 0.2 accepted both, but a loss changes acknowledged data.
 // A snapshot therefore accepts an edit, and rejects a loss (edit.go).
 //
+// A MarshalJSON that follows pointers encodes a shared object once for every path to it. The method
+// should write the IDs of shared objects instead.
+//
 // # A Map during a snapshot
 //
 // The apply function continues while a snapshot encodes a frozen Map, and it may change a value in
