@@ -28,7 +28,7 @@ type CompactedError = raftpb.CompactedError
 // The last element is an error. It wraps the context's error, or is [ErrClosed] if the client is
 // closed. It is a [*CompactedError] if no available member has the next command. A stream does not
 // continue in a restored or recovered group, and ends with an error that matches [ErrCompacted]. If
-// you save an index, also save Status.GroupId, and discard the index when the ID changes.
+// you save an index, also save Status.GroupId, and discard the index when a nonzero ID changes.
 //
 // A log keeps the commands since the last snapshot, and Limits.RetainEntries entries before it.
 //

@@ -135,8 +135,9 @@ type GrantCredit = raftpb.GrantCredit
 //
 //   - PreviousIndex is the index after which the subscription begins.
 //   - GroupId is as in [Status]. If it differs from the ID that you know, the group was restored or
-//     recovered, and its indices mean different commands. Then read the state again. It is nil
-//     while a new member does not know the ID, so take the ID from a later [Applied].
+//     recovered, and its indices mean different commands. Then read the state again. Zero means
+//     that a new member does not know the ID yet. Neither compare nor save a zero, and take the ID
+//     from a later [Applied].
 type SubscriptionStarted = raftpb.SubscriptionStarted
 
 // Applied is the message that a subscriber gets for each command. It means that the state machine
@@ -151,7 +152,7 @@ type SubscriptionStarted = raftpb.SubscriptionStarted
 //     received, a message was lost, so subscribe again.
 //   - Number counts the messages of this subscription, from 1 up.
 //   - TimeUnixNano and Version are as Time and Version in [Command].
-//   - GroupId is as in [SubscriptionStarted], and 0 while the member does not know it.
+//   - GroupId is as in [SubscriptionStarted].
 //   - Result is set only with Subscribe.WithResults. raftactor.Messages decodes it.
 type Applied = raftpb.Applied
 

@@ -114,17 +114,10 @@ func (s *subscription) start(process actor.Process) {
 	}
 }
 
-// startedAfter returns the first message. It omits an unknown group ID, because a change from zero
-// would look like a restore.
-//
-// Only a stream of Client.Applied gets the zero, at which it leaves a member that may belong to a
-// different group. Released clients take an omitted ID for release 0.2, and would stay.
+// startedAfter returns the first message. It sets even an unknown group ID: programs dereference
+// the field, and clients take an omitted ID for release 0.2.
 func (s *subscription) startedAfter(index node.Index) *raftpb.SubscriptionStarted {
-	m := &raftpb.SubscriptionStarted{PreviousIndex: uint64(index)}
-	if id := s.groupID(); id != 0 || strings.HasPrefix(s.subscriber.GetId(), "raft-applied") {
-		m.GroupId = &id
-	}
-	return m
+	return &raftpb.SubscriptionStarted{PreviousIndex: uint64(index), GroupId: new(s.groupID())}
 }
 
 // publish sends the commands of a chunk that the subscriber lacks, within its credit, and at most

@@ -50,23 +50,6 @@ func TestTheSenderOfASubscribeLearnsOfCompaction(t *testing.T) {
 	}
 }
 
-func TestASubscriptionOmitsAnUnknownGroupID(t *testing.T) {
-	f := actortest.NewFixture(t, 1, 2, 3)
-	f.Spawn(1, &actortest.Journal{})
-	for _, from := range []uint64{0, 1} {
-		got := actortest.Done[*raftpb.SubscriptionStarted](f, 1, &raftpb.Subscribe{FromIndex: from})
-		if got.GroupId != nil {
-			t.Errorf("from index %d: got the ID %d, want none", from, *got.GroupId)
-		}
-	}
-	stream, _, remove := async.NewInbox(f.System, "applied", 1)
-	defer remove()
-	got := actortest.Done[*raftpb.SubscriptionStarted](f, 1, &raftpb.Subscribe{Subscriber: stream})
-	if got.GroupId == nil {
-		t.Error("the stream of a client got no ID, want zero")
-	}
-}
-
 // A stuckConnection is the process of a subscriber whose connection takes a message for each token.
 type stuckConnection struct {
 	actortest.Inbox

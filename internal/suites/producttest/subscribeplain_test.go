@@ -211,3 +211,16 @@ func TestAPlainSubscriberDecodesResults(t *testing.T) {
 		}
 	})
 }
+
+// Programs dereference the field, because all releases since 0.3 set it.
+func TestAPlainSubscriberGetsZeroForAnUnknownGroupID(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)[0]
+		v := closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
+		subscriber := subscribePlainly(p.System, v, &raft.Subscribe{FromIndex: 1})
+		got := nextOf[*raft.SubscriptionStarted](t, subscriber.got)
+		if got.GroupId == nil || *got.GroupId != 0 {
+			t.Errorf("got {%v}, want the group ID set to zero", got)
+		}
+	})
+}
