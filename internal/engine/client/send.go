@@ -11,27 +11,13 @@ import (
 // That saves a hand-over to the worker. It returns the attempt of an unordered request, or nil. The
 // caller sends that after it has released the mutex, which it then need not take again.
 func (l *requestList) beginNew(o *clientRequest) (*destination, *request.Request) {
-	switch {
-	case l.joinsDeepPipeline(o):
-		l.client.wakeWorker()
-		return nil, nil
-	case o.isOrdered:
+	if o.isOrdered {
 		l.sendOrdered()
-	case l.maySend(o):
+	} else if l.maySend(o) {
 		return l.beginAttempt(o)
 	}
 	l.wakeWorkerIfNeeded()
 	return nil, nil
-}
-
-// deepPipeline is the number of commands above which the worker is busy with callbacks anyway.
-const deepPipeline = 128
-
-// joinsDeepPipeline reports whether the worker sends a new command of Ask. An actor asks in one
-// turn after the other, and would wake the member for each command. The worker sends them in runs.
-// With 1,024 in flight, a flush then has half as many commands again (bench, W3, raftactor-ask).
-func (l *requestList) joinsDeepPipeline(o *clientRequest) bool {
-	return l.count > deepPipeline && l.client.isPaced && o.Asker.isActor() && !o.isUnawaited()
 }
 
 // sendQueued sends all requests that need not wait. Only the worker calls it. It returns the time
