@@ -185,6 +185,7 @@ func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume
 	s.failures, s.passed = s.failures+1, append(s.passed, member)
 	if s.next != 0 && resume > s.next && (s.resume == 0 || resume < s.resume) {
 		s.resume = resume
+		s.client.learnSources(ctx, member)
 	}
 	if resume == 0 && !s.present.hasTimedOut {
 		s.absent = append(s.absent, member)

@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/subscribe"
 	"example.com/raftactor/internal/platform/async"
@@ -29,16 +30,21 @@ type scripted struct {
 	// watchers are how many watch it, and dies has it tell each at once that it is dead.
 	watchers int
 	dies     bool
+	// status is the reply to GetStatus, which comes late.
+	status *raftpb.Status
 }
 
 func newScripted(system *actor.ActorSystem, play func(attempt int, tell func(...any))) *scripted {
-	s := &scripted{system: system, play: play}
+	s := &scripted{system: system, play: play, status: &raftpb.Status{}}
 	s.pid, _ = system.ProcessRegistry.Add(s, "scripted"+actortest.NextProcessID(system))
 	return s
 }
 
 func (s *scripted) SendUserMessage(_ *actor.PID, message any) {
 	_, request, sender := actor.UnwrapEnvelope(message)
+	if _, ok := request.(*raftpb.GetStatus); ok {
+		time.AfterFunc(10*appliedPauseMin, func() { async.Post(s.system, sender, s.status) })
+	}
 	if m, ok := request.(*raftpb.Subscribe); ok {
 		s.asked = append(s.asked, m.FromIndex)
 		s.play(len(s.asked), func(messages ...any) {
@@ -231,6 +237,26 @@ func TestAppliedEndsOnlyIfASnapshotCoversItEverywhere(t *testing.T) {
 		if len(m.asked) != 1 {
 			t.Errorf("asked %d times, want once", len(m.asked))
 		}
+	}
+}
+
+func TestAppliedLearnsOfTheOtherMembersBeforeItReportsAGap(t *testing.T) {
+	system := actortest.QuietSystem()
+	given := newScripted(system, func(_ int, tell func(...any)) {
+		tell(subscribe.EndOf(raftpb.SubscriptionEnded_SNAPSHOT, 50))
+	})
+	given.status = &raftpb.Status{
+		Group: "g", Id: 1, Members: []*raftpb.MemberInfo{{Id: 2, Voter: true}},
+	}
+	other := newScripted(system, func(_ int, tell func(...any)) {
+		tell(startedAt(5), appliedAt(5, 4, 1))
+	})
+	pid, _ := system.ProcessRegistry.Add(given, process.MemberName("g", 1))
+	system.ProcessRegistry.Add(other, process.MemberName("g", 2))
+	c := New(system, pid)
+	defer c.Close()
+	if _, err := collect(actortest.Within(t, actortest.HangTimeout), c, 5, 1); err != nil {
+		t.Errorf("got %v, want what the other member has", err)
 	}
 }
 

@@ -97,6 +97,19 @@ func (c *Client) chooseMember(ctx context.Context, present *actor.PID) (memberCh
 	return choice, best != gradeNotReady
 }
 
+// learnSources asks a member for the voters, unless the client knows some beyond those that it was
+// given. Otherwise a new client would report a gap if a status reached its worker late.
+func (c *Client) learnSources(ctx context.Context, member *actor.PID) {
+	if len(c.table.streamSources()) > len(c.members) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, memberCheckInterval)
+	defer cancel()
+	if s, err := c.BriefStatus(ctx, member); err == nil {
+		c.table.setSources(c.withVoters(s))
+	}
+}
+
 // isSameMember reports whether two PIDs mean one member. The id 0 stands for any at its address.
 func isSameMember(a, b *actor.PID) bool {
 	anyMember := process.MemberName(process.GroupOf(a), 0)
