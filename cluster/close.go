@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"example.com/raftactor/internal/engine/raftstatus"
 )
@@ -53,8 +52,8 @@ import (
 //     still working, so it does not wait for a reply unless a turn does.
 //
 // If the handover fails, all held turns run in the same activation, in their order. Otherwise the
-// grains stop. They can call other grains for nine tenths of DrainTimeout, unless all other members
-// are stopping, too.
+// grains stop. They can call other grains for a quarter of DrainTimeout, unless all other members
+// are stopping, too. Then their calls fail, and they have DrainTimeout to finish.
 //
 // Close also moves the replicas of this process to other processes. If no replica moves for
 // DrainTimeout, the process stops with its replicas, and logs a warning. With too few other
@@ -89,13 +88,12 @@ func (p *Provider) closeWithSystem() {
 
 func (p *Provider) close() (err error) {
 	isOrderly := p.isOpen() && p.isMember() && p.running.Err() == nil
-	stopTime := p.options.DrainTimeout
 	if isOrderly {
 		p.handOverCopies()
 		held := p.handOverShards()
 		if p.copies != nil { // after the other grains, which may call durable ones as they stop
 			p.copies.Stop()
-			stopTime -= p.awaitDurableStops()
+			p.awaitDurableStops()
 		}
 		if held != nil {
 			p.leave(held)
@@ -111,7 +109,7 @@ func (p *Provider) close() (err error) {
 		p.notes().write(stopNote, "")
 	}
 	p.host.setLease(nil)
-	if !poll(stopTime, func() bool { return p.countGrains() == 0 }) {
+	if !poll(p.options.DrainTimeout, func() bool { return p.countGrains() == 0 }) {
 		err = fmt.Errorf("%d grains have not stopped within DrainTimeout", p.countGrains())
 	}
 	err = errors.Join(err, p.copiesFailure, p.group().Close(context.Background()))
@@ -123,19 +121,17 @@ func (p *Provider) close() (err error) {
 }
 
 // awaitDurableStops keeps requests working while durable grains stop, because their Terminate may
-// call other grains. It returns the time that it has waited. The last tenth of DrainTimeout remains
-// for the grains whose requests fail afterwards.
-func (p *Provider) awaitDurableStops() time.Duration {
+// call other grains. Without a quorum, those calls only wait. So this time is short, and does not
+// count towards the time that a grain has for its stop.
+func (p *Provider) awaitDurableStops() {
 	canAnswer := func(other process) bool {
 		return other.Applicant.System != p.cluster.ActorSystem.ID && !other.IsLeaving &&
 			!other.HasEnded
 	}
-	began, limit := now(), p.options.DrainTimeout/10*9
-	poll(limit, func() bool {
+	poll(p.options.DrainTimeout/4, func() bool {
 		return p.durable.CountGrains() == 0 ||
 			!slices.ContainsFunc(p.router.current().Processes, canAnswer)
 	})
-	return min(now()-began, limit)
 }
 
 // handOverShards returns the lease whose shards have moved. Without a majority it returns nil, and

@@ -2,6 +2,7 @@ package raftcluster
 
 import (
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,7 +28,7 @@ func (e *estate) signOff(cleanUp time.Duration) (result <-chan error) {
 
 func TestADurableGrainCallsAnotherAsItsProcessStops(t *testing.T) {
 	t.Parallel()
-	for _, cleanUp := range []time.Duration{10 * time.Millisecond, 5 * time.Second} {
+	for _, cleanUp := range []time.Duration{10 * time.Millisecond, 2 * time.Second} {
 		t.Run(cleanUp.String(), func(t *testing.T) {
 			simulateOnePartition(t, func(e *estate) {
 				result := e.signOff(cleanUp)
@@ -48,6 +49,30 @@ func TestTheLastProcessDoesNotWaitForTheCallOfAStoppingGrain(t *testing.T) {
 		e.stop(e.machines...)
 		if err := <-result; !errors.Is(err, errClosed) || time.Since(began) >= callTimeout {
 			e.Errorf("got %v after %v, want %v at once", err, time.Since(began), errClosed)
+		}
+	})
+}
+
+// The second of three processes takes the quorum with it, so the calls of its grains get no answer.
+func TestUnansweredCallsLeaveAStoppingGrainItsTime(t *testing.T) {
+	t.Parallel()
+	simulateOnePartition(t, func(e *estate) {
+		e.stop(e.besides(e.leaderOf("ann")))
+		time.Sleep(spreadTime)
+		ann := e.pidOf("ann")
+		var hasCleanedUp atomic.Bool
+		e.account.set(func(ctx actor.Context) bool {
+			if _, ok := ctx.Message().(*actor.Stopped); ok && ctx.Self().Equal(ann) {
+				time.Sleep(100 * time.Millisecond)
+				c := cluster.GetCluster(ctx.ActorSystem())
+				_, _ = c.Request("bob", "account", wrapperspb.String("add 1"))
+				time.Sleep(defaultDrainTimeout - time.Second)
+				hasCleanedUp.Store(true)
+			}
+			return true
+		})
+		if e.stop(e.leaderOf("ann")); !hasCleanedUp.Load() {
+			e.Error("the process has stopped before its grain")
 		}
 	})
 }
