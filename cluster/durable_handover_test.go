@@ -10,6 +10,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
+	"github.com/asynkron/protoactor-go/scheduler"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	raft "example.com/raftactor/actor"
@@ -87,6 +88,53 @@ func TestBusyGrainsNeitherDelayAHandoverNorRepeatATurn(t *testing.T) {
 			})
 		})
 	}
+}
+
+// newReporter returns a grain whose timer calls its predecessor, in rows of ten.
+func newReporter() actor.Actor {
+	var cancelTimer scheduler.CancelFunc
+	return actor.ReceiveFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			Keep(ctx, new(struct{}))
+			const period = 500 * time.Millisecond
+			timers := scheduler.NewTimerScheduler(ctx.ActorSystem().Root)
+			cancelTimer = timers.SendRepeatedly(period, period, ctx.Self(), workTick{})
+		case *actor.Stopping:
+			cancelTimer()
+		case workTick:
+			time.Sleep(100 * time.Millisecond)
+			if number, _ := strconv.Atoi(cluster.GetClusterIdentity(ctx).Identity); number%10 > 0 {
+				c := cluster.GetCluster(ctx.ActorSystem())
+				_, _ = c.Request(strconv.Itoa(number-1), "reporter", wrapperspb.String(""))
+			}
+		case *wrapperspb.StringValue:
+			ctx.Respond(m)
+		}
+	})
+}
+
+func TestTimersThatCallEachOtherDoNotProlongAHandover(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	simulateWith(t, 3, onePartition, func(e *estate) {
+		reporter := cluster.NewKind("reporter", actor.PropsFromProducer(newReporter))
+		kinds := []*cluster.Kind{e.account.kind(), reporter}
+		e.deploy(release{[]string{"account", "reporter"}, kinds}, e.machines...)
+		time.Sleep(spreadTime)
+		leader := e.leaderOf("ann")
+		for k := range 40 {
+			_, err := leader.node.Request(strconv.Itoa(k), "reporter", wrapperspb.String(""))
+			if err != nil {
+				e.Fatal(err)
+			}
+			time.Sleep(113 * time.Millisecond)
+		}
+		began := time.Now()
+		if e.stop(leader); time.Since(began) > 3*time.Second {
+			e.Errorf("the stop has taken %v", time.Since(began))
+		}
+	})
 }
 
 // Otherwise a call would see a state that lacks the events and the replies of children before it.

@@ -75,7 +75,9 @@ func (y *yielding) allowsFollowUps(g *grain) bool {
 		return true
 	}
 	now := time.Now()
-	return y.quietSince.IsZero() && (now.Before(y.followUpsUntil) || now.Before(y.extensions[g]))
+	// Grains whose timers call each other would renew their extensions again and again.
+	isExtended := now.Before(y.extensions[g]) && now.Sub(y.followUpsUntil) < followUpTime
+	return y.quietSince.IsZero() && (now.Before(y.followUpsUntil) || isExtended)
 }
 
 func (h *host) followUpDeadline() time.Time {
