@@ -198,3 +198,44 @@ func TestARollingRestartLetsChainsOfCallsFinish(t *testing.T) {
 		})
 	}
 }
+
+// The first step of one partition must not keep the second step of the others from ending.
+func TestASlowReminderHoldsUpNoCallBesideBusyOrdinaryGrains(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	options := Options{Durable: durableOptions.Durable, Partitions: 8}
+	simulateWith(t, 3, options, func(e *estate) {
+		forward := func(ctx actor.Context, _ *bool, script string) bool {
+			_, err := cluster.GetCluster(ctx.ActorSystem()).Request(
+				cluster.GetClusterIdentity(ctx).Identity, "account", wrapperspb.String(script))
+			return err == nil
+		}
+		gateway := kindWith("gateway", func(actor.Context, *bool) {}, forward)
+		kinds := []*cluster.Kind{e.account.kind(), gateway}
+		e.deploy(release{options.Durable, kinds}, e.machines...)
+		e.growTo(4)
+		time.Sleep(spreadTime)
+		time.Sleep(spreadTime)
+		leader, client, count := e.leaderOf("ann"), e.client(), 0
+		var calls sync.WaitGroup
+		var failed atomic.Int64
+		stopCalls := e.repeatUntilStop(8*time.Millisecond, func() {
+			identity := fmt.Sprint(crc32.ChecksumIEEE(fmt.Append(nil, count)))
+			count++
+			calls.Go(func() {
+				_, err := client.Request(identity, "gateway", wrapperspb.String("sleep 1500ms"),
+					cluster.WithTimeout(callTimeout))
+				if err != nil {
+					failed.Add(1)
+				}
+			})
+		})
+		e.call("ann", "after 0s r sleep 9s")
+		time.Sleep(time.Second)
+		e.stop(leader)
+		stopCalls()
+		if calls.Wait(); failed.Load() > 0 {
+			e.Errorf("%d of %d calls have failed", failed.Load(), count)
+		}
+	})
+}

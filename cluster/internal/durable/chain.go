@@ -69,7 +69,7 @@ func (c *Chains) originOfCall() wire.Call_Origin {
 		return wire.Call_ORIGIN_UNSPECIFIED
 	}
 	switch origin := turnOnStack(); {
-	case origin == wire.Call_OTHER_TURN && c.hostsInFirstStep.Load() > 0:
+	case origin == wire.Call_OTHER_TURN && c.hostsInFirstStep.Load() > 0 && isDurableTurn():
 		return wire.Call_TURN // it may have begun before the handover that waits for it
 	case origin != wire.Call_ORIGIN_UNSPECIFIED:
 		return origin
@@ -92,16 +92,30 @@ func (c *Chains) hasAwaitedParent() bool {
 
 // turnOnStack returns TURN in an awaited turn, OTHER_TURN in any other turn, and otherwise zero.
 func turnOnStack() wire.Call_Origin {
+	switch innermostCaller("(*Chains).runAwaitedTurn", "(*Chains).RunTurn") {
+	case "(*Chains).runAwaitedTurn":
+		return wire.Call_TURN
+	case "(*Chains).RunTurn":
+		return wire.Call_OTHER_TURN
+	}
+	return wire.Call_ORIGIN_UNSPECIFIED
+}
+
+// isDurableTurn reports whether this goroutine runs the turn of a durable grain.
+func isDurableTurn() bool { return innermostCaller("(*activation).run") != "" }
+
+// innermostCaller returns the first of some functions of this package that is on the stack, or "".
+func innermostCaller(functions ...string) string {
 	var callers [framesMax]uintptr
 	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers[:])])
 	for {
-		switch frame, hasMore := frames.Next(); {
-		case strings.HasSuffix(frame.Function, "/durable.(*Chains).runAwaitedTurn"):
-			return wire.Call_TURN
-		case strings.HasSuffix(frame.Function, "/durable.(*Chains).RunTurn"):
-			return wire.Call_OTHER_TURN
-		case !hasMore:
-			return wire.Call_ORIGIN_UNSPECIFIED
+		frame, hasMore := frames.Next()
+		_, function, _ := strings.Cut(frame.Function, "/internal/durable.")
+		if slices.Contains(functions, function) {
+			return function
+		}
+		if !hasMore {
+			return ""
 		}
 	}
 }
