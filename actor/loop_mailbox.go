@@ -22,7 +22,8 @@ import (
 
 func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 	options := mailbox.Options{
-		Classify: classify, Copy: request.Copy,
+		Classify:   classify,
+		Copy:       func(m any) any { return request.Copy(r.System, m) },
 		Overloaded: func(m any) any { return request.RejectUnqueued(&r.Stats, m) },
 		DeadLetter: func(system *actor.ActorSystem, self *actor.PID, message any) {
 			if f, ok := message.(*request.Forward); ok {

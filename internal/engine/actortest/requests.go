@@ -3,7 +3,7 @@ package actortest
 import (
 	"fmt"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -15,11 +15,16 @@ func (f *Fixture) Ask(id node.ID, request any) *Inbox {
 	return in
 }
 
-// AskAsClient is ask under the name of a Client, whose requests do not wait long for a leader.
-func (f *Fixture) AskAsClient(id node.ID, request any) *Inbox {
-	in := &Inbox{arrived: make(chan struct{}, 1)}
-	in.PID, _ = f.Home(id).ProcessRegistry.Add(in, async.RandomName(f.Home(id), "replies"))
-	f.Home(id).Root.RequestWithCustomSender(f.PIDs[id], request, in.PID)
+// AskAsClient is Ask for a request that does not wait long for a leader, like those of a Client.
+func (f *Fixture) AskAsClient(id node.ID, message any) *Inbox {
+	f.Helper()
+	in := NewInbox(f.Home(id))
+	c, rejected := request.Decode(f.Home(id), message, in.PID)
+	if rejected != nil {
+		f.Fatal(rejected)
+	}
+	c.WaitsForLeader = false
+	f.Home(id).Root.Send(f.PIDs[id], c)
 	return in
 }
 

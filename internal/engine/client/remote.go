@@ -44,7 +44,7 @@ var _ async.DirectProcess = (*remoteRequests)(nil)
 
 func newRemoteRequests(system *actor.ActorSystem, awaited *awaitedReplies) *remoteRequests {
 	r := &remoteRequests{
-		system: system, id: async.RandomName(system, "replies"), awaited: awaited,
+		system: system, id: async.RandomName(system, request.RemoteClientName), awaited: awaited,
 		open: map[uint32]remoteRequest{},
 	}
 	system.ProcessRegistry.Add(r, r.id)

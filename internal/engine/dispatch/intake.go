@@ -65,7 +65,7 @@ func (d *Dispatcher) handleRequest(posted any) {
 func (d *Dispatcher) decodeRequest(
 	message any, sender *actor.PID, headers map[string]string,
 ) *request.Request {
-	c, rejected := request.Decode(message, sender)
+	c, rejected := request.Decode(d.System, message, sender)
 	if f, ok := message.(*request.Forward); ok && rejected != nil {
 		d.Stats.RecordRejected(rejected.Code)
 		f.OnReply(&request.Request{}, request.Reply{Rejected: rejected})

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -46,15 +45,18 @@ func (c *Request) replyMessage(r Reply) any {
 	}
 }
 
-// Decode decodes a request. It returns nil if there is nothing to do.
-func Decode(message any, sender *actor.PID) (*Request, *raftpb.Rejected) {
+// Decode decodes a request. It returns nil if there is nothing to do. system is that of the
+// member, and may be nil if sender is nil.
+func Decode(
+	system *actor.ActorSystem, message any, sender *actor.PID,
+) (*Request, *raftpb.Rejected) {
 	switch m := message.(type) {
 	case *Request:
 		return m, nil
 	case *Forward:
 		return m.claim()
 	}
-	c := &Request{Sender: sender}
+	c := &Request{Sender: sender, isOfRemoteClient: isRemoteClient(system, sender)}
 	if m, ok := message.(interface{ GetTag() uint64 }); ok {
 		c.tag = m.GetTag()
 	}
@@ -65,13 +67,9 @@ func Decode(message any, sender *actor.PID) (*Request, *raftpb.Rejected) {
 	if rejected := c.decode(message); rejected != nil {
 		return nil, reject.WithTag(rejected, c.tag)
 	}
-	c.WaitsForLeader = !c.NoForward && !isClient(sender)
+	c.WaitsForLeader = !c.NoForward && !c.isOfRemoteClient
 	return c, nil
 }
-
-// isClient reports whether a sender is a Client in another system. Clients of all releases have
-// this name.
-func isClient(sender *actor.PID) bool { return strings.HasPrefix(sender.GetId(), "raft-replies$") }
 
 // decode decodes the message.
 func (c *Request) decode(message any) *raftpb.Rejected {

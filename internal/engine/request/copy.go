@@ -13,13 +13,13 @@ import (
 
 // Copy copies a request with payload: an actor may reuse its buffer after it has sent the
 // request. The envelope and the copy are one allocation.
-func Copy(posted any) any {
+func Copy(system *actor.ActorSystem, posted any) any {
 	message := actor.UnwrapEnvelopeMessage(posted)
 	if _, isOfClient := message.(*Request); isOfClient || IsNil(message) {
 		return posted
 	}
-	if isClient(actor.UnwrapEnvelopeSender(posted)) { // a transport has just decoded the message
-		return posted
+	if isRemoteClient(system, actor.UnwrapEnvelopeSender(posted)) {
+		return posted // a transport has just decoded the message
 	}
 	switch m := message.(type) {
 	case *raftpb.Propose:

@@ -169,7 +169,7 @@ func (f *Forward) claim() (*Request, *raftpb.Rejected) {
 		f.followerRequest != nil && f.followerRequest.Answered.Load() {
 		return nil, nil
 	}
-	c, rejected := Decode(f.Request(), nil)
+	c, rejected := Decode(nil, f.Request(), nil)
 	if rejected != nil {
 		return nil, rejected
 	}

@@ -74,6 +74,8 @@ type Request struct {
 	WaitsForLeader bool
 	IsChecked      bool // by the machine's CheckCommand
 	AllowStale     bool // the query need not be linearizable
+	// isOfRemoteClient is true if the sender is a client in a different actor system.
+	isOfRemoteClient bool
 	// IsOfDeletion: the change is a step in the deletion of the group.
 	IsOfDeletion bool
 	// IsFenced: only the leader of Term may append the command, and no member forwards it.
@@ -195,7 +197,7 @@ func (c *Request) releaseAndDeliver(system *actor.ActorSystem, r Reply) {
 // sendReply needs no goroutine for a client on a connection, whose queue never blocks,
 // unless the reply has to pass the application's middleware.
 func (c *Request) sendReply(system *actor.ActorSystem, reply any) {
-	if isClient(c.Sender) && !async.HasSenderMiddleware(system.Root) {
+	if c.isOfRemoteClient && !async.HasSenderMiddleware(system.Root) {
 		process, _ := async.Find(system, c.Sender)
 		if connection, ok := process.(async.BoundedProcess); ok {
 			connection.SendUserMessage(c.Sender, reply)

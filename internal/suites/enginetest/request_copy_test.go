@@ -102,7 +102,7 @@ func TestACopyHasAllFields(t *testing.T) {
 		sender := actor.NewPID("", "sender")
 		envelope := &actor.MessageEnvelope{Header: map[string]string{"a": "b"}, Message: message, Sender: sender}
 		for _, posted := range []any{message, envelope} {
-			header, got, from := actor.UnwrapEnvelope(request.Copy(posted))
+			header, got, from := actor.UnwrapEnvelope(request.Copy(nil, posted))
 			if got == any(message) || !proto.Equal(got.(proto.Message), message) {
 				t.Errorf("got %v, want a copy of %v", got, message)
 			}

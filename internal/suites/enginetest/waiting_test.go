@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/process"
@@ -113,4 +115,21 @@ func TestALastingChangeHoldsNoProposalUp(t *testing.T) {
 	f.Settle()
 	f.Rejected(newer, raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED)
 	actortest.Only[*raftpb.Proposed](f, usual)
+}
+
+func TestTheNameOfAClientCountsOnlyInADifferentSystem(t *testing.T) {
+	f := actortest.NewFixture(t, 1, 2)
+	f.Spawn(1, &actortest.Journal{})
+	const name = "raft-replies$1" // as in all releases
+	local, remote := actortest.NewInbox(f.System), actortest.NewInbox(f.System)
+	localPID, _ := f.System.ProcessRegistry.Add(local, name)
+	f.System.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
+		return remote, pid.Address == "elsewhere"
+	})
+	for _, sender := range []*actor.PID{localPID, actor.NewPID("elsewhere", name)} {
+		f.System.Root.RequestWithCustomSender(f.PIDs[1], &raftpb.Propose{}, sender)
+	}
+	f.Pass(int(time.Second / actortest.Step))
+	f.Rejected(remote, raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED)
+	f.NoReply(local)
 }
