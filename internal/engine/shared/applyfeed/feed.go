@@ -13,35 +13,41 @@ import (
 	"example.com/raftactor/node"
 )
 
-// An Feed supplies the applier with work.
+// A Feed sends work, such as committed entries and queries, to the applier: the child actor that
+// runs the state machine.
 type Feed struct {
 	*core.Member
 	hub   *subscribe.Hub
 	syncs *peers.Syncs
-	// runner has the applier's goroutine.
+	// runner owns the goroutine on which the applier runs.
 	runner *process.Dispatcher
 
-	// skips is shared with the applier.
+	// skips lists the indices of the commands that are skipped. The applier adds to it.
 	skips apply.Skips
-	// work is that of the current turn.
+	// work collects the items that the next Flush sends to the applier.
 	work *apply.Work
-	// sentCount counts the steps of earlier turns, and finishedCount those that the applier has
-	// done.
-	sentCount     uint64
+	// sentCount is the number of work steps sent to the applier so far. See [apply.Work.Steps].
+	sentCount uint64
+	// finishedCount is the number of work steps that the applier has finished. The applier writes
+	// it.
 	finishedCount atomic.Uint64
-	// applier is the process, so that messages need no search in the registry.
+	// applier is an actor.Process instead of a PID, so that sending needs no registry lookup.
 	applier   actor.Process
 	logReader *actor.PID
-	// restoreIndex is the index of the newest snapshot that the machine must restore. The applier
-	// reads it.
+	// restoreIndex is the index of the newest snapshot that the state machine must restore. The
+	// applier reads it.
 	restoreIndex atomic.Uint64
-	// isLeader and isSnapshotAwaited are for the applier, too.
-	isLeader, isSnapshotAwaited atomic.Bool
-	// hasRestore reports that the work restores a snapshot. Such work waits for the sync heldSeq:
-	// after a crash, a durable machine must not be ahead of the log.
+	// isLeader is true if the member was the leader when it last sent work. The applier reads it.
+	isLeader atomic.Bool
+	// isSnapshotAwaited is true while a request waits for a snapshot. The snapshot writer reads it.
+	isSnapshotAwaited atomic.Bool
+	// hasRestore is true if Restore was called since the last Flush.
 	hasRestore bool
-	heldSeq    uint64
-	// startIndex is the end of the log at the start. A durable machine is not ahead of it.
+	// heldSeq is the sync that records the latest snapshot to restore. Flush holds all work until
+	// this sync is complete, so that a durable state machine is not ahead of the log after a crash.
+	heldSeq uint64
+	// startIndex is the log's last index when the member started. A durable state machine must not
+	// start beyond this index.
 	startIndex node.Index
 }
 
@@ -53,7 +59,7 @@ func New(m *core.Member, hub *subscribe.Hub, syncs *peers.Syncs) *Feed {
 	}
 }
 
-// Flush sends the work to the applier.
+// Flush sends the collected work to the applier, unless the work has to wait for a sync.
 func (f *Feed) Flush() {
 	if f.hasRestore {
 		f.hasRestore, f.heldSeq = false, f.syncs.Requested()
@@ -68,10 +74,11 @@ func (f *Feed) Flush() {
 	f.applier.SendUserMessage(nil, w)
 }
 
-// Finished returns the number of steps that the applier has done. It is safe for concurrent use.
+// Finished returns the number of work steps that the applier has finished. It is safe for
+// concurrent use.
 func (f *Feed) Finished() node.Index { return node.Index(f.finishedCount.Load()) }
 
-// Due returns the number of steps that the applier has got, or gets at the end of this turn.
+// Due returns the number of work steps that were sent to the applier, or are ready to be sent.
 func (f *Feed) Due() node.Index {
 	if f.work.IsDue() {
 		return node.Index(f.sentCount + uint64(f.work.Steps()))
@@ -79,8 +86,8 @@ func (f *Feed) Due() node.Index {
 	return node.Index(f.sentCount)
 }
 
-// Applied returns the index that the machine has applied, or zero before it has restored its
-// snapshot. It is safe for concurrent use.
+// Applied returns the state machine's applied index, or zero until the state machine has restored
+// its snapshot. It is safe for concurrent use.
 func (f *Feed) Applied() node.Index {
 	if f.Stats.IsRestoring.Load() {
 		return 0
@@ -88,20 +95,21 @@ func (f *Feed) Applied() node.Index {
 	return node.Index(f.hub.Applied.Load())
 }
 
-// Restore has the machine restore a snapshot, and skip older ones.
+// Restore asks the applier to restore a snapshot. The applier skips any older snapshot that is
+// still queued.
 func (f *Feed) Restore(meta node.SnapshotMeta) {
 	f.restoreIndex.Store(uint64(meta.Index))
 	log := f.Storage.Log()
 	m := &apply.RestoreSnapshot{Meta: meta, First: log.FirstIndex()}
 	if m.First <= meta.Index {
-		// after an error, the applier reads them from the disk if it needs them
+		// Ignore the error: the applier reads the entries from the disk if it needs them.
 		m.InMemory, _ = log.Entries(m.First, meta.Index+1, node.Unlimited)
 	}
 	f.work.Add(m)
 	f.hasRestore = true
 }
 
-// Work returns the work that the applier gets at the end of this turn. Callers add to it.
+// Work returns the work that the next Flush sends to the applier. Callers add items to it.
 func (f *Feed) Work() *apply.Work { return f.work }
 
 // AwaitsDisk reports whether the work is held back until a received snapshot is durable.
@@ -113,5 +121,5 @@ func (f *Feed) StartIndex() node.Index { return f.startIndex }
 // Skips returns the indices of the skipped commands. It is safe for concurrent use.
 func (f *Feed) Skips() []node.Index { return f.skips.All() }
 
-// SetSnapshotAwaited informs the writer of snapshots whether a request waits for its snapshot.
+// SetSnapshotAwaited informs the snapshot writer whether a request is waiting for the snapshot.
 func (f *Feed) SetSnapshotAwaited(isAwaited bool) { f.isSnapshotAwaited.Store(isAwaited) }

@@ -7,8 +7,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// ReadEntries reads entries that are not in memory. The applier does so for the machine, and the
-// logread.Reader for other members.
+// ReadEntries starts reading entries that are no longer in memory. The applier reads the entries
+// for the local state machine, and the [logread.Reader] reads the entries for other members.
 func (f *Feed) ReadEntries(a *node.ReadEntries) {
 	read := &logread.Request{Requester: a.Requester, Lo: a.Lo, Hi: a.Hi, BytesMax: a.BytesMax}
 	if a.Requester == f.Config.ID {
@@ -18,8 +18,9 @@ func (f *Feed) ReadEntries(a *node.ReadEntries) {
 	async.Post(f.System, f.logReader, read)
 }
 
-// ReadLogForHub reads the entries of the hub's subscribe.LogRequest when the machine has applied
-// the index: from memory or, through the logread.Reader, from the disk.
+// ReadLogForHub serves the subscription hub's pending [subscribe.LogRequest], once the state
+// machine has applied the first requested entry. If the entries are not in memory, the
+// [logread.Reader] reads them from the disk.
 func (f *Feed) ReadLogForHub() {
 	from, applied, log := node.Index(f.hub.Awaited.Load()), f.Applied(), f.Storage.Log()
 	if from == 0 || from > applied {

@@ -12,8 +12,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Start spawns the applier, and the actor that reads old entries from the disk. The applier gets
-// the three arguments: see [apply.Config].
+// Start spawns the applier, and the actor that reads old entries from the disk. It passes its
+// arguments to the applier: [apply.Config] describes them.
 func (f *Feed) Start(
 	newMachine func() machine.Machine, history hooks.History,
 	createSnapshot func(node.SnapshotMeta) (node.SnapshotWriter, bool, error),
@@ -27,14 +27,15 @@ func (f *Feed) Start(
 			Storage: f.Storage, CreateSnapshot: createSnapshot,
 			NewMachine: newMachine, System: f.System, Member: f.Self,
 			Stats: &f.Stats, Logger: f.Logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
-			UnappliedBytesMax: f.Config.UnappliedBytesMax, ChecksumEntries: f.Config.ChecksumEntries,
-			Group: f.Config.Group, Skip: f.Config.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
+			UnappliedBytesMax: f.Config.UnappliedBytesMax,
+			ChecksumEntries:   f.Config.ChecksumEntries, Group: f.Config.Group,
+			Skip: f.Config.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
 			LastIndex: f.startIndex,
 			ChildProps: func(owner *actor.PID, producer actor.Producer) *actor.Props {
 				return core.CriticalChildProps(f.Config, owner, producer)
 			},
 			IsSnapshotAwaited: &f.isSnapshotAwaited, FinishedCount: &f.finishedCount,
-			IsOutvoted: &f.IsOutvoted, IsHalted: &f.IsHalted, OnApplied: f.witness(),
+			IsOutvoted: &f.IsOutvoted, IsHalted: &f.IsHalted, OnApplied: f.onAppliedHook(),
 			History: history,
 		})
 	}, actor.WithDispatcher(f.runner))
@@ -44,8 +45,9 @@ func (f *Feed) Start(
 	})
 }
 
-// witness returns the function that passes results to a simulation, or nil.
-func (f *Feed) witness() func(machine.Command, []byte) {
+// onAppliedHook returns a function that reports each applied command and its result to a test
+// simulation. Outside of a simulation, it returns nil.
+func (f *Feed) onAppliedHook() func(machine.Command, []byte) {
 	onApplied := persystem.EdgesOf(f.System).OnApplied
 	if onApplied == nil {
 		return nil
@@ -59,5 +61,5 @@ func (f *Feed) witness() func(machine.Command, []byte) {
 	}
 }
 
-// Close ends the applier's goroutine, after the applier has stopped.
+// Close ends the applier's goroutine. Call it after the applier has stopped.
 func (f *Feed) Close() { f.runner.Close() }
