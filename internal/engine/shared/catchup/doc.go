@@ -1,6 +1,7 @@
 // Package catchup decides whether a member is up to date.
 //
-// A member is ready when its machine has reached the leader's commit index. Heartbeats do not show
-// that index, because they carry none beyond the follower's log. The member learns it by a
-// linearizable read, which leaders of older releases answer, too.
+// A member has caught up when its state machine has reached the leader's commit index. A heartbeat
+// is no proof of that index: its Commit field never exceeds the follower's log, and its sender may
+// have been deposed. The member therefore requests a read index, as for a linearizable read.
+// Leaders of older releases answer this request, too.
 package catchup

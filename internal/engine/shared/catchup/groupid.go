@@ -1,17 +1,20 @@
 package catchup
 
-// A new group elects its leader before it has an ID, and a new member follows its leader before the
-// entry that adds it is committed. A position in the log means nothing without that ID, so a
-// linearizable read waits for it. All cursors begin with such a read. Local reads do not wait.
+// A member can have a leader before it knows its group's ID: a new group elects a leader before it
+// gets an ID, and a new member follows the leader before the entry that adds the member is
+// committed. A log position is meaningless without the group ID, so linearizable reads wait for the
+// ID. Every cursor (a subscriber's position in the log) begins with a linearizable read. Local
+// reads do not wait.
 
 // AwaitsGroupID reports whether a member with a leader is about to learn the ID of its group.
-func (c *Tracker) AwaitsGroupID() bool {
-	if c.group != 0 {
+func (t *Tracker) AwaitsGroupID() bool {
+	if t.group != 0 {
 		return false
 	}
-	s := c.Node.Status()
-	// A group of release 0.1 has commands, and no ID while one of its voters stays away. It lacks
-	// the configuration at index 2, with which the first leader of any later group begins.
+	s := t.Node.Status()
+	// Do not wait in a group that release 0.1 created: it already contains commands, and gets no ID
+	// while any voter is down. Its log lacks the configuration at index 2, which the first leader
+	// writes in all later releases.
 	isMigrated := s.Configuration.Group == 0 && s.LastIndex > 1 && s.ConfigurationIndex != 2
 	return s.Group == 0 && !isMigrated
 }

@@ -12,27 +12,35 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// Tracker finds out when the machine has reached the leader's commit index, after the start, after
-// each longer time without a leader, and after the member has lacked committed entries for seconds.
-// Only a read index shows that: a heartbeat may come from a leader that has been replaced.
+// A Tracker detects when the state machine has caught up with the leader's commit index. A member
+// has to catch up after it starts, after a long time without a leader, and after it has lacked
+// committed entries for several seconds. The tracker takes its target from a read index, because a
+// heartbeat may come from a deposed leader.
 type Tracker struct {
 	*core.Member
-	// target is the index to reach, or zero while that is unknown. Any goroutine reads it.
+	// target is the index that the state machine has to reach, or zero while the index is unknown.
+	// Any goroutine may read it.
 	target atomic.Uint64
-	// wasDone: isDone has been set since the start.
-	isDone, wasDone bool
-	// lacksRoomIn is the term of a leader whose entries the member has no room for, or zero. They
-	// may be uncommitted, but no later command can pass them. Any goroutine reads it.
-	lacksRoomIn atomic.Uint64
-	// askAt is the time of the next request for a read index, in ticks.
+	// isDone is true while the member is caught up.
+	isDone bool
+	// wasDone is true if the member has caught up at least once since its start.
+	wasDone bool
+	// diskFullTerm is the term of the leader whose entries do not fit on this member's disk, or
+	// zero. The member counts as behind even if these entries are uncommitted, because it cannot
+	// apply any later command without them. Any goroutine may read the field.
+	diskFullTerm atomic.Uint64
+	// askAt is the earliest tick for the next read index request.
 	askAt int64
-	// isAsking: the node has a request, which it repeats until it succeeds or fails.
+	// isAsking is true while a read index request is in flight. The node retries the request until
+	// it succeeds or fails.
 	isAsking bool
-	// leaderCommit is the highest commit index that a leader has named, and missing times the
-	// entries up to there that the member lacks, for example because its disk is full.
+	// leaderCommit is the highest commit index that a leader has reported.
 	leaderCommit node.Index
-	missing      core.Backlog
-	// group is the id of the member's group. A namesake's indices mean nothing.
+	// missing measures how long the member's commit index has lagged behind leaderCommit, for
+	// example because the disk is full.
+	missing core.Backlog
+	// group is the ID of the member's group. OnMessage uses it to ignore commit indices from a
+	// different group with the same name.
 	group node.GroupID
 }
 
@@ -40,107 +48,118 @@ type Tracker struct {
 func New(m *core.Member) *Tracker { return &Tracker{Member: m} }
 
 // IsDone reports whether the member is caught up now.
-func (c *Tracker) IsDone() bool { return c.isDone }
+func (t *Tracker) IsDone() bool { return t.isDone }
 
 // WasDone reports whether the member has caught up at least once since its start.
-func (c *Tracker) WasDone() bool { return c.wasDone }
+func (t *Tracker) WasDone() bool { return t.wasDone }
 
 // Target returns the index that the state machine has to reach, or zero while that is unknown.
-func (c *Tracker) Target() node.Index { return node.Index(c.target.Load()) }
+func (t *Tracker) Target() node.Index { return node.Index(t.target.Load()) }
 
 // LeaderCommit returns the highest commit index that a leader has reported to this member.
-func (c *Tracker) LeaderCommit() node.Index { return c.leaderCommit }
+func (t *Tracker) LeaderCommit() node.Index { return t.leaderCommit }
 
-// SetLacksRoom records that the disk has no room for the entries from the leader of a term. Zero
-// means that the disk has room again.
-func (c *Tracker) SetLacksRoom(term node.Term) { c.lacksRoomIn.Store(uint64(term)) }
+// SetLacksRoom records that the disk has no space for the entries from the leader of term. Zero
+// means that the disk has space again.
+func (t *Tracker) SetLacksRoom(term node.Term) { t.diskFullTerm.Store(uint64(term)) }
 
 // Restart marks the member as behind, so that it requests a new read index.
-func (c *Tracker) Restart() {
-	c.target.Store(0)
-	c.isDone = false
+func (t *Tracker) Restart() {
+	t.target.Store(0)
+	t.isDone = false
 }
 
-// NeedsTicks reports whether only a tick shows that the member has to ask again, or has caught up.
-func (c *Tracker) NeedsTicks() bool {
-	return !c.isDone && !c.isAsking && c.Node.Configuration().Group != 0
+// NeedsTicks reports whether the tracker has to poll at each tick: the member is behind, and has no
+// read index request in flight whose reply would wake it.
+func (t *Tracker) NeedsTicks() bool {
+	return !t.isDone && !t.isAsking && t.Node.Configuration().Group != 0
 }
 
-// NeedsReadIndex reports whether the member has to ask for a read index now.
-func (c *Tracker) NeedsReadIndex() bool {
-	if c.target.Load() != 0 || c.isAsking || c.Clock < c.askAt || c.Node.Leader() == node.None ||
-		c.Node.Status().Group == 0 {
+// NeedsReadIndex reports whether the member has to request a read index now. If it returns true,
+// the tracker counts the request as in flight until OnReadIndex or OnReadFailed is called.
+func (t *Tracker) NeedsReadIndex() bool {
+	if t.target.Load() != 0 || t.isAsking || t.Clock < t.askAt || t.Node.Leader() == node.None ||
+		t.Node.Status().Group == 0 {
 		return false
 	}
-	c.isAsking, c.askAt = true, c.Clock+c.Ticks(c.Config.HeartbeatInterval)
+	t.isAsking, t.askAt = true, t.Clock+t.Ticks(t.Config.HeartbeatInterval)
 	return true
 }
 
-// TicksUntilDue returns the time after which the member has to look at its missing entries again.
-func (c *Tracker) TicksUntilDue() int64 {
-	if c.missing.IsEmpty() || !c.isDone {
+// TicksUntilDue returns the number of ticks after which Update has to check again whether the
+// member has lacked committed entries for too long.
+func (t *Tracker) TicksUntilDue() int64 {
+	if t.missing.IsEmpty() || !t.isDone {
 		return math.MaxInt64
 	}
-	return c.ElectionTicks()
+	return t.ElectionTicks()
 }
 
-func (c *Tracker) OnReadIndex(index node.Index) {
-	c.leaderCommit = max(c.leaderCommit, index)
-	if c.isAsking = false; !c.isDone {
-		c.target.CompareAndSwap(0, uint64(index))
+// OnReadIndex records a read index that the leader has confirmed. The index becomes the target if
+// the member is behind and has no target yet.
+func (t *Tracker) OnReadIndex(index node.Index) {
+	t.leaderCommit = max(t.leaderCommit, index)
+	if t.isAsking = false; !t.isDone {
+		t.target.CompareAndSwap(0, uint64(index))
 	}
 }
 
-func (c *Tracker) OnReadFailed() { c.isAsking = false }
+// OnReadFailed records that the read index request has failed, so that it can be retried.
+func (t *Tracker) OnReadFailed() { t.isAsking = false }
 
-// OnMessage records the leader's commit index, also from entries that the member cannot store.
-func (c *Tracker) OnMessage(message node.Message) {
+// OnMessage records the commit index in a message from the leader, even if the member cannot store
+// the message's entries.
+func (t *Tracker) OnMessage(message node.Message) {
 	var commit node.Index
 	switch m := message.(type) {
 	case *node.AppendEntries:
 		commit = m.Commit
-	case *node.Heartbeat: // it overtakes the entries that wait on the link
+	case *node.Heartbeat: // heartbeats overtake queued entries, so they reveal a lag sooner
 		commit = m.Commit + m.Lag
 	}
 	h := message.Head()
-	if commit > c.leaderCommit && h.From == c.Node.Leader() && h.Term == c.Node.Term() &&
-		h.Group == c.group {
-		c.leaderCommit = commit
+	if commit > t.leaderCommit && h.From == t.Node.Leader() && h.Term == t.Node.Term() &&
+		h.Group == t.group {
+		t.leaderCommit = commit
 	}
 }
 
-// Update notifies the keeper when the machine has reached the target, and begins again if the
-// member has fallen behind.
-func (c *Tracker) Update(s *node.Status, applied node.Index) {
-	c.group = s.Group
-	if s.ContradictedBy != node.None { // no read index arrives until that ends
-		c.Restart()
+// Update marks the member as caught up, and sends [keeper.CaughtUp], when applied has reached the
+// target. It marks the member as behind again if committed entries have been missing for too long.
+func (t *Tracker) Update(s *node.Status, applied node.Index) {
+	t.group = s.Group
+	if s.ContradictedBy != node.None {
+		// The leader's log lacks entries that this member has committed. All read index requests
+		// fail until the conflict ends.
+		t.Restart()
 	}
-	c.missing.Update(s.Commit, c.leaderCommit, c.Clock)
-	if c.Config.IsTooLate(time.Duration(c.missing.Delay(c.Clock)) * c.Config.TickInterval) {
-		if c.isDone {
-			c.Restart()
-		} else if c.target.Load() != 0 { // an earlier target would end the problem too soon
-			c.target.Store(uint64(c.leaderCommit))
+	t.missing.Update(s.Commit, t.leaderCommit, t.Clock)
+	if t.Config.IsTooLate(time.Duration(t.missing.Delay(t.Clock)) * t.Config.TickInterval) {
+		if t.isDone {
+			t.Restart()
+		} else if t.target.Load() != 0 {
+			// Raise the target, or the member would count as caught up while it is still far
+			// behind.
+			t.target.Store(uint64(t.leaderCommit))
 		}
 		return
 	}
-	if target := c.target.Load(); !c.isDone && target != 0 && uint64(applied) >= target {
-		c.isDone, c.wasDone = true, true
-		c.NotifyKeeper(keeper.CaughtUp{})
+	if target := t.target.Load(); !t.isDone && target != 0 && uint64(applied) >= target {
+		t.isDone, t.wasDone = true, true
+		t.NotifyKeeper(keeper.CaughtUp{})
 	}
 }
 
-// ProblemsOf returns the problem of a member that has a leader, and has not caught up. It is safe
-// for concurrent use.
-func (c *Tracker) ProblemsOf(s *raftpb.Status) []*raftpb.Problem {
+// ProblemsOf returns the CATCHING_UP problem if the member has a leader, but has not caught up. It
+// is safe for concurrent use.
+func (t *Tracker) ProblemsOf(s *raftpb.Status) []*raftpb.Problem {
 	incoming := raftstatus.TransferTo(s, s.Id)
-	switch target := c.target.Load(); {
-	case s.Leader == 0, raftstatus.AwaitsVoter(s): // the status has a more precise problem
+	switch target := t.target.Load(); {
+	case s.Leader == 0, raftstatus.AwaitsVoter(s): // the status lists a more precise problem
 	case incoming != nil:
 		return []*raftpb.Problem{core.NewProblem(raftpb.Problem_CATCHING_UP, 0,
 			"catching up: this member has %s", raftstatus.DescribeTransfer(incoming))}
-	case c.lacksRoomIn.Load() == s.Term:
+	case t.diskFullTerm.Load() == s.Term:
 		return []*raftpb.Problem{core.NewProblem(raftpb.Problem_CATCHING_UP, 0,
 			"catching up: the disk has no space for the leader's latest entries")}
 	case target == 0:
@@ -153,9 +172,10 @@ func (c *Tracker) ProblemsOf(s *raftpb.Status) []*raftpb.Problem {
 	return nil
 }
 
-// leaderWaitTimeouts is the time after its start, in election timeouts, for which a member waits
-// for a leader if its log may have more committed entries than it knows of.
+// leaderWaitTimeouts is the number of election timeouts for which a newly started member waits for
+// a leader. Without a leader, the member may not know how much of its log is committed.
 const leaderWaitTimeouts = 3
 
-// HasJustStarted reports whether the member has run for less than leaderWaitTimeouts.
-func (c *Tracker) HasJustStarted() bool { return c.Clock < leaderWaitTimeouts*c.ElectionTicks() }
+// HasJustStarted reports whether the member started less than leaderWaitTimeouts election timeouts
+// ago.
+func (t *Tracker) HasJustStarted() bool { return t.Clock < leaderWaitTimeouts*t.ElectionTicks() }
