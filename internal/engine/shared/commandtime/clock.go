@@ -13,56 +13,64 @@ import (
 )
 
 const (
-	// clockErrorMax is how far a leader's clock may be from those of a majority, and still be used.
-	// It covers the delay of their messages.
+	// clockErrorMax is how far the leader's clock may differ from the majority's time and still be
+	// used. It allows for the delay of the messages that carry the peers' clock readings.
 	clockErrorMax = time.Second
-	// clockSkewMax is the distance between a member's clock and the time of commands from which on
-	// that is a problem.
+	// clockSkewMax is the difference between a member's wall clock and the command time at which
+	// the status starts to report CLOCK_SKEW.
 	clockSkewMax = 10 * time.Second
-	// slewDivisor slows a time that is ahead of the clock by 0.05 %, as NTP would. Otherwise the
-	// small errors of all leaders would add up.
+	// slewDivisor makes an extrapolated time run 0.05 % slow, as NTP would, so that a time that is
+	// ahead returns to the wall clock. Otherwise the small errors of successive leaders would add
+	// up.
 	slewDivisor = 2000
 )
 
-// Clock decides which time a command gets. That is the leader's clock, with two limits. It is
-// no earlier than the last entry plus the time since then, so it neither decreases nor stands
-// still. And it is near the clocks of a majority, so one wrong clock cannot move it.
+// A Clock computes the command time: the timestamp that a new command gets. The command time is the
+// leader's wall clock, with two restrictions. First, it is no earlier than the last entry's
+// timestamp plus the time elapsed since, so it neither decreases nor stands still. Second, the wall
+// clock counts only if it is near the clocks of a majority, so one wrong clock has no effect.
 //
-// All times are in nanoseconds since 1970.
+// Timestamps are in nanoseconds since 1970, and monotonic times in nanoseconds since the spawn.
 type Clock struct {
 	*core.Member
 
 	start time.Time // the zero of the monotonic clock
-	// log has the time of an entry, and leader that of the last heartbeat.
-	log, leader clockReading
-	// peers have the clocks of the other members, as far as they have replied to this one.
-	peers []clockReading
-	votes []int64 // reused
-	// idle is nil outside of a simulation. The readings have made up for its time up to skipped.
-	idle    *idle.Gate
+	// log is the reading taken from a log entry's timestamp. It is the lower bound of the command
+	// time.
+	log clockReading
+	// leader is the command time in the leader's latest heartbeat.
+	leader clockReading
+	// peers contains the latest wall clock reading of each peer that has replied to this member.
+	peers      []clockReading
+	voterTimes []int64 // scratch space for trustedTime
+	// idle reports how much idle time a test simulation has skipped. It is nil outside of a
+	// simulation.
+	idle *idle.Gate
+	// skipped is the amount of skipped time for which undoSlew has already corrected the readings.
 	skipped time.Duration
-	// isKnown reports whether offset has the time of the leader or of a majority.
+	// isKnown is true if offset is based on the leader's time, or on the clocks of a majority.
 	isKnown bool
 
-	// offset is the time of commands minus the monotonic clock, and skew is this member's clock
-	// minus the time of commands. Any goroutine reads them.
-	offset, skew atomic.Int64
+	// offset is the command time minus the monotonic clock. Any goroutine may read it.
+	offset atomic.Int64
+	// skew is this member's wall clock minus the command time. Any goroutine may read it.
+	skew atomic.Int64
 }
 
-// A clockReading is the time of a member at a time of the monotonic clock. Older releases send
-// none: then time is zero.
+// A clockReading pairs a time that a member has reported with the local monotonic time at which the
+// report arrived. time is zero if the member runs an older release, which reports no time.
 type clockReading struct {
 	member   node.ID
 	time, at int64
 }
 
-// advanced returns the time at a later time of the monotonic clock.
+// advanced extrapolates the reading to a later monotonic time.
 func (r clockReading) advanced(monotonic int64) int64 {
 	elapsed := monotonic - r.at
 	return r.time + elapsed - elapsed/slewDivisor
 }
 
-// add corrects a reading that has a time.
+// add shifts the reading's time, unless the reading is empty.
 func (r *clockReading) add(nanoseconds int64) {
 	if r.time != 0 {
 		r.time += nanoseconds
@@ -74,135 +82,141 @@ func NewClock(m *core.Member, start time.Time) *Clock {
 	return &Clock{Member: m, start: start, idle: persystem.IdleGate(m.System)}
 }
 
-// clocks returns this member's clock and the monotonic one. It is safe for concurrent use.
-func (t *Clock) clocks() (wall, monotonic int64) {
-	if t.Config.Clocks != nil { // a test's ticks do not follow the real time
-		return t.Config.Clocks()
+// clocks reads this member's wall clock and its monotonic clock. It is safe for concurrent use.
+func (c *Clock) clocks() (wall, monotonic int64) {
+	if c.Config.Clocks != nil { // a test's ticks do not follow the real time
+		return c.Config.Clocks()
 	}
 	now := time.Now()
-	return now.UnixNano() + persystem.ClockError(t.System), int64(now.Sub(t.start))
+	return now.UnixNano() + persystem.ClockError(c.System), int64(now.Sub(c.start))
 }
 
-// undoSlew keeps the readings from falling behind in the time that a simulation has skipped, which
-// has had no heartbeats to renew them.
-func (t *Clock) undoSlew() {
-	skipped := t.idle.Skipped()
-	if skipped == t.skipped {
+// undoSlew corrects the readings after a test simulation has skipped idle time. Extrapolated
+// readings run slightly slow (see slewDivisor), and no heartbeats renewed them during the skipped
+// time, so they would fall behind.
+func (c *Clock) undoSlew() {
+	skipped := c.idle.Skipped()
+	if skipped == c.skipped {
 		return
 	}
-	slew := int64(skipped-t.skipped) / slewDivisor
-	t.skipped = skipped
-	t.log.add(slew)
-	t.leader.add(slew)
-	for k := range t.peers {
-		t.peers[k].add(slew)
+	slew := int64(skipped-c.skipped) / slewDivisor
+	c.skipped = skipped
+	c.log.add(slew)
+	c.leader.add(slew)
+	for k := range c.peers {
+		c.peers[k].add(slew)
 	}
 }
 
-// Now returns the time that a command would get, and publishes it.
-func (t *Clock) Now() int64 {
-	t.undoSlew()
-	wall, monotonic := t.clocks()
-	if last := t.Storage.Log().Time(); last > t.log.advanced(monotonic) {
-		t.log = clockReading{time: last, at: monotonic}
+// Now returns the timestamp that a command would get now. It also updates offset and skew, which
+// other goroutines read.
+func (c *Clock) Now() int64 {
+	c.undoSlew()
+	wall, monotonic := c.clocks()
+	if last := c.Storage.Log().Time(); last > c.log.advanced(monotonic) {
+		c.log = clockReading{time: last, at: monotonic}
 	}
-	trusted, isKnown := t.trustedTime(wall, monotonic)
-	now := max(trusted, t.log.advanced(monotonic))
-	t.offset.Store(now - monotonic)
-	t.isKnown = isKnown
+	trusted, isKnown := c.trustedTime(wall, monotonic)
+	now := max(trusted, c.log.advanced(monotonic))
+	c.offset.Store(now - monotonic)
+	c.isKnown = isKnown
 	if isKnown {
-		t.skew.Store(wall - now)
+		c.skew.Store(wall - now)
 	}
 	return now
 }
 
-// trustedTime returns the leader's time on a follower. Otherwise it returns this member's clock, or
-// the latest time that the clocks of a majority have reached if that is far from it.
-func (t *Clock) trustedTime(wall, monotonic int64) (trusted int64, isKnown bool) {
+// trustedTime returns the best available estimate of the current time. A follower uses its leader's
+// time. Any other member computes the latest time that the clocks of a majority have reached. It
+// uses its own wall clock if the two are within clockErrorMax, and otherwise the majority's time.
+// isKnown is false if the necessary readings are missing.
+func (c *Clock) trustedTime(wall, monotonic int64) (trusted int64, isKnown bool) {
 	read := func(r clockReading) int64 {
 		if r.time == 0 {
 			return wall
 		}
 		return r.advanced(monotonic)
 	}
-	if leader := t.Node.Leader(); leader != node.None && leader != t.Config.ID {
-		if t.leader.member != leader {
+	if leader := c.Node.Leader(); leader != node.None && leader != c.Config.ID {
+		if c.leader.member != leader {
 			return 0, false
 		}
-		return read(t.leader), true
+		return read(c.leader), true
 	}
-	members := t.Node.Configuration()
-	t.votes = t.votes[:0]
-	if members.IsVoter(t.Config.ID) {
-		t.votes = append(t.votes, wall)
+	members := c.Node.Configuration()
+	c.voterTimes = c.voterTimes[:0]
+	if members.IsVoter(c.Config.ID) {
+		c.voterTimes = append(c.voterTimes, wall)
 	}
-	for _, r := range t.peers {
+	for _, r := range c.peers {
 		if members.IsVoter(r.member) {
-			t.votes = append(t.votes, read(r))
+			c.voterTimes = append(c.voterTimes, read(r))
 		}
 	}
 	majority := members.VoterCount()/2 + 1
-	if len(t.votes) < majority {
+	if len(c.voterTimes) < majority {
 		return 0, false
 	}
-	slices.Sort(t.votes)
-	reached := t.votes[len(t.votes)-majority]
+	slices.Sort(c.voterTimes)
+	reached := c.voterTimes[len(c.voterTimes)-majority]
 	if time.Duration(wall-reached).Abs() > clockErrorMax {
 		return reached, true
 	}
 	return wall, true
 }
 
-// Stamp puts the time into a message for another member, if that has a field for it.
-func (t *Clock) Stamp(m node.Message) {
+// Stamp sets the time in an outgoing message. A heartbeat with a round carries the command time,
+// and a reply to a heartbeat or a vote request carries this member's wall clock.
+func (c *Clock) Stamp(m node.Message) {
 	switch m := m.(type) {
 	case *node.Heartbeat:
 		if m.Round > 0 {
-			m.Time = t.Now()
+			m.Time = c.Now()
 		}
 	case *node.HeartbeatReply:
-		m.Time, _ = t.clocks()
+		m.Time, _ = c.clocks()
 	case *node.RequestVoteReply:
-		m.Time, _ = t.clocks()
+		m.Time, _ = c.clocks()
 	}
 }
 
-// OnMessage records the time in a message that the node has handled.
-func (t *Clock) OnMessage(m node.Message) {
-	t.undoSlew()
+// OnMessage records the sender's time from a message that the node has handled.
+func (c *Clock) OnMessage(m node.Message) {
+	c.undoSlew()
 	switch m := m.(type) {
 	case *node.Heartbeat:
-		if m.Round > 0 && m.From == t.Node.Leader() && m.Term == t.Node.Term() {
-			_, monotonic := t.clocks()
-			t.leader = clockReading{m.From, m.Time, monotonic}
-			t.Now()
+		if m.Round > 0 && m.From == c.Node.Leader() && m.Term == c.Node.Term() {
+			_, monotonic := c.clocks()
+			c.leader = clockReading{m.From, m.Time, monotonic}
+			c.Now()
 		}
 	case *node.HeartbeatReply:
-		t.recordPeer(&m.Header, m.Time)
+		c.recordPeer(&m.Header, m.Time)
 	case *node.RequestVoteReply:
-		t.recordPeer(&m.Header, m.Time)
-		t.Now() // for the status of a new leader
+		c.recordPeer(&m.Header, m.Time)
+		c.Now() // the vote may have elected this member, so refresh the time in its status
 	}
 }
 
-func (t *Clock) recordPeer(h *node.Header, clock int64) {
-	members := t.Node.Configuration()
-	if _, isMember := members.Member(h.From); !isMember || h.Term != t.Node.Term() {
+func (c *Clock) recordPeer(h *node.Header, clock int64) {
+	members := c.Node.Configuration()
+	if _, isMember := members.Member(h.From); !isMember || h.Term != c.Node.Term() {
 		return
 	}
-	t.peers = slices.DeleteFunc(t.peers, func(r clockReading) bool {
+	c.peers = slices.DeleteFunc(c.peers, func(r clockReading) bool {
 		_, isMember := members.Member(r.member)
 		return r.member == h.From || !isMember
 	})
-	_, monotonic := t.clocks()
-	t.peers = append(t.peers, clockReading{h.From, clock, monotonic})
+	_, monotonic := c.clocks()
+	c.peers = append(c.peers, clockReading{h.From, clock, monotonic})
 }
 
-// AddTo adds the time and its problem to a status. It is safe for concurrent use.
-func (t *Clock) AddTo(s *raftpb.Status) {
-	_, monotonic := t.clocks()
-	s.TimeUnixNano = monotonic + t.offset.Load()
-	skew := time.Duration(t.skew.Load())
+// AddTo sets the command time in a status, and adds a CLOCK_SKEW problem if this member's wall
+// clock is too far from the command time. It is safe for concurrent use.
+func (c *Clock) AddTo(s *raftpb.Status) {
+	_, monotonic := c.clocks()
+	s.TimeUnixNano = monotonic + c.offset.Load()
+	skew := time.Duration(c.skew.Load())
 	if skew.Abs() < clockSkewMax {
 		return
 	}

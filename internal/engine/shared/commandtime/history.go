@@ -9,22 +9,25 @@ import (
 	"example.com/raftactor/internal/engine/shared/core"
 )
 
-// History has the moments of a member. A member that starts gets old and new entries from its
-// leader, and only their times distinguish them. Its own wall clock may be wrong. So it learns the
-// time of commands from the leader, and counts back on its monotonic clock.
+// A History decides whether an entry was proposed before a local event, such as the member's start
+// or a subscription. A starting member receives old and new entries from its leader, and only their
+// timestamps distinguish them. The member's wall clock may be wrong, so History learns the command
+// time from the leader, and counts back to the event on the monotonic clock.
 type History struct {
 	*core.Member
 	time    *Clock
 	catchUp *catchup.Tracker
-	// timed is closed at the first contact with a leader. timedAt is the monotonic clock then, and
-	// firstOffset the time of commands minus that clock.
-	timed                chan struct{}
-	timedAt, firstOffset int64
+	// timed is closed when the member first learns the command time from a leader.
+	timed chan struct{}
+	// timedAt is the monotonic time at which timed was closed.
+	timedAt int64
+	// firstOffset is the command time minus the monotonic time, as of timedAt.
+	firstOffset int64
 	// atStart is the end of the log at the member's start.
 	atStart hooks.Position
 
 	mu sync.Mutex
-	// Guarded by mu. Only the raft actor writes them.
+	// mu guards the fields below. Only the raft actor writes them, so it may read them without mu.
 
 	end     hooks.Position
 	isTimed bool
@@ -37,7 +40,7 @@ func NewHistory(m *core.Member, clock *Clock, catchUp *catchup.Tracker) *History
 	return h
 }
 
-// IsTimed reports whether the member has learned the time of commands from a leader.
+// IsTimed reports whether the member has learned the command time from a leader.
 func (h *History) IsTimed() bool { return h.isTimed }
 
 func (h *History) logEnd() hooks.Position {
@@ -46,8 +49,9 @@ func (h *History) logEnd() hooks.Position {
 	return hooks.Position{Index: log.LastIndex(), Term: term, Time: log.Time()}
 }
 
-// Update publishes the end of the log, and the first time of a leader. That waits for a read index,
-// because earlier heartbeats may have waited for the connection.
+// Update makes the end of the log visible to other goroutines. It also records the first command
+// time from a leader, but only once a read index has arrived: earlier heartbeats may have been
+// queued while the connection was down, and carry a stale time.
 func (h *History) Update() {
 	end := h.logEnd()
 	h.mu.Lock()
@@ -72,18 +76,21 @@ func (h *History) Now() hooks.Moment {
 	return m
 }
 
-// A moment implements [hooks.Moment].
+// A moment records the end of the log and the clocks at a local event. It implements
+// [hooks.Moment].
 type moment struct {
 	history           *History
 	end               hooks.Position
 	monotonic, offset int64
-	// hasOffset is false before the first contact with a leader.
+	// hasOffset is false if the member had not learned the command time yet, so offset is invalid.
 	hasOffset bool
 }
 
 // IsAfter implements [hooks.Moment].
 func (m *moment) IsAfter(ctx context.Context, p hooks.Position) (bool, error) {
-	// A leader may have replaced the end of the log. Then its entries have a later term or time.
+	// An entry that was already in the log precedes the moment. The index alone does not prove
+	// that, because a leader may have overwritten the log's tail, with entries of a later term or
+	// time.
 	if p.Index <= m.end.Index && p.Term <= m.end.Term && p.Time <= m.end.Time {
 		return true, nil
 	}
@@ -95,7 +102,8 @@ func (m *moment) IsAfter(ctx context.Context, p hooks.Position) (bool, error) {
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
-	// The monotonic clocks of two machines drift apart, so the result errs on the early side.
+	// The monotonic clocks of two hosts drift apart. Subtract an allowance for the drift, so that
+	// an entry counts as new in case of doubt.
 	drift := (m.history.timedAt - m.monotonic) / slewDivisor
 	return p.Time < m.monotonic+m.history.firstOffset-drift, nil
 }
