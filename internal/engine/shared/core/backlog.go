@@ -6,11 +6,12 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A Backlog measures for how long a position has been behind a target that only rises, such as the
-// applied index behind the commit index. Times are in ticks.
+// A Backlog measures how long a position has lagged behind a rising target, for example the applied
+// index behind the commit index. Times are in ticks.
 type Backlog struct {
-	// marks are earlier targets that the position has not reached, the oldest first. Their distance
-	// grows with the delay, so there are few of them, and the error is an eighth of the delay.
+	// marks lists earlier targets that the position has not reached yet, oldest first. A new mark
+	// is added only after an eighth of the current delay. This keeps the list short, at the price
+	// of an error of an eighth of the delay.
 	marks []backlogMark
 }
 
@@ -19,6 +20,7 @@ type backlogMark struct {
 	since  int64
 }
 
+// Update records the position and the target at the time now.
 func (b *Backlog) Update(position, target node.Index, now int64) {
 	b.marks = slices.DeleteFunc(b.marks, func(m backlogMark) bool {
 		return m.target <= position || position >= target
@@ -33,9 +35,11 @@ func (b *Backlog) Update(position, target node.Index, now int64) {
 	}
 }
 
+// IsEmpty reports whether the position had reached the target at the last Update.
 func (b *Backlog) IsEmpty() bool { return len(b.marks) == 0 }
 
-// Delay returns the time for which the oldest work has waited, as far as the last update shows.
+// Delay returns the age of the oldest target that the position had not reached at the last Update,
+// or zero if the backlog is empty.
 func (b *Backlog) Delay(now int64) int64 {
 	if b.IsEmpty() {
 		return 0

@@ -10,7 +10,8 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// SpawnChild spawns a child that lives as long as the raft actor.
+// SpawnChild spawns a child actor that lives as long as the raft actor. If the child panics, the
+// member fails.
 func (m *Member) SpawnChild(
 	name string, producer actor.Producer, options ...actor.PropsOption,
 ) *actor.PID {
@@ -22,16 +23,17 @@ func (m *Member) SpawnChild(
 	return pid
 }
 
-// ChildProps returns the props of an actor of this package, other than the raft actor.
+// ChildProps returns the props for one of a member's auxiliary actors, such as the metrics actor.
 func ChildProps(c config.Config, producer actor.Producer) *actor.Props {
-	if c.Scheduler != nil { // the test chooses the order of turns
+	if c.Scheduler != nil { // a test decides when each actor runs
 		return actor.PropsFromProducer(producer, actor.WithMailbox(c.Scheduler.NewSingleLane()))
 	}
 	return actor.PropsFromProducer(producer, actor.WithSpawnFunc(async.Spawn), async.WithAddress())
 }
 
-// queueGo returns the field Go of a member's [async.Queue]. Under a test's scheduler, an actor
-// takes the place of each goroutine, so that the test chooses when it runs.
+// queueGo returns the function with which an [async.Queue] starts its goroutine, or nil for the
+// default. Under a test's scheduler, the function spawns an actor instead of a goroutine, so that
+// the test decides when the queue runs.
 func queueGo(c config.Config, system *actor.ActorSystem, name string) func(func()) {
 	if c.Scheduler == nil {
 		return nil
@@ -57,7 +59,8 @@ func CriticalChildProps(c config.Config, owner *actor.PID, producer actor.Produc
 
 // SpawnTask spawns a child for a single task, such as the transfer of a snapshot.
 func (m *Member) SpawnTask(child actor.Actor) *actor.PID {
-	return m.Context.Spawn(CriticalChildProps(m.Config, m.Self, func() actor.Actor { return child }))
+	producer := func() actor.Actor { return child }
+	return m.Context.Spawn(CriticalChildProps(m.Config, m.Self, producer))
 }
 
 // StopChild stops a child of the raft actor.

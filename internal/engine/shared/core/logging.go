@@ -32,11 +32,13 @@ func (m *Member) StartReporting() {
 	}
 }
 
-// InfoUnlessAlone logs a step of an election. A member without peers always wins, so its steps are
-// only among its events, and in a debug log.
+// InfoUnlessAlone logs the progress of an election at level Info. The only member of a group always
+// wins, so it logs at [stats.LevelEvent] instead: the record then appears only among the recent
+// events in the status, and in a debug log.
 func (m *Member) InfoUnlessAlone(message string, args ...any) {
 	level := slog.LevelInfo
-	if members := m.Node.Configuration().Members; len(members) == 1 && members[0].ID == m.Config.ID {
+	members := m.Node.Configuration().Members
+	if len(members) == 1 && members[0].ID == m.Config.ID {
 		level = stats.LevelEvent
 	}
 	m.Logger.Log(context.Background(), level, message, args...)

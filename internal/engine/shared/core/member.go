@@ -17,56 +17,100 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// Member is what all parts of a member share. The raft actor sets the fields. Its mailbox's goroutine
-// owns them and the parts, except where a comment says otherwise.
+// Member contains the state that all components of one raft actor share.
+//
+// The raft actor's goroutine owns the fields and the components, unless a comment allows concurrent
+// use. Other goroutines may also read the fields that never change after the start, such as Config.
 type Member struct {
-	Config  config.Config
+	// Config is the member's configuration, with the defaults filled in.
+	Config config.Config
+	// Keeper manages the member's lifecycle from outside the raft actor. Package internal/member
+	// implements it for the members that the library spawns, for example in raftactor.Open. The
+	// keeper adds the member to its group, has it promoted to a voter, and drains it before a stop.
+	// The raft actor reports its events to the keeper, and consults it, for example about messages
+	// from an unknown group. Keeper is nil if the application has called raft.Spawn itself.
+	Keeper keeper.Keeper
+
+	// The Raft node, and the three functions through which components call the loop.
+
+	// Node is the state of the Raft protocol. Components only read it, and pass events to Step.
+	Node *node.Node
+	// Step passes an event to the node, performs the resulting actions, and returns them. The
+	// actions are valid until the next step. Performing an action may call back into the caller's
+	// package.
+	Step func(node.Event) []node.Action
+	// PublishStatus updates the member's status now, instead of at the end of the turn. Call it
+	// before sending a reply whose effect the status must already show.
+	PublishStatus func()
+	// Fail stops the member, and reports the error to the application.
+	Fail func(error)
+
+	// The raft actor's handles in Proto.Actor.
+
 	System  *actor.ActorSystem
 	Self    *actor.PID
 	Mailbox *mailbox.Mailbox
-	Context actor.Context
+	Context actor.Context // the context of the current call of Receive
+
+	// The disk and the network.
+
+	// Storage contains the member's log and snapshots.
 	Storage node.Storage
-	Keeper  keeper.Keeper // or nil
-	// Disk and transport are the optional abilities of storage and of cfg.Transport. They are
-	// constant, so any goroutine reads them.
-	Disk      hooks.Storage
+	// Disk contains the optional features of Storage. Any goroutine may read it.
+	Disk hooks.Storage
+	// Transport contains the optional features of Config.Transport. Any goroutine may read it.
 	Transport hooks.Transport
-	// Link is set at the start. OwnLink has its optional abilities, or is nil.
-	Link    node.Link
+	// Link sends messages to the peers. It is nil until the member has registered with the
+	// transport.
+	Link node.Link
+	// OwnLink offers the additional methods of the library's own link (package remote). It is nil
+	// if Link lacks these methods.
 	OwnLink hooks.Link
-	// Machine is nil until the applier has created it. Use only what is safe for concurrent use.
+
+	// The state machine.
+
+	// Machine is nil until the applier, the child actor that runs the state machine, has created
+	// the state machine. Call only the methods that are safe for concurrent use.
 	Machine *hooks.Machine
-	// Node is only for reading. Events go through Step.
-	Node *node.Node
-	// Step passes an event to the node, performs the resulting actions, and returns them. They are
-	// valid until the next step. Performing an action may call back into the caller's package.
-	Step func(node.Event) []node.Action
-	// PublishStatus updates the status at once. Call it before a reply that the status must reflect.
-	PublishStatus func()
-	// Fail ends the member with an error.
-	Fail func(error)
-	// Clock counts the handled ticks.
-	Clock int64
-	// ActiveClock omits the ticks during which the process was suspended or short of CPU.
-	ActiveClock int64
-	Random      *rand.Rand
-	// Failure is the reason why the member has failed, or nil.
-	Failure    error
-	IsStopping bool
-	// IsOutvoted: a majority of the voters has another state (outvoted.go). Any goroutine reads it.
-	IsOutvoted atomic.Bool
-	// HasOwnCodec is the machine's HasOwnCodec, for the status. Any goroutine reads it.
+	// HasOwnCodec is a copy of Machine.HasOwnCodec for the status. Any goroutine may read it.
 	HasOwnCodec atomic.Bool
-	// IsHalted: the member has failed or begun to stop. The applier reads it.
+	// IsOutvoted is true while a majority of the voters agrees on a state that differs from this
+	// member's state. Package divergence sets it, and any goroutine may read it.
+	IsOutvoted atomic.Bool
+
+	// Time and randomness.
+
+	// Clock is the number of ticks that the member has handled since its start.
+	Clock int64
+	// ActiveClock is like Clock, but omits the ticks during which the process was suspended or
+	// short of CPU.
+	ActiveClock int64
+	// Random is seeded with Config.Seed, so that tests are repeatable.
+	Random *rand.Rand
+
+	// Failure and shutdown.
+
+	// Failure is the reason why the member has failed, or nil.
+	Failure error
+	// IsStopping is true once the raft actor has handled Proto.Actor's Stopping message.
+	IsStopping bool
+	// IsHalted is true once the member has failed or begun to stop. Other goroutines read it
+	// instead of calling IsStopped.
 	IsHalted atomic.Bool
 
-	// Events and logger outlive the raft actor, because they report how it ended.
+	// Reporting to the application and its operators.
+
+	// Events queues events for the actor system's event stream. Events and Logger outlive the raft
+	// actor, because they report how the actor ended.
 	Events *async.Queue[any]
+	// Logger queues log records, so that a slow log handler does not block the member.
 	Logger *async.Logger
 	// RecentLogs keeps the latest log records for the status.
 	RecentLogs *stats.LogRecorder
-	Stats      stats.Member
-	Problems   Problems
+	// Stats contains the counters for the status and the metrics.
+	Stats stats.Member
+	// Problems lists the problems that components have reported for the status.
+	Problems Problems
 }
 
 // Ticks converts a duration to ticks of the member's clock.
@@ -75,13 +119,14 @@ func (m *Member) Ticks(d time.Duration) int64 { return int64(m.Config.Ticks(d)) 
 // ElectionTicks returns the election timeout in ticks.
 func (m *Member) ElectionTicks() int64 { return m.Ticks(m.Config.ElectionTimeout) }
 
-// Publish sends an event to the application's event stream, and to the keeper.
+// Publish sends an event to the application's event stream, and to [Member.Keeper].
 func (m *Member) Publish(event any) {
 	m.Events.Post(event)
 	m.NotifyKeeper(event)
 }
 
-// NotifyKeeper passes an event to the keeper only.
+// NotifyKeeper passes an event to [Member.Keeper], if it is set. The event stream does not receive
+// the event.
 func (m *Member) NotifyKeeper(event any) {
 	if m.Keeper != nil {
 		m.Keeper.OnEvent(event)
@@ -91,20 +136,22 @@ func (m *Member) NotifyKeeper(event any) {
 // IsStopped reports whether the member has failed or is stopping.
 func (m *Member) IsStopped() bool { return m.Failure != nil || m.IsStopping }
 
-// RejectSender sends a rejection that belongs to no admitted request.
+// RejectSender sends a rejection directly to sender, and counts it in the statistics. Use it for a
+// message that the member does not track as a pending request.
 func (m *Member) RejectSender(sender *actor.PID, rejected *raftpb.Rejected) {
 	m.Stats.RecordRejected(rejected.Code)
 	async.Send(m.System, sender, rejected)
 }
 
-// IsIn reports whether a configuration has this incarnation of the member.
+// IsIn reports whether a configuration lists this member. If the configuration records an
+// incarnation (the generation of the member's storage), the incarnation must match, too.
 func (m *Member) IsIn(members node.Configuration) bool {
 	own, ok := members.Member(m.Config.ID)
 	return ok && (own.Incarnation == 0 || own.Incarnation == m.Node.Status().Incarnation)
 }
 
-// IsDiskFull reports whether a member refuses commands for lack of room. It is safe for concurrent
-// use, and waits for nothing.
+// IsDiskFull reports whether the member rejects commands for lack of disk space. It is safe for
+// concurrent use, and does not block.
 func (m *Member) IsDiskFull() bool { return m.Disk.Shared != nil && m.Disk.Shared.IsFull() }
 
 // SendDeadLetter publishes a message for this member as a dead letter.
@@ -112,11 +159,13 @@ func (m *Member) SendDeadLetter(message any) {
 	async.SendDeadLetter(m.System, m.Self, message)
 }
 
-// Wake gives the raft actor a turn. It is safe for concurrent use.
+// Wake makes the raft actor run its loop, even if no other message arrives. It is safe for
+// concurrent use.
 func (m *Member) Wake() { m.Mailbox.PostUserMessage(Wakeup{}) }
 
-// Wakeup is the message that Wake sends. Its only effect is to cause a turn.
+// Wakeup is the message that Wake sends. Its only effect is that the raft actor runs its loop.
 type Wakeup struct{}
 
-// IgnoreDeadLetterLogging keeps a late message out of Proto.Actor's log.
+// IgnoreDeadLetterLogging keeps Proto.Actor from logging a Wakeup that arrives after the actor has
+// stopped.
 func (Wakeup) IgnoreDeadLetterLogging() {}

@@ -9,19 +9,21 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// Problems are the problems that the parts of a member have reported, one of each kind.
+// Problems stores the problems that a member's components have reported for its status, at most one
+// problem of each kind. Any goroutine may read the problems.
 type Problems struct {
 	mu       sync.Mutex
 	problems []*raftpb.Problem // guarded by mu
 }
 
+// All returns the current problems in a new slice.
 func (p *Problems) All() []*raftpb.Problem {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.problems)
 }
 
-// Find returns the problem of a kind, or nil.
+// Find returns the problem of the given kind, or nil.
 func (p *Problems) Find(kind raftpb.Problem_Kind) *raftpb.Problem {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -33,13 +35,14 @@ func (p *Problems) Find(kind raftpb.Problem_Kind) *raftpb.Problem {
 	return nil
 }
 
-// Report adds a problem to the status, and replaces one of the same kind.
+// Report creates a problem with [NewProblem], and stores it with Set.
 func (p *Problems) Report(
 	kind raftpb.Problem_Kind, member uint64, format string, args ...any,
 ) {
 	p.Set(NewProblem(kind, member, format, args...))
 }
 
+// Set adds a problem, and replaces any earlier problem of the same kind.
 func (p *Problems) Set(problem *raftpb.Problem) {
 	p.Resolve(problem.Kind)
 	p.mu.Lock()
@@ -47,7 +50,7 @@ func (p *Problems) Set(problem *raftpb.Problem) {
 	p.mu.Unlock()
 }
 
-// Resolve removes a problem from the status.
+// Resolve removes the problem of the given kind, if there is one.
 func (p *Problems) Resolve(kind raftpb.Problem_Kind) {
 	p.mu.Lock()
 	p.problems = slices.DeleteFunc(p.problems, func(p *raftpb.Problem) bool {
@@ -56,6 +59,8 @@ func (p *Problems) Resolve(kind raftpb.Problem_Kind) {
 	p.mu.Unlock()
 }
 
+// NewProblem returns a problem with a formatted detail text. member is the ID of the member that
+// the problem refers to, or zero.
 func NewProblem(
 	kind raftpb.Problem_Kind, member uint64, format string, args ...any,
 ) *raftpb.Problem {
