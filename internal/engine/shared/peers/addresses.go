@@ -12,29 +12,34 @@ import (
 	"example.com/raftactor/node"
 )
 
-// An AddressBook knows where the other members can be reached.
+// An AddressBook records the address of each peer, and whether the peer is reachable.
 type AddressBook struct {
 	*core.Member
 
-	// unreachable are the members to which the transport has no connection.
+	// unreachable lists the members to which the transport has lost its connection. A member is
+	// removed from the list when a message from it arrives.
 	unreachable []node.ID
-	// stopped are the members whose last envelope was their goodbye.
+	// stopped lists the members that announced in their latest envelope that they are stopping.
 	stopped []node.ID
-	// disconnected is node.Fitness.Disconnected. Unlike unreachable, it also follows
-	// the members from which no message comes.
+	// disconnected is the bit set for node.Fitness.Disconnected. Unlike unreachable, it also stays
+	// current for peers that send this member no messages, such as other followers.
 	disconnected uint64
-	// listening is the transport's report, and reportedListening the one that the node has.
-	listening, reportedListening node.PeersListening
-	// hasMoved: the configuration has another address for this member.
+	// listening is the set of peers at whose addresses a process accepts messages, according to the
+	// transport.
+	listening node.PeersListening
+	// reportedListening is the value of listening that the node last received.
+	reportedListening node.PeersListening
+	// hasMoved is true if this member runs at a different address than the configuration lists.
 	hasMoved bool
-	// moved has the new addresses of members, by their addresses in the configuration.
+	// moved maps a member's outdated address in the configuration to its new address.
 	moved map[loggedAddress]string
-	// linked are the members that the transport knows. removed are earlier ones, which the leader
-	// still tells of their removal.
-	linked, removed []node.Member
+	// linked lists the members that ConfigureLink last passed to the transport.
+	linked []node.Member
+	// removed lists the former members that the leader still has to notify of their removal.
+	removed []node.Member
 }
 
-// A loggedAddress is the address that a configuration has for a member.
+// A loggedAddress is a member's address as a configuration in the log lists it.
 type loggedAddress struct {
 	ID      node.ID
 	Address string
@@ -45,9 +50,9 @@ func NewAddressBook(m *core.Member) *AddressBook {
 	return &AddressBook{Member: m, moved: map[loggedAddress]string{}}
 }
 
-// PIDAt returns the raft actor of another member: in this actor system or, with remoting, at its
-// address. Otherwise it returns nil: without remoting, the PIDs of two actor
-// systems look the same.
+// PIDAt returns the PID of a peer's raft actor, either in this actor system or at address. For a
+// peer in a different actor system, it returns nil if address is empty or Proto.Actor's remoting is
+// off: without remoting, a PID cannot distinguish two actor systems.
 func (b *AddressBook) PIDAt(id node.ID, address string) *actor.PID {
 	pid := actor.NewPID(b.Self.Address, process.MemberName(b.Config.Group, id))
 	if _, here := b.System.ProcessRegistry.GetLocal(pid.Id); here {
@@ -65,8 +70,8 @@ func (b *AddressBook) ReachesLeader() bool {
 	return leader != node.None && !slices.Contains(b.unreachable, leader)
 }
 
-// configuration returns the newest configuration, with the addresses at which this member looks for
-// the others. All members may have moved since the configuration was written.
+// configuration returns a copy of the newest configuration with each member's current address. Any
+// member may have moved since the configuration was written.
 func (b *AddressBook) configuration() node.Configuration {
 	c := b.Node.Configuration()
 	c.Members = slices.Clone(c.Members)
@@ -76,6 +81,8 @@ func (b *AddressBook) configuration() node.Configuration {
 	return c
 }
 
+// AddressOf returns a member's current address, or "" if it is unknown. A leader also knows the
+// addresses of the removed members that it still has to notify.
 func (b *AddressBook) AddressOf(id node.ID) string {
 	m, ok := b.Node.Configuration().Member(id)
 	if !ok && b.Node.Role() == node.Leader {
@@ -84,7 +91,7 @@ func (b *AddressBook) AddressOf(id node.ID) string {
 	return cmp.Or(b.moved[loggedAddress{ID: id, Address: m.Address}], m.Address)
 }
 
-// SetReachable records that a member was heard from.
+// SetReachable records that a message from peer has arrived.
 func (b *AddressBook) SetReachable(peer node.ID) {
 	isPeer := func(id node.ID) bool { return id == peer }
 	b.unreachable = slices.DeleteFunc(b.unreachable, isPeer)
@@ -99,7 +106,7 @@ func (b *AddressBook) SetUnreachable(peer node.ID) {
 	}
 }
 
-// SetStopped records that a member has said goodbye.
+// SetStopped records that peer has announced that it is stopping.
 func (b *AddressBook) SetStopped(peer node.ID) {
 	if _, isMember := b.Node.Configuration().Member(peer); isMember {
 		b.stopped = append(b.stopped, peer)
@@ -111,7 +118,8 @@ func (b *AddressBook) IsAbsent(peer node.ID) bool {
 	return slices.Contains(b.unreachable, peer) || slices.Contains(b.stopped, peer)
 }
 
-// OnMembershipChanged drops the moves that the configuration has recorded.
+// OnMembershipChanged updates the address book and the transport after a configuration change. It
+// forgets a member's move once the configuration no longer lists the old address.
 func (b *AddressBook) OnMembershipChanged() {
 	peers := b.Node.Status().Peers
 	b.removed = slices.DeleteFunc(slices.Concat(b.linked, b.removed), func(m node.Member) bool {
@@ -123,7 +131,8 @@ func (b *AddressBook) OnMembershipChanged() {
 		m, _ := b.Node.Configuration().Member(old.ID)
 		return m.Address != old.Address
 	})
-	b.ConfigureLink() // an older configuration may be committed now
+	// Even if the newest configuration is unchanged, an older configuration may be committed now.
+	b.ConfigureLink()
 }
 
 // Move records the new address of a member.
@@ -136,7 +145,8 @@ func (b *AddressBook) Move(m node.Member, address string) {
 func (b *AddressBook) ConfigureLink() {
 	c := b.configuration()
 	if !b.IsIn(c) && b.Node.Status().Group == 0 {
-		// A new member catches up. Its leader may have had another address or system back then.
+		// This member is new, and is replaying configurations from before it joined. Withhold them
+		// from the transport: they may list an outdated address or actor system for the leader.
 		c = node.Configuration{}
 	}
 	b.linked = c.Members
@@ -147,6 +157,7 @@ func (b *AddressBook) ConfigureLink() {
 	b.hasMoved = transport != nil && isMember && own.Address != transport.Address()
 }
 
+// UpdateConnectivity asks the link which peers are disconnected, and which peers are listening.
 func (b *AddressBook) UpdateConnectivity() {
 	if link := b.OwnLink; link != nil {
 		b.disconnected, b.listening.Members = link.Disconnected(), link.Listening()

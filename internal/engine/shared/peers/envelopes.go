@@ -2,55 +2,56 @@ package peers
 
 import "example.com/raftactor/node"
 
-// peerMessages are the messages of the current turn, in one envelope for each peer. Owned by the
-// raft actor.
+// peerMessages collects outgoing messages until the next flush, in one envelope for each peer. The
+// raft actor's goroutine owns it.
 type peerMessages struct{ envelopes []*node.PeerEnvelope }
 
-// add adds a message to the envelope of its receiver, in place of the last one if it supersedes
-// that. The message must be a copy, not the node's own.
-func (o *peerMessages) add(m node.Message) {
-	e := o.envelope(m.Head().To)
+// add appends m to the envelope for its recipient. If m supersedes the envelope's last message, m
+// replaces that message. m must be a copy, because the node reuses its messages.
+func (p *peerMessages) add(m node.Message) {
+	e := p.envelope(m.Head().To)
 	if last := len(e.Messages) - 1; last >= 0 && supersedes(m, e.Messages[last]) {
 		e.Messages = e.Messages[:last]
 	}
 	e.Messages = append(e.Messages, m)
 }
 
-// supersedes reports whether a message makes the message before it unnecessary. Acknowledgements
-// and commit notices are cumulative, so the receiver needs only the newest. A leader would answer
-// each acknowledgement with further commit notices.
+// supersedes reports whether later makes it unnecessary to send earlier. Acknowledgements and
+// commit notices (heartbeats without a round) are cumulative, so the recipient needs only the
+// newest. Dropping an acknowledgement also saves the commit notices that the leader would answer it
+// with.
 //
-// The network may lose any message, so members of all releases handle the gap. A new field of these
-// messages must be cumulative, too, or be compared here.
+// The network may lose any message, so members of all releases tolerate the dropped message. Any
+// new field in these messages must be cumulative, too, or be compared here.
 func supersedes(later, earlier node.Message) bool {
 	switch l := later.(type) {
 	case *node.AppendEntriesReply:
 		e, ok := earlier.(*node.AppendEntriesReply)
 		return ok && e.Header == l.Header && e.Success && l.Success && e.Match <= l.Match
-	case *node.Heartbeat: // one with a round requests a reply
+	case *node.Heartbeat: // a heartbeat with a round requests a reply, so it must be sent
 		e, ok := earlier.(*node.Heartbeat)
 		return ok && e.Header == l.Header && e.Round == 0 && l.Round == 0 && e.Commit <= l.Commit
 	}
 	return false
 }
 
-// envelope returns the envelope for a member.
-func (o *peerMessages) envelope(to node.ID) *node.PeerEnvelope {
-	for _, e := range o.envelopes {
+// envelope returns the envelope for a peer, and creates it if necessary.
+func (p *peerMessages) envelope(to node.ID) *node.PeerEnvelope {
+	for _, e := range p.envelopes {
 		if e.To == to {
 			return e
 		}
 	}
 	e := newEnvelope(to)
-	o.envelopes = append(o.envelopes, e)
+	p.envelopes = append(p.envelopes, e)
 	return e
 }
 
 func newEnvelope(to node.ID) *node.PeerEnvelope {
 	e := &struct {
 		node.PeerEnvelope
-		room [2]node.Message // for the first messages
+		inline [2]node.Message // saves an allocation for the first two messages
 	}{PeerEnvelope: node.PeerEnvelope{To: to}}
-	e.Messages = e.room[:0]
+	e.Messages = e.inline[:0]
 	return &e.PeerEnvelope
 }

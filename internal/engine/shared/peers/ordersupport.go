@@ -8,19 +8,21 @@ import (
 	"example.com/raftactor/node"
 )
 
-// OrderSupport finds out whether all members keep the order of a sender's commands. A member of
-// release 0.4 or before ignores the order as the leader, and drops it when it forwards a command.
-// The leader learns of such members from their replies, and tells the others in its heartbeats.
+// OrderSupport detects whether all members preserve the order of a sender's commands. A member of
+// release 0.4 or earlier ignores the order when it leads, and drops the ordering information when
+// it forwards a command. The leader recognizes these old members by their heartbeat replies, and
+// informs the followers in its heartbeats.
 type OrderSupport struct {
 	*core.Member
 
-	// older are the members whose last reply came from such a release.
+	// older lists the members whose latest heartbeat reply came from release 0.4 or earlier.
 	older []node.ID
-	// isMissing is Status.Unordered. Any goroutine reads it.
+	// isMissing is true if any member ignores the order of commands. The status shows it as
+	// Unordered. Any goroutine may read it.
 	isMissing atomic.Bool
 }
 
-// Stamp sets the field in a message for another member, if it has one.
+// Stamp sets KeepsOrder in an outgoing heartbeat or heartbeat reply.
 func (s *OrderSupport) Stamp(m node.Message) {
 	switch m := m.(type) {
 	case *node.Heartbeat:
@@ -31,7 +33,7 @@ func (s *OrderSupport) Stamp(m node.Message) {
 	}
 }
 
-// OnMessage records the field in a message that the node has handled.
+// OnMessage records KeepsOrder from a heartbeat or heartbeat reply that the node has handled.
 func (s *OrderSupport) OnMessage(m node.Message) {
 	if m.Head().Term != s.Node.Term() {
 		return
@@ -52,7 +54,8 @@ func (s *OrderSupport) OnMessage(m node.Message) {
 	}
 }
 
-// update forgets the members that have left, at the leader.
+// update forgets the members that have left the group, and recomputes isMissing. Only the leader
+// calls it.
 func (s *OrderSupport) update() {
 	s.older = slices.DeleteFunc(s.older, func(id node.ID) bool {
 		_, isMember := s.Node.Configuration().Member(id)
@@ -61,5 +64,6 @@ func (s *OrderSupport) update() {
 	s.isMissing.Store(len(s.older) > 0)
 }
 
-// IsMissing reports whether any member ignores the order. It is safe for concurrent use.
+// IsMissing reports whether any member ignores the order of commands. It is safe for concurrent
+// use.
 func (s *OrderSupport) IsMissing() bool { return s.isMissing.Load() }

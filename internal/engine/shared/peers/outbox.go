@@ -7,7 +7,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// An Outbox sends envelopes to the other members.
+// An Outbox collects outgoing messages in one envelope for each peer, and sends the envelopes.
 type Outbox struct {
 	*core.Member
 	addresses *AddressBook
@@ -33,7 +33,7 @@ func (o *Outbox) Flush() {
 	m.envelopes = m.envelopes[:0]
 }
 
-// Send sends an envelope through the transport.
+// Send passes an envelope to the transport at once, without waiting for Flush.
 func (o *Outbox) Send(e *node.PeerEnvelope) {
 	o.SendTo(e.To, o.addresses.AddressOf(e.To), e)
 }
@@ -47,8 +47,8 @@ func (o *Outbox) SendTo(peer node.ID, address string, e *node.PeerEnvelope) {
 	o.Link.Send(peer, address, e)
 }
 
-// ChunkRoom returns the size of the largest chunk that the link takes now, or zero. It is safe for
-// concurrent use.
+// ChunkRoom returns the size of the largest snapshot chunk that fits into the link's queue to a
+// peer now, or zero if the queue is full. It is safe for concurrent use.
 func (o *Outbox) ChunkRoom(peer node.ID, address string) int {
 	if o.OwnLink != nil {
 		return o.OwnLink.ChunkRoom(peer, address)

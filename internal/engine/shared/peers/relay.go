@@ -8,30 +8,33 @@ import (
 	"example.com/raftactor/node"
 )
 
-// The end of a sync mostly needs no turn. A follower only has to send the acknowledgements that it
-// has held, and a leader can commit nothing before a follower has replied. Such a turn costs more
-// than its work, because the scheduler wakes a second thread for it.
+// When a sync completes, the raft actor usually has little to do. A follower only sends the
+// acknowledgements that it has held, and a leader can commit nothing until a follower has replied.
+// Waking the actor costs more than this work, because the Go scheduler wakes a second thread.
 //
-// So the raft actor ends a turn by leaving its acknowledgements in a relay, from which the store's
-// goroutine sends them after the sync. If nothing else waits for the disk, the raft actor learns of
-// the sync only in its next turn. There is one at the latest when a disk would count as slow.
+// Before it goes idle, the raft actor therefore leaves its acknowledgements in a relay, and the
+// store's goroutine sends them after the sync. If nothing else waits for the disk, the raft actor
+// learns of the sync only when it next runs. Its timer wakes it at the latest when the disk would
+// count as slow.
 
-// relayedMax limits the replies in a relay. Further replies stay among the held messages.
+// relayedMax limits the number of replies in a relay. Further replies stay in Syncs.messages.
 const relayedMax = 64
 
-// A syncRelay is shared by the raft actor and the goroutine that completes its syncs.
+// A syncRelay passes acknowledgements from the raft actor to the store's goroutine, which sends
+// them when their sync is complete.
 type syncRelay struct {
 	outbox *Outbox
 
 	mu sync.Mutex
-	// Guarded by mu.
+	// mu guards the fields below.
 
-	// seq is the newest complete sync, and at its time of stats.Now.
+	// seq is the number of the newest complete sync.
 	seq uint64
-	at  time.Duration
-	// isQuiet: the raft actor is between two turns, and needs none for the end of a sync.
+	// at is the time at which that sync completed, on the clock of stats.Now.
+	at time.Duration
+	// isQuiet is true while the raft actor is idle, and need not be woken when a sync completes.
 	isQuiet bool
-	// replies are in ascending order of their syncs, which are all after seq.
+	// replies lists the acknowledgements that wait for syncs after seq, ordered by sync number.
 	replies []relayedReply
 }
 
@@ -40,8 +43,8 @@ type relayedReply struct {
 	address string
 }
 
-// BeginTurn returns the newest sync that has ended since the last turn without waking the raft
-// actor, if there is one.
+// BeginTurn returns the newest sync that has completed without waking the raft actor. isDone is
+// false if there is none. The raft actor calls BeginTurn before it handles a batch of messages.
 func (s *Syncs) BeginTurn() (_ SyncDone, isDone bool) {
 	if !s.IsWriting() || s.IsStopped() {
 		return SyncDone{}, false
@@ -50,8 +53,8 @@ func (s *Syncs) BeginTurn() (_ SyncDone, isDone bool) {
 	return SyncDone{Seq: seq, Time: at}, seq > s.completed
 }
 
-// EndTurn passes the held acknowledgements to the relay. awaitsDisk reports whether the raft actor
-// needs a turn after the next sync anyway.
+// EndTurn passes the held acknowledgements to the relay before the raft actor goes idle. awaitsDisk
+// reports whether the raft actor must still be woken when the next sync completes.
 //
 // Only the library's own link uses the relay. If an application's transport panicked or blocked on
 // the store's goroutine, it would harm all groups of that store.
@@ -68,8 +71,9 @@ func (s *Syncs) Close() {
 	s.relay.replies = nil
 }
 
-// onSynced sends the replies that have waited for a sync, except superseded ones, and reports
-// whether the sync needs a turn. It sends them under the lock, so that none follows Close.
+// onSynced sends the replies that waited for the syncs up to seq, except superseded replies. It
+// reports whether the raft actor must be woken. It holds the lock while it sends, so that no reply
+// is sent after Syncs.Close.
 func (s *syncRelay) onSynced(seq uint64, at time.Duration) (needsTurn bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,7 +96,8 @@ func (s *syncRelay) onSynced(seq uint64, at time.Duration) (needsTurn bool) {
 	return !s.isQuiet
 }
 
-// beginTurn returns the newest sync if no message may report it, and otherwise zero.
+// beginTurn makes later syncs wake the raft actor again. If the relay was quiet, it returns the
+// newest complete sync. Otherwise it returns zero, because SyncDone messages report all syncs.
 func (s *syncRelay) beginTurn() (seq uint64, at time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -103,12 +108,12 @@ func (s *syncRelay) beginTurn() (seq uint64, at time.Duration) {
 	return s.seq, s.at
 }
 
-// endTurn takes over the first held messages, as far as they are acknowledgements. isQuiet reports
-// whether only these wait for the disk.
+// endTurn moves held messages into the relay, and stops at the first message that is not an
+// acknowledgement. isQuiet is true if nothing except the held messages waits for the disk.
 func (s *syncRelay) endTurn(held *Syncs, isQuiet bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.seq > held.completed { // its message is on the way to the mailbox
+	if s.seq > held.completed { // a SyncDone is in flight, and will wake the raft actor
 		return
 	}
 	taken := 0

@@ -9,8 +9,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Syncs starts the syncs that the node requests, and holds each message until the sync that it
-// depends on is complete. A vote or an acknowledgement therefore never leaves before it is durable.
+// Syncs starts the disk syncs that the node requests, and holds each message until the sync that it
+// depends on is complete. A vote or an acknowledgement is therefore sent only when the state that
+// it confirms is durable.
 type Syncs struct {
 	*core.Member
 	outbox *Outbox
@@ -24,7 +25,7 @@ type Syncs struct {
 	inflight []inflightSync
 	// latestSyncTime is the duration of the latest complete sync.
 	latestSyncTime time.Duration
-	// messages wait for their syncs, in ascending order of these syncs.
+	// messages lists the messages that wait for a sync, ordered by sync number.
 	messages []heldMessage
 	// onSynced is the storage's callback. It is stored, so that a sync allocates no closure.
 	onSynced func(seq uint64, err error)
@@ -52,10 +53,11 @@ type SyncDone struct {
 	Time time.Duration // on the clock of stats.Now; zero after an error
 }
 
-// IgnoreDeadLetterLogging keeps a late message out of Proto.Actor's log.
+// IgnoreDeadLetterLogging keeps Proto.Actor from logging a SyncDone that arrives after the actor
+// has stopped.
 func (*SyncDone) IgnoreDeadLetterLogging() {}
 
-// NewSyncs returns the syncs of a member. Released messages go to outbox.
+// NewSyncs returns a Syncs that puts each message into outbox when the message's sync is complete.
 func NewSyncs(m *core.Member, outbox *Outbox) *Syncs {
 	s := &Syncs{Member: m, outbox: outbox, relay: syncRelay{outbox: outbox}}
 	s.onSynced = s.reportSync
@@ -65,8 +67,8 @@ func NewSyncs(m *core.Member, outbox *Outbox) *Syncs {
 // Request records a node.Sync action. Start passes the newest request to the storage.
 func (s *Syncs) Request(seq uint64) { s.requested = max(s.requested, seq) }
 
-// SendAfter puts a message into the outbox as soon as the sync seq is complete. If the disk hangs
-// and too many messages wait, SendAfter drops the message, which the protocol repeats.
+// SendAfter puts a message into the outbox as soon as sync number seq is complete. If the disk
+// hangs and too many messages wait, SendAfter drops the message. Raft recovers by retrying.
 func (s *Syncs) SendAfter(seq uint64, m node.Message) {
 	if seq <= s.completed {
 		s.outbox.peerMessages.add(m)
@@ -98,7 +100,7 @@ func (s *Syncs) reportSync(seq uint64, err error) {
 			return
 		}
 	}
-	// The PID may already belong to a restarted member, so the report goes to the mailbox.
+	// Post directly to this actor's mailbox: the PID may already belong to a restarted member.
 	s.Mailbox.PostUserMessage(&SyncDone{Seq: seq, Err: err, Time: at})
 }
 
@@ -134,5 +136,5 @@ func (s *Syncs) IsWriting() bool { return len(s.inflight) > 0 }
 // LatestTime returns the duration of the latest complete sync.
 func (s *Syncs) LatestTime() time.Duration { return s.latestSyncTime }
 
-// OldestAge returns the age of the oldest sync in flight. There must be such a sync.
+// OldestAge returns the age of the oldest sync in flight. Call it only if IsWriting is true.
 func (s *Syncs) OldestAge() time.Duration { return stats.Now() - s.inflight[0].start }

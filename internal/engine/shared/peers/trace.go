@@ -9,7 +9,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// TraceEnvelope logs an envelope that the member has sent or received, without commands.
+// TraceEnvelope logs an envelope that the member has sent or received. It never logs command bytes.
 func TraceEnvelope(l *async.Logger, message string, e *node.PeerEnvelope) {
 	for _, m := range e.Messages {
 		l.Trace(message, messageArgs(m)...)
@@ -24,7 +24,8 @@ func TraceEnvelope(l *async.Logger, message string, e *node.PeerEnvelope) {
 	}
 }
 
-// messageArgs returns the fields of a message for the log. Entries are only counted.
+// messageArgs returns the fields of a message as key-value pairs for the logger. For a slice, such
+// as the entries, it returns only the length.
 func messageArgs(m node.Message) []any {
 	h, v := m.Head(), reflect.ValueOf(m).Elem()
 	args := []any{
