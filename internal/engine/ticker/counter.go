@@ -2,114 +2,124 @@ package ticker
 
 import "sync/atomic"
 
-// A Counter collects the ticks between two turns. Only the raft actor changes it.
+// A Counter counts the ticks that a raft actor has not handled yet, and wakes the actor when its
+// next timeout is due. Only the raft actor may call its methods, unless a method's comment allows
+// concurrent use.
 type Counter struct {
-	// ticker is nil before the start.
+	// ticker is nil before Start and after Stop.
 	ticker atomic.Pointer[Ticker]
 	alarm  *Alarm
-	// handled is the ticker's count at the last take, and handledCalls that of its calls.
-	handled      atomic.Int64
+	// handled is the value of Ticker.Ticks up to which the raft actor has taken the ticks.
+	handled atomic.Int64
+	// handledCalls is the value of Ticker.Calls up to which the raft actor has taken the ticks.
 	handledCalls int64
-	// due is the number of ticks after handled at which the raft actor is woken.
+	// due is the number of ticks, counted from handled, after which the raft actor is woken.
 	due atomic.Int64
-	// wokenAt is the ticker's count of calls at the last wake-up.
+	// wokenAt is the value of Ticker.Calls when the alarm last fired.
 	wokenAt atomic.Int64
-	// suspension is the last one of the process that the member knows, or nil.
+	// suspension is the latest suspension of the process that this counter has seen, or nil.
 	suspension *Suspension
 }
 
-// Elapsed returns the ticks that have passed, but are not handled yet. It is safe for concurrent
-// use.
-func (t *Counter) Elapsed() int64 {
-	source := t.ticker.Load()
+// Elapsed returns the number of ticks that have passed, but are not handled yet. It is safe for
+// concurrent use.
+func (c *Counter) Elapsed() int64 {
+	source := c.ticker.Load()
 	if source == nil {
 		return 0
 	}
-	return max(0, source.Ticks()-t.handled.Load())
+	return max(0, source.Ticks()-c.handled.Load())
 }
 
-// Overdue returns the ticks for which the member has been due, without those in which the process
-// was suspended or short of CPU. It is safe for concurrent use.
-func (t *Counter) Overdue() int64 {
-	source := t.ticker.Load()
+// Overdue returns the number of ticks for which the raft actor has been due to run. Ticks during
+// which the process was suspended or short of CPU do not count. It is safe for concurrent use.
+func (c *Counter) Overdue() int64 {
+	source := c.ticker.Load()
 	if source == nil {
 		return 0
 	}
-	return max(0, min(t.Elapsed()-t.due.Load(), source.Calls()-t.wokenAt.Load())+1)
+	return max(0, min(c.Elapsed()-c.due.Load(), source.Calls()-c.wokenAt.Load())+1)
 }
 
-// TakeIdle is take for the ticks before the one that is due. They have passed before the messages
-// of a turn, which may postpone what is due.
-func (t *Counter) TakeIdle() (elapsed, active int64) {
-	if elapsed = min(t.Elapsed(), t.due.Load()-1); elapsed <= 0 {
+// TakeIdle is like Take, but stops before the tick at which a timeout is due. The raft actor
+// handles these idle ticks first, then its messages, and then the remaining ticks. A message such
+// as a heartbeat can therefore still postpone the timeout.
+func (c *Counter) TakeIdle() (elapsed, active int64) {
+	if elapsed = min(c.Elapsed(), c.due.Load()-1); elapsed <= 0 {
 		return 0, 0
 	}
-	active = nodeTicks(elapsed, t.ticker.Load().Calls()-t.handledCalls, elapsed)
-	t.handled.Add(elapsed)
-	t.due.Add(-elapsed)
-	t.handledCalls += active
+	active = nodeTicks(elapsed, c.ticker.Load().Calls()-c.handledCalls, elapsed)
+	c.handled.Add(elapsed)
+	c.due.Add(-elapsed)
+	c.handledCalls += active
 	return elapsed, active
 }
 
-// Take returns the elapsed ticks, and how many of them count for the node.
-func (t *Counter) Take() (elapsed, active int64) {
-	if elapsed = t.Elapsed(); elapsed == 0 {
+// Take marks all elapsed ticks as handled, and returns their number. active is the number of these
+// ticks that count towards the node's timeouts.
+func (c *Counter) Take() (elapsed, active int64) {
+	if elapsed = c.Elapsed(); elapsed == 0 {
 		return 0, 0
 	}
-	calls := t.ticker.Load().Calls()
-	active = nodeTicks(elapsed, calls-t.handledCalls, t.due.Load())
-	t.handled.Add(elapsed)
-	t.handledCalls = calls
+	calls := c.ticker.Load().Calls()
+	active = nodeTicks(elapsed, calls-c.handledCalls, c.due.Load())
+	c.handled.Add(elapsed)
+	c.handledCalls = calls
 	return elapsed, active
 }
 
-// nodeTicks returns how many of the elapsed ticks count for the node. If the process was suspended,
-// the timer reports all ticks since then in one call. They count as one, because the other members
-// had no chance to be heard. The same applies to the ticks after due, when this actor was busy.
+// nodeTicks returns how many of the elapsed ticks count towards the node's timeouts. After the
+// process was suspended, the timer reports all missed ticks in one call. They count as a single
+// tick, because the member could not receive messages meanwhile. For the same reason, ticks beyond
+// due do not count: the raft actor was busy then.
 func nodeTicks(elapsed, calls, due int64) int64 { return max(1, min(elapsed, calls, due)) }
 
-// TakeSuspension returns the ticks for which the process was suspended since the last call.
-func (t *Counter) TakeSuspension() int64 {
-	source := t.ticker.Load()
-	if source == nil || source.LastSuspension() == t.suspension {
+// TakeSuspension returns the length in ticks of the process's latest suspension, or zero if there
+// has been no new suspension since the previous call.
+func (c *Counter) TakeSuspension() int64 {
+	source := c.ticker.Load()
+	if source == nil || source.LastSuspension() == c.suspension {
 		return 0
 	}
-	t.suspension = source.LastSuspension()
-	return t.suspension.Ticks
+	c.suspension = source.LastSuspension()
+	return c.suspension.Ticks
 }
 
-// AllowProbe is [Ticker.AllowProbe].
-func (t *Counter) AllowProbe() bool { return t.ticker.Load().AllowProbe() }
+// AllowProbe reports whether the member may ask other actor systems for their status in this tick.
+// See [Ticker.AllowProbe].
+func (c *Counter) AllowProbe() bool { return c.ticker.Load().AllowProbe() }
 
-// Start begins to count. The ticker calls wake on its own goroutine whenever the member is due.
-func (t *Counter) Start(source *Ticker, wake func()) {
-	t.alarm = source.NewAlarm(func() {
-		t.wokenAt.Store(source.Calls())
+// Start begins to count the ticks of source. The ticker calls wake, on the ticker's goroutine, at
+// the next tick and then whenever the time set by WakeAfter has come.
+func (c *Counter) Start(source *Ticker, wake func()) {
+	c.alarm = source.NewAlarm(func() {
+		c.wokenAt.Store(source.Calls())
 		wake()
 	})
-	t.handled.Store(source.Ticks())
-	t.handledCalls, t.suspension = source.Calls(), source.LastSuspension()
-	t.ticker.Store(source)
-	t.WakeAfter(1)
+	c.handled.Store(source.Ticks())
+	c.handledCalls, c.suspension = source.Calls(), source.LastSuspension()
+	c.ticker.Store(source)
+	c.WakeAfter(1)
 }
 
-// WakeAfter has the raft actor woken when so many ticks have elapsed.
-func (t *Counter) WakeAfter(due int64) {
-	if t.due.Store(due); t.alarm != nil {
-		t.alarm.Set(t.handled.Load() + due)
+// WakeAfter sets the alarm to wake the raft actor due ticks after the last handled tick.
+func (c *Counter) WakeAfter(due int64) {
+	if c.due.Store(due); c.alarm != nil {
+		c.alarm.Set(c.handled.Load() + due)
 	}
 }
 
-// Align lengthens a wait, so that it ends when the ticker's count is a multiple of period.
-func (t *Counter) Align(due, period int64) int64 {
-	end := t.handled.Load() + due
+// Align rounds a wait of due ticks up, so that the wait ends when the ticker's count is a multiple
+// of period.
+func (c *Counter) Align(due, period int64) int64 {
+	end := c.handled.Load() + due
 	return due + (period-end%period)%period
 }
 
-// Stop ends the counting, if it has begun.
-func (t *Counter) Stop() {
-	if t.alarm != nil {
-		t.alarm.Close()
-		t.ticker.Store(nil)
+// Stop stops counting, and cancels the alarm. It does nothing before Start.
+func (c *Counter) Stop() {
+	if c.alarm != nil {
+		c.alarm.Close()
+		c.ticker.Store(nil)
 	}
 }
