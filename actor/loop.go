@@ -24,74 +24,86 @@ import (
 	"example.com/raftactor/node"
 )
 
-// raftActor is a member of a group. Its node decides what the member does, but has no clock, no
-// disk and no network. The actor turns messages into the node's events, and performs the actions
-// that the node returns. This file contains that loop, from top to bottom:
+// A raftActor runs one member of a Raft group. The Raft protocol itself is in [node.Node], which
+// uses no clock, disk or network. The actor converts its messages into events for the node, and
+// performs the actions that the node returns. This file contains that loop, from top to bottom:
 //
 //	Receive -> turn -> step -> node.Step -> perform
 //
-// The actor never waits for the disk, the network or the state machine, except for CheckCommand.
-// All three report back with messages.
+// A turn is one pass through the loop: it handles one batch of messages from the mailbox.
+//
+// The actor never waits for the disk, the network or the state machine, except when it calls the
+// state machine's CheckCommand. The state machine runs in a child actor, the applier. The storage,
+// the transport and the applier report their results as messages, which a later turn handles.
 type raftActor struct {
-	// Member contains the node, the storage and the clock, which all parts below share.
+	// Member contains the state that all components below share, such as the node and the storage.
 	core.Member
 
-	// Each subject is a package that owns its state, and uses only the subjects after it. The loop
-	// calls a subject for a message, an action, a tick or the end of a turn.
+	// Each of these components is a package that owns its state, and calls only components that are
+	// listed after it. The loop calls them for messages, actions, ticks and the end of a turn.
 	requests   *dispatch.Dispatcher // admits, forwards and batches requests
 	health     *health.Monitor      // builds the status, and decides whether the member may lead
-	membership *membership.Tracker  // notices when the member does not belong to its group
+	membership *membership.Tracker  // detects when the member does not belong to its group
 	snapshots  *snapshots.Manager   // takes, sends and receives snapshots
 	divergence *divergence.Detector // compares results and states with the peers
 	diskSpace  *diskspace.Tracker   // keeps commands from filling the disks
 
-	// The way to the peers.
+	// These fields handle the communication with the other members.
 	addresses        *peers.AddressBook
 	outbox           *peers.Outbox
 	syncs            *peers.Syncs
 	transportReports peers.TransportReports
 	orderSupport     peers.OrderSupport
 
-	// The way to the state machine and its subscribers.
+	// These fields connect the log to the state machine and to subscribers.
 	newMachine func() machine.Machine
-	feed       *applyfeed.Feed
-	catchUp    *catchup.Tracker
-	hub        subscribe.Hub
+	feed       *applyfeed.Feed  // passes committed entries to the applier
+	catchUp    *catchup.Tracker // decides whether the state machine is up to date
+	hub        subscribe.Hub    // delivers applied commands to subscribers
 
-	// The clocks.
-	ticks   ticker.Counter
-	time    *commandtime.Clock
+	// ticks counts the timer's ticks between turns. All Raft timeouts are measured in ticks.
+	ticks ticker.Counter
+	// time chooses the timestamps of commands.
+	time *commandtime.Clock
+	// history decides whether an entry was proposed before a local event, such as a subscription.
 	history *commandtime.History
 
-	// Events, log records and metrics for the application.
-	notices notices
-	meter   meter
+	// These fields produce the events, log records and metrics that the application sees.
+	notifier notifier
+	meter    meter
 
-	// entry lists the member in its actor system. It is nil before the start.
+	// entry is the member's record in the actor system's registry. It is nil until start runs.
 	entry *registry.Member
-	// isHubCurrent is true when the hub needs no further report of the catch-up.
+	// isHubCurrent is true once the subscription hub needs no more reports of catch-up progress.
 	isHubCurrent bool
-	// storageLosses are logged at the start.
+	// storageLosses lists the optional storage features that are unavailable because the
+	// application has wrapped the storage. start logs them as warnings.
 	storageLosses []hooks.Loss
-	// started is closed at the end of the start, and reported when OnFailure has returned.
-	started, reported chan struct{}
+	// started is closed when start returns.
+	started chan struct{}
+	// failureReported is closed when Config.OnFailure returns. It is nil if OnFailure is not
+	// called.
+	failureReported chan struct{}
 
-	// Reused events.
+	// These frequent node events are reused, so that a step does not allocate them.
 	receive node.Receive
 	tick    node.Tick
 	synced  node.Synced
 	applied node.MachineApplied
 }
 
-// Receive handles a turn. A panic in it is the end of the member: if the actor were restarted with
-// an empty memory, it could vote twice.
+// Receive handles a batch of messages from the mailbox, or a lifecycle message from Proto.Actor. A
+// panic stops the member instead of restarting the actor: a member that has lost its in-memory
+// state could vote twice in one term.
 func (r *raftActor) Receive(ctx actor.Context) {
 	hasReturned := false
 	defer r.recoverPanic(&hasReturned)
 	r.Context = ctx
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		if r.Failure == nil { // otherwise Proto.Actor has restarted a failed actor, which stops
+		// Proto.Actor also sends Started after a restart. The member has failed then, and is
+		// stopping.
+		if r.Failure == nil {
 			r.start(ctx)
 		}
 	case *mailbox.Batch:
@@ -106,17 +118,18 @@ func (r *raftActor) Receive(ctx actor.Context) {
 	hasReturned = true
 }
 
-// turn handles all messages that have arrived since the last turn: first the reports of the disk
-// and the applier, then the messages of peers, then ticks, and then requests.
+// turn handles one batch of messages. It takes the reports from the storage and the applier first,
+// then the messages from peers, then ticks, and finally the requests from clients.
 //
-// A sync and a message to each peer cost too much to spend them on a single proposal. All output
-// therefore waits for endTurn, so that a turn costs one sync, one message for each peer, and one
-// message for the applier. The higher the load, the more proposals share these costs.
+// Syncing the disk and sending to each peer for every proposal would be too expensive. All output
+// therefore waits for endTurn, so that a whole turn costs one sync, one envelope for each peer, and
+// one message for the applier. The higher the load, the more proposals share these costs.
 func (r *raftActor) turn(b *mailbox.Batch) {
 	r.requests.BeginTurn(b.Requests)
 	r.Stats.StartTurn()
 	if done, isDone := r.syncs.BeginTurn(); isDone {
-		r.completeSync(done) // before the ticks, which would take the disk for slow
+		// Record the sync before handling ticks, or the node would consider the disk slow.
+		r.completeSync(done)
 	}
 	r.handleTicks(r.ticks.TakeIdle())
 	for _, m := range b.Control {
@@ -131,7 +144,8 @@ func (r *raftActor) turn(b *mailbox.Batch) {
 	r.ticks.WakeAfter(r.ticksUntilDue())
 }
 
-// step passes an event to the node and performs the actions. They are valid until the next step.
+// step passes an event to the node, performs the resulting actions, and returns them. The actions
+// are valid until the next step. step does nothing once the member has stopped.
 func (r *raftActor) step(event node.Event) []node.Action {
 	if r.IsStopped() {
 		return nil
@@ -145,8 +159,8 @@ func (r *raftActor) step(event node.Event) []node.Action {
 	return actions
 }
 
-// perform performs the actions of a step in order. Messages that follow a Sync are held until it is
-// complete.
+// perform performs the actions of a step in order. A message that follows a Sync action is held
+// until the sync is complete, so that a peer never receives a promise that is not durable.
 func (r *raftActor) perform(actions []node.Action) {
 	afterSeq := uint64(0)
 	for _, a := range actions {
@@ -170,8 +184,9 @@ func (r *raftActor) perform(actions []node.Action) {
 			r.feed.Work().Add(&apply.TakeSnapshot{Meta: a.Meta, First: first})
 		case *node.SendSnapshot:
 			r.snapshots.Send(a)
-		// onChunk handles it; otherwise the peer sends the snapshot again
 		case *node.AcceptSnapshot:
+			// Package snapshots looks for this action in the result of its own call to Step. After
+			// any other step the action is ignored, and the peer sends the snapshot again.
 		case *node.RestoreSnapshot:
 			r.feed.Restore(a.Meta)
 		default:
@@ -181,19 +196,20 @@ func (r *raftActor) perform(actions []node.Action) {
 	}
 }
 
-// performNotification performs the actions that report something.
+// performNotification passes an action that only reports something, such as a new leader or a
+// rejected proposal, to the components that react to it.
 func (r *raftActor) performNotification(a node.Action) {
 	switch a := a.(type) {
 	case *node.MembershipChanged:
-		r.notices.logMembers(a)
+		r.notifier.logMembers(a)
 		r.addresses.OnMembershipChanged()
-		r.notices.publishMembers(a)
+		r.notifier.publishMembers(a)
 		r.membership.OnAction(a)
 	case *node.LeaderChanged:
 		r.requests.OnAction(a)
-		r.time.Now() // for the status
+		r.time.Now() // refreshes the time that the status shows
 		r.membership.OnAction(a)
-		r.notices.leaderChanged(a)
+		r.notifier.leaderChanged(a)
 	case *node.Rejected, *node.ReadFailed, *node.TransferEnded:
 		r.requests.OnAction(a)
 	case *node.ProtocolViolation, *node.IncarnationMismatch:
@@ -202,8 +218,8 @@ func (r *raftActor) performNotification(a node.Action) {
 		r.catchUp.Restart()
 		r.membership.OnAction(a)
 	case *node.DiskStalled:
-		r.notices.diskStalled(a)
+		r.notifier.diskStalled(a)
 	case *node.DiskRecovered:
-		r.notices.diskRecovered(a)
+		r.notifier.diskRecovered(a)
 	}
 }

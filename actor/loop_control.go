@@ -12,14 +12,14 @@ import (
 	"example.com/raftactor/node"
 )
 
-// handleControl handles a message of the control lane: a report from a child, the timer, the
-// storage or the transport.
+// handleControl handles a message from the mailbox's control lane: a report from a child actor, the
+// timer, the storage or the transport.
 func (r *raftActor) handleControl(message any) {
 	if r.IsStopped() {
 		return
 	}
 	switch m := message.(type) {
-	case core.Wakeup: // turn reads r.ticks
+	case core.Wakeup: // only causes a turn, which then collects the elapsed ticks
 	case *peers.SyncDone:
 		if m.Err != nil {
 			r.fail(m.Err)
@@ -34,7 +34,8 @@ func (r *raftActor) handleControl(message any) {
 		r.Machine = m.Machine
 		r.HasOwnCodec.Store(r.Machine.HasOwnCodec)
 		r.divergence.OnMachineStarted()
-		// After a crash, a durable machine must not be ahead of the log.
+		// An in-memory state machine may apply committed entries before the local log is synced. A
+		// durable state machine may not, because it could be ahead of the log after a crash.
 		if r.Machine.Durable == nil {
 			r.step(&node.ApplyUnsynced{})
 		}
@@ -56,13 +57,14 @@ func (r *raftActor) handleControl(message any) {
 			r.fail(m.Err)
 			return
 		}
-		// for the subscription hub; without entries if the log was compacted
+		// A read without a requester is for the subscription hub. The result contains no entries if
+		// the log was compacted in the meantime.
 		if m.Event.Requester == node.None {
 			r.feed.Work().Add(&subscribe.LogChunk{From: m.Event.Lo, Entries: m.Event.Entries})
 			return
 		}
 		r.step(&m.Event)
-	case closeRequested:
+	case drainRequested:
 		m.isBusy <- r.requests.Drain()
 	case connectivityChanged:
 		r.addresses.UpdateConnectivity()
@@ -81,7 +83,8 @@ func (r *raftActor) handleControl(message any) {
 	}
 }
 
-// stepApplied passes the machine's progress to the node and the subscription hub.
+// stepApplied reports the state machine's applied index to the node if the index has advanced. It
+// also reads the entries that the subscription hub was waiting for.
 func (r *raftActor) stepApplied() {
 	if index := r.feed.Applied(); index > r.applied.Index && !r.IsStopped() {
 		r.applied.Index = index

@@ -7,28 +7,31 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// A member that stops cannot tell whether its commands in flight will be applied, and a plain
-// Propose has no session, so its sender cannot repeat it. Before a graceful stop, the keeper
-// therefore has the member reject new commands, and finish the accepted ones. It does not wait for
-// commands with a session: their clients repeat them, and the waits of many groups would add up.
+// A member that stops cannot know whether its commands in flight will be applied, and the sender of
+// a command without a client session cannot retry safely. A graceful stop therefore drains the
+// member first: the member rejects new commands, and finishes the accepted commands. Draining does
+// not wait for commands with a session, because their clients retry them, and because the waits of
+// many groups would add up.
 
-// closeRequested begins that step. The reply reports whether a result may still come.
-type closeRequested struct{ isBusy chan<- bool }
+// drainRequested asks the raft actor to reject all further commands. The actor replies on isBusy
+// whether an accepted command without a session may still get its result.
+type drainRequested struct{ isBusy chan<- bool }
 
-func (closeRequested) IgnoreDeadLetterLogging() {}
+func (drainRequested) IgnoreDeadLetterLogging() {}
 
-// The applier replies without a turn of the raft actor, so the keeper asks again after these
-// pauses.
-const closePauseMin, closePauseMax = 200 * time.Microsecond, 2 * time.Millisecond
+// finishCommands polls with a backoff between these limits. It has to poll because the applier
+// replies to clients directly, without notifying the raft actor.
+const drainBackoffMin, drainBackoffMax = 200 * time.Microsecond, 2 * time.Millisecond
 
-// finishCommands is [keeper.Started.FinishCommands].
+// finishCommands drains the member. It returns when no command is left to wait for, the member has
+// stopped, or ctx is done. It runs on the caller's goroutine, as keeper.Started.FinishCommands.
 func (r *raftActor) finishCommands(ctx context.Context) {
 	reply := make(chan bool, 1)
-	for range async.Attempts(ctx, closePauseMin, closePauseMax) {
+	for range async.Attempts(ctx, drainBackoffMin, drainBackoffMax) {
 		if r.IsHalted.Load() {
 			return
 		}
-		r.Mailbox.PostUserMessage(closeRequested{reply})
+		r.Mailbox.PostUserMessage(drainRequested{reply})
 		select {
 		case isBusy := <-reply:
 			if !isBusy {

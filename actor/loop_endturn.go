@@ -8,7 +8,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// endTurn sends the messages of the turn, syncs, and passes entries to the applier.
+// endTurn flushes the output that the turn has collected: it sends the messages to peers, starts
+// the disk sync, and passes committed entries to the applier.
 func (r *raftActor) endTurn() {
 	r.addresses.ReportListening()
 	if !r.sendAndSync() {
@@ -16,7 +17,8 @@ func (r *raftActor) endTurn() {
 	}
 	applied := r.feed.Applied()
 	r.catchUp.Update(r.health.NodeStatus(), applied)
-	// A new condition may be announced, and a probe may be complete at once.
+	// Updating the member's fitness to lead can produce more output: a message that announces the
+	// change, or a write that probes the disk. A probe may complete at once, so check again.
 	for r.health.UpdateFitness(applied) {
 		if !r.sendAndSync() {
 			return
@@ -27,17 +29,22 @@ func (r *raftActor) endTurn() {
 	r.feed.Flush()
 	r.syncs.EndTurn(r.awaitsDisk)
 	if pending, _ := r.requests.Pending(); pending >= busyRequests {
-		// clients with a reply can send their next request, so that the next turn has more of them
+		// Yield, so that clients that have just received a reply can send their next request. The
+		// next turn then handles a larger batch.
 		runtime.Gosched()
 	}
 }
 
-// busyRequests is the number of open requests from which on a member yields after each turn.
+// busyRequests is the number of pending requests at which a member starts to yield the CPU after
+// each turn.
 const busyRequests = 8
 
-// sendAndSync sends the messages, starts the sync, and publishes the status. It reports whether the
-// member still runs. It sends the messages that need no sync first, so that the followers' disks
-// work at the same time (§10.2.1). A sync that completes at once leads to more messages.
+// sendAndSync sends the queued messages, starts the requested sync, and publishes the status. It
+// reports whether the member is still running.
+//
+// Messages that need no sync are sent first, so that the leader and its followers write to their
+// disks in parallel (§10.2.1). A sync that completes at once releases more messages, so sendAndSync
+// sends again afterwards.
 func (r *raftActor) sendAndSync() bool {
 	if !r.IsStopped() {
 		r.sendMessages()
@@ -58,8 +65,8 @@ func (r *raftActor) sendAndSync() bool {
 	return true
 }
 
-// sendMessages passes the messages to the transport, and returns the entries that do not fit there
-// to the node.
+// sendMessages passes the queued messages to the transport. If the transport drops entries because
+// its queue is full, sendMessages informs the node, which sends the entries again later.
 func (r *raftActor) sendMessages() {
 	r.outbox.Flush()
 	unsent := r.transportReports.TakeUnsent()
@@ -68,13 +75,14 @@ func (r *raftActor) sendMessages() {
 	}
 }
 
-// publishStatus shows the node's current state to other goroutines.
+// publishStatus makes the node's current state visible to other goroutines.
 func (r *raftActor) publishStatus() {
 	r.history.Update()
 	r.health.Publish()
 }
 
-// completeSync releases the messages that waited for a sync.
+// completeSync releases the messages that waited for a sync, and reports the sync to the node and
+// to the snapshot manager.
 func (r *raftActor) completeSync(done peers.SyncDone) {
 	r.syncs.Complete(done)
 	r.synced.Seq = done.Seq
@@ -82,14 +90,16 @@ func (r *raftActor) completeSync(done peers.SyncDone) {
 	r.snapshots.OnSynced()
 }
 
-// awaitsDisk reports whether the end of a sync may let this member do more than send messages.
-// Code that begins to wait for the member's own disk belongs in this list.
+// awaitsDisk reports whether the raft actor must be woken when the next sync completes, because it
+// may then have more to do than send acknowledgements. Any new code that waits for the member's own
+// disk needs a case here.
 func (r *raftActor) awaitsDisk() bool {
 	s := r.health.NodeStatus()
 	switch {
 	case r.requests.AwaitsDisk():
 		return true
-	// A durable state machine waits for the disk, and the status would show a lag of this member.
+	// A durable state machine cannot apply committed entries until they are synced locally, and the
+	// status would show this member as lagging.
 	case s.Durable < s.Commit, r.feed.AwaitsDisk():
 		return true
 	case r.snapshots.AwaitsDisk():
@@ -98,7 +108,7 @@ func (r *raftActor) awaitsDisk() bool {
 		return true
 	case s.Group == 0, s.ConfigurationIndex > s.Commit:
 		return true
-	case s.Role == node.Leader: // this disk may complete a majority
+	case s.Role == node.Leader: // the leader's own sync may complete a quorum
 		isAhead := func(p node.PeerStatus) bool { return p.Match > s.Commit }
 		return s.Configuration.VoterCount() < 2 ||
 			slices.ContainsFunc(s.Peers, isAhead)

@@ -11,21 +11,22 @@ import (
 	"example.com/raftactor/node"
 )
 
-// notices reports changes of the node to the application.
-type notices struct {
+// A notifier reports changes of the node's state to the application, as events and log records.
+type notifier struct {
 	*core.Member
 
-	// leader is the last published LeaderChanged.
+	// leader is the latest LeaderChanged event that was published.
 	leader event.LeaderChanged
-	// logged is the last configuration in the log records, and startIndex the log's last index at
-	// the start. Older configurations are not logged again.
-	logged     node.Configuration
+	// logged is the configuration that the next membership change is compared with for logging.
+	logged node.Configuration
+	// startIndex is the Raft log's last index when the member started. Configurations up to this
+	// index are not logged again.
 	startIndex node.Index
 }
 
-// publishNoLeader publishes that the member no longer knows a leader. An application may run
-// something on the leader only.
-func (n *notices) publishNoLeader() {
+// publishNoLeader publishes a LeaderChanged event without a leader when the member stops or fails.
+// An application that runs a task only on the leader needs this event to end the task.
+func (n *notifier) publishNoLeader() {
 	if n.leader.Leader == node.None {
 		return
 	}
@@ -34,7 +35,7 @@ func (n *notices) publishNoLeader() {
 	n.Events.PostForced(&now)
 }
 
-func (n *notices) diskStalled(a *node.DiskStalled) {
+func (n *notifier) diskStalled(a *node.DiskStalled) {
 	waiting := time.Duration(a.Ticks) * n.Config.TickInterval
 	n.Logger.Warn("disk stalled", "waiting", waiting.String(), "stepped-down", a.SteppedDown)
 	n.Publish(&event.DiskStalled{
@@ -43,13 +44,13 @@ func (n *notices) diskStalled(a *node.DiskStalled) {
 	})
 }
 
-func (n *notices) diskRecovered(a *node.DiskRecovered) {
+func (n *notifier) diskRecovered(a *node.DiskRecovered) {
 	after := time.Duration(a.Ticks) * n.Config.TickInterval
 	n.Logger.Info("disk recovered", "after", after.String())
 	n.Publish(&event.DiskRecovered{Group: n.Config.Group, Member: n.Config.ID, Duration: after})
 }
 
-// memberList returns the members for log records: "1 (db1:7001), 2 (db2:7001, learner)".
+// memberList formats the members for log records: "1 (db1:7001), 2 (db2:7001, learner)".
 func memberList(c node.Configuration) string {
 	var b strings.Builder
 	for i, m := range c.Members {
@@ -69,18 +70,18 @@ func memberList(c node.Configuration) string {
 }
 
 // started logs the start of the member.
-func (n *notices) started() {
+func (n *notifier) started() {
 	n.logged, n.startIndex = n.Node.Configuration(), n.Node.Status().LastIndex
 	log := n.Logger.Info
-	if n.logged.Group == 0 { // the record of the founding follows
+	if n.logged.Group == 0 { // a new group also logs "group bootstrapped" later
 		log = n.InfoUnlessAlone
 	}
 	log("member started", "term", uint64(n.Node.Term()), "last-index", uint64(n.startIndex),
 		"members", memberList(n.logged))
 }
 
-// leaderChanged reports a new leader, or the loss of one.
-func (n *notices) leaderChanged(a *node.LeaderChanged) {
+// leaderChanged logs and publishes that the member has a new leader, or has lost its leader.
+func (n *notifier) leaderChanged(a *node.LeaderChanged) {
 	if a.Leader == node.None {
 		n.InfoUnlessAlone(stats.LeaderLost, "term", uint64(a.Term))
 	} else {
@@ -95,11 +96,13 @@ func (n *notices) leaderChanged(a *node.LeaderChanged) {
 	n.Publish(&now)
 }
 
-// logMembers logs a committed configuration, if it is news.
-func (n *notices) logMembers(a *node.MembershipChanged) {
+// logMembers logs a newly committed configuration if it bootstraps the group or changes the
+// members.
+func (n *notifier) logMembers(a *node.MembershipChanged) {
 	if members := memberList(a.Configuration); a.Committed && a.Index > n.startIndex {
 		switch {
-		case !n.IsIn(a.Configuration) && !n.IsIn(n.logged): // from before this member has joined
+		case !n.IsIn(a.Configuration) && !n.IsIn(n.logged):
+			// The change happened before this member joined the group.
 		case n.logged.Group == 0 && a.Configuration.Group != 0 && n.hasVotedIn(n.logged):
 			n.Logger.Info("group bootstrapped", "members", members)
 		case members != memberList(n.logged):
@@ -109,15 +112,16 @@ func (n *notices) logMembers(a *node.MembershipChanged) {
 	}
 }
 
-// hasVotedIn reports whether the founders of a configuration have elected their leader with this
-// storage. An empty founder that joins an existing group has only written the founding entry.
-func (n *notices) hasVotedIn(c node.Configuration) bool {
+// hasVotedIn reports whether this member took part in bootstrapping the group, which is the case if
+// c lists the incarnation of its current storage. An initial member that joins an existing group
+// with an empty store has written the bootstrap entry too, but took no part in the first election.
+func (n *notifier) hasVotedIn(c node.Configuration) bool {
 	m, _ := c.Member(n.Config.ID)
 	return m.Incarnation == n.Node.Status().Incarnation
 }
 
-// publishMembers publishes a configuration.
-func (n *notices) publishMembers(a *node.MembershipChanged) {
+// publishMembers publishes a MembershipChanged event.
+func (n *notifier) publishMembers(a *node.MembershipChanged) {
 	n.Publish(&event.MembershipChanged{
 		Group: n.Config.Group, Member: n.Config.ID,
 		Configuration: a.Configuration, Index: a.Index, Committed: a.Committed,

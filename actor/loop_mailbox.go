@@ -27,7 +27,7 @@ func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 		Overloaded: func(m any) any { return request.RejectUnqueued(&r.Stats, m) },
 		DeadLetter: func(system *actor.ActorSystem, self *actor.PID, message any) {
 			if f, ok := message.(*request.Forward); ok {
-				f.Drop() // its follower keeps it for the next leader
+				f.Drop() // the forwarding follower keeps the request for the next leader
 				return
 			}
 			async.SendDeadLetter(system, actor.NewPID(async.Address(system), self.Id), message)
@@ -38,20 +38,21 @@ func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 		PeerBytesMax:  r.Config.PeerBytesMax,
 		RequestsMax:   r.Config.RequestsMax, RequestBytesMax: r.Config.RequestBytesMax,
 	}
-	if r.Config.Scheduler != nil { // the test chooses the order of turns
+	if r.Config.Scheduler != nil { // a test decides when each actor runs
 		return r.Config.Scheduler.New(options)
 	}
 	return mailbox.New(options)
 }
 
-// classify returns the lane and the size of a message.
+// classify returns the mailbox lane for a message, and the size that counts towards the lane's
+// limit.
 func classify(message any) (lane mailbox.Lane, bytes int) {
 	switch m := message.(type) {
 	case *node.PeerEnvelope:
 		return mailbox.Peer, envelopeBytes(m)
 	case peerSilent, membership.OtherGroupHeard:
 		return mailbox.Peer, envelopeBytes(&node.PeerEnvelope{})
-	case core.Wakeup, *peers.SyncDone, *process.Failed, closeRequested,
+	case core.Wakeup, *peers.SyncDone, *process.Failed, drainRequested,
 		*apply.Started, apply.Progressed, *apply.Found, *apply.EvictionDue, *node.ResultChecksum,
 		*logread.Result, *subscribe.LogRequest,
 		peerUnreachable, connectivityChanged, *request.Returned, *membership.PeerStatus:
@@ -64,7 +65,7 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 		return mailbox.Request, request.BytesMin + len(m.GetCommand())
 	case *raftpb.Query:
 		return mailbox.Request, request.BytesMin + len(m.GetPayload())
-	case *raftpb.GrantCredit: // it is handled inline
+	case *raftpb.GrantCredit: // Dispatcher.HandleInline handles it without queueing
 		return mailbox.Request, request.BytesMin
 	case proto.Message:
 		return mailbox.Request, request.BytesMin + proto.Size(m)

@@ -23,8 +23,8 @@ type meter struct {
 
 var meterRegistries = persystem.NewSlot[stats.Registry](nil)
 
-// start spawns the metrics actor, if the actor system has metrics. It is no child, so that
-// stopping does not wait for the metrics provider.
+// start spawns the metrics actor, if the actor system has a metrics provider. The metrics actor is
+// not a child of the raft actor, so that a stopping member does not wait for the provider.
 func (m *meter) start(status func() *raftpb.Status, clock stats.Clock) {
 	provider := m.System.Config.MetricsProvider
 	if provider == nil {
@@ -32,8 +32,8 @@ func (m *meter) start(status func() *raftpb.Status, clock stats.Clock) {
 	}
 	m.pid = m.System.Root.SpawnPrefix(core.ChildProps(m.Config, func() actor.Actor {
 		return &stats.Meter{
-			Provider: provider, Group: m.Config.Group, ID: m.Config.ID, Stats: &m.Stats, Logger: m.Logger,
-			Status: status, Clock: clock, Registry: meterRegistries.Of(m.System),
+			Provider: provider, Group: m.Config.Group, ID: m.Config.ID, Stats: &m.Stats,
+			Logger: m.Logger, Status: status, Clock: clock, Registry: meterRegistries.Of(m.System),
 		}
 	}), process.MemberName(m.Config.Group, m.Config.ID)+"/meter/")
 }
@@ -45,8 +45,8 @@ func (m *meter) stop() {
 	}
 }
 
-// recordFailure keeps a member that has failed in the metrics: until its keeper gives it up, or it
-// is spawned again.
+// recordFailure makes the metrics show the member as failed, until the member is spawned again or
+// the application no longer uses it.
 func (m *meter) recordFailure() {
 	if m.pid == nil {
 		return
@@ -56,10 +56,11 @@ func (m *meter) recordFailure() {
 		until = m.Keeper.Present()
 	}
 	async.Post(m.System, m.pid, &stats.Failed{Until: until})
-	m.pid = nil // it stops by itself
+	m.pid = nil // the metrics actor stops itself
 }
 
-// recordLateFailure is recordFailure for a member that has stopped. It is safe for concurrent use.
+// recordLateFailure records a failure that is detected after the member has stopped. It spawns a
+// new metrics actor to report the failure, and is safe for concurrent use.
 func (m *meter) recordLateFailure() {
 	late := meter{Member: m.Member}
 	late.start(func() *raftpb.Status { return nil }, nil)

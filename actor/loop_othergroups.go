@@ -6,46 +6,50 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Admits reports whether the transport may deliver an envelope from another system. Until the
-// member has a group id, its keeper decides.
-func (i peerReceiver) Admits(e *node.PeerEnvelope) bool {
-	if i.keeper == nil {
+// Admits reports whether the transport may deliver an envelope from a different actor system. The
+// sender may belong to a deleted group, or to an unrelated group with the same name. A member that
+// does not know its group ID yet cannot detect an unrelated group, so its [keeper.Keeper] decides.
+func (p peerReceiver) Admits(e *node.PeerEnvelope) bool {
+	if p.keeper == nil {
 		return true
 	}
 	m := firstMessage(e)
-	if m != nil && i.keeper.Ignores(m.Head()) {
+	if m != nil && p.keeper.Ignores(m.Head()) {
 		return false
 	}
-	group := i.health.Group()
+	group := p.health.Group()
 	if group.ID != 0 {
 		return true
 	}
-	admission := i.keeper.Screen(keeper.Arrival{
+	admission := p.keeper.Screen(keeper.Arrival{
 		From: e.FromAddress, Message: m, IsEmpty: group.IsLogEmpty, LogGroup: group.LoggedID,
 	})
 	if admission == keeper.Reject {
-		i.mailbox.PostUserMessage(membership.OtherGroupHeard{ID: e.From, Address: e.FromAddress})
+		p.mailbox.PostUserMessage(membership.OtherGroupHeard{ID: e.From, Address: e.FromAddress})
 	}
 	return admission == keeper.Admit
 }
 
-// Vouches reports whether the sender of an admitted envelope may have moved. An empty founder knows
-// only the addresses in its options, and no incarnation by which to recognize a member. Its keeper
-// has checked the sender's group instead.
-func (i peerReceiver) Vouches(e *node.PeerEnvelope) bool {
+// Vouches reports whether the transport may accept an admitted envelope from an unexpected address.
+// A member that bootstraps with an empty store knows only the configured addresses, and no
+// incarnations by which to recognize a peer that has moved. It relies on Admits instead, which has
+// checked the sender's group.
+func (p peerReceiver) Vouches(e *node.PeerEnvelope) bool {
 	m := firstMessage(e)
-	if i.keeper == nil || m == nil || m.Head().Group == 0 {
+	if p.keeper == nil || m == nil || m.Head().Group == 0 {
 		return false
 	}
-	group := i.health.Group()
+	group := p.health.Group()
 	return group.ID == 0 && group.LoggedID == 0
 }
 
-// Refused gets an envelope whose sender has the ID of a member that runs elsewhere.
-func (i peerReceiver) Refused(e *node.PeerEnvelope) {
-	own := i.health.Group().ID
+// Refused is called with an envelope that the transport has rejected, because the sender uses the
+// ID of a member that runs elsewhere. If the sender belongs to a different group, Refused reports
+// the conflict to the raft actor.
+func (p peerReceiver) Refused(e *node.PeerEnvelope) {
+	own := p.health.Group().ID
 	if m := firstMessage(e); m != nil && own != 0 && m.Head().Group != 0 && m.Head().Group != own {
-		i.mailbox.PostUserMessage(membership.OtherGroupHeard{ID: e.From, Address: e.FromAddress})
+		p.mailbox.PostUserMessage(membership.OtherGroupHeard{ID: e.From, Address: e.FromAddress})
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// handlePeer handles a message of the peer lane.
+// handlePeer handles a message from the mailbox's peer lane.
 func (r *raftActor) handlePeer(message any) {
 	switch m := message.(type) {
 	case *node.PeerEnvelope:
@@ -38,7 +38,7 @@ func (r *raftActor) handleEnvelope(e *node.PeerEnvelope) {
 	}
 	for _, m := range e.Messages {
 		if m.Head().From != e.From {
-			continue // the transport has authenticated the envelope only
+			continue // the transport has authenticated only the envelope's sender
 		}
 		r.catchUp.OnMessage(m)
 		if !r.diskSpace.Allows(m) {

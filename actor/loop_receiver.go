@@ -12,12 +12,12 @@ import (
 	"example.com/raftactor/node"
 )
 
-// peerUnreachable: the transport has lost the connection to a member.
+// peerUnreachable reports that the transport has lost the connection to a member.
 type peerUnreachable struct{ id node.ID }
 
 func (peerUnreachable) IgnoreDeadLetterLogging() {}
 
-// peerSilent: the system of a member has sent nothing for a duration.
+// peerSilent reports that a member's actor system has sent nothing for the given duration.
 type peerSilent struct {
 	id       node.ID
 	duration time.Duration
@@ -25,77 +25,83 @@ type peerSilent struct {
 
 func (peerSilent) IgnoreDeadLetterLogging() {}
 
-// connectivityChanged: the transport has lost or regained its connection to a process.
+// connectivityChanged reports that the transport has lost or regained a connection to a process.
 type connectivityChanged struct{}
 
 func (connectivityChanged) IgnoreDeadLetterLogging() {}
 
 var _ hooks.Receiver = peerReceiver{}
 
-// A peerReceiver puts the messages from the transport into the mailbox.
+// A peerReceiver receives the transport's messages and reports, and passes them to the raft actor.
+// Any goroutine may call its methods.
 type peerReceiver struct {
-	mailbox     *mailbox.Mailbox
-	unreachable *peers.TransportReports
-	keeper      keeper.Keeper // may be nil
-	health      *health.Monitor
-	hasDisk     bool
+	mailbox *mailbox.Mailbox
+	reports *peers.TransportReports
+	keeper  keeper.Keeper // may be nil
+	health  *health.Monitor
+	hasDisk bool
 }
 
 // HasDisk reports whether the member's log outlives its process.
-func (i peerReceiver) HasDisk() bool { return i.hasDisk }
+func (p peerReceiver) HasDisk() bool { return p.hasDisk }
 
-// HadDisk leaves the judgement to the keeper, which knows whether the memory was a choice.
-func (i peerReceiver) HadDisk() {
-	if i.keeper != nil {
-		i.keeper.OnEvent(keeper.HadDisk{})
+// HadDisk is called if this member stores its log in memory, but a peer remembers a member with a
+// disk at the same address. The [keeper.Keeper] decides whether that is a problem, because it knows
+// whether the application chose in-memory storage on purpose.
+func (p peerReceiver) HadDisk() {
+	if p.keeper != nil {
+		p.keeper.OnEvent(keeper.HadDisk{})
 	}
 }
 
-// Deliver puts requests into the request lane, so that they get a reply if it is full.
-func (i peerReceiver) Deliver(e *node.PeerEnvelope) {
+// Deliver puts an envelope into the mailbox. Forwarded client requests go separately into the
+// request lane, which rejects them with a reply when it is full. The peer lane would drop them.
+func (p peerReceiver) Deliver(e *node.PeerEnvelope) {
 	for _, f := range e.Forwards {
-		i.mailbox.PostUserMessage(f.(*request.Forward))
+		p.mailbox.PostUserMessage(f.(*request.Forward))
 	}
-	if i.keeper != nil && len(e.Messages) > 0 && i.keeper.Ignores(e.Messages[0].Head()) {
+	if p.keeper != nil && len(e.Messages) > 0 && p.keeper.Ignores(e.Messages[0].Head()) {
 		return
 	}
 	if len(e.Messages) > 0 || e.Chunk != nil || e.Ack != nil || e.Checksum != nil ||
 		e.Room != nil || e.Stopped {
-		i.mailbox.PostUserMessage(e)
+		p.mailbox.PostUserMessage(e)
 	}
 }
 
 // NewForward implements [node.Receiver].
-func (i peerReceiver) NewForward(
+func (p peerReceiver) NewForward(
 	encoded []byte, reply func([]byte),
 ) (node.ForwardedRequest, error) {
 	return request.DecodeForward(encoded, reply)
 }
 
 // Unreachable implements [node.Receiver].
-func (i peerReceiver) Unreachable(id node.ID) {
-	if i.unreachable.AddUnreachable(id) {
-		i.mailbox.PostUserMessage(peerUnreachable{id: id})
+func (p peerReceiver) Unreachable(id node.ID) {
+	if p.reports.AddUnreachable(id) {
+		p.mailbox.PostUserMessage(peerUnreachable{id: id})
 	}
 }
 
-// Unsent records a message for which the transport has no room. The transport calls it during Send,
-// and the raft actor looks for the record afterwards. In the mailbox, the report could wait behind
-// a message that makes the node send further entries, after the gap.
-func (i peerReceiver) Unsent(m *node.AppendEntries) { i.unreachable.AddUnsent(m) }
+// Unsent records an AppendEntries that the transport has dropped because its queue is full. The
+// transport calls Unsent during Send, and the raft actor collects the record right after sending.
+// The report bypasses the mailbox, where an earlier message could first make the node send further
+// entries, beyond the gap.
+func (p peerReceiver) Unsent(m *node.AppendEntries) { p.reports.AddUnsent(m) }
 
-// Silent implements [node.SilenceReceiver]. The report is in the bounded lane of the peer's
-// messages, so it overtakes no heartbeat.
-func (i peerReceiver) Silent(id node.ID, nanoseconds int64) {
-	i.mailbox.PostUserMessage(peerSilent{id, time.Duration(nanoseconds)})
+// Silent implements [node.SilenceReceiver]. The report uses the same bounded mailbox lane as the
+// messages from peers, so it cannot overtake a heartbeat.
+func (p peerReceiver) Silent(id node.ID, nanoseconds int64) {
+	p.mailbox.PostUserMessage(peerSilent{id, time.Duration(nanoseconds)})
 }
 
-// ConnectivityChanged has the member ask its link which members are disconnected.
-func (i peerReceiver) ConnectivityChanged() { i.mailbox.PostUserMessage(connectivityChanged{}) }
+// ConnectivityChanged makes the raft actor ask its link which members are disconnected.
+func (p peerReceiver) ConnectivityChanged() { p.mailbox.PostUserMessage(connectivityChanged{}) }
 
-// TooLarge records an entry for the status.
-func (i peerReceiver) TooLarge(m node.Message) {
+// TooLarge records that an entry exceeds the transport's size limit, so that the status can report
+// the problem.
+func (p peerReceiver) TooLarge(m node.Message) {
 	if m, ok := m.(*node.AppendEntries); ok && len(m.Entries) > 0 {
-		i.unreachable.AddTooLarge(m)
+		p.reports.AddTooLarge(m)
 	}
 }

@@ -30,7 +30,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// newRaftActor checks the configuration, and opens the storage.
+// newRaftActor validates the configuration, opens the storage, and returns an actor that is ready
+// to be spawned.
 func newRaftActor(
 	parent actor.SpawnerContext, cfg config.Config, newMachine func() machine.Machine,
 ) (*raftActor, error) {
@@ -72,7 +73,7 @@ func (r *raftActor) open() error {
 	return nil
 }
 
-// wire hands each part what it needs.
+// wire creates the actor's components, and passes each component its dependencies.
 func (r *raftActor) wire(spawnedAt time.Time) {
 	c := &r.Member
 	c.Step, c.Fail, c.PublishStatus = r.step, r.fail, r.publishStatus
@@ -103,13 +104,15 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	})
 	r.orderSupport = peers.OrderSupport{Member: c}
 	r.meter = meter{Member: c}
-	r.notices = notices{Member: c}
+	r.notifier = notifier{Member: c}
 }
 
-// start opens the member and starts its children. An error fails the member.
+// start registers the member with the transport, spawns the child actors, and performs the node's
+// first steps. After an error, the member fails.
 func (r *raftActor) start(ctx actor.Context) {
 	defer close(r.started)
-	r.Self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
+	// Copy the PID, because the receiver of keeper.Stopped may change the original's address.
+	r.Self = actor.NewPID(ctx.Self().Address, ctx.Self().Id)
 	r.beginRunning()
 	r.StartReporting()
 	r.divergence.Start()
@@ -119,7 +122,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.hub.Start(subscribe.Config{
 		System: r.System, Member: r.Self, Stats: &r.Stats, SubscribersMax: r.Config.SubscribersMax,
 		Applied: from, GroupID: func() uint64 { return r.health.Group().PublicID },
-		Now: r.history.Now, CatchUp: r.catchUpOfHub(),
+		Now: r.history.Now, CatchUp: r.catchUpProgress(),
 	}, func(hub actor.Producer) *actor.PID { return r.SpawnChild("subscriptions", hub) })
 	r.Mailbox = mailbox.FromContext(ctx)
 	r.Mailbox.Intercept(r.requests.HandleInline)
@@ -143,13 +146,14 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.Storage.OnCompactionNeeded(r.snapshots.RequestCompaction)
 	r.reportToKit()
 	r.Storage.OnFailure(func(err error) { r.Mailbox.PostUserMessage(&process.Failed{Err: err}) })
-	r.notices.started()
+	r.notifier.started()
 	r.NotifyKeeper(keeper.Started{
 		Status: r.health.Status, Wake: r.Wake,
 		FinishCommands: r.finishCommands,
 	})
-	r.step(&node.Tick{Time: r.time.Now()}) // restores the snapshot, and syncs the founding entry
-	// The first campaign needs the priority.
+	// The first step restores the snapshot, and syncs the bootstrap entry of a new group.
+	r.step(&node.Tick{Time: r.time.Now()})
+	// Reporting the fitness gives the node its election priority, which the first campaign needs.
 	r.health.UpdateFitness(r.feed.Applied())
 	if r.mayLeadAtOnce() && !r.membership.DelaysFounding() {
 		r.step(&node.Campaign{Yield: true})
@@ -157,14 +161,16 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.endTurn()
 }
 
-// mayLeadAtOnce reports whether the member may campaign when it starts. A lone founder on a network
-// waits for an election timeout, because members of an existing group may contact it.
+// mayLeadAtOnce reports whether the member may campaign as soon as it starts. The only voter of a
+// new group waits for an election timeout if it is on a network: the group may already exist, and
+// its members need time to make contact.
 func (r *raftActor) mayLeadAtOnce() bool {
 	isNetwork := r.Transport.Addressed != nil
 	return !isNetwork || r.Node.Status().LastIndex > 1 || r.Node.Configuration().VoterCount() != 1
 }
 
-// reportToKit makes the member known to the test kit, if it runs in a process of that kit.
+// reportToKit registers the member with the test kit (package raftactortest), if the actor system
+// belongs to the kit.
 func (r *raftActor) reportToKit() {
 	if kit := hooks.KitOf(r.System); kit != nil {
 		kit.OnRaftActor(hooks.RaftActor{

@@ -16,7 +16,8 @@ import (
 var errRestartUnsafe = errors.New("raft: a member cannot be restarted in place, because it " +
 	"could vote twice: spawn it again")
 
-// recoverPanic is deferred, and fails the member after a panic or a runtime.Goexit.
+// recoverPanic fails the member after a panic or a runtime.Goexit. Receive defers it, and sets
+// *hasReturned before a normal return.
 func (r *raftActor) recoverPanic(hasReturned *bool) {
 	if *hasReturned {
 		return
@@ -36,21 +37,22 @@ func (r *raftActor) recoverPanic(hasReturned *bool) {
 	r.requests.AbortTurn()
 }
 
-// fail ends the member. The application can spawn it again.
+// fail stops the member because of an error, and reports the error to the application. The
+// application can spawn the member again.
 func (r *raftActor) fail(err error) {
 	if r.Failure != nil || r.IsStopping {
 		return
 	}
 	r.Failure = err
-	r.halt() // before any event or reply
+	r.halt() // first, so that the member counts as stopped before any event or reply is sent
 	r.meter.recordFailure()
 	r.Logger.ErrorForced("member failed", err)
-	r.notices.publishNoLeader()
+	r.notifier.publishNoLeader()
 	r.Events.PostForced(&event.Failed{Group: r.Config.Group, Member: r.Config.ID, Err: err})
 	if r.Config.OnFailure != nil {
-		r.reported = make(chan struct{})
+		r.failureReported = make(chan struct{})
 		go func() {
-			defer close(r.reported)
+			defer close(r.failureReported)
 			r.Config.OnFailure(err)
 		}()
 	}
@@ -61,25 +63,28 @@ func (r *raftActor) fail(err error) {
 	r.Context.Stop(r.Context.Self())
 }
 
-// stop rejects all pending requests.
+// stop begins the shutdown, before the child actors stop. It disconnects the member, and rejects
+// all pending requests.
 func (r *raftActor) stop() {
 	r.halt()
 	r.disconnect()
 	if r.Failure == nil {
-		r.notices.publishNoLeader()
+		r.notifier.publishNoLeader()
 		r.Logger.Info("member stopped")
 	}
 	r.IsStopping = true
 }
 
-// halt ends the member's status, and passes the last one to the keeper.
+// halt marks the member as no longer running, stops publishing its status, and passes the final
+// status to the [keeper.Keeper].
 func (r *raftActor) halt() {
 	r.IsHalted.Store(true)
 	r.endRunning()
 	if last := r.health.Stop(); last != nil {
 		r.NotifyKeeper(keeper.Halted{
 			Failure: r.Failure, Status: last, Group: r.health.Group().LoggedID,
-			MeterFailure: r.meter.recordLateFailure, HasPlainForwards: r.requests.HasPlainForwards(),
+			MeterFailure:     r.meter.recordLateFailure,
+			HasPlainForwards: r.requests.HasPlainForwards(),
 		})
 	}
 }
@@ -95,7 +100,8 @@ func (r *raftActor) disconnect() {
 	r.requests.Stop()
 }
 
-// close runs when all children have stopped, so that no actor uses the storage.
+// close releases the member's resources. It runs after all child actors have stopped, so no actor
+// uses the storage any more.
 func (r *raftActor) close() {
 	r.snapshots.Close()
 	if r.Storage != nil {
@@ -111,18 +117,19 @@ func (r *raftActor) close() {
 	r.Logger.Close()
 	if r.Config.OnStopped != nil {
 		go func() {
-			if r.reported != nil {
-				awaitClosed(r.reported, reportTimeout)
+			if r.failureReported != nil {
+				awaitClosed(r.failureReported, reportTimeout)
 			}
 			r.Config.OnStopped()
 		}()
 	}
 }
 
-// reportTimeout limits the time for which OnStopped waits for OnFailure, which may wait for it.
+// reportTimeout limits how long the call of OnStopped waits for OnFailure to return. Without a
+// limit, an OnFailure that waits for OnStopped would deadlock.
 const reportTimeout = time.Second
 
-// awaitClosed waits until a channel is closed, or for the timeout.
+// awaitClosed waits until done is closed or the timeout expires.
 func awaitClosed(done <-chan struct{}, timeout time.Duration) {
 	select {
 	case <-done:

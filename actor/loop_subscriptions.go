@@ -8,23 +8,26 @@ import (
 	"example.com/raftactor/node"
 )
 
-// reportCatchUpToHub lets subscriptions from now on pass the commands from before the start.
+// reportCatchUpToHub reports to the subscription hub how far the member has caught up. A member
+// that has just started still applies old commands, and the hub has to skip them for subscribers
+// that want only new commands.
 func (r *raftActor) reportCatchUpToHub() {
 	if !r.isHubCurrent {
-		r.isHubCurrent = !r.hub.SetCatchUp(r.catchUpOfHub())
+		r.isHubCurrent = !r.hub.SetCatchUp(r.catchUpProgress())
 	}
 }
 
-func (r *raftActor) catchUpOfHub() subscribe.CatchUp {
+func (r *raftActor) catchUpProgress() subscribe.CatchUp {
 	last := r.Storage.Log().Snapshot()
-	// A founder with only the founding entry does not wait for its first leader.
-	isFounding := r.feed.StartIndex() == 1
+	// If the log contained only the bootstrap entry at the start, subscriptions do not wait for the
+	// first leader.
+	isBootstrapping := r.feed.StartIndex() == 1
 	c := subscribe.CatchUp{
 		Commit:    r.health.NodeStatus().Commit,
 		Snapshot:  hooks.Position{Index: last.Index, Term: last.Term, Time: last.Time},
 		HasLeader: r.health.NodeStatus().Leader != node.None,
 		IsLate:    !r.catchUp.HasJustStarted(),
-		IsDone:    r.catchUp.WasDone() || isFounding,
+		IsDone:    r.catchUp.WasDone() || isBootstrapping,
 	}
 	if r.history.IsTimed() {
 		c.Target = r.catchUp.Target()
@@ -32,7 +35,7 @@ func (r *raftActor) catchUpOfHub() subscribe.CatchUp {
 	return c
 }
 
-// A machineHistory is the [hooks.History] of a machine.
+// A machineHistory is the [hooks.History] that the member passes to its state machine.
 type machineHistory struct {
 	*commandtime.History
 	hub    *subscribe.Hub

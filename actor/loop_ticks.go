@@ -8,7 +8,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// handleTicks advances the clock of the node, the requests and the transfers.
+// handleTicks advances the member's clock, and passes the ticks to the node and the components.
+// elapsed counts all new ticks, and active counts only the ticks in which the member was able to
+// run.
 func (r *raftActor) handleTicks(elapsed, active int64) {
 	if elapsed == 0 {
 		return
@@ -27,8 +29,8 @@ func (r *raftActor) handleTicks(elapsed, active int64) {
 	r.membership.Tick(active)
 }
 
-// ticksUntilDue returns the number of ticks after which this member has something to do, unless
-// there is a message. So an idle member is rarely woken.
+// ticksUntilDue returns the number of ticks for which the member can sleep if no message arrives.
+// This saves waking an idle member at every tick.
 func (r *raftActor) ticksUntilDue() int64 {
 	hasLeader, requestsDue := r.addresses.ReachesLeader(), r.requests.TicksUntilDue()
 	isBusy := requestsDue <= 1 || hasLeader && r.catchUp.NeedsTicks()
@@ -36,10 +38,12 @@ func (r *raftActor) ticksUntilDue() int64 {
 		return 1
 	}
 	sleep := config.SleepMax
-	if r.addresses.HasMoved() { // it asks the leader to record that, once a second
+	if r.addresses.HasMoved() {
+		// Once a second, the member asks the leader to record its new address.
 		sleep = time.Second
 	}
-	// For a while after the loss of a leader, the member has reports to make between its campaigns.
+	// For a while after losing its leader, the member also wakes between campaigns, to report the
+	// missing leader in time.
 	reportsEnd := r.requests.LeaderWaitEnd() + 2*r.ElectionTicks()
 	if !hasLeader && (r.Clock < reportsEnd || r.membership.DelaysFounding()) {
 		sleep = r.Config.ElectionTimeout / 2
@@ -50,12 +54,13 @@ func (r *raftActor) ticksUntilDue() int64 {
 		r.snapshots.TicksUntilDue(), r.divergence.TicksUntilDue(r.health.NodeStatus().Applied)))
 }
 
-// ticksUntilNodeIsDue rounds the end of a leader's pause up to a tick that all groups share. Their
-// heartbeats and the replies then share frames, system calls and wake-ups of the processes.
+// ticksUntilNodeIsDue returns the number of ticks until the node's next timeout. The leader of an
+// idle group sends heartbeats rarely, and its wait is rounded up to a tick that all groups share.
+// The heartbeats and replies of these groups then share frames, system calls and process wake-ups.
 func (r *raftActor) ticksUntilNodeIsDue() int64 {
 	due := r.Node.TicksUntilDue()
-	isInPause := r.Node.Role() == node.Leader && due > r.Config.Ticks(r.Config.ElectionTimeout)
-	if !isInPause {
+	isIdleLeader := r.Node.Role() == node.Leader && due > r.Config.Ticks(r.Config.ElectionTimeout)
+	if !isIdleLeader {
 		return int64(due)
 	}
 	return r.ticks.Align(int64(due), r.Ticks(config.IdleHeartbeatSlack))

@@ -59,9 +59,10 @@ func spawnRaftActor(
 ) (pid *actor.PID, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), cfg.WithDefaults().RequestTimeout)
 	defer cancel()
-	for range async.Attempts(ctx, respawnPauseMin, respawnPauseMax) {
+	for range async.Attempts(ctx, respawnBackoffMin, respawnBackoffMax) {
 		pid, err = trySpawn(parent, cfg, newMachine)
-		// Under a test's scheduler, the earlier actor has no turn in which to end during a pause.
+		// Waiting is useless under a test's scheduler, which does not run the earlier actor
+		// meanwhile.
 		if !errors.Is(err, node.ErrInUse) || cfg.Scheduler != nil ||
 			isRunning(parent.ActorSystem(), cfg) {
 			break
@@ -70,8 +71,9 @@ func spawnRaftActor(
 	return pid, err
 }
 
-// Pauses while an earlier actor of a member ends. A store does not report when it is done.
-const respawnPauseMin, respawnPauseMax = time.Millisecond, 20 * time.Millisecond
+// spawnRaftActor retries with a backoff between these limits. It has to poll, because a store does
+// not report when the member's earlier actor has released the storage.
+const respawnBackoffMin, respawnBackoffMax = time.Millisecond, 20 * time.Millisecond
 
 func trySpawn(
 	parent actor.SpawnerContext, cfg config.Config, newMachine func() machine.Machine,
@@ -84,32 +86,38 @@ func trySpawn(
 	if err != nil {
 		r.Storage.Close()
 		if errors.Is(err, actor.ErrNameExists) {
-			// the earlier actor of the member has not terminated
+			// The member's earlier actor has not terminated yet.
 			err = errors.Join(node.ErrInUse, err)
 		}
 		return nil, fmt.Errorf("raft: spawning member %d of group %q: %w", cfg.ID, cfg.Group, err)
 	}
-	if cfg.Scheduler == nil { // a test's scheduler runs the first turn only after this call
-		awaitClosed(r.started, r.Config.RequestTimeout) // from then on, other systems find the member
+	// Wait for the start, so that other actor systems can reach the member when Spawn returns. A
+	// test's scheduler runs the actor only after Spawn has returned.
+	if cfg.Scheduler == nil {
+		awaitClosed(r.started, r.Config.RequestTimeout)
 	}
 	return pid, nil
 }
 
-// props returns this actor also for a restart by Proto.Actor. It has failed then, and stops.
+// props returns the props that spawn r. If Proto.Actor restarts the actor, the producer returns r
+// again. The member has failed by then, and only stops.
 func (r *raftActor) props() *actor.Props {
 	return actor.PropsFromProducer(func() actor.Actor { return r },
 		actor.WithMailbox(r.mailboxProducer()), actor.WithSpawnFunc(r.spawnSelf))
 }
 
-// spawnSelf spawns a child under the same name as other members, because other systems look for it
-// there.
+// spawnSelf spawns the actor under the member's standard name, without the parent's name as a
+// prefix, because other actor systems look the member up by the standard name.
 func (r *raftActor) spawnSelf(
 	system *actor.ActorSystem, _ string, props *actor.Props, parent actor.SpawnerContext,
 ) (*actor.PID, error) {
-	if r.Config.Scheduler == nil { // the sender's goroutines would change a test's order of messages
-		async.Start(system) // the mailbox may reject requests before the first turn
+	// Enable asynchronous replies now, because the mailbox may reject requests before the actor
+	// first runs. Under a test's scheduler, the sending goroutines would change the order of
+	// messages.
+	if r.Config.Scheduler == nil {
+		async.Start(system)
 	}
-	// The application's middleware may have set another mailbox.
+	// The application's middleware may have set a different mailbox.
 	props = props.Clone(actor.WithMailbox(r.mailboxProducer()), async.WithAddress())
 	return async.Spawn(system, process.MemberName(r.Config.Group, r.Config.ID), props, parent)
 }

@@ -12,11 +12,12 @@ import (
 	"example.com/raftactor/internal/engine/registry"
 )
 
-// A member runs from its start until it fails or begins to stop. So Spawn can distinguish a second
-// actor of a running member, which is a mistake, from a successor.
+// Spawning a member that is still running is a mistake, and fails at once. Spawning a member whose
+// earlier actor is shutting down is allowed, and waits. To distinguish the two cases, this file
+// records a member as running from its start until it fails or begins to stop.
 
-// storages has the *raftActor of the running member for each storageKey. It is global, because actor
-// systems may share a store.
+// storages maps each storageKey to the running *raftActor that uses the storage. The map is global,
+// because actor systems may share a store.
 var storages sync.Map
 
 type storageKey struct {
@@ -24,25 +25,28 @@ type storageKey struct {
 	name  string
 }
 
-// storageKeyOf reports false for a store that cannot be compared.
+// storageKeyOf returns the key of a member's storage. It returns false if the store is not
+// comparable, and therefore cannot be part of a map key.
 func storageKeyOf(c config.Config) (storageKey, bool) {
 	key := storageKey{c.Store, process.MemberName(c.Group, c.ID)}
 	return key, reflect.ValueOf(c.Store).Comparable()
 }
 
-// beginRunning lists the member in its actor system.
+// beginRunning records the member as running, in its actor system's registry and in storages.
 func (r *raftActor) beginRunning() {
 	if r.entry = r.Config.Entry; r.entry == nil {
 		r.entry = &registry.Member{Group: r.Config.Group, ID: r.Config.ID}
 	}
 	registry.Of(r.System).Set(r.entry, registry.Spawned|registry.Running, true)
-	// Tests with a scheduler drop thousands of members without a stop, which storages would keep.
+	// Tests with a scheduler abandon thousands of members without stopping them. The global map
+	// would leak these members.
 	if key, ok := storageKeyOf(r.Config); ok && r.Config.Scheduler == nil {
 		storages.Store(key, r)
 	}
 }
 
-// endRunning lets a successor wait for the member, which stays listed until it is closed.
+// endRunning records that the member is no longer running, so that a new Spawn waits for it instead
+// of failing. The member stays in the registry until it is closed.
 func (r *raftActor) endRunning() {
 	r.endState(registry.Running)
 	if key, ok := storageKeyOf(r.Config); ok {
@@ -56,13 +60,14 @@ func (r *raftActor) endState(s registry.State) {
 	}
 }
 
-// isRunning reports whether a running member has the name or the storage of a new one.
+// isRunning reports whether a running member already uses the name or the storage that cfg
+// specifies.
 func isRunning(system *actor.ActorSystem, cfg config.Config) bool {
 	if key, ok := storageKeyOf(cfg); ok {
 		if _, isInUse := storages.Load(key); isInUse {
 			return true
 		}
 	}
-	isIt := func(m *registry.Member) bool { return m.ID == cfg.ID }
-	return slices.ContainsFunc(registry.Of(system).InGroup(cfg.Group, registry.Running), isIt)
+	hasSameID := func(m *registry.Member) bool { return m.ID == cfg.ID }
+	return slices.ContainsFunc(registry.Of(system).InGroup(cfg.Group, registry.Running), hasSameID)
 }
