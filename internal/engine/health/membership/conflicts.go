@@ -15,41 +15,48 @@ import (
 type peerFaults struct {
 	*core.Member
 
-	// faults has the time of the last report for each fault of a peer, in ticks.
+	// faults stores the tick at which each fault was last logged, to limit the rate of records.
 	faults map[peerFault]int64
-	// conflicts has the last time when each peer contradicted this member's group, in ticks.
+	// conflicts contains the faults that currently cause the problem GROUP_CONFLICT, with the tick
+	// at which each fault last occurred.
 	conflicts map[peerFault]int64
-	// isFromLeader: the message of the present step is one that only a leader sends.
+	// isFromLeader is true if the node is handling a Heartbeat or AppendEntries message, which only
+	// a leader sends.
 	isFromLeader bool
 }
 
-// A peerFault is a kind of fault of one peer.
+// A peerFault is a map key that identifies one kind of protocol violation by one peer.
 type peerFault struct {
 	peer  node.ID
 	fault node.Violation
-	// address is set for a member of another group whose messages do not reach the node.
+	// address is the peer's address. It is set only if the peer belongs to a different group, and
+	// its messages are dropped before they reach the node.
 	address string
-	// isUndecided is set with an address while this member has no group, so that may be its own.
+	// isUndecided is true if this member has no group ID yet, so the peer's group may turn out to
+	// be the right group. It is set only together with address.
 	isUndecided bool
-	// isContradicted is set if the peer leads, and lacks entries that this member has committed.
+	// isContradicted is true if the peer is the leader, but lacks entries that this member has
+	// committed.
 	isContradicted bool
-	// isPredecessor is set if this group was recovered or restored from the peer's. The node's
-	// reply stops that group. While it still serves, its members keep sending.
+	// isPredecessor is true if the peer belongs to the old group from which this group was
+	// recovered or restored. The node's reply makes the old group stop, so continuing messages mean
+	// that the old group may still be serving.
 	isPredecessor bool
 }
 
-// faultInterval is the time between two reports of the same fault, and the time after which a
-// problem is resolved.
+// faultInterval is the minimum time between two reports of the same fault. It is also the default
+// time after which a conflict with a silent peer ends.
 const faultInterval = time.Minute
 
-// faultsMax limits the size of peerFaults.faults: a sender can name any member.
+// faultsMax limits the size of the maps in peerFaults, because a sender can claim any member ID.
 const faultsMax = 1024
 
-// otherGroupSilence is the silence after which the conflict of a [OtherGroupHeard] ends. A leader
-// contacts each of its members several times in that time.
+// otherGroupSilence is how long a peer from a different group (see [OtherGroupHeard]) must be
+// silent before the conflict ends. Even an idle leader sends several heartbeats in that time.
 const otherGroupSilence = 3 * config.IdleHeartbeatInterval
 
-// predecessorSilenceMin is a silence that even an idle leader would break.
+// predecessorSilenceMin is the minimum silence after which a group that was replaced by a recovery
+// or a restore counts as stopped. Even an idle leader would send a heartbeat in that time.
 const predecessorSilenceMin = config.IdleHeartbeatInterval + 2*time.Second
 
 // reportFault reports an invalid message from a peer.
@@ -60,8 +67,10 @@ func (f *peerFaults) reportFault(a *node.ProtocolViolation) {
 	f.report(key, a.Detail)
 }
 
-// isFromPredecessor reports whether a message comes from the group that this one has replaced. Its
-// members pass the news of their end on to all former peers, in a reply without their group's id.
+// isFromPredecessor reports whether m comes from the old group that this group has replaced in a
+// recovery or a restore. When the old members stop, they notify all former peers with a
+// HeartbeatReply that lacks the old group's ID. Any HeartbeatReply therefore counts while a
+// conflict with the old group is open.
 func (f *peerFaults) isFromPredecessor(m node.Message) bool {
 	if _, isReply := m.(*node.HeartbeatReply); isReply {
 		for key := range f.conflicts {
@@ -78,7 +87,7 @@ func (f *peerFaults) isContradicted() bool {
 	return f.Node.Status().ContradictedBy != node.None
 }
 
-// reportOtherGroup reports a member of another group.
+// reportOtherGroup reports a peer that belongs to a different group with the same name.
 func (f *peerFaults) reportOtherGroup(n OtherGroupHeard) {
 	key := otherGroupFault(n.ID, n.Address, f.Node.Status().Group == 0)
 	whose := "another group of this name"
@@ -92,13 +101,15 @@ func otherGroupFault(peer node.ID, address string, isUndecided bool) peerFault {
 	return peerFault{peer: peer, fault: node.OtherGroup, address: address, isUndecided: isUndecided}
 }
 
-// report reports a fault. It also publishes an event if the peer belongs to another group,
-// contradicts committed entries, or leads with an old copy of its storage.
+// report logs a fault, at most once per faultInterval. It also reports GROUP_CONFLICT and publishes
+// an event if the peer belongs to a different group, contradicts committed entries, or leads with
+// an old copy of its storage.
 func (f *peerFaults) report(key peerFault, detail string) {
 	isConflict := key.fault == node.OtherGroup || key.fault == node.ConflictingEntry ||
 		key.fault == node.CopiedStorage && f.isFromLeader && f.Node.Leader() == node.None
 	if _, isKnown := f.conflicts[key]; isConflict && !isKnown {
-		delete(f.faults, key) // it may have been a lesser fault so far
+		// Report a new conflict at once, even if the same fault was just logged as a mere warning.
+		delete(f.faults, key)
 	}
 	if isConflict {
 		if f.conflicts == nil || len(f.conflicts) == faultsMax {
@@ -147,7 +158,8 @@ func (f *peerFaults) report(key peerFault, detail string) {
 	})
 }
 
-// OnMessage ends the conflicts with a peer that is in this group now.
+// onMessage records whether m comes from a leader. If the sender was reported as a member of a
+// different group, but now uses this group's ID, onMessage also ends that conflict.
 func (f *peerFaults) onMessage(m node.Message, address string) {
 	_, isHeartbeat := m.(*node.Heartbeat)
 	_, hasEntries := m.(*node.AppendEntries)
@@ -161,7 +173,8 @@ func (f *peerFaults) onMessage(m node.Message, address string) {
 	}
 }
 
-// tick ends the conflicts with peers that have fallen silent. A contradiction outlasts a silence.
+// tick ends the conflicts with peers that have been silent for long enough. A conflict with a
+// leader that lacks committed entries is different: it lasts as long as the node reports it.
 func (f *peerFaults) tick() {
 	for key, last := range f.conflicts {
 		isOver := f.Clock-last >= f.silenceTicks(key)
@@ -174,7 +187,8 @@ func (f *peerFaults) tick() {
 	}
 }
 
-// TicksUntilDue wakes an idle member when its predecessor has been silent for long enough.
+// ticksUntilDue returns the number of ticks until a conflict expires, so that an idle member wakes
+// up in time. It considers only conflicts with the old group that this group has replaced.
 func (f *peerFaults) ticksUntilDue() int64 {
 	due := int64(math.MaxInt64)
 	for key, last := range f.conflicts {
@@ -185,7 +199,7 @@ func (f *peerFaults) ticksUntilDue() int64 {
 	return due
 }
 
-// silenceTicks returns the silence of the peer after which a conflict ends.
+// silenceTicks returns how many ticks the peer must be silent before the conflict ends.
 func (f *peerFaults) silenceTicks(key peerFault) int64 {
 	silence := faultInterval
 	switch {
@@ -205,10 +219,12 @@ func (f *peerFaults) endConflict(key peerFault) {
 	}
 }
 
-// OtherGroupHeard: a member of another group of this name has sent an envelope, which was dropped.
+// OtherGroupHeard notifies the raft actor that a peer's messages were dropped, because the peer
+// belongs to a different group with the same name.
 type OtherGroupHeard struct {
 	ID      node.ID
 	Address string
 }
 
+// IgnoreDeadLetterLogging keeps Proto.Actor from logging the message if the raft actor has stopped.
 func (OtherGroupHeard) IgnoreDeadLetterLogging() {}

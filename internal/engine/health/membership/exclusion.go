@@ -11,7 +11,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// exclusionTracker logs and reports the problems in the node's status, for as long as they are there.
+// exclusionTracker decides whether the member must stop serving its state. It also logs and reports
+// the problems SUPERSEDED and REPLICATION_STALLED when the node's status shows them.
 type exclusionTracker struct {
 	*core.Member
 	hub             *subscribe.Hub
@@ -20,7 +21,7 @@ type exclusionTracker struct {
 	divergence      *divergence.Detector
 
 	isSuperseded, isReplicationStalled bool
-	// exclusion is the problem because of which the member serves no streams, or nil.
+	// exclusion is the problem that forbids the member to serve subscriptions and reads, or nil.
 	exclusion *raftpb.Problem
 }
 
@@ -29,55 +30,56 @@ const supersededDetail = "the group was recovered or restored without this membe
 	"with an empty one; to go back to the old group, stop both, and use raftctl recover on the " +
 	"old directories"
 
-func (s *exclusionTracker) update(now *node.Status) {
-	if now.SupersededBy != node.None && !s.isSuperseded {
-		s.isSuperseded = true
-		s.Logger.Error("superseded: "+supersededDetail, "peer", uint64(now.SupersededBy))
-		s.Problems.Report(raftpb.Problem_SUPERSEDED, uint64(now.SupersededBy), supersededDetail)
+func (e *exclusionTracker) update(status *node.Status) {
+	if status.SupersededBy != node.None && !e.isSuperseded {
+		e.isSuperseded = true
+		e.Logger.Error("superseded: "+supersededDetail, "peer", uint64(status.SupersededBy))
+		e.Problems.Report(raftpb.Problem_SUPERSEDED, uint64(status.SupersededBy), supersededDetail)
 	}
-	s.updateExclusion(now)
-	if now.ReplicationStalled == s.isReplicationStalled {
+	e.updateExclusion(status)
+	if status.ReplicationStalled == e.isReplicationStalled {
 		return
 	}
-	s.isReplicationStalled = now.ReplicationStalled
-	if !now.ReplicationStalled {
-		s.Problems.Resolve(raftpb.Problem_REPLICATION_STALLED)
+	e.isReplicationStalled = status.ReplicationStalled
+	if !status.ReplicationStalled {
+		e.Problems.Resolve(raftpb.Problem_REPLICATION_STALLED)
 		return
 	}
 	detail := "this member's entries reach no quorum, although its heartbeats do: check " +
 		"the notes of its status, the disks of the others, and the bandwidth and the MTU of its " +
 		"network"
-	if s.IsOutvoted.Load() && now.FirstIndex > 1 {
+	if e.IsOutvoted.Load() && status.FirstIndex > 1 {
 		detail = "this member's entries reach no quorum, and it sends no snapshot to a voter " +
 			"that is far behind, because it is outvoted: start a voter that has the right state"
 	}
-	s.Logger.Error("replication stalled: "+detail, "stepped-down", now.Role != node.Leader)
-	s.Problems.Report(raftpb.Problem_REPLICATION_STALLED, 0, "%s", detail)
+	e.Logger.Error("replication stalled: "+detail, "stepped-down", status.Role != node.Leader)
+	e.Problems.Report(raftpb.Problem_REPLICATION_STALLED, 0, "%s", detail)
 }
 
-// updateExclusion ends the streams of a member that has belonged to the group, and no longer does,
-// that cannot follow its leader, or that is outvoted.
-func (s *exclusionTracker) updateExclusion(now *node.Status) {
+// updateExclusion decides whether the member may serve its state, and ends subscriptions and
+// waiting queries if not. The member must not serve if it no longer belongs to the group, if the
+// leader contradicts its committed entries, or if its state differs from the majority's state.
+func (e *exclusionTracker) updateExclusion(status *node.Status) {
 	kind := raftpb.Problem_KIND_UNSPECIFIED
 	switch {
-	case s.isSuperseded:
+	case e.isSuperseded:
 		kind = raftpb.Problem_SUPERSEDED
-	case s.removalDetector.reported && (now.LastIndex > 1 || s.removalDetector.hasJoined):
+	case e.removalDetector.isRemoved && (status.LastIndex > 1 || e.removalDetector.hasJoined):
 		kind = raftpb.Problem_REMOVED
-	case now.ContradictedBy != node.None:
+	case status.ContradictedBy != node.None:
 		kind = raftpb.Problem_GROUP_CONFLICT
-	case s.IsOutvoted.Load():
+	case e.IsOutvoted.Load():
 		kind = raftpb.Problem_DIVERGED
 	}
-	if kind != s.exclusion.GetKind() {
-		s.exclusion = s.Problems.Find(kind)
+	if kind != e.exclusion.GetKind() {
+		e.exclusion = e.Problems.Find(kind)
 		if kind == raftpb.Problem_DIVERGED {
-			s.exclusion = s.divergence.StateProblem()
+			e.exclusion = e.divergence.StateProblem()
 		}
-		s.hub.SetExclusion(s.exclusion.GetDetail())
-		s.NotifyKeeper(keeper.Excluded{Problem: s.exclusion})
-		if s.exclusion != nil {
-			s.feed.Work().Add(apply.AbandonQueries{Last: now.Commit, Reason: s.exclusion.Detail})
+		e.hub.SetExclusion(e.exclusion.GetDetail())
+		e.NotifyKeeper(keeper.Excluded{Problem: e.exclusion})
+		if e.exclusion != nil {
+			e.feed.Work().Add(apply.AbandonQueries{Last: status.Commit, Reason: e.exclusion.Detail})
 		}
 	}
 }

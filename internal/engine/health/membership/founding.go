@@ -14,28 +14,37 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// founding reports the founders that a new group waits for.
+// founding tracks the bootstrap of a new group. The bootstrap needs all founders (the initial
+// members), so founding reports the missing founders in a log record and the problem FOUNDING.
 type founding struct {
 	*core.Member
 
-	// missing are the founders that the founding waits for.
+	// missing lists the members that the bootstrap was waiting for at the last report.
 	missing []node.ID
-	// hasData: the log had more than the founding entry at the last report.
+	// hasData is true if the log contained more than the bootstrap entry at the last report.
 	hasData bool
-	// isContacted: an existing group was contacting the member at the last report.
+	// isContacted is true if an existing group with the same name was contacting this member at the
+	// last report.
 	isContacted bool
-	// hasWarned: the missing founders have been logged as a warning.
+	// hasWarned is true if the missing members have been logged as a warning.
 	hasWarned bool
 }
 
-// founderDelayMax is the time in which the processes of a new group usually start.
+// founderDelayMax is the time within which all processes of a new group usually start. After this
+// time, missing members are logged as a warning.
 const founderDelayMax = 30 * time.Second
 
-// Founders have startTimeouts election timeouts to find each other. With Join, they first listen
-// for an existing group during listenTimeouts.
-const startTimeouts, listenTimeouts = 2, 4
+const (
+	// startTimeouts is how long, in election timeouts, the initial members may take to find each
+	// other before missing members are reported.
+	startTimeouts = 2
+	// listenTimeouts is how long, in election timeouts, a member with Options.Join waits for
+	// messages from an existing group before it bootstraps a new group.
+	listenTimeouts = 4
+)
 
-// tick reports missing founders whenever they change.
+// tick reports the members that the bootstrap waits for. It reports again only if the list, the
+// remedy or the log level changes.
 func (f *founding) tick() {
 	timeouts := startTimeouts
 	if f.Keeper != nil && f.Keeper.DelaysFounding(true) && !f.hearsExistingGroup() {
@@ -68,7 +77,8 @@ func (f *founding) tick() {
 	remedy := " and no member has data, bootstrap the group again, with empty stores. If they " +
 		"all run, keep their stores, and see their own status: another group may list them"
 	switch {
-	case hasData: // a migrated group has commands before its founding ends
+	case hasData:
+		// A group with migrated data contains commands before its bootstrap is complete.
 		remedy = ", remove it with raftctl members remove, or without a quorum use raftctl " +
 			"recover; keep all stores"
 	case isContacted:
@@ -80,7 +90,8 @@ func (f *founding) tick() {
 			"is gone for good%s%s", names, remedy, ports)
 }
 
-// describePorts returns a further clause if Listen may keep the founders apart, or "".
+// describePorts returns a hint to append to a message if peers may fail to connect because the
+// member listens on a different port than it advertises. Otherwise it returns "".
 func (f *founding) describePorts() string {
 	if f.Transport.Network == nil || f.Transport.Addressed == nil {
 		return ""
@@ -92,13 +103,15 @@ func (f *founding) describePorts() string {
 	return ""
 }
 
-// hearsExistingGroup reports whether the member ignores a group of its name, or still examines one.
+// hearsExistingGroup reports whether an existing group with the same name has contacted this
+// member. The member either ignores that group, or is still checking whether it belongs there.
 func (f *founding) hearsExistingGroup() bool {
 	return f.Problems.Find(raftpb.Problem_GROUP_CONFLICT) != nil ||
 		f.Keeper != nil && f.Keeper.DelaysFounding(false)
 }
 
-// waitReason returns the founders that requests wait for, with the remedy, or "".
+// waitReason returns an error text that lists the members that the bootstrap waits for, with the
+// remedy. It returns "" if no member is missing.
 func (f *founding) waitReason() string {
 	missing := f.Node.AppendMissingFounders(nil)
 	if len(missing) == 0 {
@@ -109,7 +122,7 @@ func (f *founding) waitReason() string {
 		rafterr.NotFoundedText, memberNames(f.Config, missing), f.describePorts())
 }
 
-// memberNames lists founders with their addresses.
+// memberNames formats member IDs as a list, with their addresses from c.Members.
 func memberNames(c config.Config, ids []node.ID) string {
 	names := make([]string, 0, len(ids))
 	for _, id := range ids {
@@ -124,8 +137,9 @@ func memberNames(c config.Config, ids []node.ID) string {
 	return strings.Join(names, ", ")
 }
 
-// isDelayed reports whether an empty founder does not campaign yet. Members of an existing group
-// campaign at least twice in four election timeouts, so they contact it.
+// isDelayed reports whether a member whose log contains only the bootstrap entry must not campaign
+// yet, because its group may already exist. The members of an existing group campaign at least
+// twice in four election timeouts (listenTimeouts), so their messages arrive during the delay.
 func (f *founding) isDelayed() bool {
 	isEarly := f.Clock < listenTimeouts*f.ElectionTicks()
 	return !f.hasData && f.Keeper != nil && f.Keeper.DelaysFounding(isEarly) &&

@@ -7,22 +7,27 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// incarnationCheck reports that the group does not accept this member's storage.
+// incarnationCheck reports problems while the group does not accept this member's storage. The
+// group identifies a storage by its incarnation, which changes when the storage is replaced.
 type incarnationCheck struct {
 	*core.Member
 
-	// outdated: the group has newer information than the storage.
+	// outdated is true if a peer has shown that this member's storage is out of date, for example
+	// because the storage is an old copy.
 	outdated bool
-	// rejected: the group expects another incarnation.
+	// rejected is true if the group expects a different incarnation of this member's storage.
 	rejected bool
 	// senderAddress is the address of the sender of the current envelope.
 	senderAddress string
 }
 
-// storageOutdated reports that the group has newer information about this member than its storage.
+// storageOutdated reports that this member's storage is out of date: the group remembers newer
+// information about the member than the storage contains.
 func (i *incarnationCheck) storageOutdated(a *node.StorageOutdated) {
 	i.outdated = true
-	if i.Keeper != nil { // it asks the leader to replace the former storage
+	// A Keeper automatically asks the leader to accept the current storage, so a warning is enough.
+	// Without a Keeper, the operator must act.
+	if i.Keeper != nil {
 		i.Logger.Warn("storage outdated: this member does not count until the leader has "+
 			"accepted it again", "peer", uint64(a.Peer), "reason", a.Reason)
 		i.Problems.Report(raftpb.Problem_STORAGE_OUTDATED, uint64(i.Config.ID),
@@ -37,13 +42,15 @@ func (i *incarnationCheck) storageOutdated(a *node.StorageOutdated) {
 	i.Publish(&event.StorageOutdated{Group: i.Config.Group, Member: i.Config.ID, Reason: a.Reason})
 }
 
-// incarnationMismatch reports that a peer expects another storage of this member.
+// incarnationMismatch reports that a peer expects a different incarnation of this member's storage,
+// for example because the former storage was lost.
 func (i *incarnationCheck) incarnationMismatch(a *node.IncarnationMismatch) {
 	if i.outdated {
-		return // storageOutdated has reported it, with the reason
+		return // storageOutdated has already reported the mismatch, with its reason
 	}
-	// The leader has accepted this storage, and its information is newer than the sender's. A
-	// member that was added to Founders later gets here, too, and never had a former storage.
+	// If the member has a leader, that leader has accepted this storage, and the peer's information
+	// is stale. The log record then mentions no former storage, because this case also occurs for a
+	// new member that was added to Options.Founders after the bootstrap.
 	if i.Node.Leader() != node.None {
 		i.Logger.Info("the group exists, and has accepted this new storage", "by", uint64(a.By))
 	} else {
@@ -61,8 +68,9 @@ func (i *incarnationCheck) incarnationMismatch(a *node.IncarnationMismatch) {
 	})
 }
 
-// update ends both problems when the group no longer expects another storage. A member follows only
-// a leader that accepts its present incarnation.
+// update resolves STORAGE_OUTDATED and INCARNATION_REJECTED once the member has a leader or has
+// been removed. Having a leader is enough, because a member follows only a leader that accepts the
+// member's current storage.
 func (i *incarnationCheck) update(isRemoved bool) {
 	if (i.outdated || i.rejected) && (i.Node.Leader() != node.None || isRemoved) {
 		i.outdated, i.rejected = false, false

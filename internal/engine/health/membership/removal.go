@@ -19,40 +19,46 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A removalDetector detects that the group has removed this member. A running member finds that in
-// the log. A member that was down does not, because the others no longer send to it. So a member
-// without a leader asks the others for their status, and trusts that of the leader.
+// A removalDetector detects that the group has removed this member. A running member finds the
+// removal in its log. A member that was down never receives that entry, because the leader no
+// longer replicates to it. A member without a leader therefore asks its peers for their status, and
+// trusts the member list in the leader's status.
 type removalDetector struct {
 	*core.Member
 	addresses *peers.AddressBook
 	ticks     *ticker.Counter
 	catchUp   *catchup.Tracker
 
-	// isMember: the newest configuration has this incarnation of the member, or had it until
-	// reported.
+	// isMember is true from the time when a configuration lists this member until the member's
+	// removal is reported.
 	isMember bool
-	// isNamed: such a configuration has named the incarnation, so it meant no former member.
-	isNamed bool
-	// reported: Removed has been published.
-	reported bool
-	// hasJoined: the group has added the member, whose log may be empty all the same.
+	// wasIncarnationListed is true if a configuration has listed this member with its incarnation
+	// (its storage's generation), and so cannot have meant a former member with the same ID.
+	wasIncarnationListed bool
+	// isRemoved is true if event.Removed has been published, and the member was not added again.
+	isRemoved bool
+	// hasJoined is true if the group had added this member before the removal, even if no entry has
+	// reached the member's log.
 	hasJoined bool
 	// leaderless counts the ticks without a leader since the last request for a status.
 	leaderless int64
-	// probes counts these requests since the member had a leader.
+	// probes counts the rounds of status requests since the member last had a leader.
 	probes int
-	// sender gets the replies, until cancel. Both are nil before the first request.
+	// sender is the PID that receives the status replies, and cancel unregisters that PID. Both are
+	// nil before the first request.
 	sender *actor.PID
 	cancel func()
-	// term and lastIndex are those of a leader whose last configuration did not have this member,
-	// and was not committed.
+	// term and lastIndex come from a leader's status that did not list this member, but showed
+	// uncommitted entries. The removal is certain once that leader has committed lastIndex.
 	term      node.Term
 	lastIndex node.Index
 }
 
-// A PeerStatus is the reply of another member.
+// A PeerStatus delivers a peer's reply to GetStatus to the raft actor, which passes it to
+// [Tracker.OnPeerStatus].
 type PeerStatus struct{ *raftpb.Status }
 
+// IgnoreDeadLetterLogging keeps Proto.Actor from logging the message if the raft actor has stopped.
 func (*PeerStatus) IgnoreDeadLetterLogging() {}
 
 func (d *removalDetector) onMembershipChanged(a *node.MembershipChanged) {
@@ -63,30 +69,33 @@ func (d *removalDetector) onMembershipChanged(a *node.MembershipChanged) {
 	}
 }
 
-// updateMembership looks for this member in its newest configuration. committed is the index of a
-// configuration without the member that has just been committed, or zero.
+// updateMembership checks whether the newest configuration lists this member, and reports a
+// removal. committed is the index of a newly committed configuration without the member, or zero.
 //
-// A member that joins reads the removal of an earlier one with its ID in the log. So a removal
-// counts only if the member was named before, or had learned a lower commit index from the leader.
+// A joining member may replay the removal of a former member with the same ID. A removal therefore
+// counts only if an earlier configuration listed this member's incarnation, or if the removal comes
+// after the commit index that the member got from the leader for catching up.
 func (d *removalDetector) updateMembership(committed node.Index) {
 	m, ok := d.Node.Configuration().Member(d.Config.ID)
 	known := d.catchUp.Target()
 	switch {
 	case d.IsIn(d.Node.Configuration()):
-		d.isMember, d.isNamed, d.reported = true, d.isNamed || m.Incarnation != 0, false
+		d.isMember, d.isRemoved = true, false
+		d.wasIncarnationListed = d.wasIncarnationListed || m.Incarnation != 0
 		d.Problems.Resolve(raftpb.Problem_REMOVED)
-	case !ok && committed != 0 && d.isMember && (d.isNamed || known != 0 && known < committed):
-		d.removed(d.Node.Leader())
+	case !ok && committed != 0 && d.isMember &&
+		(d.wasIncarnationListed || known != 0 && known < committed):
+		d.reportRemoval(d.Node.Leader())
 	}
 }
 
-// removed reports once that the group has removed this member.
-func (d *removalDetector) removed(by node.ID) {
+// reportRemoval reports once that the group has removed this member.
+func (d *removalDetector) reportRemoval(by node.ID) {
 	d.isMember = false
-	if d.reported {
+	if d.isRemoved {
 		return
 	}
-	d.reported = true
+	d.isRemoved = true
 	detail := "the group has removed this member: stop it, or add it again"
 	isEmptyFounder := d.Node.Status().LastIndex <= 1 && !d.hasJoined
 	if isEmptyFounder {
@@ -96,7 +105,8 @@ func (d *removalDetector) removed(by node.ID) {
 	switch {
 	case persystem.IsManaged(d.System, d.Config.Group), d.Keeper != nil && d.Keeper.IsLeaving():
 		d.Logger.Info("the group has removed this member", "by", uint64(by))
-	case isEmptyFounder && d.Keeper != nil && d.Keeper.MayJoin(): // as after a restore
+	case isEmptyFounder && d.Keeper != nil && d.Keeper.MayJoin():
+		// The member will join automatically. This case is normal after a restore from a backup.
 		d.Logger.Debug("removed: "+detail, "by", uint64(by))
 	default:
 		d.Logger.Warn("removed: "+detail, "by", uint64(by))
@@ -105,10 +115,12 @@ func (d *removalDetector) removed(by node.ID) {
 	d.Publish(&event.Removed{Group: d.Config.Group, Member: d.Config.ID})
 }
 
-// probeRemoval requests the status of another member, and of the contacts, after two election
-// timeouts without a leader. The next ones follow after four, and then eight.
+// probeRemoval lets a member without a leader find out whether it was removed. It requests the
+// status from one random peer, and from the addresses in Config.Contacts and Config.Members. The
+// first round starts after two election timeouts, the second after four more, and each later round
+// after eight more.
 func (d *removalDetector) probeRemoval(elapsed int64) {
-	if d.leaderless += elapsed; d.Node.Leader() != node.None || d.reported {
+	if d.leaderless += elapsed; d.Node.Leader() != node.None || d.isRemoved {
 		d.leaderless, d.probes = 0, 0
 	}
 	timeouts := 2 << min(d.probes, 2)
@@ -161,8 +173,9 @@ func (d *removalDetector) stop() {
 	}
 }
 
-// onStatus records the address of a member that has moved, and evaluates the status of a leader.
-// The status of another member names the leader, to which the next request goes.
+// onStatus handles a peer's status, and records the peer's address in case it has changed. Only the
+// leader's status can prove that this member was removed or is unreachable. If the peer is not the
+// leader, onStatus requests the status from the leader that the peer names.
 func (d *removalDetector) onStatus(s *raftpb.Status, groupID uint64) {
 	m, isMember := d.Node.Configuration().Member(node.ID(s.Id))
 	isSameGroup := s.GroupId == groupID
@@ -181,9 +194,9 @@ func (d *removalDetector) onStatus(s *raftpb.Status, groupID uint64) {
 		if pid := d.addresses.PIDAt(node.ID(s.Leader), address); pid != nil {
 			d.requestStatus(pid)
 		}
-	case d.isConfirmed(d.Config.ID, s) && (d.Node.Status().LastIndex > 0 || hasJoined):
+	case d.isRemovalCommitted(d.Config.ID, s) && (d.Node.Status().LastIndex > 0 || hasJoined):
 		d.hasJoined = hasJoined
-		d.removed(node.ID(s.Id))
+		d.reportRemoval(node.ID(s.Id))
 	case own.GetContact() == raftpb.MemberInfo_UNREACHABLE && s.Address != "":
 		d.Problems.Report(raftpb.Problem_TRANSPORT, s.Id,
 			"the leader cannot reach this member at %s: check its ID, address, port and "+
@@ -191,8 +204,8 @@ func (d *removalDetector) onStatus(s *raftpb.Status, groupID uint64) {
 	}
 }
 
-// isConfirmed reports whether a leader has committed a configuration without the member.
-func (d *removalDetector) isConfirmed(id node.ID, leader *raftpb.Status) bool {
+// isRemovalCommitted reports whether the leader has committed a configuration without member id.
+func (d *removalDetector) isRemovalCommitted(id node.ID, leader *raftpb.Status) bool {
 	if raftstatus.Member(leader, uint64(id)) != nil {
 		d.term = 0
 		return false

@@ -12,7 +12,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Tracker follows whether its member belongs to the group, and reports the problems if not.
+// A Tracker tracks whether the local member belongs to its group, and reports problems while the
+// member does not.
 type Tracker struct {
 	member      *core.Member
 	founding    founding
@@ -49,28 +50,31 @@ func New(m *core.Member, s Services) *Tracker {
 	return t
 }
 
-// Start looks for the member in its stored configuration.
+// Start records whether the stored configuration lists this member, so that a later removal can be
+// detected.
 func (t *Tracker) Start() { t.removal.updateMembership(0) }
 
 // Stop stops waiting for the statuses of peers.
 func (t *Tracker) Stop() { t.removal.stop() }
 
-// OnEnvelope records the address of the peer whose messages the node gets next.
+// OnEnvelope records the sender's address. Call it before passing the envelope's messages to
+// OnMessage and to the node.
 func (t *Tracker) OnEnvelope(e *node.PeerEnvelope) { t.incarnation.senderAddress = e.FromAddress }
 
-// OnMessage inspects a message of the current envelope before the node gets it.
+// OnMessage ends any group conflict with the sender if m shows that the sender is now in this
+// member's group. Call it before the node handles m.
 func (t *Tracker) OnMessage(m node.Message) { t.faults.onMessage(m, t.incarnation.senderAddress) }
 
 // OnOtherGroup reports a peer that belongs to a different group with the same name.
 func (t *Tracker) OnOtherGroup(m OtherGroupHeard) { t.faults.reportOtherGroup(m) }
 
-// OnPeerStatus checks whether a peer's status shows that the group has removed this member.
-// groupID is the ID in this member's own status.
+// OnPeerStatus checks whether a peer's status shows that the group has removed this member. groupID
+// is this member's own Status.GroupId.
 func (t *Tracker) OnPeerStatus(m *PeerStatus, groupID uint64) {
 	t.removal.onStatus(m.Status, groupID)
 }
 
-// OnAction handles an action by which the node reports on the member's place in its group.
+// OnAction handles the node's actions that affect whether the member belongs to its group.
 func (t *Tracker) OnAction(a node.Action) {
 	switch a := a.(type) {
 	case *node.MembershipChanged:
@@ -89,33 +93,35 @@ func (t *Tracker) OnAction(a node.Action) {
 	}
 }
 
-// Tick asks peers about a removal, ends old conflicts, and reports missing founders. elapsed counts
-// ticks of the member's ActiveClock.
+// Tick asks peers whether this member was removed, expires old conflicts, and reports the members
+// that the bootstrap still waits for. elapsed counts ticks of Member.ActiveClock.
 func (t *Tracker) Tick(elapsed int64) {
 	t.removal.probeRemoval(elapsed)
 	t.faults.tick()
 	t.founding.tick()
 }
 
-// TicksUntilDue returns the number of ticks after which the tracker needs a turn.
+// TicksUntilDue returns the number of ticks after which the raft actor must wake up and call Tick.
 func (t *Tracker) TicksUntilDue() int64 { return t.faults.ticksUntilDue() }
 
-// EndTurn updates the problems and the exclusion from the node's status.
+// EndTurn updates the problems and [Tracker.Exclusion] from the node's status. The raft actor calls
+// it after each batch of messages.
 func (t *Tracker) EndTurn(status *node.Status) {
 	t.incarnation.update(t.IsRemoved())
 	t.exclusion.update(status)
 }
 
-// DelaysFounding reports whether an empty founder still listens for an existing group, and must
-// not campaign yet.
+// DelaysFounding reports whether a member that is about to bootstrap a group must not campaign yet,
+// because it is still finding out whether the group already exists.
 func (t *Tracker) DelaysFounding() bool { return t.founding.isDelayed() }
 
-// DescribeMissingFounders returns a text that names the founders for which requests wait, or "".
+// DescribeMissingFounders returns an error text that lists the initial members that the bootstrap
+// still waits for, or "" if no member is missing.
 func (t *Tracker) DescribeMissingFounders() string { return t.founding.waitReason() }
 
 // IsRemoved reports whether the group has removed this member.
-func (t *Tracker) IsRemoved() bool { return t.removal.reported }
+func (t *Tracker) IsRemoved() bool { return t.removal.isRemoved }
 
-// Exclusion returns the problem because of which the member must not serve its state, or nil. Its
+// Exclusion returns the problem that forbids the member to serve its state, or nil. The problem's
 // kind is SUPERSEDED, REMOVED, GROUP_CONFLICT or DIVERGED.
 func (t *Tracker) Exclusion() *raftpb.Problem { return t.exclusion.exclusion }
