@@ -6,31 +6,38 @@ import (
 	"example.com/raftactor/node"
 )
 
-// foundingIDIndex is the index of the ID's entry if the first leader has ended the founding.
+// foundingIDIndex is the log index of the configuration entry that gives a new group its ID,
+// provided that the group's first leader completes the bootstrap.
 const foundingIDIndex = 3
 
-// hasBegunEmpty reports whether a log proves that an ID comes from the founding of its group, and
-// not from a restore, a recovery or an import. Without the founding's entries, the snapshot has to
-// have the founding's configuration.
+// hasBegunEmpty reports whether the log proves that the group got id when it was bootstrapped, and
+// not from a restore, a recovery or an import. If a snapshot covers the entry that assigned the ID,
+// the proof requires that this entry is still the snapshot's configuration.
 func hasBegunEmpty(log node.Log, id node.GroupID) bool {
 	snapshot := log.Snapshot()
 	if c := snapshot.Configuration; c.Group != 0 {
-		return c.Group == id && snapshot.ConfigurationIndex == foundingIDIndex && isFounded(log, c)
+		return c.Group == id && snapshot.ConfigurationIndex == foundingIDIndex &&
+			isBootstrapped(log, c)
 	}
-	entries, _ := log.Configurations() // the node has read them, too
+	// The error is ignored, because the node has already read these entries.
+	entries, _ := log.Configurations()
 	for _, e := range entries {
 		if c, _ := node.DecodeConfiguration(e.Data); c.Group != 0 {
-			before, _ := log.Term(e.Index - 1) // a recovery begins a term, and a founding does not
+			// A recovery assigns the ID in the first entry of a new term. A bootstrap assigns the
+			// ID in the same term as the previous entry.
+			before, _ := log.Term(e.Index - 1)
 			return c.Group == id && before == e.Term
 		}
 	}
 	return false
 }
 
-// isFounded reports whether the founders have agreed on a configuration. A restore keeps the index
-// of its backup's configuration, and an import may have any index. But a restore has one voter, an
-// import knows only the importer's incarnation, and both store their founders without addresses.
-func isFounded(log node.Log, c node.Configuration) bool {
+// isBootstrapped reports whether configuration c results from a bootstrap, and not from a restore
+// or an import. The index of c is no proof: a restore keeps the index of the backup's
+// configuration, and an import may use any index. But a restored configuration lists only one
+// voter, an imported configuration contains only the importer's incarnation, and both operations
+// store the founders (the initial members) without addresses.
+func isBootstrapped(log node.Log, c node.Configuration) bool {
 	if len(c.Members) > 1 {
 		return !slices.ContainsFunc(c.Members, func(m node.Member) bool {
 			return m.Suffrage == node.Voter && m.Incarnation == 0

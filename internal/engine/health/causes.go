@@ -9,15 +9,16 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// One fault often holds up several parts of a member, and each of them reports a problem: a full
-// disk also fails snapshots, and makes the member fall behind. An operator needs only the cause.
-// But programs and older members read each kind, and it may be an effect that makes the member
-// unready. So the status keeps all problems, each effect names its cause, and reports for people
-// omit the effects.
+// One fault often affects several parts of a member, and each part reports a problem. For example,
+// a full disk also fails snapshots, and makes the member fall behind. An operator needs only the
+// cause. But programs and older members look for specific kinds of problems, and the problem that
+// makes the member unready may be an effect. The status therefore keeps all problems. Each effect
+// names its cause in Problem.Cause, and reports for operators omit the effects.
 
-// knownEffects lists the kinds of problems that others explain, with the likeliest cause first. A
-// kind comes after all its causes, so no two problems hide each other. A pair belongs here only if
-// the cause has to be repaired in any case: an effect with another reason shows after that repair.
+// knownEffects lists each kind of problem that can be the effect of a different problem, with its
+// possible causes, the likeliest first. A kind is listed after all its causes, so two problems
+// never hide each other. Add a cause only if the operator must repair it in any case: if the effect
+// was wrongly attributed, it then reappears after the repair.
 var knownEffects = []struct {
 	kind   raftpb.Problem_Kind
 	causes []raftpb.Problem_Kind
@@ -25,18 +26,20 @@ var knownEffects = []struct {
 	{raftpb.Problem_DISK_FULL, nil},
 	{raftpb.Problem_DISK_NEARLY_FULL, []raftpb.Problem_Kind{raftpb.Problem_DISK_FULL}},
 	{raftpb.Problem_STORAGE_STALLED, []raftpb.Problem_Kind{raftpb.Problem_DISK_FULL}},
-	// it can also fill the disk, so its reporter names the cause
+	// Failing snapshots can be the effect or the cause of a full disk, so package snapshots sets
+	// Problem.Cause itself.
 	{raftpb.Problem_SNAPSHOT_FAILED, nil},
-	// an outvoted member need not name a peer with other results
+	// If this member's own state differs from the majority's state, that DIVERGED problem explains
+	// a second DIVERGED problem about a peer's results. See canExplain.
 	{raftpb.Problem_DIVERGED, nil},
-	{raftpb.Problem_REPLICATION_STALLED, holdUpsAnd()},
+	{raftpb.Problem_REPLICATION_STALLED, writeStallCauses()},
 	{
 		raftpb.Problem_CATCHING_UP,
-		holdUpsAnd(raftpb.Problem_MACHINE_STALLED, raftpb.Problem_REPLICATION_STALLED),
+		writeStallCauses(raftpb.Problem_MACHINE_STALLED, raftpb.Problem_REPLICATION_STALLED),
 	},
 	{
 		raftpb.Problem_MACHINE_BEHIND,
-		holdUpsAnd(raftpb.Problem_MACHINE_STALLED, raftpb.Problem_CATCHING_UP),
+		writeStallCauses(raftpb.Problem_MACHINE_STALLED, raftpb.Problem_CATCHING_UP),
 	},
 	{raftpb.Problem_AWAITING_VOTE, []raftpb.Problem_Kind{raftpb.Problem_CATCHING_UP}},
 	{raftpb.Problem_NO_LEADER, []raftpb.Problem_Kind{
@@ -44,29 +47,30 @@ var knownEffects = []struct {
 		raftpb.Problem_INCARNATION_REJECTED, raftpb.Problem_FOUNDING, raftpb.Problem_TRANSPORT,
 		raftpb.Problem_AWAITING_VOTE, raftpb.Problem_REPLICATION_STALLED,
 	}},
-	{raftpb.Problem_OVERLOADED, backlogCausesAnd()},
-	{raftpb.Problem_QUEUE_NEARLY_FULL, backlogCausesAnd(raftpb.Problem_OVERLOADED)},
+	{raftpb.Problem_OVERLOADED, backlogCauses()},
+	{raftpb.Problem_QUEUE_NEARLY_FULL, backlogCauses(raftpb.Problem_OVERLOADED)},
 }
 
-// holdUpsAnd returns the kinds that keep a member from storing entries, and more.
-func holdUpsAnd(more ...raftpb.Problem_Kind) []raftpb.Problem_Kind {
+// writeStallCauses returns the kinds of problems that keep a member from storing entries, followed
+// by the given kinds.
+func writeStallCauses(more ...raftpb.Problem_Kind) []raftpb.Problem_Kind {
 	kinds := []raftpb.Problem_Kind{
 		raftpb.Problem_STALLED, raftpb.Problem_DISK_FULL, raftpb.Problem_STORAGE_STALLED,
 	}
 	return append(kinds, more...)
 }
 
-// backlogCausesAnd returns the kinds that make requests wait, and more.
-func backlogCausesAnd(more ...raftpb.Problem_Kind) []raftpb.Problem_Kind {
-	kinds := holdUpsAnd(raftpb.Problem_MACHINE_STALLED, raftpb.Problem_NO_LEADER,
+// backlogCauses returns the kinds of problems that make requests wait, followed by the given kinds.
+func backlogCauses(more ...raftpb.Problem_Kind) []raftpb.Problem_Kind {
+	kinds := writeStallCauses(raftpb.Problem_MACHINE_STALLED, raftpb.Problem_NO_LEADER,
 		raftpb.Problem_REPLICATION_STALLED,
 		raftpb.Problem_CATCHING_UP, raftpb.Problem_MACHINE_BEHIND)
 	return append(kinds, more...)
 }
 
-// withCauses returns the problems of a member, with Cause set in those that another one explains.
-// A Cause in the argument is a suspicion of the problem's reporter, which counts only if the member
-// has such a problem. The argument does not change: the parts of the member keep their problems.
+// withCauses returns a copy of problems, with Cause set in each problem that a different problem
+// explains. A Cause that is already set is only a guess, and counts only if the list contains a
+// problem of that kind. The input is not modified, because the reporting packages still use it.
 func withCauses(problems []*raftpb.Problem) []*raftpb.Problem {
 	problems = slices.Clone(problems)
 	for _, effect := range knownEffects {
@@ -82,7 +86,9 @@ func withCauses(problems []*raftpb.Problem) []*raftpb.Problem {
 	return problems
 }
 
-// rootCause returns the cause behind the first of the suspects that explains a problem, or zero.
+// rootCause finds the first kind in suspects for which one of the problems explains effect. It
+// returns that problem's own Cause if set, and otherwise its kind. Without a match, it returns
+// KIND_UNSPECIFIED.
 func rootCause(
 	effect *raftpb.Problem, suspects []raftpb.Problem_Kind, problems []*raftpb.Problem,
 ) raftpb.Problem_Kind {
@@ -96,14 +102,19 @@ func rootCause(
 	return raftpb.Problem_KIND_UNSPECIFIED
 }
 
-// canExplain reports whether a problem of a suspected kind is about the right member.
+// canExplain reports whether cause concerns the right member to explain effect. Problem.Member is
+// zero if the problem names no peer.
 func canExplain(cause, effect *raftpb.Problem) bool {
 	switch cause.Kind {
-	case effect.Kind: // a member that has the trouble itself need not report that of another
+	case effect.Kind:
+		// A local problem explains a problem of the same kind that names a peer.
 		return cause.Member == 0 && effect.Member != 0
-	case raftpb.Problem_DISK_FULL: // its own disk
+	case raftpb.Problem_DISK_FULL:
+		// Only the local disk counts, not a peer's disk.
 		return cause.Member == 0
-	case raftpb.Problem_TRANSPORT: // the leader cannot reach it; a certificate may only expire soon
+	case raftpb.Problem_TRANSPORT:
+		// A transport problem counts if it names a member, such as a leader that cannot reach this
+		// member. Other transport problems may only warn that a certificate expires soon.
 		return cause.Member != 0
 	}
 	return true

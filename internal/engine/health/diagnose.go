@@ -16,8 +16,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// configProblems returns differences between a member's configuration and its group that may become
-// faults.
+// configProblems returns a problem for each mismatch between the member's settings and its group
+// that may cause a fault later.
 func configProblems(c config.Config, s *raftpb.Status) (found []*raftpb.Problem) {
 	if len(c.Members) == 1 && len(s.Members) > 1 {
 		found = append(found, core.NewProblem(raftpb.Problem_LONE_FOUNDER, s.Id,
@@ -28,7 +28,8 @@ func configProblems(c config.Config, s *raftpb.Status) (found []*raftpb.Problem)
 	m := raftstatus.Member(s, uint64(c.ID))
 	if m != nil && s.Address != "" && m.Address != s.Address {
 		known := "knows it at " + m.Address
-		if m.Address == "" { // as after a restore
+		// A restore from a backup, for example, leaves the address empty.
+		if m.Address == "" {
 			known = "has no address for it"
 		}
 		found = append(found, core.NewProblem(raftpb.Problem_ADDRESS_CHANGED, s.Id,
@@ -38,8 +39,9 @@ func configProblems(c config.Config, s *raftpb.Status) (found []*raftpb.Problem)
 	return found
 }
 
-// skipProblems returns the skips that the member still needs. A snapshot is not enough: as a
-// leader, the member would send the command from its log to a member with an empty storage.
+// skipProblems returns a SKIPPING problem for each index that is configured to be skipped and is
+// still in the log. The operator must keep the setting even if a snapshot covers the index: as the
+// leader, this member would still send the command from its log to a peer with an empty storage.
 func skipProblems(s *raftpb.Status, skips []node.Index) (found []*raftpb.Problem) {
 	for _, index := range skips {
 		if uint64(index) >= s.FirstIndex {
@@ -52,7 +54,8 @@ func skipProblems(s *raftpb.Status, skips []node.Index) (found []*raftpb.Problem
 	return found
 }
 
-// awaitedVoters names the voters that a member without a leader waits for, if it knows any.
+// awaitedVoters returns the end of the NO_LEADER text, which lists the voters and the quorum size.
+// It returns "" if the member knows no voters.
 func awaitedVoters(s *raftpb.Status) string {
 	var voters []string
 	for _, m := range s.Members {
@@ -70,14 +73,16 @@ func awaitedVoters(s *raftpb.Status) string {
 		strings.Join(voters, ", "))
 }
 
-// AbsentMemberAdvice completes the texts about a group's old version. After a restart, a leader
-// does not know the version of a voter that is down, even if that version has never changed.
+// AbsentMemberAdvice is appended to messages that report that the group is still at an old version.
+// After a restart, a leader does not know the version of a voter that is down, even if that voter's
+// version has never changed.
 const AbsentMemberAdvice = "a member that is down may count as not upgraded: start or remove it"
 
-// applyLagMax is the number of committed entries from which on a machine counts as behind.
+// applyLagMax is the number of committed but unapplied entries above which the status reports
+// MACHINE_BEHIND.
 const applyLagMax = 1 << 16
 
-// statusProblems returns the problems that a status shows.
+// statusProblems derives problems from the fields of s, and adds the transport's problems.
 func statusProblems(
 	c config.Config, t hooks.Transport, s *raftpb.Status,
 ) (found []*raftpb.Problem) {
@@ -141,8 +146,8 @@ func statusProblems(
 	return found
 }
 
-// handlerProblems returns the problems of the application's logger and event handlers. No other
-// problem of the member explains them.
+// handlerProblems returns problems if the application's logger or event handlers do not keep up. No
+// fault of the member causes these problems, so they must not be passed to withCauses.
 func handlerProblems(q *raftpb.Queues) (found []*raftpb.Problem) {
 	if nearlyFull(q.LogRecords, async.QueueMax) {
 		found = append(found, core.NewProblem(raftpb.Problem_QUEUE_NEARLY_FULL, 0,
@@ -169,8 +174,8 @@ func hasTooMuchToApply(c config.Config, s *raftpb.Status) bool {
 		nearlyFull(s.Queues.UnappliedBytes, c.UnappliedBytesMax)
 }
 
-// lateMachineProblems returns the problem of a machine that applies its entries too late, unless
-// the status shows a more precise one.
+// lateMachineProblems returns MACHINE_BEHIND if work waits so long for the state machine that
+// requests may time out. It returns nil if statusProblems reports a more precise problem.
 func lateMachineProblems(c config.Config, s *raftpb.Status, delay time.Duration) []*raftpb.Problem {
 	if !c.IsTooLate(delay) || s.MachineStalledMs >= c.RequestTimeout.Milliseconds() ||
 		s.AppliedIndex < s.SnapshotIndex || hasTooMuchToApply(c, s) {
@@ -185,11 +190,12 @@ func lateMachineProblems(c config.Config, s *raftpb.Status, delay time.Duration)
 		stats.Unapplied(s))}
 }
 
-// commitStallTimeouts is the wait for a commit, in election timeouts, that is a problem.
+// commitStallTimeouts is how long, in election timeouts, commands may wait for a commit or for the
+// link to the leader before the status reports a problem.
 const commitStallTimeouts = 8
 
-// lateLeaderProblems returns the problem of a member whose commands would get no reply in time,
-// because they do not reach the leader, or the leader does not commit or apply them.
+// lateLeaderProblems returns a problem if this member's commands would get no reply in time: either
+// the commands do not reach the leader, or the leader is slow to commit or apply them.
 func lateLeaderProblems(
 	c config.Config, network hooks.Network, s *raftpb.Status,
 	commitDelay, leaderDelay time.Duration,
@@ -218,8 +224,8 @@ func lateLeaderProblems(
 	return nil
 }
 
-// awaitedVoterProblems returns the problem of a leader whose commands wait for a voter that is
-// catching up. The voter makes progress, so there is nothing to repair.
+// awaitedVoterProblems returns CATCHING_UP if the leader's commits have waited too long for a voter
+// that is catching up. The voter makes progress, so there is nothing to repair.
 func awaitedVoterProblems(
 	c config.Config, s *raftpb.Status, voter node.ID, commitDelay time.Duration,
 ) []*raftpb.Problem {
@@ -234,7 +240,8 @@ func awaitedVoterProblems(
 		"commands wait until member %d has caught up: %s", voter, progress)}
 }
 
-// delayToLeader returns the time for which a command from this process waits for the connection.
+// delayToLeader returns how long the group's messages from this process wait for the connection to
+// the leader. It returns zero at the leader, or if the delay is unknown.
 func delayToLeader(network hooks.Network, s *raftpb.Status) time.Duration {
 	if network != nil && s.Leader != s.Id {
 		for _, m := range s.Members {
@@ -246,7 +253,7 @@ func delayToLeader(network hooks.Network, s *raftpb.Status) time.Duration {
 	return 0
 }
 
-// nearlyFull reports whether more than 3/4 of a limit are used.
+// nearlyFull reports whether waiting exceeds 3/4 of limit.
 func nearlyFull(waiting uint64, limit int) bool { return waiting > uint64(limit-limit/4) }
 
 func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }

@@ -14,14 +14,16 @@ import (
 	"example.com/raftactor/node"
 )
 
-// machineStallTimeouts is the delay, in election timeouts, from which on a machine is stalled.
+// machineStallTimeouts is the delay, in election timeouts, at which a state machine counts as
+// stalled.
 const machineStallTimeouts = 2
 
-// peakTimeoutsMax limits the time, in election timeouts, for which a delay counts after its end.
-// If all members have hung, one that has recovered must soon replace a leader that has not.
+// peakTimeoutsMax limits how long, in election timeouts, a follower keeps reporting a delay that
+// has ended (see comparableDelay). If all members have hung, a follower that has recovered must
+// soon be able to replace a leader that still hangs.
 const peakTimeoutsMax = 5
 
-// The causes for which a member is unfit to lead, as in its status.
+// These reasons why a member is unfit to lead appear in Status.UnfitReason.
 const (
 	causeDiskStalled    = "its disk is stalled"
 	causeMachineStalled = "its machine is stalled, or far behind"
@@ -33,10 +35,12 @@ const (
 	causeDiverged       = "its state differs from that of a majority"
 )
 
-// fitness judges whether the member is fit to lead. The node compares the result with that of the
-// others, in elections and transfers. The balancer of the process reads it from the status.
+// fitness decides whether the member is fit to lead. The node compares the fitness of the members
+// in elections and leadership transfers. The balancer, which spreads leaders over the processes,
+// reads the fitness from the status.
 //
-// All times are on the ActiveClock, so that a busy host makes no member unfit.
+// All times are ticks of Member.ActiveClock, which stops while the process is short of CPU, so that
+// a busy host makes no member unfit.
 type fitness struct {
 	*core.Member
 	catchUp   *catchup.Tracker
@@ -45,29 +49,31 @@ type fitness struct {
 	addresses *peers.AddressBook
 	ticks     *ticker.Counter
 
-	// unapplied times the committed entries, and work all that waits for the applier, such as
-	// queries.
+	// unapplied measures how long committed entries have waited for the state machine.
 	unapplied core.Backlog
-	work      workProgress
-	// delay is the present one of the machine or the disk, or -1 if neither has work.
+	// work measures how long any work, including queries, has waited for the state machine.
+	work workProgress
+	// delay is the state machine's or the disk's current delay, whichever is longer, in ticks. It
+	// is -1 if both are idle.
 	delay int64
-	// peaks are the recent delays that no later one has reached, the highest first.
+	// peaks lists the recent delays that are longer than all later delays, the longest first. So
+	// peaks[0] is the recent maximum.
 	peaks     []peak
 	probation probation
 	contact   leaderContact
 	reported  node.Fitness
-	// notified is the last event for the keeper.
+	// notified is the last event sent to Member.Keeper, which manages the member's life cycle.
 	notified keeper.FitnessChanged
 	stallLog stallLog
-	// cause is nil for a fit member. Any goroutine reads it.
+	// cause is the reason why the member is unfit to lead, or nil. Any goroutine may read it.
 	cause atomic.Pointer[string]
 }
 
-// A peak is a delay that counts until a time.
+// A peak is a past delay that a follower keeps reporting. It expires at the tick in until.
 type peak struct{ delay, until int64 }
 
-// update judges the member after a turn. It reports whether the node has something to send or to
-// sync because of that.
+// update recomputes the fitness, and passes any change to the node. It reports whether the caller
+// now has messages to send or a sync to start.
 func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
 	f.unapplied.Update(applied, s.Applicable, f.ActiveClock)
 	finished := f.feed.Finished()
@@ -78,19 +84,19 @@ func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
 	if f.unapplied.IsEmpty() && f.work.waiting.IsEmpty() && s.UnsyncedSeq == 0 {
 		f.delay = -1
 	}
-	// Queries that hold up no command are no reason for an election, because the next leader would
-	// get the same ones. Only one that seems to hang is.
+	// Slow queries that delay no command do not justify an election, because the next leader would
+	// receive the same queries. A query counts only if it runs so long that it seems to hang.
 	if work >= f.Ticks(f.Config.RequestTimeout/2) {
 		machine = max(machine, work)
 	}
 	condition, cause := f.classify(machine, disk)
 	isLeader := s.Role == node.Leader
-	if f.probation.update(f.ActiveClock, s, f.doubt(s, cause)) {
+	if f.probation.update(f.ActiveClock, s, f.detectFault(s, cause)) {
 		f.Step(&node.ProbeDisk{})
 		f.probation.probe, hasActions = f.syncs.Requested(), true
 	}
 	if !isLeader && f.probation.condition() > condition {
-		condition, cause = f.probation.condition(), f.probation.doubt.cause()
+		condition, cause = f.probation.condition(), f.probation.fault.cause()
 	}
 	now := node.Fitness{
 		Condition: condition, DiskStalled: stallsDisk(cause), Priority: int16(f.Config.Priority),
@@ -111,9 +117,10 @@ func (f *fitness) update(s *node.Status, applied node.Index) (hasActions bool) {
 	return hasActions
 }
 
-// classify is the rule that says whether the member is fit to lead. The first cause that applies wins.
-// A member is stalled at the limit of its machine or disk, by default a second, and slow at half of
-// that limit. A leader that is only slow keeps the leadership.
+// classify maps the delays of the state machine and the disk, in ticks, to the member's condition
+// and the reason for that condition. The first matching case wins. A member is stalled when either
+// delay reaches its limit, by default a second, and slow at half of the limit. A leader that is
+// only slow keeps the leadership.
 func (f *fitness) classify(machine, disk int64) (node.Condition, string) {
 	machineLimit, diskLimit := f.machineLimit(), f.diskLimit()
 	switch {
@@ -142,8 +149,9 @@ func (f *fitness) classify(machine, disk int64) (node.Condition, string) {
 	return node.ConditionFit, ""
 }
 
-// doubt returns the reason for a probation that has come up in this turn, if any.
-func (f *fitness) doubt(s *node.Status, cause string) doubt {
+// detectFault returns the fault that starts or extends a probation (a period in which the member
+// should not become the leader), or noFault.
+func (f *fitness) detectFault(s *node.Status, cause string) fault {
 	wasFrozen := f.ticks.TakeSuspension() >= f.probation.electionTicks
 	wasCutOff := f.contact.update(f.ActiveClock, s, f.probation.electionTicks)
 	switch {
@@ -156,7 +164,7 @@ func (f *fitness) doubt(s *node.Status, cause string) doubt {
 	case cause == causeMachineStalled, cause == causeDiskFull:
 		return stall
 	}
-	return noDoubt
+	return noFault
 }
 
 func (f *fitness) machineLimit() int64 {
@@ -165,12 +173,14 @@ func (f *fitness) machineLimit() int64 {
 
 func (f *fitness) diskLimit() int64 { return f.Ticks(f.Config.DiskStallTimeout) }
 
-// noticeableDelay is the least delay that matters in a comparison with a stalled leader.
+// noticeableDelay returns the shortest delay, in ticks, that the member reports to the node.
+// Shorter delays do not matter when a stalled leader looks for a faster voter.
 func (f *fitness) noticeableDelay() int64 { return max(1, min(f.machineLimit(), f.diskLimit())/4) }
 
-// comparableDelay returns node.Fitness.DelayTicks. A follower that has just finished a command that
-// is slow everywhere must not seem faster than a leader that is still at it. So it goes on to
-// report the delay for twice that time, and for peakTimeoutsMax at most.
+// comparableDelay returns the value for node.Fitness.DelayTicks. If a command is slow on all
+// members, a follower that has just finished the command must not seem faster than a leader that is
+// still applying it. A follower therefore keeps reporting a past delay for twice the delay's
+// length, but for at most peakTimeoutsMax election timeouts.
 func (f *fitness) comparableDelay(cause string, isLeader bool) int64 {
 	delay := f.delay
 	if delay < f.noticeableDelay() {
@@ -186,7 +196,9 @@ func (f *fitness) comparableDelay(cause string, isLeader bool) int64 {
 	if !isLeader && len(f.peaks) > 0 {
 		delay = f.peaks[0].delay
 	}
-	if cause == causeDiskFull || cause == causeDiverged { // it answers, unlike one that hangs
+	// A full disk or a diverged state need not cause a delay. Report the delay at which a stall
+	// begins: the member then ranks below healthy members, but above a member that hangs.
+	if cause == causeDiskFull || cause == causeDiverged {
 		delay = max(delay, f.machineLimit())
 	}
 	return delay
@@ -211,7 +223,8 @@ func (f *fitness) unfitCause() string {
 	return ""
 }
 
-// stalls reports which part of the member is stalled, if any. It is safe for concurrent use.
+// stalls reports whether the disk or the state machine counts as stalled, which includes a full
+// disk and a diverged state. It is safe for concurrent use.
 func (f *fitness) stalls() (disk, machine bool) {
 	cause := f.unfitCause()
 	return stallsDisk(cause), cause == causeMachineStalled || cause == causeDiverged
@@ -219,8 +232,8 @@ func (f *fitness) stalls() (disk, machine bool) {
 
 func stallsDisk(cause string) bool { return cause == causeDiskStalled || cause == causeDiskFull }
 
-// TicksUntilDue returns the time of the next update. Neither a machine nor a disk that hangs causes
-// a turn.
+// ticksUntilDue returns the number of ticks until update must run again. A timer is needed because
+// a hanging state machine or disk sends no message that would wake the raft actor.
 func (f *fitness) ticksUntilDue() int64 {
 	due := int64(math.MaxInt64)
 	if f.delay >= 0 {

@@ -2,23 +2,26 @@ package health
 
 import "example.com/raftactor/node"
 
-// leaderContact notices the outages of a member. Every follower loses its leader when that fails,
-// which is no reason to doubt the follower. It is the member's own outage if
+// leaderContact detects outages: periods in which this member was cut off from its group. Losing
+// the leader is not enough evidence, because all followers lose a leader that fails. The member
+// itself was cut off if
 //
-//   - the member has led, and another one has replaced it without a transfer,
-//   - the leader that it has lost still leads, or
-//   - it has had no leader for an election timeout, and has missed the election.
+//   - it was the leader, and a peer replaced it without a leadership transfer,
+//   - it lost contact with a leader that turns out to be still leading, or
+//   - it had no leader for an election timeout, and did not vote in the election.
 type leaderContact struct {
-	// term is that of the last leader, or zero before the first.
+	// term is the term of the last known leader, or zero if the member has not seen a leader yet.
 	term node.Term
-	// isLeading: this member is that leader, and has not begun a transfer.
+	// isLeading is true if this member is the last known leader, and had not begun a leadership
+	// transfer.
 	isLeading bool
-	// isLost reports that the member has had no leader since the tick lostAt.
+	// isLost is true if the member has had no leader since the tick lostAt.
 	isLost bool
 	lostAt int64
 }
 
-// update takes the member's present state, and reports whether an outage has just ended.
+// update records the node's current status. It reports whether the member has just found a leader
+// again after being cut off from its group.
 func (c *leaderContact) update(now int64, s *node.Status, electionTicks int64) (wasOutage bool) {
 	if s.Leader == node.None {
 		if !c.isLost && c.term != 0 {

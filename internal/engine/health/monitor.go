@@ -61,15 +61,17 @@ func New(member *core.Member, s Sources) *Monitor {
 func (m *Monitor) Publish() { m.published.update() }
 
 // NodeStatus returns the node's status as of the last Publish. The caller must not change it.
-func (m *Monitor) NodeStatus() *node.Status { return &m.published.now }
+func (m *Monitor) NodeStatus() *node.Status { return &m.published.nodeStatus }
 
 // UpdateFitness decides whether the member is fit to lead, and informs the node. applied is the
-// state machine's index. It reports whether the node now has something to send or to sync.
+// state machine's applied index. UpdateFitness reports whether the caller now has messages to send
+// or a sync to start.
 func (m *Monitor) UpdateFitness(applied node.Index) (hasActions bool) {
-	return m.fitness.update(&m.published.now, applied)
+	return m.fitness.update(&m.published.nodeStatus, applied)
 }
 
-// IsFit reports whether the member is fit to lead, and is not on probation.
+// IsFit reports whether the member is fit to lead, and is not on probation (the backoff period
+// after a fault).
 func (m *Monitor) IsFit() bool {
 	return m.fitness.unfitCause() == "" && !m.fitness.probation.isActive()
 }
@@ -77,10 +79,12 @@ func (m *Monitor) IsFit() bool {
 // IsStalled reports whether the member is so unfit that it should not stay the leader.
 func (m *Monitor) IsStalled() bool { return m.fitness.reported.Condition == node.ConditionStalled }
 
-// TicksUntilDue returns the number of ticks after which the monitor needs a turn.
+// TicksUntilDue returns the number of ticks after which the raft actor must wake up and call
+// UpdateFitness.
 func (m *Monitor) TicksUntilDue() int64 { return m.fitness.ticksUntilDue() }
 
-// Stop returns the last status, or nil if Stop was called before. Status then returns nil.
+// Stop returns the last published status, or nil if Stop was called before. After Stop,
+// [Monitor.Status] returns nil.
 func (m *Monitor) Stop() *raftpb.Status {
 	last := m.published.ownStatus()
 	m.published.mu.Lock()
@@ -98,15 +102,16 @@ func (m *Monitor) AddDetails(s *raftpb.Status) { m.reporter.addDetails(s) }
 
 // A Group identifies the group to which a member belongs. An ID is zero while it is unknown.
 type Group struct {
-	// ID is the member's group ID, and LoggedID is the ID in its newest configuration, which may
-	// not be committed.
-	ID, LoggedID node.GroupID
+	// ID is the group ID in the node's status.
+	ID node.GroupID
+	// LoggedID is the group ID in the newest configuration, which may not be committed.
+	LoggedID node.GroupID
 	// PublicID is the hash of ID that clients see as Status.GroupId.
 	PublicID uint64
-	// IsLogEmpty is true if the log contains at most the founding entry.
+	// IsLogEmpty is true if the log contains at most the bootstrap entry, at index 1.
 	IsLogEmpty bool
-	// HasBegunEmpty is true if the log proves that the group was founded, and not restored,
-	// recovered or imported.
+	// HasBegunEmpty is true if the log proves that the group was bootstrapped with an empty state,
+	// and not restored, recovered or imported.
 	HasBegunEmpty bool
 }
 
@@ -116,7 +121,7 @@ func (m *Monitor) Group() Group {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return Group{
-		ID: p.now.Group, LoggedID: p.now.Configuration.Group, PublicID: p.groupHash,
-		IsLogEmpty: p.now.LastIndex <= 1, HasBegunEmpty: p.hasBegunEmpty,
+		ID: p.nodeStatus.Group, LoggedID: p.nodeStatus.Configuration.Group, PublicID: p.groupHash,
+		IsLogEmpty: p.nodeStatus.LastIndex <= 1, HasBegunEmpty: p.hasBegunEmpty,
 	}
 }

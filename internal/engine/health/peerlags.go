@@ -7,15 +7,15 @@ import (
 	"example.com/raftactor/node"
 )
 
-// peerLags times the committed entries that each peer of a leader lacks. A peer that is seconds
-// behind still answers heartbeats, but commands would time out if the group had to wait for it.
-// The order is that of the peers in the node's status.
+// peerLags measures, at the leader, how long each peer has been missing committed entries. A peer
+// that is seconds behind still answers heartbeats, but commands would time out if the quorum
+// depended on that peer. The elements are in the same order as node.Status.Peers.
 type peerLags []peerLag
 
 type peerLag struct {
 	id      node.ID
 	missing core.Backlog
-	// ticks is the delay at the last update.
+	// ticks is how long the peer had been missing a committed entry, as of the last update.
 	ticks int64
 }
 

@@ -2,29 +2,34 @@ package health
 
 import "example.com/raftactor/node"
 
-// probationTimeouts is the length of the first probation, in election timeouts, and
-// probationTimeoutsMax that of the longest. After that long without a doubt, the next one is the
-// first again.
-const probationTimeouts, probationTimeoutsMax = 10, 640
+const (
+	// probationTimeouts is how long a member counts as unfit to lead after its first fault, in
+	// election timeouts.
+	probationTimeouts = 10
+	// probationTimeoutsMax limits how long a member counts as unfit after repeated faults, in
+	// election timeouts. After this much time without a fault, the backoff is reset.
+	probationTimeoutsMax = 640
+)
 
-// A doubt is the reason for a probation.
-type doubt int
+// A fault is an incident after which the member should not lead for a while. See [probation].
+type fault int
 
 const (
-	noDoubt doubt = iota
-	// stall: the machine was stalled, or the disk was full.
+	noFault fault = iota
+	// stall means that the state machine was stalled, or the disk was full.
 	stall
-	// diskStall: a write was stalled. The probation then ends only after a probe of the disk.
+	// diskStall means that a write was stalled. The disk must complete a test write before the
+	// member is fit to lead again.
 	diskStall
-	// freeze: the process was suspended for an election timeout.
+	// freeze means that the process was suspended for at least an election timeout.
 	freeze
-	// outage: the group has gone on without the member. See [leaderContact].
+	// outage means that the member was cut off while its group kept working. See [leaderContact].
 	outage
 )
 
-// cause returns the doubt as the reason for which a member is unfit to lead.
-func (d doubt) cause() string {
-	switch d {
+// cause describes the fault for Status.UnfitReason.
+func (f fault) cause() string {
+	switch f {
 	case freeze:
 		return "its process was frozen a short time ago"
 	case outage:
@@ -33,30 +38,36 @@ func (d doubt) cause() string {
 	return "it was stalled a short time ago"
 }
 
-// A probation keeps a member from getting the leadership after a doubt. Between two stalls, freezes
-// or outages, the member looks healthy. It would take the leadership again and again, and each loss
-// would stop the group's writes. Times are in ticks.
+// A probation is a backoff period after a fault, during which the member counts as unfit to lead. A
+// member with recurring stalls, freezes or outages looks healthy in between. Without the backoff,
+// the member would regain the leadership again and again, and each fault would interrupt the
+// group's writes. Times are in ticks.
 type probation struct {
 	// electionTicks is the election timeout.
 	electionTicks int64
-	// doubt is the latest one, or noDoubt once the probation is over.
-	doubt doubt
-	// doubtedAt is the time of the last doubt, and length that of the probation after it.
-	doubtedAt, length int64
-	// hasStalledAsLeader reports that one of the doubts of this probation has held up the group.
+	// fault is the most recent fault, or noFault once the probation is over.
+	fault fault
+	// faultAt is the tick of the most recent fault.
+	faultAt int64
+	// length is the duration of the probation, counted from faultAt.
+	length int64
+	// hasStalledAsLeader is true if the member was the leader during a stall of this probation, and
+	// so has held up the whole group.
 	hasStalledAsLeader bool
-	// suspectsDisk: the probation ends only after a probe of the disk. probe is the number of the
-	// sync that it waits for, or zero.
-	suspectsDisk bool
-	probe        uint64
+	// needsDiskProbe is true if the disk has stalled, and the probe (a test write that must
+	// complete before a follower's probation ends) has not started yet.
+	needsDiskProbe bool
+	// probe is the sequence number of the sync that tests the disk, or zero if no test is running.
+	probe uint64
 }
 
-func (p *probation) isActive() bool { return p.doubt != noDoubt }
+func (p *probation) isActive() bool { return p.fault != noFault }
 
-func (p *probation) end() int64 { return p.doubtedAt + p.length }
+func (p *probation) end() int64 { return p.faultAt + p.length }
 
-// condition returns the best one that the member may report. A member that has stalled as the
-// leader ranks as slow, so that even a voter that never leads does not return the leadership to it.
+// condition returns the best condition that the probation allows the member to report. A member
+// that has stalled as the leader ranks as slow. Then even a successor with the priority
+// node.NeverLeads does not transfer the leadership back.
 func (p *probation) condition() node.Condition {
 	switch {
 	case p.hasStalledAsLeader:
@@ -68,40 +79,42 @@ func (p *probation) condition() node.Condition {
 }
 
 // doubtsDisk reports whether the disk has stalled, and has not proved to be fast since.
-func (p *probation) doubtsDisk() bool { return p.suspectsDisk || p.probe != 0 }
+func (p *probation) doubtsDisk() bool { return p.needsDiskProbe || p.probe != 0 }
 
-// doubtsProcess reports whether the doubt also concerns the other members of the process, which
-// share its disk and its network.
+// doubtsProcess reports whether the fault also affects the members of other groups in this process,
+// which share the disk and the network.
 func (p *probation) doubtsProcess() bool {
-	return p.doubtsDisk() || p.doubt == freeze || p.doubt == outage
+	return p.doubtsDisk() || p.fault == freeze || p.fault == outage
 }
 
-// update takes the member's present state, and reports whether to probe the disk now.
-func (p *probation) update(now int64, s *node.Status, d doubt) (mustProbe bool) {
+// update starts, extends or ends the probation. detected is the fault that has just occurred, or
+// noFault. update reports whether the caller must now test the disk with node.ProbeDisk.
+func (p *probation) update(now int64, s *node.Status, detected fault) (mustProbe bool) {
 	switch {
-	case d != noDoubt:
-		p.begin(now, d)
-		p.hasStalledAsLeader = p.hasStalledAsLeader || s.Role == node.Leader && d != freeze
+	case detected != noFault:
+		p.begin(now, detected)
+		p.hasStalledAsLeader = p.hasStalledAsLeader || s.Role == node.Leader && detected != freeze
 	case !p.isActive() || now < p.end():
-	case p.suspectsDisk && s.Role != node.Leader:
-		p.suspectsDisk = false
+	case p.needsDiskProbe && s.Role != node.Leader:
+		p.needsDiskProbe = false
 		return true
 	case s.UnsyncedSeq == 0 || s.UnsyncedSeq > p.probe:
-		p.doubt, p.hasStalledAsLeader, p.suspectsDisk, p.probe = noDoubt, false, false, 0
+		p.fault, p.hasStalledAsLeader, p.needsDiskProbe, p.probe = noFault, false, false, 0
 	}
 	return false
 }
 
-// begin lets the probation begin now. It lasts twice as long as the member has stayed well between
-// two doubts. So it at least doubles at a relapse, and a fault that returns at regular intervals
-// reaches the leadership only twice.
-func (p *probation) begin(now int64, d doubt) {
-	calm, lengthMax := now-p.doubtedAt, probationTimeoutsMax*p.electionTicks
-	if p.length == 0 || calm >= lengthMax && !p.isActive() {
+// begin starts or restarts the probation at the tick now. After a repeated fault, the length grows
+// to twice the time between the last two faults, up to probationTimeoutsMax. A fault after the end
+// of a probation therefore at least doubles the length, and a member whose fault recurs at regular
+// intervals fails as the leader only twice.
+func (p *probation) begin(now int64, detected fault) {
+	sinceFault, lengthMax := now-p.faultAt, probationTimeoutsMax*p.electionTicks
+	if p.length == 0 || sinceFault >= lengthMax && !p.isActive() {
 		p.length = probationTimeouts * p.electionTicks
 	} else {
-		p.length = min(max(p.length, 2*calm), lengthMax)
+		p.length = min(max(p.length, 2*sinceFault), lengthMax)
 	}
-	p.doubt, p.doubtedAt = d, now
-	p.suspectsDisk, p.probe = p.doubtsDisk() || d == diskStall, 0
+	p.fault, p.faultAt = detected, now
+	p.needsDiskProbe, p.probe = p.doubtsDisk() || detected == diskStall, 0
 }

@@ -8,10 +8,10 @@ import (
 
 func TestAProbationLastsTwiceTheLongestCalm(t *testing.T) {
 	for name, c := range map[string]struct {
-		doubts []int64 // their times; an election timeout is 10
+		faults []int64 // their times; an election timeout is 10
 		want   int64
 	}{
-		"the first doubt":           {[]int64{5000}, 100},
+		"the first fault":           {[]int64{5000}, 100},
 		"a stall that lasts":        {[]int64{0, 2, 4, 6}, 100},
 		"a relapse just after":      {[]int64{0, 101}, 202},
 		"a fault that returns":      {[]int64{0, 400, 800, 1200}, 800},
@@ -21,16 +21,16 @@ func TestAProbationLastsTwiceTheLongestCalm(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p, follower := probation{electionTicks: 10}, &node.Status{}
-			for _, at := range c.doubts {
-				p.update(at, follower, noDoubt)
+			for _, at := range c.faults {
+				p.update(at, follower, noFault)
 				p.update(at, follower, outage)
 			}
-			last := c.doubts[len(c.doubts)-1]
-			p.update(last+c.want-1, follower, noDoubt)
+			last := c.faults[len(c.faults)-1]
+			p.update(last+c.want-1, follower, noFault)
 			if !p.isActive() {
 				t.Errorf("it is over before %d ticks", c.want)
 			}
-			p.update(last+c.want, follower, noDoubt)
+			p.update(last+c.want, follower, noFault)
 			if p.isActive() {
 				t.Errorf("it lasts longer than %d ticks", c.want)
 			}
@@ -41,7 +41,7 @@ func TestAProbationLastsTwiceTheLongestCalm(t *testing.T) {
 func TestOnlyAStallAsTheLeaderRanksBelowAVoterThatNeverLeads(t *testing.T) {
 	for name, c := range map[string]struct {
 		role  node.Role
-		doubt doubt
+		fault fault
 		want  node.Condition
 	}{
 		"a stalled leader":   {node.Leader, stall, node.ConditionSlow},
@@ -49,7 +49,7 @@ func TestOnlyAStallAsTheLeaderRanksBelowAVoterThatNeverLeads(t *testing.T) {
 		"a frozen leader":    {node.Leader, freeze, node.ConditionReluctant},
 	} {
 		p := probation{electionTicks: 10}
-		p.update(0, &node.Status{Role: c.role}, c.doubt)
+		p.update(0, &node.Status{Role: c.role}, c.fault)
 		if got := p.condition(); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}

@@ -6,38 +6,43 @@ import (
 	"example.com/raftactor/node"
 )
 
-// stallLogPause limits the records of each level for a machine whose backlog stays near the limit.
-const stallLogPause = time.Minute
+// stallLogInterval is the minimum time between two "machine stalled" records of the same log level.
+// Without it, a state machine whose delay hovers around the limit would flood the logger.
+const stallLogInterval = time.Minute
 
-// A stallLog decides how a leader logs that its machine is stalled. A backlog that advances is the
-// ordinary result of a burst, so only a machine that stands still gets a warning. Times are on the
-// clock of the fitness.
+// A stallLog decides when, and at which level, a leader logs that its state machine is stalled. A
+// state machine that is behind but advances is normal after a burst, and is logged as Info. Only a
+// state machine that makes no progress causes a warning. Times are ticks of Member.ActiveClock.
 type stallLog struct {
-	// applied and finished are the machine's progress, which was last seen to change at movedAt.
+	// applied is the state machine's applied index, and finished counts its completed work items.
 	applied, finished node.Index
-	movedAt           int64
-	// isOfLeader: the present stall has begun while the member led. It may hand over meanwhile.
-	isOfLeader bool
-	// nextInfo and nextWarning are the earliest times for further records.
+	// progressAt is the tick at which applied or finished last changed.
+	progressAt int64
+	// beganAsLeader is true if the current stall began while the member was the leader, and has not
+	// caused a warning yet. The member may have stepped down since.
+	beganAsLeader bool
+	// nextInfo and nextWarning are the earliest ticks for the next record of each log level.
 	nextInfo, nextWarning int64
 }
 
-// logStall precedes publishCause.
+// logStall logs a stall of the leader's state machine. It must run before publishCause, because it
+// detects a new stall by comparing cause with the previously published cause.
 func (f *fitness) logStall(cause string, applied, finished node.Index) {
 	const record = "machine stalled; a voter that is much faster would take over"
 	l := &f.stallLog
 	if applied != l.applied || finished != l.finished {
-		l.applied, l.finished, l.movedAt = applied, finished, f.ActiveClock
+		l.applied, l.finished, l.progressAt = applied, finished, f.ActiveClock
 	}
 	isNew := cause != f.unfitCause() && f.Node.Role() == node.Leader
-	l.isOfLeader = cause == causeMachineStalled && (l.isOfLeader || isNew)
-	if !l.isOfLeader {
+	l.beganAsLeader = cause == causeMachineStalled && (l.beganAsLeader || isNew)
+	if !l.beganAsLeader {
 		return
 	}
-	next, isStill := f.ActiveClock+f.Ticks(stallLogPause), f.ActiveClock-l.movedAt >= f.machineLimit()
+	next := f.ActiveClock + f.Ticks(stallLogInterval)
+	isStill := f.ActiveClock-l.progressAt >= f.machineLimit()
 	switch {
 	case isStill && f.ActiveClock >= l.nextWarning:
-		l.isOfLeader, l.nextWarning = false, next
+		l.beganAsLeader, l.nextWarning = false, next
 		f.Logger.Warn(record)
 	case !isStill && isNew && f.ActiveClock >= l.nextInfo:
 		l.nextInfo = next

@@ -16,9 +16,11 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// publishedStatus is the published status of the raft actor. It is updated before each event and
-// before the applier gets the work of a turn. So a status that follows an event or a reply is not
-// older. Together with stats.Member it answers GetStatus without a turn.
+// publishedStatus is a copy of the raft actor's state that any goroutine can read. Together with
+// stats.Member, it answers GetStatus without waiting for the raft actor.
+//
+// The raft actor updates the copy before it publishes an event, and before it passes work to the
+// state machine. A caller that has seen an event or a reply therefore never gets an older status.
 type publishedStatus struct {
 	*core.Member
 	addresses *peers.AddressBook
@@ -27,25 +29,31 @@ type publishedStatus struct {
 	fitness   *fitness
 	snapshots *snapshots.Manager
 
+	// mu guards all fields below.
 	mu sync.Mutex
-	// Guarded by mu.
 
-	// now is the node's status, with a copy of Peers, because the node reuses that slice.
-	now  node.Status
-	lags peerLags
+	// nodeStatus is the node's status. Peers is a copy, because the node reuses that slice.
+	nodeStatus node.Status
+	lags       peerLags
 	// unreachable are the members to which the transport has no connection.
 	unreachable []node.ID
-	// applied is the index of the machine. It has not changed since tick appliedAt, although more
-	// entries were committed. updatedAt is the current tick.
-	applied              node.Index
-	appliedAt, updatedAt int64
-	// unapplied and uncommitted time the entries that wait for the machine, and for a majority.
-	unapplied, uncommitted core.Backlog
-	work                   workProgress
-	hasEnded               bool
-	// groupHash is a hash of the group's id. The id itself would let a stranger speak as a leader.
+	// applied is the state machine's applied index at the last update.
+	applied node.Index
+	// appliedAt is the last tick at which the state machine advanced or had no entries to apply.
+	appliedAt int64
+	// updatedAt is the tick of the last update.
+	updatedAt int64
+	// unapplied measures how long committed entries have waited for the state machine.
+	unapplied core.Backlog
+	// uncommitted measures how long locally durable entries have waited for a quorum.
+	uncommitted core.Backlog
+	work        workProgress
+	hasEnded    bool
+	// groupHash is a hash of the group ID. The status does not reveal the ID itself, because any
+	// process that knows the ID could pose as the leader.
 	groupHash uint64
-	// hasBegunEmpty is what the log has proved when the member learned that id.
+	// hasBegunEmpty is true if the log proved, when the member learned the group ID, that the group
+	// was bootstrapped with an empty state.
 	hasBegunEmpty bool
 	// leaderSince is the Unix time in milliseconds of the last change of leader, or zero.
 	leaderSince int64
@@ -54,34 +62,36 @@ type publishedStatus struct {
 // update publishes the status of the node.
 func (p *publishedStatus) update() {
 	now, applied := p.Node.Status(), p.feed.Applied()
-	if now.Role != p.now.Role { // elections that change no leader are for Debug
+	// A role change is logged at Debug level, unless this member gains or loses the leadership.
+	if now.Role != p.nodeStatus.Role {
 		log := p.Logger.Debug
-		if now.Role == node.Leader || p.now.Role == node.Leader {
+		if now.Role == node.Leader || p.nodeStatus.Role == node.Leader {
 			log = p.InfoUnlessAlone
 		}
 		log("role changed", "role", now.Role.String(), "term", uint64(now.Term))
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now.Snapshot != p.now.Snapshot {
+	if now.Snapshot != p.nodeStatus.Snapshot {
 		p.snapshots.PublishLatest()
 	}
-	if now.Group != p.now.Group {
+	if now.Group != p.nodeStatus.Group {
 		p.groupHash = raftstatus.PublicGroupID(now.Group)
 		p.hasBegunEmpty = hasBegunEmpty(p.Storage.Log(), now.Group)
 	}
-	if now.Leader != p.now.Leader {
+	if now.Leader != p.nodeStatus.Leader {
 		if p.leaderSince = 0; now.Leader != node.None {
 			p.leaderSince = time.Now().UnixMilli()
 		}
 	}
 	p.lags.update(&now, p.ActiveClock)
-	now.Peers = append(p.now.Peers[:0], now.Peers...)
-	p.now, p.updatedAt = now, p.Clock
+	now.Peers = append(p.nodeStatus.Peers[:0], now.Peers...)
+	p.nodeStatus, p.updatedAt = now, p.Clock
 	p.unreachable = append(p.unreachable[:0], p.addresses.Unreachable()...)
 	p.work.update(p.feed.Finished(), p.feed.Due(), p.Clock)
-	if applied != p.applied { // one item may have many entries
-		p.work.movedAt = p.Clock
+	// A work item may contain many entries, so each applied entry also counts as progress.
+	if applied != p.applied {
+		p.work.progressAt = p.Clock
 	}
 	if applied != p.applied || applied >= now.Applicable {
 		p.applied, p.appliedAt = applied, p.Clock
@@ -94,7 +104,8 @@ func (p *publishedStatus) update() {
 	}
 }
 
-// ownStatus returns the published part of the status.
+// ownStatus builds a status from the published copy, or returns nil after Monitor.Stop.
+// statusReporter adds the remaining fields. ownStatus is safe for concurrent use.
 func (p *publishedStatus) ownStatus() *raftpb.Status {
 	tickMs := p.Config.TickInterval.Milliseconds()
 	p.mu.Lock()
@@ -102,7 +113,7 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 	if p.hasEnded {
 		return nil
 	}
-	now, applied, ticks := &p.now, p.feed.Applied(), p.ticks.Elapsed()
+	now, applied, ticks := &p.nodeStatus, p.feed.Applied(), p.ticks.Elapsed()
 	s := &raftpb.Status{
 		Group: p.Config.Group, Id: uint64(p.Config.ID), Incarnation: uint64(now.Incarnation),
 		Role: raftpb.Status_Role(now.Role), Term: uint64(now.Term), Leader: uint64(now.Leader),
@@ -119,14 +130,16 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		Priority: new(int32(p.Config.Priority)), UnfitReason: p.fitness.unfitCause(),
 		Placed: now.Placed, Transfers: p.snapshots.Transfers(),
 	}
-	if applied < now.Applied { // the node learns of the machine's progress a tick later
+	// The node learns of the state machine's progress a tick late, so UnappliedBytes is stale if
+	// the state machine has already caught up.
+	if applied < now.Applied {
 		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)
 	}
 	if applied == p.applied {
 		workStall := p.work.stall(p.feed.Finished(), p.updatedAt)
 		s.MachineStalledMs = max(p.updatedAt-p.appliedAt, workStall) * tickMs
 	}
-	// the raft actor may hang, and not know of the last sync
+	// Check Stats.Synced, because a hanging raft actor may not know that the sync has completed.
 	if now.UnsyncedSeq > p.Stats.Synced.Load() {
 		s.UnsyncedMs = (int64(now.UnsyncedTicks) + ticks) * tickMs
 	}
@@ -134,7 +147,8 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		s.Members = append(s.Members, p.memberInfo(m))
 	}
 	clock := p.updatedAt + ticks
-	// A machine that has not advanced since its work began has the problem MACHINE_STALLED later.
+	// The delay counts only if the state machine has advanced since the oldest waiting work
+	// arrived. A state machine that makes no progress is reported later, as MACHINE_STALLED.
 	var delay int64
 	if applied >= now.Applicable {
 		delay = p.work.delay(p.updatedAt)
@@ -154,28 +168,29 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 	return s
 }
 
-// memberInfo returns the status of a member as this one knows it. A follower knows only its leader,
-// whose heartbeats it receives. The caller holds mu.
+// memberInfo returns the local member's view of member m. Only a leader knows the progress of its
+// peers: a follower hears from no member but the leader. The caller holds mu.
 func (p *publishedStatus) memberInfo(m node.Member) *raftpb.MemberInfo {
 	info := &raftpb.MemberInfo{
 		Id: uint64(m.ID), Voter: m.Suffrage == node.Voter, Address: stats.WireText(m.Address),
 		Incarnation: uint64(m.Incarnation),
 	}
-	if m.ID == p.Config.ID || m.ID == p.now.Leader {
+	if m.ID == p.Config.ID || m.ID == p.nodeStatus.Leader {
 		info.Contact = raftpb.MemberInfo_REACHABLE
 	}
-	if p.now.Role == node.Leader {
-		match := p.now.Durable
+	if p.nodeStatus.Role == node.Leader {
+		match := p.nodeStatus.Durable
 		if m.ID == p.Config.ID {
 			info.Priority, info.Unfit = int32(p.Config.Priority), p.fitness.unfitCause() != ""
 			info.DiskStalled, info.MachineStalled = p.fitness.stalls()
 		}
 		isPeer := func(p node.PeerStatus) bool { return p.ID == m.ID }
-		if k := slices.IndexFunc(p.now.Peers, isPeer); k >= 0 {
-			peer := &p.now.Peers[k]
+		if k := slices.IndexFunc(p.nodeStatus.Peers, isPeer); k >= 0 {
+			peer := &p.nodeStatus.Peers[k]
 			match = peer.Match
 			info.State, info.Contact = replicationStates[peer.State], raftpb.MemberInfo_REACHABLE
-			info.LastContactMs = int64(peer.TicksSinceContact) * p.Config.TickInterval.Milliseconds()
+			info.LastContactMs = int64(peer.TicksSinceContact) *
+				p.Config.TickInterval.Milliseconds()
 			info.InflightMessages, info.InflightBytes = uint64(peer.InflightMessages),
 				uint64(peer.InflightBytes)
 			info.Priority = int32(peer.Fitness.Priority)
@@ -183,11 +198,12 @@ func (p *publishedStatus) memberInfo(m node.Member) *raftpb.MemberInfo {
 			info.DiskStalled = peer.Fitness.DiskStalled
 			info.MachineStalled = peer.Fitness.Condition == node.ConditionStalled &&
 				!info.DiskStalled
-			info.LogBehind = p.Config.IsTooLate(time.Duration(p.lags[k].ticks) * p.Config.TickInterval)
+			lag := time.Duration(p.lags[k].ticks) * p.Config.TickInterval
+			info.LogBehind = p.Config.IsTooLate(lag)
 			info.DisconnectedVoters, info.Distant = uint32(peer.DisconnectedVoters), peer.Distant
 		}
 		info.MatchIndex, info.Lag = uint64(match),
-			uint64(p.now.LastIndex-min(p.now.LastIndex, match))
+			uint64(p.nodeStatus.LastIndex-min(p.nodeStatus.LastIndex, match))
 	}
 	if slices.Contains(p.unreachable, m.ID) ||
 		info.LastContactMs >= p.Config.ElectionTimeout.Milliseconds() {

@@ -16,17 +16,20 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// ownCodecNote is no problem, because a codec may have no deterministic encoding.
+// ownCodecNote is listed in Status.Notes and not in Status.Problems, because the application's
+// codec may be unable to encode deterministically.
 const ownCodecNote = "with Options.Codec, this member compares no states, and would keep serving " +
 	"a wrong one: set Options.DeterministicCodec if the codec gives equal states equal bytes"
 
-// slowCaptureNote is no problem, because the member works, and still compares its results.
+// slowCaptureNote is listed in Status.Notes and not in Status.Problems, because the member works,
+// and still compares the results of commands with its peers.
 const slowCaptureNote = "capturing the state takes over 100 ms, so a leader compares it only " +
 	"after different results, and a member with a wrong state may keep serving: keep large " +
 	"collections in a raftactor.Map, or let Snapshot and HashState of your own state machine " +
 	"return sooner"
 
-// unusedVersionNote is no problem, because a team may want to keep the way back open.
+// unusedVersionNote is listed in Status.Notes and not in Status.Problems, because the operator may
+// want to keep a rollback possible.
 const unusedVersionNote = "all voters have version %d, but no command has needed it, so " +
 	"Meta.Version is still %d, and a rollback is possible: to activate code that depends on the " +
 	"version, propose a command from an upgraded process, with MinVersion %[1]d if it has that " +
@@ -46,8 +49,8 @@ type statusReporter struct {
 	feed             *applyfeed.Feed
 }
 
-// status returns the status of the member, or nil if it has stopped. It is safe for concurrent use,
-// and needs no turn.
+// status returns the member's status, or nil if the member has stopped. It is safe for concurrent
+// use, and does not wait for the raft actor.
 func (r *statusReporter) status() *raftpb.Status {
 	s := r.publishedStatus.ownStatus()
 	if s == nil {
@@ -76,8 +79,8 @@ func (r *statusReporter) status() *raftpb.Status {
 	}
 	s.Notes = append(s.Notes, r.programNotes(s)...)
 	s.Problems = slices.Concat(s.Problems, statusProblems(r.Config, r.Transport, s),
-		configProblems(r.Config, s), skipProblems(s, r.feed.Skips()), r.transportReports.Problems(s),
-		r.catchUp.ProblemsOf(s))
+		configProblems(r.Config, s), skipProblems(s, r.feed.Skips()),
+		r.transportReports.Problems(s), r.catchUp.ProblemsOf(s))
 	r.time.AddTo(s)
 	if p := r.divergence.StateProblem(); p != nil {
 		s.Problems = append(s.Problems, p)
@@ -90,8 +93,9 @@ func (r *statusReporter) status() *raftpb.Status {
 	return s
 }
 
-// programNotes returns the notes whose remedy lies in the program. The groups of grains get none,
-// because their state machines and commands are the library's.
+// programNotes returns the status notes that advise a change to the application. Groups that the
+// library manages for grains (virtual actors) get no notes, because the application does not
+// control their state machines and commands.
 func (r *statusReporter) programNotes(s *raftpb.Status) (notes []string) {
 	if r.HasOwnCodec.Load() {
 		notes = append(notes, ownCodecNote)
@@ -108,7 +112,7 @@ func (r *statusReporter) programNotes(s *raftpb.Status) (notes []string) {
 	return notes
 }
 
-// addDetails adds what GetStatus.Details asks for.
+// addDetails adds the fields that GetStatus.Details asks for.
 func (r *statusReporter) addDetails(s *raftpb.Status) {
 	s.ProposalLatency, s.SyncLatency = r.Stats.Latencies()
 	s.Snapshot, s.Events = r.Stats.SavedSnapshot.Load(), r.RecentLogs.Events()
@@ -117,7 +121,9 @@ func (r *statusReporter) addDetails(s *raftpb.Status) {
 // addStorageStats adds the sizes of the storage, and the problems of its disk.
 func (r *statusReporter) addStorageStats(s *raftpb.Status) {
 	shared := r.Disk.Shared
-	if shared != nil { // an idle member has no write of its own
+	// An idle member writes nothing, but the writes of other groups to the shared store can still
+	// reveal a stalled disk.
+	if shared != nil {
 		s.UnsyncedMs = max(s.UnsyncedMs, shared.WriteAge().Milliseconds())
 	}
 	sizes := r.Storage.Stats()

@@ -5,34 +5,37 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A workProgress times the work that waits for the applier. It shows a machine that queries or
-// reads hold up while no command waits. Times are in ticks.
+// A workProgress measures how long work waits for the applier, the actor that runs the state
+// machine. Unlike the applied index, it reveals a state machine that is blocked by queries or reads
+// while no command waits. Times are in ticks.
 type workProgress struct {
 	waiting core.Backlog
-	// finished counts the applier's items that were done at the last update.
+	// finished is the number of work items that the state machine had completed at the last update.
 	finished node.Index
-	// movedAt is the time at which the applier has last finished something, or had nothing to do.
-	movedAt int64
+	// progressAt is the last tick at which the state machine made progress or was idle.
+	progressAt int64
 }
 
 func (w *workProgress) update(finished, due node.Index, now int64) {
 	if finished != w.finished || w.waiting.IsEmpty() {
-		w.finished, w.movedAt = finished, now
+		w.finished, w.progressAt = finished, now
 	}
 	w.waiting.Update(finished, due, now)
 }
 
-// stall returns the time for which the applier has finished nothing, given its present count.
+// stall returns how long the state machine has made no progress although work is waiting. finished
+// is the current number of completed work items.
 func (w *workProgress) stall(finished node.Index, now int64) int64 {
 	if finished != w.finished || w.waiting.IsEmpty() {
 		return 0
 	}
-	return now - w.movedAt
+	return now - w.progressAt
 }
 
-// delay returns the time for which the oldest work has waited, if the applier has moved since then.
+// delay returns how long the oldest work item has waited. It returns zero if the state machine has
+// made no progress since that item arrived, which is the case that stall measures.
 func (w *workProgress) delay(now int64) int64 {
-	if w.waiting.Delay(w.movedAt) == 0 {
+	if w.waiting.Delay(w.progressAt) == 0 {
 		return 0
 	}
 	return w.waiting.Delay(now)
