@@ -9,10 +9,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Detector compares the results and the state of its member with those of the other members.
-// It sets Member.IsOutvoted while a majority of the voters agrees on a different state.
+// A Detector compares the local member's command results and state with the peers' results and
+// states. It sets Member.IsOutvoted when a majority of the voters agrees on a different state.
 type Detector struct {
-	results results
+	results resultChecker
 	states  comparisons
 }
 
@@ -20,24 +20,27 @@ type Detector struct {
 func New(m *core.Member, outbox *peers.Outbox, feed *applyfeed.Feed) *Detector {
 	_ = program() // read the executable now, because an upgrade may replace the file
 	d := &Detector{states: comparisons{Member: m, outbox: outbox, feed: feed}}
-	d.results = results{Member: m, outbox: outbox, comparisons: &d.states}
+	d.results = resultChecker{Member: m, outbox: outbox, comparisons: &d.states}
 	d.states.onSender = d.results.dropOutdated
 	return d
 }
 
-// Start keeps the member outvoted if it was outvoted before its restart.
-func (d *Detector) Start() { d.states.recallVerdict() }
+// Start sets Member.IsOutvoted again if the member's state differed from the majority's state
+// before the restart.
+func (d *Detector) Start() { d.states.restoreOutvoted() }
 
-// OnMachineStarted ends a stored verdict that the state machine cannot confirm with a hash.
-func (d *Detector) OnMachineStarted() { d.states.reviewVerdict() }
+// OnMachineStarted lets the member serve again if a divergence was stored before the restart, but
+// no comparison of state hashes can confirm it. Call it once Member.Machine is set.
+func (d *Detector) OnMachineStarted() { d.states.clearUnverifiableOutvoted() }
 
-// OnResults sends the applier's checksum of a block of results to the other members.
+// OnResults sends the peers c, this member's checksum of the results of a range of commands.
 func (d *Detector) OnResults(c *node.ResultChecksum) { d.results.shareResults(c) }
 
-// OnFound sends a hash of the state, or the fate of a skipped command, to the other members.
+// OnFound records a local value and sends it to the peers for comparison. The value is either a
+// hash of the state, or a flag that shows whether a command was skipped.
 func (d *Detector) OnFound(m *apply.Found) { d.states.onFound(m) }
 
-// OnPeer compares a peer's checksum or hash with this member's.
+// OnPeer handles a peer's result checksum, state hash, skip flag or request for a hash.
 func (d *Detector) OnPeer(from node.ID, c *node.ResultChecksum) {
 	if c.Comparison.Subject != 0 {
 		d.states.onPeer(from, c)
@@ -46,17 +49,18 @@ func (d *Detector) OnPeer(from node.ID, c *node.ResultChecksum) {
 	}
 }
 
-// Tick requests a hash if the member has caught up and is idle, and repeats unanswered messages.
+// Tick starts hashing the state if the member has caught up and a hash is due. It also resends
+// unanswered messages.
 func (d *Detector) Tick(hasCaughtUp bool) { d.states.tick(hasCaughtUp) }
 
-// TicksUntilDue returns the number of ticks after which the detector needs a turn. applied is the
-// node's applied index.
+// TicksUntilDue returns the number of ticks after which the raft actor must wake up and call Tick.
+// applied is the node's applied index.
 func (d *Detector) TicksUntilDue(applied node.Index) int64 {
 	return d.states.ticksUntilDue(applied)
 }
 
-// StateProblem returns the problem DIVERGED if states or skipped commands differ, or nil. Different
-// results are reported in Member.Problems instead. It is safe for concurrent use.
+// StateProblem returns the problem DIVERGED if the members' states or skipped commands differ, or
+// nil. It is safe for concurrent use. Different results are reported in Member.Problems instead.
 func (d *Detector) StateProblem() *raftpb.Problem {
 	return d.states.reported.Find(raftpb.Problem_DIVERGED)
 }

@@ -1,20 +1,26 @@
 // Package divergence finds members whose state machines disagree.
 //
 // Raft gives all members the same log, but a state machine with a bug can compute different states
-// from it. Members therefore exchange checksums of their results, which are cheap, and hashes of
-// their states, which are proof. A member whose state a majority contradicts is outvoted: it keeps
-// its vote, because its log is right, but its state reaches no client and no other member.
+// from it. Members therefore exchange a checksum of the results of each block (a range of log
+// entries), and hashes of their states. Checksums are cheap, but only hashes prove a divergence.
+// The applier, the actor that runs the state machine, computes both.
+//
+// A member is "outvoted" if a majority of the voters agrees on a state that differs from the
+// member's state. An outvoted member keeps its Raft vote, because its log is correct, but sends its
+// state to no client and no peer.
 //
 // # Where to start
 //
-//   - Different results: results.go; the comparison of states that they start: hashrequests.go.
+//   - Different results: results.go.
+//   - Requests for an immediate comparison of states: hashrequests.go.
 //   - Different states or skipped commands: states.go, /internal/engine/apply/statehash.go.
 //   - An outvoted member: outvoted.go, /node/outvoted.go, /internal/member/belonging.go,
 //     /internal/group/verdict/outvoted.go.
 //
 // # Known gaps
 //
-//   - An outvoted member serves no snapshots. It keeps its log until the disk is nearly full, or in
-//     memory back to its eighth-last snapshot. It reports REPLICATION_STALLED if a voter needs
-//     older entries, and no correct member runs.
+//   - An outvoted member serves no snapshots, so peers can catch up only from its log. It keeps the
+//     log until the disk is nearly full. With a store in memory, it keeps the log back to its
+//     eighth-last snapshot. It reports REPLICATION_STALLED if a voter needs older entries, and no
+//     correct member runs.
 package divergence

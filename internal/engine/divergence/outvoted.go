@@ -6,27 +6,28 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A member is outvoted if a majority of the voters agrees on another state than its own. Its log is
-// still right, so it goes on storing entries and voting, and the group keeps its majority. But its
-// state must reach no client and no other member:
+// A member is "outvoted" if a majority of the voters agrees on a state that differs from the
+// member's state. The member's log is still correct, so the member keeps storing entries and
+// voting, and the group keeps its quorum. But the wrong state must reach no client and no peer:
 //
-//   - It answers no query, and returns no result of its own machine (dispatch.go, the applier). It
-//     still forwards commands, because their results come from the leader.
-//   - Its streams end (standing.go), and it sends neither snapshots nor backups. Instead, it
-//     keeps its log for members that are behind.
-//   - It campaigns after all others. If only it has the newest entries, it has to win. It then
-//     takes no command, and hands over as soon as another voter has those entries.
+//   - The member answers no query, and returns no result from its own state machine (packages
+//     dispatch and apply). It still forwards commands, because their results come from the leader.
+//   - The member ends its subscriptions (package membership), and sends neither snapshots nor
+//     backups. Instead, it keeps its log for peers that are behind.
+//   - The member campaigns after all other voters. It must still win if no other voter stores the
+//     newest entries. It then accepts no command, and transfers the leadership as soon as a
+//     different voter stores those entries.
 //
-// The verdict has to outlast the majority that gave it. Otherwise the replacement of one correct
-// voter would end it, and the new voter might get this member's snapshot. For the same reason, the
-// node keeps it across a restart.
+// The member stays outvoted even if the majority that contradicted it no longer exists. Otherwise,
+// replacing one correct voter would let the member serve again, and the new voter might receive a
+// snapshot of the wrong state. For the same reason, the node stores node.Outvoted across restarts.
 //
-// Only hashes of states outvote a member. Release 0.6 also did so for different results, which
-// prove nothing (inquiry.go). A member that finds such a verdict in its directory keeps it only
-// while a comparison of states can replace it.
+// Only state hashes can outvote a member. Release 0.6 also outvoted members for different results,
+// which prove nothing (hashrequests.go). A member that release 0.6 has outvoted in this way stays
+// outvoted only while it can hash its state, so that a comparison of states can decide.
 
-// checkMajority decides whether the member is outvoted, if a majority agrees on a state at the index of one
-// of its hashes.
+// checkMajority counts the voters' state hashes at own.Index. If a majority agrees on one hash,
+// that hash decides whether this member's state is correct.
 func (c *comparisons) checkMajority(own *ownValue) {
 	if own.Subject != node.SubjectState || own.Index < max(c.agreedAt, c.Node.Outvoted().Index) {
 		return
@@ -50,70 +51,75 @@ func (c *comparisons) checkMajority(own *ownValue) {
 	}
 }
 
-// onMajority handles the agreement of a majority on the state at an index.
+// onMajority records that a majority of the voters agrees on the state at index. isOwnState is true
+// if this member has the same state. If it does not, the member stops serving.
 func (c *comparisons) onMajority(index node.Index, isOwnState bool) {
 	c.agreedAt = index
 	if index >= c.request.index || !isOwnState {
 		c.endRequest()
 	}
-	switch verdict := c.Node.Outvoted(); {
+	switch outvoted := c.Node.Outvoted(); {
 	case isOwnState:
-		c.setVerdict(node.Outvoted{})
-	case verdict.Index == 0 || verdict.ByResults:
-		c.setVerdict(node.Outvoted{Index: index})
+		c.setOutvoted(node.Outvoted{})
+	case outvoted.Index == 0 || outvoted.ByResults:
+		c.setOutvoted(node.Outvoted{Index: index})
 	}
 }
 
-// recallVerdict continues a verdict from before the start. The operator may have removed its cause,
-// so the member asks for a new comparison. It also records which entries the member replays.
-func (c *comparisons) recallVerdict() {
+// restoreOutvoted keeps the member out of service if its state differed from the majority's state
+// before the restart. The operator may have removed the cause, so the member requests a new
+// comparison. restoreOutvoted also records the last log index for checkReplay.
+func (c *comparisons) restoreOutvoted() {
 	c.replayEnd = c.Node.Status().LastIndex
-	if verdict := c.Node.Outvoted(); verdict.Index != 0 {
-		c.publishVerdict()
-		c.requestHashes(verdict.Index)
+	if outvoted := c.Node.Outvoted(); outvoted.Index != 0 {
+		c.publishOutvoted()
+		c.requestHashes(outvoted.Index)
 	}
 }
 
-// reviewVerdict ends a verdict that no comparison can confirm: that of the only voter, and one
-// that rests on results if the state has no hash.
-func (c *comparisons) reviewVerdict() {
+// clearUnverifiableOutvoted lets a member that is marked as diverged serve again if no comparison
+// can verify the mark. Either the member is the only voter, or the mark is based only on results
+// and the state machine cannot hash its state.
+func (c *comparisons) clearUnverifiableOutvoted() {
 	members := c.Node.Configuration()
 	isOnlyVoter := members.VoterCount() == 1 && members.IsVoter(c.Config.ID)
 	if isOnlyVoter || c.Node.Outvoted().ByResults && c.Machine != nil && !c.canHash() {
-		c.setVerdict(node.Outvoted{})
+		c.setOutvoted(node.Outvoted{})
 	}
 }
 
-func (c *comparisons) setVerdict(verdict node.Outvoted) {
-	if verdict != c.Node.Outvoted() && !c.IsStopped() {
-		c.Step(new(verdict))
-		c.publishVerdict()
+func (c *comparisons) setOutvoted(outvoted node.Outvoted) {
+	if outvoted != c.Node.Outvoted() && !c.IsStopped() {
+		c.Step(new(outvoted))
+		c.publishOutvoted()
 	}
 }
 
-// publishVerdict passes the node's verdict to the other parts of the member, and reports it.
-func (c *comparisons) publishVerdict() {
+// publishOutvoted copies the node's record of whether this member has diverged from the majority to
+// Member.IsOutvoted, where other packages read it. It also logs the change and updates the DIVERGED
+// problem.
+func (c *comparisons) publishOutvoted() {
 	c.IsOutvoted.Store(c.Node.Outvoted().Index != 0)
 	if c.IsOutvoted.Load() {
 		c.Logger.Error("a majority of the voters has another state: this member stops serving",
-			"detail", c.describeVerdict())
+			"detail", c.describeOutvoted())
 	} else {
 		c.Logger.Info("no longer outvoted: this member serves again")
 	}
 	c.report()
 }
 
-func (c *comparisons) describeVerdict() string {
+func (c *comparisons) describeOutvoted() string {
 	const format = "a majority of the voters has %s than this member, which therefore serves no " +
 		"reads and does not lead; %s"
-	switch verdict := c.Node.Outvoted(); {
-	case verdict.ByResults:
+	switch outvoted := c.Node.Outvoted(); {
+	case outvoted.ByResults:
 		return fmt.Sprintf(format, "other results", fmt.Sprintf("they differ in the commands up "+
-			"to %d, and no hash shows that the states are equal", verdict.Index))
+			"to %d, and no hash shows that the states are equal", outvoted.Index))
 	case len(c.differences) > 0:
 		return fmt.Sprintf(format, "another state", c.differences[0].difference())
 	default:
 		return fmt.Sprintf(format, "another state", fmt.Sprintf("that was found at index %d, and "+
-			"no majority has confirmed this member's state since", verdict.Index))
+			"no majority has confirmed this member's state since", outvoted.Index))
 	}
 }

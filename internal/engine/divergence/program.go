@@ -11,13 +11,14 @@ import (
 	"example.com/raftactor/internal/platform/descriptors"
 )
 
-// program identifies the version of this program. The build ID is at the start of an executable
-// file, and depends on the contents of the program.
+// program returns a checksum that identifies the running executable. The checksum covers the build
+// information and the start of the file, where Go stores a build ID that depends on the code.
 var program = sync.OnceValue(func() uint32 {
 	start := make([]byte, 32<<10)
 	if path, err := os.Executable(); err == nil {
 		if f, err := descriptors.Open(os.Open, path); err == nil {
-			_, _ = io.ReadFull(f, start) // the build information remains if this fails
+			// If the read fails, the checksum still covers the build information.
+			_, _ = io.ReadFull(f, start)
 			_ = f.Close()
 		}
 	}

@@ -17,73 +17,93 @@ import (
 )
 
 const (
-	// pauseMin is the time without entries after which all members probably are at the same index.
-	pauseMin = 200 * time.Millisecond
-	// pauseWaitMax is the time after which a member hashes without a pause. Commands that come so
-	// rarely leave the others at the same index long enough.
-	pauseWaitMax = 5 * time.Second
-	// A hash in a pause is paid for by the entries since the last one, and by 0.2 % of the time.
-	pauseHashCostPerEntry, pauseHashTimeDivisor = 20 * time.Microsecond, 500
-	// hashCostMin stands for the messages, which cost more than a command if the state is small.
+	// idleMin is how long the applied index must stay unchanged before the member counts as idle.
+	// All members are then probably at the same index, so their state hashes can be compared.
+	idleMin = 200 * time.Millisecond
+	// idleWaitMax is the time since the last hash after which a member hashes its state even if it
+	// is not idle. If commands are rare, the peers still stay at the same index long enough.
+	idleWaitMax = 5 * time.Second
+	// idleHashCostPerEntry and idleHashTimeDivisor define the time budget for hashing an idle
+	// member's state: 20 µs for each entry since the last hash, plus 0.2 % of the elapsed time.
+	idleHashCostPerEntry, idleHashTimeDivisor = 20 * time.Microsecond, 500
+	// hashCostMin is the minimum cost that a hash is charged against the time budget. A small state
+	// is quick to hash, but the messages that exchange the hash still cost more than a command.
 	hashCostMin = 30 * time.Millisecond
-	// A member sends a value again after repeatInterval to those that have not answered. It gives
-	// up on a state after stateRepeatsMax times: older releases never answer.
-	repeatInterval, stateRepeatsMax = time.Second, 3
-	// valuesMax limits the hashes that a member keeps, and the values of others that wait for one.
+	// repeatInterval is the time after which a member resends a value to the peers that have not
+	// answered.
+	repeatInterval = time.Second
+	// stateRepeatsMax limits how often a state hash is resent, because older releases never answer.
+	stateRepeatsMax = 3
+	// valuesMax limits both the number of local state hashes that a member keeps, and the number of
+	// peers' values that wait for the matching local value.
 	valuesMax = 32
 )
 
-// comparisons compares this member's state, and the commands that it has skipped, with those of the
-// others. A member sends each value that it finds to all. They reply with their own for the index,
-// which they look for if they have not passed it. outvoted.go has the consequences of a difference.
+// comparisons checks that all members have the same state, and have skipped the same commands. It
+// compares two kinds of values at a log index: a hash of the state, and a flag that shows whether
+// the command was skipped. A member sends each value that it computes to all peers. Each peer
+// replies with its own value for that index, which it first computes if that is still possible.
+// outvoted.go handles a state that differs from the majority's state.
 type comparisons struct {
 	*core.Member
 	outbox *peers.Outbox
 	feed   *applyfeed.Feed
-	// onSender gets each message of a member, for the program and the incarnation in it.
+	// onSender is called for each comparison message from a peer, so that resultChecker notices
+	// when the peer's executable or storage has changed.
 	onSender func(node.ID, *node.ResultChecksum)
 
-	// replayEnd is the end of the log at the start, until checkReplay is done. Otherwise zero.
+	// replayEnd is the last log index at the member's start. checkReplay resets it to zero when the
+	// check is done.
 	replayEnd node.Index
-	// hasHashFailed is about the last attempt.
+	// hasHashFailed is true if the last attempt to hash the state failed.
 	hasHashFailed bool
 	states, skips []*ownValue
-	// early are the values of other members for which this one has none yet.
+	// early lists the values from peers for which this member has not computed its own value yet.
 	early       []peerValue
 	differences []peerValue
-	repeatAt    int64 // in ticks
+	// repeatAt is the tick at which unanswered values are next resent.
+	repeatAt int64
 	// agreedAt is the newest index at which a majority of the voters has agreed on a state.
 	agreedAt node.Index
 	request  hashRequest
-	// quietUntil is the first tick for a new inquiry, and demandAt that for a leader's next demand.
-	quietUntil, demandAt int64
-	// reported has the problem. It is apart from that of different results, which may end sooner.
+	// nextRequestAt is the earliest tick at which a new hashRequest may be sent to the leader.
+	nextRequestAt int64
+	// nextDemandAt is the earliest tick at which this member, as the leader, may again ask all
+	// members for their hashes.
+	nextDemandAt int64
+	// reported stores the DIVERGED problem for states and skipped commands. It is separate from
+	// Member.Problems, where the DIVERGED problem for results may be resolved sooner.
 	reported core.Problems
 
-	// applied has not changed since the tick appliedAt.
+	// applied is the node's applied index, which last changed at the tick appliedAt.
 	applied   node.Index
 	appliedAt int64
-	// hashed is the index of the last attempt to hash, hashedAt its tick, and cost its duration.
+	// hashed and hashedAt are the log index and the tick of the last attempt to hash the state.
 	hashed   node.Index
 	hashedAt int64
-	cost     time.Duration
-	// costMin is zero until the first hash in a pause.
+	// cost is the duration of the last hash, but at least costMin.
+	cost time.Duration
+	// costMin is the lower bound for cost. It is zero until tick requests its first hash, and
+	// hashCostMin afterwards.
 	costMin time.Duration
 }
 
+// An ownValue is a state hash or skip flag of this member, together with the peers' answers.
 type ownValue struct {
 	node.Comparison
 	answered []node.ID
-	// differing are the answers with another value.
+	// differing lists the peers' answers that differ from this member's value.
 	differing []peerValue
 	repeats   int
 }
 
+// A peerValue is a state hash or skip flag that a peer has sent.
 type peerValue struct {
 	node.Comparison
 	peer        node.ID
 	incarnation node.Incarnation
-	// isOtherProgram: the peer may encode the same state differently, so only an equal hash counts.
+	// isOtherProgram is true if the peer runs a different executable or version. The peer may then
+	// encode the same state differently, so an unequal hash proves nothing.
 	isOtherProgram bool
 }
 
@@ -95,33 +115,36 @@ func (c *comparisons) ticksUntilDue(applied node.Index) int64 {
 	return min(c.ticksUntilIdleHash(applied), c.ticksUntilRequestIsDue())
 }
 
-// ticksUntilIdleHash returns the time after which there may be a pause that is worth a hash.
+// ticksUntilIdleHash returns the number of ticks after which tick should check whether the member
+// has become idle, in order to hash the state. It returns math.MaxInt64 if no check is needed.
 func (c *comparisons) ticksUntilIdleHash(applied node.Index) int64 {
 	switch {
-	case !c.hashesState() || c.credit() < c.cost:
+	case !c.hashesState() || c.hashBudget() < c.cost:
 		return math.MaxInt64
 	case applied != c.applied:
 		return 1
-	case c.isInPause():
+	case c.isIdle():
 		return math.MaxInt64
 	}
-	return c.appliedAt + c.Ticks(pauseMin) - c.Clock
+	return c.appliedAt + c.Ticks(idleMin) - c.Clock
 }
 
-func (c *comparisons) isInPause() bool {
-	return c.Clock-c.appliedAt >= c.Ticks(pauseMin)
+func (c *comparisons) isIdle() bool {
+	return c.Clock-c.appliedAt >= c.Ticks(idleMin)
 }
 
-// tick requests a hash in a pause, and repeats values. The first hash after a start is free.
+// tick starts hashing the state if the member is idle or a hash is overdue, provided that the time
+// budget covers the cost of the previous hash. The first hash after a start needs no budget. tick
+// also resends unanswered requests and values.
 func (c *comparisons) tick(hasCaughtUp bool) {
 	now := c.Node.Status()
 	if now.Applied != c.applied {
 		c.applied, c.appliedAt = now.Applied, c.Clock
 	}
-	isOverdue := c.Clock-c.hashedAt >= c.Ticks(pauseWaitMax) ||
+	isOverdue := c.Clock-c.hashedAt >= c.Ticks(idleWaitMax) ||
 		c.hasPassedReplay() && c.costMin == 0
-	if c.hashesState() && hasCaughtUp && c.applied > c.hashed && (c.isInPause() || isOverdue) &&
-		len(now.Configuration.Members) > 1 && c.credit() >= c.cost {
+	if c.hashesState() && hasCaughtUp && c.applied > c.hashed && (c.isIdle() || isOverdue) &&
+		len(now.Configuration.Members) > 1 && c.hashBudget() >= c.cost {
 		c.hashed, c.hashedAt, c.costMin = c.applied, c.Clock, hashCostMin
 		c.feed.Work().Add(&apply.Compare{Subject: node.SubjectState, Index: c.applied})
 	}
@@ -133,12 +156,14 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 	}
 }
 
-// hasPassedReplay reports whether a restarted member applies new entries, and has yet to compare.
+// hasPassedReplay reports whether a restarted member has applied entries beyond the log that it
+// started with, while checkReplay is not done yet.
 func (c *comparisons) hasPassedReplay() bool { return c.replayEnd > 1 && c.applied > c.replayEnd }
 
-// checkReplay has all members compare their states soon after a restart, if that is cheap. A replay
-// may give another state, which has to show before a script restarts the next member. In a busy
-// group, the first hash cannot show it, because the others have passed its index.
+// checkReplay asks all members to compare their states soon after this member's restart, if hashing
+// is cheap. Replaying the log may produce a different state, which must be detected before a
+// rolling restart reaches the next member. In a busy group, this member's first hash is not enough,
+// because the peers have already passed the index of that hash.
 func (c *comparisons) checkReplay() {
 	if !c.hasPassedReplay() || len(c.states) == 0 || c.applied <= c.states[0].Index {
 		return
@@ -149,7 +174,8 @@ func (c *comparisons) checkReplay() {
 	}
 }
 
-// repeat sends the values that lack an answer, and looks at the differences again.
+// repeat resends the values that peers have not answered, and rechecks whether the known
+// differences still exist.
 func (c *comparisons) repeat() {
 	if n := len(c.states); n > 0 && c.states[n-1].repeats < stateRepeatsMax {
 		c.states[n-1].repeats++
@@ -161,20 +187,24 @@ func (c *comparisons) repeat() {
 		}
 	}
 	c.resolve(func(d peerValue) bool { return !c.isMember(d.peer, d.incarnation) })
-	c.reviewVerdict()
-	for _, d := range c.differences { // a member that has restarted without Skip sends no value
+	c.clearUnverifiableOutvoted()
+	// A peer that has restarted without Config.Skip no longer sends its skip flag unasked. Send the
+	// local flag, so that the peer replies.
+	for _, d := range c.differences {
 		if own := c.find(d.Comparison); own != nil && d.Subject == node.SubjectSkipped {
 			c.send(d.peer, own.Comparison)
 		}
 	}
 }
 
-func (c *comparisons) credit() time.Duration {
-	return time.Duration(c.applied-c.hashed)*pauseHashCostPerEntry +
-		time.Duration(c.Clock-c.hashedAt)*c.Config.TickInterval/pauseHashTimeDivisor
+// hashBudget returns the time that the member may spend on its next hash.
+func (c *comparisons) hashBudget() time.Duration {
+	return time.Duration(c.applied-c.hashed)*idleHashCostPerEntry +
+		time.Duration(c.Clock-c.hashedAt)*c.Config.TickInterval/idleHashTimeDivisor
 }
 
-// onFound records a value of this member, and sends it to the others.
+// onFound records a state hash or skip flag that this member has computed. It compares the value
+// with the peers' values that arrived earlier, and sends it to the remaining peers.
 func (c *comparisons) onFound(m *apply.Found) {
 	if m.Subject == node.SubjectState {
 		c.hashed, c.hashedAt, c.cost = max(c.hashed, m.Index), c.Clock, max(m.Cost, c.costMin)
@@ -186,7 +216,7 @@ func (c *comparisons) onFound(m *apply.Found) {
 	own := new(ownValue)
 	own.Subject, own.Index, own.Value = m.Subject, m.Index, m.Value
 	if m.Err != nil {
-		c.reviewVerdict()
+		c.clearUnverifiableOutvoted()
 		return
 	}
 	if c.find(own.Comparison) != nil {
@@ -207,7 +237,7 @@ func (c *comparisons) onFound(m *apply.Found) {
 	c.broadcast(own)
 }
 
-// OnPeer handles the message of another member.
+// onPeer handles a peer's state hash, skip flag or request for a hash.
 func (c *comparisons) onPeer(from node.ID, m *node.ResultChecksum) {
 	if m.Group != c.Node.Configuration().Group || !c.isMember(from, m.Incarnation) {
 		return
@@ -220,7 +250,7 @@ func (c *comparisons) onPeer(from node.ID, m *node.ResultChecksum) {
 		c.demandHashes()
 	case v.Subject == node.SubjectHashRequest:
 		c.hashOnDemand(v.Index)
-	case v.Subject == node.SubjectOutvoted: // only release 0.6 sends it
+	case v.Subject == node.SubjectOutvoted: // ignored; only release 0.6 sends this subject
 	case v.isOtherProgram && !c.IsOutvoted.Load():
 		c.resolve(func(d peerValue) bool { return d.peer == from && d.Subject == v.Subject })
 	case own != nil:
@@ -258,7 +288,8 @@ func (c *comparisons) compare(own *ownValue, v peerValue) {
 	c.checkMajority(own)
 }
 
-// record records the answer of a peer. It replaces one from before a restart of that peer.
+// record stores a peer's answer. It replaces any earlier answer from the same peer, whose value may
+// have changed in a restart.
 func (own *ownValue) record(v peerValue) {
 	if !slices.Contains(own.answered, v.peer) {
 		own.answered = append(own.answered, v.peer)
@@ -279,12 +310,12 @@ func (c *comparisons) resolve(hasEnded func(peerValue) bool) {
 	}
 }
 
-// report updates the problem. It names no peer if a majority has another state, and otherwise
-// the first peer that differs.
+// report updates the DIVERGED problem. If this member's state differs from the majority's state,
+// Problem.Member is zero. Otherwise Problem.Member is the first peer with a different value.
 func (c *comparisons) report() {
 	switch {
 	case c.IsOutvoted.Load():
-		c.reported.Report(raftpb.Problem_DIVERGED, 0, "%s", c.describeVerdict())
+		c.reported.Report(raftpb.Problem_DIVERGED, 0, "%s", c.describeOutvoted())
 	case len(c.differences) == 0:
 		c.reported.Resolve(raftpb.Problem_DIVERGED)
 	default:
@@ -293,7 +324,7 @@ func (c *comparisons) report() {
 	}
 }
 
-// difference describes a value that differs from this member's.
+// difference explains to an operator how the peer's value v differs from the local value.
 func (v peerValue) difference() string {
 	if v.Subject == node.SubjectState {
 		return fmt.Sprintf("member %d has another state at index %d: applying is not "+
@@ -337,7 +368,7 @@ func (c *comparisons) send(to node.ID, v node.Comparison) {
 	c.outbox.Send(&node.PeerEnvelope{To: to, Checksum: m})
 }
 
-// program identifies the executable together with the version of its machine.
+// program returns a number that identifies the executable and the state machine's version.
 func (c *comparisons) program() uint32 { return program() + c.Config.Version }
 
 func (c *comparisons) isMember(id node.ID, incarnation node.Incarnation) bool {
@@ -345,7 +376,7 @@ func (c *comparisons) isMember(id node.ID, incarnation node.Incarnation) bool {
 	return ok && (m.Incarnation == 0 || m.Incarnation == incarnation)
 }
 
-// appendBounded appends an element, and drops the oldest one beyond a limit.
+// appendBounded appends element to list. If the list is full, it first drops the oldest element.
 func appendBounded[T any](list []T, element T, limit int) []T {
 	if len(list) == limit {
 		list = slices.Delete(list, 0, 1)
