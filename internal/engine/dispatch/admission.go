@@ -8,70 +8,79 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// adminMax limits the membership changes, leadership transfers and requested snapshots.
+// adminMax limits the number of pending administrative requests: membership changes, leadership
+// transfers and snapshot requests.
 const adminMax = 1024
 
-// admit counts a request and sets its deadline, or returns its rejection.
-func (cs *admittedRequests) admit(c *request.Request) *raftpb.Rejected {
-	u, requestsMax, bytesMax := &cs.usage[c.Class()], cs.Config.PendingMax,
-		cs.Config.PendingBytesMax
+// admit counts a request against the limits of its class, and sets its deadline. It returns a
+// rejection if the request does not fit, and nil otherwise.
+func (a *admittedRequests) admit(c *request.Request) *raftpb.Rejected {
+	u, requestsMax, bytesMax := &a.usage[c.Class()], a.Config.PendingMax,
+		a.Config.PendingBytesMax
 	if c.Class() == request.Administration {
 		requestsMax = adminMax
 	}
-	// An index after the log may never come, so such reads leave half of the room to others.
-	isEarly := c.MinIndex > 0 && c.MinIndex > cs.Node.Status().LastIndex
-	if isEarly {
+	// A read whose MinIndex is after the end of the log may wait for an entry that never comes. It
+	// gets only half of the limits, so that capacity remains for other reads.
+	isAfterLog := c.MinIndex > 0 && c.MinIndex > a.Node.Status().LastIndex
+	if isAfterLog {
 		requestsMax, bytesMax = (requestsMax+1)/2, bytesMax/2
 	}
-	timeout := min(cmp.Or(c.Timeout, cs.Config.RequestTimeout), request.TimeoutMax)
-	// No caller can abandon a request without a sender.
-	if _, hasNoSender := c.Responder.(*nilSender); isEarly || hasNoSender {
-		timeout = min(timeout, cs.Config.RequestTimeout)
+	timeout := min(cmp.Or(c.Timeout, a.Config.RequestTimeout), request.TimeoutMax)
+	// A request without a sender cannot be canceled, and a read after the end of the log may never
+	// finish. Neither may wait longer than the default timeout.
+	if _, hasNoSender := c.Responder.(*nilSender); isAfterLog || hasNoSender {
+		timeout = min(timeout, a.Config.RequestTimeout)
 	}
 	if c.Batch() != nil && !u.HasRoomForBatch(c, requestsMax, bytesMax) {
-		return reject.PendingFull // each query comes again, and some may fit
+		return reject.PendingFull // the client retries each query separately, and some may fit
 	}
 	if !u.HasRoom(c.Bytes(), requestsMax, bytesMax) {
-		u.Reject(cs.Clock)
+		u.Reject(a.Clock)
 		if c.Class() == request.Administration {
 			return reject.Overloaded("too many administrative requests are pending")
 		}
 		return reject.PendingFull
 	}
-	if len(cs.open) >= max(cs.compactAt, compactMin) {
-		cs.compact()
+	if len(a.open) >= max(a.compactAt, compactMin) {
+		a.compact()
 	}
-	c.Deadline = cs.Clock + cs.Ticks(timeout) + 1 // the first tick has partly passed
-	cs.open, cs.deadline = append(cs.open, c), min(cs.deadline, c.Deadline)
+	// Add one tick, because the current tick has partly passed.
+	c.Deadline = a.Clock + a.Ticks(timeout) + 1
+	a.open, a.deadline = append(a.open, c), min(a.deadline, c.Deadline)
 	u.Add(c)
 	return nil
 }
 
-// reportOverload reports a problem if all requests of a class have been rejected for longer than
-// the request timeout. The problem ends when a request is accepted, or when there has been no
-// rejection for that time, so that a load balancer tries again. It is called in each tick.
-func (cs *admittedRequests) reportOverload() {
-	timeout, isOverloaded := cs.Ticks(cs.Config.RequestTimeout), false
-	for i := range cs.usage {
-		u := &cs.usage[i]
-		if cs.Clock-u.RejectedLast > timeout {
+// reportOverload reports the problem OVERLOADED if all requests of a class have been rejected for a
+// whole request timeout. The problem ends when a request of the class is accepted. It also ends
+// after a request timeout without rejections, so that a load balancer tries the member again.
+// reportOverload is called in each tick.
+func (a *admittedRequests) reportOverload() {
+	timeout, isOverloaded := a.Ticks(a.Config.RequestTimeout), false
+	for i := range a.usage {
+		u := &a.usage[i]
+		if a.Clock-u.RejectedLast > timeout {
 			u.RejectedSince = 0
 		}
 		isOverloaded = isOverloaded || u.RejectedSince > 0 &&
 			u.RejectedLast-u.RejectedSince >= timeout
 	}
-	if isOverloaded == cs.isOverloaded {
+	if isOverloaded == a.isOverloaded {
 		return
 	}
-	cs.isOverloaded = isOverloaded
+	a.isOverloaded = isOverloaded
 	if isOverloaded {
-		cs.Problems.Report(raftpb.Problem_OVERLOADED, 0,
+		a.Problems.Report(raftpb.Problem_OVERLOADED, 0,
 			"all proposals, or all reads, have been rejected as OVERLOADED for %v",
-			cs.Config.RequestTimeout)
+			a.Config.RequestTimeout)
 	} else {
-		cs.Problems.Resolve(raftpb.Problem_OVERLOADED)
+		a.Problems.Resolve(raftpb.Problem_OVERLOADED)
 	}
 }
 
-// accepted records that a request has got on, so its class is not overloaded.
-func (cs *admittedRequests) accepted(c *request.Request) { cs.usage[c.Class()].RejectedSince = 0 }
+// recordAccepted records that a request was executed or forwarded, which shows that its class is
+// not overloaded.
+func (a *admittedRequests) recordAccepted(c *request.Request) {
+	a.usage[c.Class()].RejectedSince = 0
+}

@@ -6,72 +6,83 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Each batch costs all members a frame, a write and several turns, however few commands it has. So
-// a leader holds new commands back by one rule: a batch leaves when it has reached its target size.
-// [batcher.target] computes that size:
+// Each batch costs every member a network frame, a disk write and several turns of the raft actor,
+// however few commands the batch contains. So a leader holds new commands back until the batch has
+// reached a target size. [batcher.target] computes that size:
 //
-//   - While the leader's disk writes an uncommitted batch, the target is half of the open commands.
-//     The followers' disks write that batch, too, so the commands would mostly have to wait anyway.
-//     At worst they lose the time of one write.
-//   - Callers that await their results (a closed loop) would then split into sets that take turns,
-//     and each command would take the time of two batches or more. So the leader lingers: until a
-//     deadline, the target is the number of all callers, who then share one batch. With 64 callers,
-//     that raises the throughput by a third or more (bench, W3).
-//   - Otherwise there is no target, and commands leave at once.
+//   - While the leader's disk writes an uncommitted batch, the target is half of the uncommitted
+//     commands. The followers' disks write that batch, too, so new commands would mostly have to
+//     wait anyway. At worst they lose the time of one write.
+//   - Under the first rule alone, callers that block on their results (a closed loop) would split
+//     into alternating batches, and each command would take the time of two batches or more. So the
+//     leader lingers: it waits, up to a deadline, until the batch contains a command from every
+//     caller. With 64 callers, lingering raises the throughput by a third or more (workload W3 of
+//     the benchmarks).
+//   - Otherwise there is no target, and the leader appends commands at once.
 //
-// The leader cannot see whether its callers await their results. So it measures its rate without
-// lingering, and then begins a trial. The trial ends as soon as more commands arrive than the
-// callers explain, or when the batches are slower than the measured rate.
+// The leader cannot see whether its callers block on their results. So it measures its commit rate
+// without lingering, and then tries lingering for a series of batches, called a trial. The trial
+// ends as soon as more commands arrive than the blocking callers could have sent, or when the
+// batches are slower than the measured rate.
 
 const (
-	// batchMin is the least target. Fewer commands are not worth a batch of their own during a
-	// write, and fewer callers are not worth a trial.
+	// batchMin is the smallest target size of a batch. Fewer commands are not worth a separate
+	// batch during a disk write, and fewer callers are not worth waiting for.
 	batchMin = 8
-	// callersMax is the largest target of a trial. More callers are faster in several batches,
-	// whose work overlaps.
+	// callersMax is the largest number of callers that one batch waits for. More callers are served
+	// faster by several batches, whose work overlaps.
 	callersMax = 256
-	// quickWriteMax is the longest write for which commands wait. A slower disk may be the only
-	// slow one, and the followers would then commit without it.
+	// quickWriteMax is the longest disk write during which the leader holds commands back. If a
+	// write takes longer, the leader may have the only slow disk, and the followers could commit
+	// the commands without waiting for that disk.
 	quickWriteMax = 2 * time.Millisecond
-	// routeTimeMax limits the time of a round without its writes. On a longer route, lingering
-	// gains little, and each trial delays commands by a round trip.
-	routeTimeMax = 3 * time.Millisecond
+	// networkTimeMax is the longest replication round, excluding disk writes, at which the leader
+	// tries waiting for all callers. On a slower network, waiting gains little, and each trial
+	// delays commands by a round trip.
+	networkTimeMax = 3 * time.Millisecond
 	// lingerMax limits the time for which a command waits for other callers.
 	lingerMax = 50 * time.Millisecond
 
-	// A batch that misses its deadline costs a credit, any other earns one, and a trial ends below
-	// zero. The first batch waits out its deadline, so a new trial survives one more miss, and
-	// a long trial survives four in a row.
+	// creditsFirst and creditsMax are the initial and the largest number of a trial's credits. A
+	// batch that misses its deadline costs a credit, and a batch on time earns a credit. The trial
+	// ends when its credits are negative. The first batch waits until its deadline, so a new trial
+	// survives one more miss. A long trial survives four misses in a row.
 	creditsFirst, creditsMax = 2, 4
-	// trialBatchesMax ends a trial, because the measured rate ages. The next sample takes
-	// sampleRounds rounds, so the leader lingers for 512 of 520.
+	// trialBatchesMax is the number of batches after which a trial ends, because the commit rate
+	// measured before the trial gets out of date. Measuring again takes sampleRounds replication
+	// rounds, so trials cover 512 of every 520 rounds.
 	trialBatchesMax = 512
-	// backoffMax limits the samples between two trials that fail. They have 128 * sampleRounds =
-	// 1,024 rounds, and such a trial delays about two, so it affects two rounds in a thousand.
+	// backoffMax limits the number of rate samples that are skipped after a failed trial. At the
+	// limit, trials are 128 * sampleRounds = 1,024 replication rounds apart. A failed trial delays
+	// about two rounds, so it affects two rounds in a thousand.
 	backoffMax = 128
 )
 
 // A batcher decides how many commands a leader's next batch waits for. It reads no clock. The zero
 // value is ready for use.
 type batcher struct {
-	// meter measures the rate between two trials.
+	// meter measures the commit rate while no trial is running.
 	meter rateMeter
-	// backoff is the number of samples to skip before the next trial, and skipped counts them.
+	// backoff is the number of rate samples to skip before the next trial. skipped is the number of
+	// samples skipped so far.
 	backoff, skipped int
-	// trial is zero while the leader does not linger.
+	// trial is the running trial, or the zero value if there is none.
 	trial trial
 }
 
-// A trial is a series of batches that each wait for all callers. Its times are those of stats.Now.
+// A trial is a series of batches during which the leader lingers: it holds each batch back until
+// every caller has added a command. Points in time are values of stats.Now.
 type trial struct {
-	// callers is the estimate from the previous batch, and peak the largest number of open commands
-	// since then, which becomes the next estimate.
-	callers, peak int
-	// last is the end of the log when the wait for the next batch began.
+	// callers is the number of callers, as estimated at the previous batch.
+	callers int
+	// peak is the largest number of uncommitted commands since the previous batch. It becomes the
+	// next value of callers.
+	peak int
+	// last was the last log index when the wait for the next batch began.
 	last node.Index
-	// deadline is the time at which the next batch leaves with any size.
+	// deadline is the time at which the next batch is appended, whatever its size.
 	deadline time.Duration
-	// spacing is the time between two commands without lingering.
+	// spacing is the mean time per committed command, as measured before the trial.
 	spacing          time.Duration
 	batches, credits int
 }
@@ -83,26 +94,26 @@ func (b *batcher) holds(p pipeline) bool { return p.held < b.target(p) }
 func (b *batcher) target(p pipeline) int {
 	switch t := &b.trial; {
 	case !b.isLingering() && p.isWritingQuickly:
-		return max(batchMin, p.open()/2) // half, so that two batches overlap
-	case b.isLingering() && p.now < t.deadline && t.explains(p):
-		return max(t.callers, t.peak, p.open())
+		return max(batchMin, p.uncommitted()/2) // half, so that two batches overlap
+	case b.isLingering() && p.now < t.deadline && t.isClosedLoop(p):
+		return max(t.callers, t.peak, p.uncommitted())
 	}
 	return 0
 }
 
 func (b *batcher) isLingering() bool { return b.trial.callers > 0 }
 
-// endTurn records the pipeline after the proposals of a turn. writeTime is the time of the leader's
-// latest write.
+// endTurn updates the rate sample or the running trial, after the raft actor has submitted the
+// proposals of a turn. writeTime is the duration of the leader's latest disk write.
 func (b *batcher) endTurn(p pipeline, writeTime time.Duration) {
 	t := &b.trial
 	switch {
 	case !b.isLingering():
 		b.measure(p, writeTime)
-	case !t.explains(p):
+	case !t.isClosedLoop(p):
 		b.reset()
-	case p.held > 0 || p.last == t.last: // no batch has left
-		t.peak = max(t.peak, p.open())
+	case p.held > 0 || p.last == t.last: // no batch was appended
+		t.peak = max(t.peak, p.uncommitted())
 	default:
 		t.recordBatch(p)
 		if t.credits < 0 || t.callers < batchMin || t.batches == trialBatchesMax {
@@ -111,18 +122,21 @@ func (b *batcher) endTurn(p pipeline, writeTime time.Duration) {
 	}
 }
 
-// measure adds a turn to the sample, and begins a trial after a sample that promises a gain.
+// measure adds p to the current sample of the commit rate. It begins a trial if the sample is
+// complete, waiting for all callers is likely to help, and the backoff is over.
 func (b *batcher) measure(p pipeline, writeTime time.Duration) {
 	s, isComplete := b.meter.add(p)
-	// A round has up to two writes: the one in progress at a follower, and its own.
-	routeTime := s.roundTime - 2*min(writeTime, quickWriteMax)
-	if !isComplete || s.peak < batchMin || s.peak > callersMax || routeTime > routeTimeMax {
+	// A replication round includes up to two disk writes at a follower: the write that is already
+	// in progress, and the write of the round's entries.
+	networkTime := s.roundTime - 2*min(writeTime, quickWriteMax)
+	if !isComplete || s.peak < batchMin || s.peak > callersMax || networkTime > networkTimeMax {
 		return
 	}
 	b.skipped++
 	if b.skipped > b.backoff {
-		// The first batch counts the callers, so it waits for as many as there may be. The sample
-		// has missed those that were on their way back, for which the deadline allows half again.
+		// The first batch serves to count the callers, so it waits for the maximum number. The
+		// sample's peak misses callers that were just receiving their results, so the deadline
+		// allows for 50% more commands than the peak.
 		b.trial = trial{callers: callersMax, spacing: s.spacing, credits: creditsFirst}
 		b.trial.await(p, s.peak+s.peak/2)
 	}
@@ -132,21 +146,23 @@ func (b *batcher) measure(p pipeline, writeTime time.Duration) {
 func (b *batcher) reset() {
 	switch {
 	case !b.isLingering():
-	case b.trial.batches > sampleRounds: // it has outlasted a sample, so the next one may pay, too
+	// The trial lasted longer than a sample, so the next trial may pay off, too.
+	case b.trial.batches > sampleRounds:
 		b.backoff, b.skipped = 0, 0
-	default: // 1, 5, 21 and 85 samples, so that the fifth failure reaches the limit
+	default: // back off for 1, 5, 21 and 85 samples; the fifth failure reaches backoffMax
 		b.backoff, b.skipped = min(4*b.backoff+1, backoffMax), 0
 	}
 	b.trial, b.meter = trial{}, rateMeter{}
 }
 
-// explains reports whether the open commands can all be from callers that await their results. It
-// tolerates an eighth more than the estimate, which is one more caller at batchMin.
-func (t *trial) explains(p pipeline) bool {
-	return p.open() <= min(t.callers+t.callers/8, callersMax)
+// isClosedLoop reports whether all uncommitted commands can be from callers that block on their
+// results. It tolerates an eighth more commands than the estimated number of callers, which is one
+// extra caller at batchMin.
+func (t *trial) isClosedLoop(p pipeline) bool {
+	return p.uncommitted() <= min(t.callers+t.callers/8, callersMax)
 }
 
-// recordBatch records a batch that has just left, and begins the wait for the next one.
+// recordBatch records that a batch was just appended, and begins the wait for the next batch.
 func (t *trial) recordBatch(p pipeline) {
 	if p.now < t.deadline {
 		t.credits = min(t.credits+1, creditsMax)
@@ -154,11 +170,12 @@ func (t *trial) recordBatch(p pipeline) {
 		t.credits--
 	}
 	t.batches++
-	t.callers, t.peak = max(t.peak, p.open()), p.open()
+	t.callers, t.peak = max(t.peak, p.uncommitted()), p.uncommitted()
 	t.await(p, t.callers)
 }
 
-// await begins a wait, for as long as so many commands would take without lingering.
+// await begins the wait for the next batch. The wait lasts as long as the given number of commands
+// took to commit before the trial, but at most lingerMax.
 func (t *trial) await(p pipeline, commands int) {
 	t.last, t.deadline = p.last, p.now+min(time.Duration(commands)*t.spacing, lingerMax)
 }

@@ -9,8 +9,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// Drain makes the member reject all further commands. It reports whether an accepted command
-// without a session may still get its result.
+// Drain makes the member reject all further commands. It reports whether shutdown should wait,
+// because an admitted command without a session may still get its result. The sender could not
+// safely retry that command.
 func (d *Dispatcher) Drain() (isBusy bool) {
 	d.isClosing = true
 	isUnanswered := func(c *request.Request) bool {
@@ -25,12 +26,14 @@ func (d *Dispatcher) Stop() {
 	d.admitted.stop()
 }
 
-// HasPlainForwards reports whether followers have forwarded commands without a session to this
-// member. Such a command gets an unknown outcome if its connection closes too early.
+// HasPlainForwards reports whether a follower has ever forwarded a command without a session to
+// this member. These commands cannot be retried, so their outcome stays unknown if the member
+// closes its connections too early.
 func (d *Dispatcher) HasPlainForwards() bool { return d.hasPlainForwards }
 
-// mayHaveQuorum is true during an election, too. A follower relies on its leader, because it gets
-// no messages from the other followers.
+// mayHaveQuorum reports whether the group may still commit entries, possibly after an election. A
+// follower gets no messages from other followers, so it assumes a quorum as long as it reaches its
+// leader.
 func (d *Dispatcher) mayHaveQuorum() bool {
 	if d.Node.Role() != node.Leader && d.addresses.ReachesLeader() {
 		return true
@@ -41,12 +44,13 @@ func (d *Dispatcher) mayHaveQuorum() bool {
 			reachable++
 		}
 	}
-	isEarly := d.Node.Role() == node.Leader || d.Clock < d.waiting.leaderWaitEnd
-	return isEarly && 2*reachable > c.VoterCount()
+	expectsLeader := d.Node.Role() == node.Leader || d.Clock < d.waiting.leaderWaitEnd
+	return expectsLeader && 2*reachable > c.VoterCount()
 }
 
-// closingRejection returns the rejection of a command by a member that is closing. A follower keeps
-// its command for the next leader, as during a transfer. Any other sender has to ask elsewhere.
+// closingRejection returns the rejection for a command that arrives while the member is closing. A
+// forwarding follower gets TRANSFERRING, so that it keeps the command for the next leader. Any
+// other sender has to ask a different member.
 func closingRejection(c *request.Request) *raftpb.Rejected {
 	if c.IsForwarded() {
 		return reject.ForNow(raftpb.Code_TRANSFERRING, raftpb.Outcome_NOT_APPLIED,

@@ -7,19 +7,20 @@ import (
 	"example.com/raftactor/node"
 )
 
-// This file applies the rule of batcher.go. The commands for the next batch wait among the held
-// requests, which keeps their order, fences and timeouts.
+// This file holds commands back until their batch has the size that batcher.go computes. The
+// commands wait in waitingRequests.held, so their order, term fences and timeouts still apply.
 //
-// Beside other busy groups, a leader holds nothing back: its batch would miss their next write.
+// If other busy groups share the leader's store, the leader holds nothing back: its commands would
+// miss the store's next write, which happens anyway.
 
 // beginCollecting decides whether the commands of this turn wait for the next batch.
 func (d *Dispatcher) beginCollecting() {
 	shared := d.Disk.Shared
-	d.leadsAlone = d.Node.Role() == node.Leader && shared != nil && shared.WritesAlone()
-	if !d.leadsAlone {
+	d.isSoleWriter = d.Node.Role() == node.Leader && shared != nil && shared.WritesAlone()
+	if !d.isSoleWriter {
 		d.batcher.reset()
 	}
-	d.isCollecting = d.leadsAlone && d.batcher.holds(d.pipeline())
+	d.isCollecting = d.isSoleWriter && d.batcher.holds(d.pipeline())
 }
 
 // releaseCollected dispatches the batch if the commands of this turn have completed it.
@@ -30,10 +31,11 @@ func (d *Dispatcher) releaseCollected() {
 	}
 }
 
-// endCollecting follows the proposals of a turn. Under a test's scheduler, whose runs must be
-// repeatable, a leader measures no time, and so never lingers.
+// endCollecting updates the batcher after the proposals of a turn are submitted, and sets the timer
+// for the next batch's deadline. Runs under a test scheduler must be repeatable, so there the
+// leader measures no real time, and never waits for more callers.
 func (d *Dispatcher) endCollecting() {
-	if d.leadsAlone && d.Config.Scheduler == nil {
+	if d.isSoleWriter && d.Config.Scheduler == nil {
 		d.batcher.endTurn(d.pipeline(), d.syncs.LatestTime())
 	}
 	var deadline time.Duration
@@ -43,7 +45,8 @@ func (d *Dispatcher) endCollecting() {
 	d.wakeAt(deadline)
 }
 
-// wakeAt asks for a turn at a time of stats.Now, or for none if that is zero. Ticks are too coarse.
+// wakeAt sets the timer that wakes the raft actor at deadline, a value of stats.Now. A zero
+// deadline stops the timer. Ticks are too coarse for the deadline of a batch.
 func (d *Dispatcher) wakeAt(deadline time.Duration) {
 	switch {
 	case deadline == d.deadline:
@@ -66,7 +69,8 @@ func (d *Dispatcher) pipeline() pipeline {
 	return p
 }
 
-// isDiskQuick ignores the real time under a test's scheduler, whose runs must be repeatable.
+// isDiskQuick reports whether neither the latest sync nor a running sync has taken longer than
+// quickWriteMax. Runs under a test scheduler must be repeatable, so they use a configured answer.
 func (d *Dispatcher) isDiskQuick() bool {
 	if d.Config.Scheduler != nil {
 		return d.Config.IsDiskQuick

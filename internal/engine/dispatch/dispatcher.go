@@ -31,7 +31,7 @@ type Dispatcher struct {
 	membership *membership.Tracker
 	health     *health.Monitor
 
-	// The stages of a request, in the order in which it may pass them.
+	// These fields are the stages of a request, in the order in which it may pass through them.
 	inline     inlineRequests
 	admitted   admittedRequests
 	waiting    waitingRequests
@@ -51,12 +51,13 @@ type Dispatcher struct {
 
 	// The remaining fields belong to collect.go.
 
-	// leadsAlone is true if the member leads, and no other member writes to its store.
-	leadsAlone bool
+	// isSoleWriter is true if the member leads, and no other member writes to its store.
+	isSoleWriter bool
 	// isCollecting is true if the commands of this turn wait for the next batch.
 	isCollecting bool
 	batcher      batcher
-	// timer wakes a lingering leader at deadline. A zero deadline means that the timer is stopped.
+	// timer wakes the raft actor at deadline, when the next batch must stop waiting for commands. A
+	// zero deadline means that the timer is stopped.
 	timer    *time.Timer
 	deadline time.Duration
 }
@@ -97,13 +98,14 @@ func New(m *core.Member, s Services) *Dispatcher {
 	return d
 }
 
-// HandleInline answers a request that needs no turn, such as GetStatus, and reports whether it has
-// done so. It runs on the sender's goroutine.
+// HandleInline answers a request that can bypass the mailbox, such as GetStatus, and reports
+// whether it has handled the message. It runs on the sender's goroutine.
 func (d *Dispatcher) HandleInline(message any, sender *actor.PID) bool {
 	return d.inline.handle(message, sender)
 }
 
-// BeginTurn takes over the requests of a turn, so that they get a reply even if the turn panics.
+// BeginTurn stores the requests that the raft actor has taken from its mailbox, so that they get a
+// reply even if the actor panics before Dispatch.
 func (d *Dispatcher) BeginTurn(requests []any) { d.unprocessed = requests }
 
 // Dispatch handles the waiting requests, and then the requests of this turn. The node gets all
@@ -147,12 +149,14 @@ func (d *Dispatcher) OnAction(a node.Action) {
 	}
 }
 
-// OnReturned keeps a request that a leader has declined for the next attempt, or rejects it.
+// OnReturned handles a forwarded request that the leader has declined. It keeps the request for a
+// retry, or passes the rejection on to the sender.
 func (d *Dispatcher) OnReturned(m *request.Returned) {
 	d.waiting.holdOrReject(m.Request, m.Rejected)
 }
 
-// OnEvictionDue records that the sessions exceed their limit. A leader then evicts the oldest.
+// OnEvictionDue records that the session table exceeds its limit. If this member leads, it then
+// appends an entry that evicts the oldest sessions.
 func (d *Dispatcher) OnEvictionDue(m *apply.EvictionDue) { d.executor.evictions.due = m }
 
 // OnPeerStopped ends the requests that were forwarded to a member that has stopped gracefully.
@@ -161,12 +165,13 @@ func (d *Dispatcher) OnPeerStopped(peer node.ID) { d.admitted.onPeerStopped(peer
 // OnPeerUnreachable rejects the requests that were forwarded over a connection that is now lost.
 func (d *Dispatcher) OnPeerUnreachable(peer node.ID) { d.admitted.failForwarded(peer) }
 
-// AwaitsDisk reports whether the end of a sync may let a request continue, such as the next batch
-// or a roll call.
+// AwaitsDisk reports whether a request may be waiting for a disk sync to complete. Examples are the
+// commands of the next batch, and a membership change that waits for its quorum check.
 func (d *Dispatcher) AwaitsDisk() bool {
 	return !d.waiting.isEmpty() || d.admitted.usage[request.Administration].Requests.Load() > 0
 }
 
-// Pending returns the number and the bytes of the unanswered proposals or reads, whichever are
-// more. It is safe for concurrent use.
+// Pending returns the number and the total size of the unanswered requests. Proposals and reads are
+// counted separately, and each result is the larger of the two counts. Pending is safe for
+// concurrent use.
 func (d *Dispatcher) Pending() (requests, bytes int64) { return d.admitted.pending() }

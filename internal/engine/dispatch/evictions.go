@@ -6,24 +6,26 @@ import (
 	"example.com/raftactor/node"
 )
 
-// evictions are the entries by which a leader keeps the results of the sessions within
-// Config.SessionBytesMax. Package session explains them.
+// evictions tracks the log entries by which a leader evicts client sessions, so that their stored
+// results stay within Config.SessionBytesMax. Package session explains eviction.
 type evictions struct {
-	// due is the applier's latest report that has no entry yet, or nil.
+	// due is the latest eviction request for which no entry was appended yet, or nil.
 	due *apply.EvictionDue
-	// index and term are those of the last entry.
+	// index and term identify the last eviction entry that this member has appended.
 	index node.Index
 	term  node.Term
 }
 
-// openingEntry returns a command that opens a session, and leaves at most so many.
+// openingEntry returns a command that opens a session, and evicts old sessions so that at most
+// sessionsMax remain.
 func (e *executor) openingEntry(sessionsMax int) []byte {
 	return session.EncodeOpenSession(e.Random.Uint64(), sessionsMax, e.Config.SessionBytesMax)
 }
 
-// evictIfDue appends the entry that the applier has asked for. A report is outdated if the log may
-// have an eviction after it: the last one of this leader, or one of an earlier leader. The applier
-// repeats its report after further entries, as long as it holds.
+// evictIfDue appends an entry that evicts sessions, if the applier has requested an eviction. It
+// ignores the request if the log may already contain a newer eviction, from this leader or from an
+// earlier leader. If the sessions still exceed their limit, the applier repeats the request after
+// further entries.
 func (e *executor) evictIfDue() {
 	due := e.evictions.due
 	if due == nil {
@@ -43,7 +45,7 @@ func (e *executor) evictIfDue() {
 		switch a := a.(type) {
 		case *node.Accepted:
 			e.evictions.index, e.evictions.term = a.First, a.Term
-		case *node.Rejected: // the entry gets the first room that an overloaded leader has again
+		case *node.Rejected: // retry before the next proposals, so overload cannot starve eviction
 			e.evictions.due = due
 		}
 	}

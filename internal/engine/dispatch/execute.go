@@ -27,12 +27,14 @@ type executor struct {
 	time      *commandtime.Clock
 	diskSpace *diskspace.Tracker
 
-	// turnProposals are the proposals of the turn, and stepRequests are the requests for the event
-	// of the current step.
-	turnProposals, stepRequests []*request.Request
+	// turnProposals are the proposals that the next submitProposals passes to the node.
+	turnProposals []*request.Request
+	// stepRequests are the requests whose event the node is handling now. The actions Accepted and
+	// Rejected refer to them by offset.
+	stepRequests []*request.Request
 	// transfer is the request that waits for the end of a leadership transfer.
 	transfer *request.Request
-	propose  node.Propose // reused
+	propose  node.Propose // reused to avoid allocations
 
 	rollCalls rollCalls
 	order     commandOrder
@@ -51,7 +53,8 @@ func (e *executor) execute(c *request.Request) {
 			c.Reject(e.System, rejected)
 			return
 		}
-		// This check comes last, so that all commands that fail anyway do so in one round trip.
+		// Check the order last. If the disk is full, all of a sender's commands then fail in one
+		// round trip, instead of being retried as out of order.
 		if !e.order.allows(c.Order, e.Node.Term()) {
 			c.Reject(e.System, outOfOrder)
 			return
@@ -82,7 +85,8 @@ func (e *executor) execute(c *request.Request) {
 	}
 }
 
-// reportDeletion notifies the keeper if a step of a deletion has removed a member.
+// reportDeletion notifies package member if the node has just removed a member as part of deleting
+// the group. before is the configuration before the change.
 func (e *executor) reportDeletion(before node.Configuration) {
 	now := e.Node.Status()
 	event := keeper.RemovedForDeletion{
@@ -114,11 +118,11 @@ func (e *executor) submitProposals() {
 	e.turnProposals = e.turnProposals[:0]
 }
 
-// passToApplier passes a request to the applier, which replies when it has applied index. For a
-// command, that is the index of its entry, which has the term.
+// passToApplier passes a request to the applier, which replies once the state machine has applied
+// index. For a command, index and term identify the command's log entry.
 func (e *executor) passToApplier(c *request.Request, index node.Index, term node.Term) {
 	c.Index, c.Term, c.AtApplier = index, term, true
-	e.admitted.accepted(c)
+	e.admitted.recordAccepted(c)
 	if c.Kind == request.Propose {
 		e.feed.Work().AddEarly(c)
 	} else {
@@ -141,7 +145,7 @@ func (e *executor) onRejected(a *node.Rejected) {
 		if c == e.transfer {
 			e.transfer = nil
 		}
-		e.order.takeBack(c.Order)
+		e.order.undoAdd(c.Order)
 		if e.rollCalls.hold(c, a.Err, e.waiting) {
 			continue
 		}
@@ -175,8 +179,8 @@ func (e *executor) onAccepted(a *node.Accepted) {
 	}
 }
 
-// onReadReady passes the queries that have their read index to the applier. One that only waits
-// for the machine needs no applier if the machine is there.
+// onReadReady passes the queries whose read index is confirmed to the applier. A Ready request runs
+// no query, so it is answered here if the state machine has already applied the read index.
 func (e *executor) onReadReady(a *node.ReadReady) {
 	applied := e.feed.Applied()
 	for _, c := range e.queries.takeConfirmed(a.ID) {
@@ -184,7 +188,7 @@ func (e *executor) onReadReady(a *node.ReadReady) {
 		if rejected := e.diskSpace.RejectRead(c, a.Index); rejected != nil {
 			c.Reject(e.System, rejected)
 		} else if c.Kind == request.Ready && applied >= max(index, e.feed.StartIndex()) {
-			e.admitted.accepted(c)
+			e.admitted.recordAccepted(c)
 			c.Answer(e.System, request.Reply{Index: applied})
 		} else {
 			e.passToApplier(c, index, 0)

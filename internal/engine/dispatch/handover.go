@@ -8,93 +8,101 @@ import (
 	"example.com/raftactor/node"
 )
 
-// doubtTimeouts is the number of election timeouts for which the machine waits for a successor that
-// has paused in its election. Callers wait as long, so it is below their usual timeout.
-const doubtTimeouts = 4
+// lateSuccessorTimeouts is the number of election timeouts for which the state machine starts no
+// new work after a leadership transfer with an unknown outcome. The target may have stalled during
+// its election, and may still win. Callers wait during this time, so it is shorter than their usual
+// timeout.
+const lateSuccessorTimeouts = 4
 
-// handoverGate delays a request that ends the leadership until the leader's machine has finished the
-// work that would be lost with it. Such a request is a transfer, or a change that takes the
-// leader's vote away. Transfers that the node begins by itself do not wait.
+// A handoverGate delays a request that makes the leader step down, until the state machine has
+// finished the work that a leader change would lose (see hooks.Yielder). It delays leadership
+// transfers, and the removal or demotion of the leader. Transfers that the node begins by itself
+// are not delayed.
 type handoverGate struct {
 	*core.Member
 	executor *executor
 	rejecter *rejecter
 
-	// held is the request that waits for the machine, and begun the one that has passed on to the
-	// node. Both may be nil.
-	held, begun *request.Request
-	// term is the leadership for whose end the machine prepares, or zero.
+	// held is the request that waits for the state machine to finish its work, or nil.
+	held *request.Request
+	// begun is the request that has finished waiting and was passed to the node, or nil.
+	begun *request.Request
+	// term is the term in which this leader is preparing to step down, or zero.
 	term node.Term
-	// doubtUntil is the tick until which the target of a failed transfer may still take over.
-	doubtUntil int64
+	// resumeAt is the tick until which the target of a failed transfer may still take over.
+	resumeAt int64
 }
 
-// mustDelay reports whether a request for this member has to pass through hold.
-func (y *handoverGate) mustDelay(c *request.Request) bool {
-	if y.Machine == nil || y.Machine.Yielder == nil || c == y.begun {
+// mustDelay reports whether a request would make this leader step down, and must first wait for the
+// state machine. If so, the caller passes the request to hold.
+func (g *handoverGate) mustDelay(c *request.Request) bool {
+	if g.Machine == nil || g.Machine.Yielder == nil || c == g.begun {
 		return false
 	}
 	switch change := c.Change.(type) {
-	case *node.TransferLeadership: // the node rejects one to a learner at once
-		return change.Target != y.Config.ID && y.isVoter(change.Target)
+	case *node.TransferLeadership: // the node rejects a transfer to a learner at once
+		return change.Target != g.Config.ID && g.isVoter(change.Target)
 	case *node.RemoveMember:
-		return change.ID == y.Config.ID && !c.IsOfDeletion
+		return change.ID == g.Config.ID && !c.IsOfDeletion
 	case *node.Demote:
-		return change.ID == y.Config.ID
+		return change.ID == g.Config.ID
 	}
 	return false
 }
 
-func (y *handoverGate) isVoter(id node.ID) bool {
-	members := y.Node.Configuration()
+func (g *handoverGate) isVoter(id node.ID) bool {
+	members := g.Node.Configuration()
 	return members.IsVoter(id)
 }
 
-// hold keeps a request. A transfer takes place even if its request times out meanwhile, because the
-// machine may need longer than each request lasts. The outcome of the request is unknown then.
-func (y *handoverGate) hold(c *request.Request) {
-	if y.held != nil && !y.held.Answered.Load() || y.executor.transfer != nil {
-		y.executor.waiting.holdOrReject(c, y.rejecter.rejection(node.ErrTransferring))
+// hold keeps a request until the state machine is ready for the leader to step down. A transfer
+// takes place even if its request times out meanwhile, because the state machine may need longer
+// than any request's timeout. The sender then gets an unknown outcome.
+func (g *handoverGate) hold(c *request.Request) {
+	if g.held != nil && !g.held.Answered.Load() || g.executor.transfer != nil {
+		g.executor.waiting.holdOrReject(c, g.rejecter.rejection(node.ErrTransferring))
 		return
 	}
-	y.held, y.term, c.Submitted = c, y.Node.Term(), true
+	g.held, g.term, c.Submitted = c, g.Node.Term(), true
 }
 
-// onTransferEnded keeps the machine from new work that a late successor would repeat.
-func (y *handoverGate) onTransferEnded(a *node.TransferEnded) {
+// onTransferEnded keeps the state machine from resuming if a transfer has an unknown outcome. The
+// target may still become the leader, and would then repeat any work that this member starts.
+func (g *handoverGate) onTransferEnded(a *node.TransferEnded) {
 	if failure, ok := errors.AsType[*node.TransferError](a.Err); ok && failure.OutcomeUnknown {
-		y.doubtUntil = y.Clock + doubtTimeouts*y.ElectionTicks()
+		g.resumeAt = g.Clock + lateSuccessorTimeouts*g.ElectionTicks()
 	}
 }
 
-// update begins the held request when the machine is ready, and has the machine resume after a
-// failure. It is called in each turn.
-func (y *handoverGate) update() {
-	if y.term == 0 || y.IsStopped() {
+// update executes the held request once the state machine is ready. If the request fails and this
+// member remains the leader, update lets the state machine resume. Each Dispatch calls it.
+func (g *handoverGate) update() {
+	if g.term == 0 || g.IsStopped() {
 		return
 	}
-	c := y.held
-	if y.Node.Role() != node.Leader || y.Node.Term() != y.term {
-		y.held, y.begun, y.term = nil, nil, 0
+	c := g.held
+	if g.Node.Role() != node.Leader || g.Node.Term() != g.term {
+		g.held, g.begun, g.term = nil, nil, 0
 		if c != nil {
-			y.executor.waiting.holdOrReject(c, y.rejecter.notLeader())
+			g.executor.waiting.holdOrReject(c, g.rejecter.notLeader())
 		}
 		return
 	}
-	if c != nil && y.Machine.Yielder.PrepareToYield() {
-		y.held, y.begun = nil, c
-		y.executor.execute(c)
+	if c != nil && g.Machine.Yielder.PrepareToYield() {
+		g.held, g.begun = nil, c
+		g.executor.execute(c)
 	}
-	if y.held == nil && !y.mayLoseLeadership() {
-		y.begun, y.term = nil, 0
-		y.Machine.Yielder.Resume()
+	if g.held == nil && !g.mayLoseLeadership() {
+		g.begun, g.term = nil, 0
+		g.Machine.Yielder.Resume()
 	}
 }
 
-// mayLoseLeadership reports whether a request that has begun may still end the leadership. A change
-// waits for its roll call until it is answered, and then for its commit.
-func (y *handoverGate) mayLoseLeadership() bool {
-	awaitsRollCall := y.executor.rollCalls[y.begun] != nil && !y.begun.Answered.Load()
-	return y.executor.transfer != nil || y.Clock < y.doubtUntil || awaitsRollCall ||
-		!y.isVoter(y.Config.ID)
+// mayLoseLeadership reports whether the request that was passed to the node may still make this
+// leader step down. A removal or demotion may do so while it waits for its quorum check (see
+// [node.RollCall]), and then while it waits to be committed.
+func (g *handoverGate) mayLoseLeadership() bool {
+	awaitsRollCall := g.executor.rollCalls[g.begun] != nil && !g.begun.Answered.Load()
+	return g.executor.transfer != nil || g.Clock < g.resumeAt || awaitsRollCall ||
+		!g.isVoter(g.Config.ID)
 }

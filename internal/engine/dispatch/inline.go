@@ -16,22 +16,24 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// inlineRequests answers the requests that need no turn. It is safe for concurrent use.
+// inlineRequests answers the requests that can bypass the raft actor's mailbox, such as GetStatus.
+// It is safe for concurrent use.
 type inlineRequests struct {
 	*core.Member
 	hub       *subscribe.Hub
 	snapshots *snapshots.Manager
 	health    *health.Monitor
 
-	// hasWarned: a request without a subscriber was logged.
+	// hasWarned is true once a request without a subscriber has been logged.
 	hasWarned atomic.Bool
 }
 
 // A subscriberRequest is a Subscribe, a GrantCredit or an Unsubscribe.
 type subscriberRequest interface{ GetSubscriber() *actor.PID }
 
-// handle handles requests that need no turn, on the sender's goroutine. Those from before the
-// start are handled in the first turn.
+// handle answers a request that can bypass the mailbox, and reports whether it has handled the
+// message. It normally runs on the sender's goroutine. Requests that arrived before the member
+// started are already in the mailbox, so the raft actor calls handle for them.
 func (in *inlineRequests) handle(message any, sender *actor.PID) bool {
 	if _, isOfClient := message.(*request.Request); isOfClient {
 		return false
@@ -64,8 +66,8 @@ func (in *inlineRequests) handle(message any, sender *actor.PID) bool {
 	return true
 }
 
-// dropWithoutSubscriber makes a request a dead letter. Few programs look at those, so it also logs
-// the first one.
+// dropWithoutSubscriber publishes a request that names no subscriber as a dead letter. Few programs
+// watch dead letters, so it also logs a warning the first time.
 func (in *inlineRequests) dropWithoutSubscriber(m subscriberRequest) {
 	if !in.hasWarned.Swap(true) {
 		in.Logger.Warn("request without a subscriber dropped: send it with ctx.Request instead of "+

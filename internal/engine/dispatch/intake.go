@@ -17,18 +17,19 @@ func (d *Dispatcher) handleUnprocessed() {
 	}
 }
 
-// handleRequest admits and dispatches a request, or rejects it. It may have an envelope.
+// handleRequest admits and dispatches a request, or rejects it. posted is the message from the
+// mailbox, which may be wrapped in an actor.MessageEnvelope.
 func (d *Dispatcher) handleRequest(posted any) {
 	_, message, sender := actor.UnwrapEnvelope(posted)
 	if d.inline.handle(message, sender) {
-		return // it arrived before Intercept was set
+		return // the request arrived before the mailbox began to call HandleInline
 	}
 	if _, ok := message.(*raftpb.GrantCredit); ok {
 		return // the subscription has ended
 	}
 	c := d.decodeRequest(message, sender, async.HeadersOf(posted))
 	if c == nil || c.Answered.Load() {
-		return // its client has canceled it
+		return // there is no valid request, or the client has canceled it
 	}
 	if d.IsStopped() {
 		c.Reject(d.System, reject.Stopped(c.Outcome()))
@@ -61,7 +62,8 @@ func (d *Dispatcher) handleRequest(posted any) {
 	d.dispatch(c)
 }
 
-// decodeRequest decodes a request. It replies to an invalid one, and returns nil.
+// decodeRequest converts a message to a request. If the message is invalid, decodeRequest sends the
+// rejection and returns nil.
 func (d *Dispatcher) decodeRequest(
 	message any, sender *actor.PID, headers map[string]string,
 ) *request.Request {

@@ -12,21 +12,22 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// localReads decides whether a member may answer the local reads of a value. They need no leader,
-// and may be out of date. But a member begins with an empty machine, and passes through old states
-// while it applies its log, and a reader must not take these for the group's state.
+// localReads decides whether a member may answer local reads, which need no leader and may be
+// stale. A member starts with an empty state machine, and passes through old states while it
+// replays its log. A reader must not mistake these states for the group's state.
 //
-// So the member rejects such reads until it has caught up with a leader once. Without a leader, it
-// is enough that the machine has all entries that the member knows to be committed. A rejection
-// names the cause, and lets a client in another process try the next member.
+// So the member rejects local reads until it has caught up with a leader once. Without a leader, it
+// is enough that the state machine has applied all entries that the member knows to be committed. A
+// rejection names the cause, and lets a client in a different process try the next member.
 type localReads struct {
 	*core.Member
 	catchUp    *catchup.Tracker
 	feed       *applyfeed.Feed
 	membership *membership.Tracker
 
-	// hasBegun: the member has had a state to show. Its later states are newer.
-	hasBegun bool
+	// isReadable is true once checkStart has passed. The state only gets newer afterwards, so the
+	// check is not repeated.
+	isReadable bool
 }
 
 // check returns the rejection of a local read that the member cannot answer now, or nil.
@@ -45,11 +46,11 @@ func (l *localReads) check(c *request.Request) *raftpb.Rejected {
 		return notReadable("%s", exclusion.Detail)
 	}
 	s := l.Node.Status()
-	if !l.hasBegun {
+	if !l.isReadable {
 		if rejected := l.checkStart(&s, reader); rejected != nil {
 			return rejected
 		}
-		l.hasBegun = true
+		l.isReadable = true
 	}
 	if s.Leader == node.None && c.MinIndex > s.Commit {
 		return notReadable("this member has the log up to index %d, and no leader to get index %d "+
@@ -58,7 +59,8 @@ func (l *localReads) check(c *request.Request) *raftpb.Rejected {
 	return nil
 }
 
-// checkStart returns a rejection unless the member has a state to show.
+// checkStart returns nil if the state machine has caught up far enough since the member's start to
+// serve local reads. Otherwise it returns a rejection that names the cause.
 func (l *localReads) checkStart(s *node.Status, reader hooks.LocalReader) *raftpb.Rejected {
 	applied, known := l.feed.Applied(), max(s.Commit, l.catchUp.LeaderCommit())
 	target := l.catchUp.Target()

@@ -10,6 +10,7 @@ import (
 // letter if it had no effect, so that the application can notice it.
 type nilSender core.Member
 
+// OnReply implements [request.Responder].
 func (s *nilSender) OnReply(c *request.Request, r request.Reply) {
 	if r.Rejected != nil && r.Rejected.Outcome == raftpb.Outcome_NOT_APPLIED {
 		(*core.Member)(s).SendDeadLetter(c.ToMessage())

@@ -2,8 +2,9 @@ package dispatch
 
 import "example.com/raftactor/raftpb"
 
-// deletesGroup reports whether a change is a step in the deletion of its group. Release 0.4 marks
-// it by two fields that no other client sets together.
+// deletesGroup reports whether a membership change is a step in the deletion of its group. Clients
+// of release 0.4 do not set DeletesGroup. They set both Direct and GroupId, which no other client
+// does.
 func deletesGroup(m *raftpb.ChangeMembers) bool {
 	return m.DeletesGroup || m.Direct && m.GroupId != 0
 }

@@ -7,16 +7,16 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// commandOrder let a leader append the ordered commands of each sender in their order. A stream
-// has the commands of one sender, and each of them names its predecessor.
+// commandOrder makes a leader append each sender's ordered commands in the order in which they were
+// issued. The commands of one sender form a stream, in which each command names its predecessor.
 //
 // A leader never removes an entry from its own log. So if it appends a command only after it has
 // appended the predecessor, the predecessor is committed and applied first, whichever member leads
-// later (§3.5). A new leader knows no stream, and needs none: the sender then repeats its commands
-// from the oldest one without a result, which has no predecessor.
+// later (§3.5). A new leader can start without knowing any stream: the sender resends its commands,
+// starting with the oldest unanswered command, which names no predecessor.
 type commandOrder struct {
-	// last has the highest number that this member has appended in term, for each stream. A lower
-	// number than the true one only causes a rejection.
+	// last maps each stream to the highest command number that this member has appended in term. A
+	// value that is too low is safe: it only causes a rejection.
 	last map[uint64]uint64
 	term node.Term
 }
@@ -25,32 +25,34 @@ var outOfOrder = reject.New(raftpb.Code_OUT_OF_ORDER, raftpb.Outcome_NOT_APPLIED
 	"the command does not follow the sender's last one in the log of this leader; send the "+
 		"commands again, from the oldest one without a result")
 
-// allows reports whether the leader of a term may append a command.
-func (s *commandOrder) allows(order request.Order, term node.Term) bool {
+// allows reports whether the leader may append a command: either the command names no predecessor,
+// or the predecessor was appended in this term.
+func (o *commandOrder) allows(order request.Order, term node.Term) bool {
 	if order.Number == 0 {
 		return true
 	}
-	if s.term != term {
-		s.last, s.term = map[uint64]uint64{}, term
+	if o.term != term {
+		o.last, o.term = map[uint64]uint64{}, term
 	}
-	return order.After <= s.last[order.Stream]
+	return order.After <= o.last[order.Stream]
 }
 
-// add records a command that allows has accepted, and keeps at most so many streams.
-func (s *commandOrder) add(order request.Order, streamsMax int) {
+// add records a command for which allows has returned true. If a new stream would exceed
+// streamsMax, add first forgets all streams.
+func (o *commandOrder) add(order request.Order, streamsMax int) {
 	if order.Number == 0 {
 		return
 	}
-	last, isKnown := s.last[order.Stream]
-	if !isKnown && len(s.last) >= streamsMax {
-		clear(s.last)
+	last, isKnown := o.last[order.Stream]
+	if !isKnown && len(o.last) >= streamsMax {
+		clear(o.last)
 	}
-	s.last[order.Stream] = max(last, order.Number)
+	o.last[order.Stream] = max(last, order.Number)
 }
 
-// takeBack undoes add for a command that the node has not appended.
-func (s *commandOrder) takeBack(order request.Order) {
-	if last := s.last[order.Stream]; order.Number != 0 && last > order.After {
-		s.last[order.Stream] = order.After
+// undoAdd undoes add for a command that the node has not appended.
+func (o *commandOrder) undoAdd(order request.Order) {
+	if last := o.last[order.Stream]; order.Number != 0 && last > order.After {
+		o.last[order.Stream] = order.After
 	}
 }

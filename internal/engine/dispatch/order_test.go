@@ -7,14 +7,14 @@ import (
 )
 
 func TestALeaderKeepsALimitedNumberOfStreams(t *testing.T) {
-	var s commandOrder
+	var o commandOrder
 	for stream := range uint64(100) {
 		order := request.Order{Stream: stream + 1, Number: 1}
-		if s.allows(order, 1) {
-			s.add(order, 10)
+		if o.allows(order, 1) {
+			o.add(order, 10)
 		}
 	}
-	if len(s.last) != 10 {
-		t.Errorf("got %d streams, want 10", len(s.last))
+	if len(o.last) != 10 {
+		t.Errorf("got %d streams, want 10", len(o.last))
 	}
 }

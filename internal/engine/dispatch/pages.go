@@ -11,21 +11,22 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// pages serves the further pages of a large answer. The machine has fixed that answer at its first
-// page, so they need no turn at the applier. There, each would wait for the commands before it, and
-// a read would take hundreds of times as long as a command.
+// pages serves the pages of a large query result after the first page. The result is fixed when the
+// first page is produced, so later pages bypass the state machine's queue. In that queue, each page
+// would wait for earlier commands, and a read would take hundreds of times as long as a command.
 type pages struct {
 	*core.Member
 	feed *applyfeed.Feed
 
-	// running counts the pages that are being produced. Any goroutine uses it.
+	// running counts the pages that are being produced. Any goroutine may access it.
 	running atomic.Int64
 }
 
-// pagesMax limits the goroutines that wait for a codec that hangs.
+// pagesMax limits the number of pages that are produced at once, so that a hanging codec cannot
+// pile up goroutines without bound.
 const pagesMax = 1 << 16
 
-// isPageRequest reports whether a request is one for a page.
+// isPageRequest reports whether a request asks for a further page of a query result.
 func (p *pages) isPageRequest(c *request.Request) bool {
 	if c.Kind != request.Query {
 		return false
@@ -33,7 +34,8 @@ func (p *pages) isPageRequest(c *request.Request) bool {
 	return p.Machine != nil && p.Machine.Pager != nil && p.Machine.Pager.IsPageRequest(c.Payload)
 }
 
-// serve answers on another goroutine, because the machine may have to encode the page.
+// serve answers a page request on a new goroutine, because the state machine may have to encode the
+// page.
 func (p *pages) serve(c *request.Request) {
 	if p.running.Add(1) > pagesMax {
 		p.running.Add(-1)

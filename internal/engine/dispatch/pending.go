@@ -12,143 +12,152 @@ import (
 	"example.com/raftactor/node"
 )
 
-// admittedRequests are the admitted requests. Owned by the raft actor, except the counters in
-// usage.
+// admittedRequests tracks each request from its admission to its reply, and enforces the limits and
+// timeouts. The raft actor owns it, except for the atomic counters in usage.
 type admittedRequests struct {
 	*core.Member
 
-	// open are the requests without a reply. Answered ones are removed in each tick, and when there
-	// are compactAt requests.
+	// open lists the admitted requests. Answered requests stay in the list until the next tick, or
+	// until its length reaches compactAt.
 	open      []*request.Request
 	compactAt int
-	// deadline is not after that of any open request. leader is the one of the last expire.
+	// deadline is a lower bound on the deadlines of the open requests, in ticks.
 	deadline int64
-	leader   node.ID
-	// stoppedPeer is a member that has stopped and owes replies until repliesDueAt, or None.
+	// leader is the member that led when expire last ran.
+	leader node.ID
+	// stoppedPeer is a stopped member whose replies to forwarded requests may still arrive, or
+	// None. The requests fail at the tick repliesDueAt.
 	stoppedPeer  node.ID
 	repliesDueAt int64
 	usage        [request.Classes]request.Usage
-	// hasAbandoned: the applier has answered requests that it has not dropped.
+	// hasAbandoned is true if the applier still holds requests that have timed out or were
+	// canceled.
 	hasAbandoned bool
-	// isOverloaded: the problem is reported.
+	// isOverloaded is true while the problem OVERLOADED is reported.
 	isOverloaded bool
 }
 
-// compactMin is the number of requests from which on compact is worth its time.
+// compactMin is the smallest number of open requests at which admit calls compact. A shorter list
+// is not worth scanning.
 const compactMin = 1024
 
-// pending returns the number and the bytes of the proposals or the reads, whichever are more.
-func (cs *admittedRequests) pending() (requests, bytes int64) {
-	p, q := &cs.usage[request.Proposals], &cs.usage[request.Reads]
+// pending implements [Dispatcher.Pending].
+func (a *admittedRequests) pending() (requests, bytes int64) {
+	p, q := &a.usage[request.Proposals], &a.usage[request.Reads]
 	return max(p.Requests.Load(), q.Requests.Load()), max(p.Bytes.Load(), q.Bytes.Load())
 }
 
 // compact removes the answered requests.
-func (cs *admittedRequests) compact() {
-	cs.open = slices.DeleteFunc(cs.open, func(c *request.Request) bool {
+func (a *admittedRequests) compact() {
+	a.open = slices.DeleteFunc(a.open, func(c *request.Request) bool {
 		if !c.Answered.Load() {
 			return false
 		}
 		if !c.AtApplier {
-			c.Release() // its client has canceled it
+			c.Release() // a request that its client has canceled may still be counted
 		} else if c.IsCounted() {
-			cs.hasAbandoned = true
+			a.hasAbandoned = true
 		}
 		return true
 	})
-	cs.compactAt = 2 * len(cs.open) // so that the cost per request is constant
+	a.compactAt = 2 * len(a.open) // keeps the amortized cost per request constant
 }
 
-// expire rejects the requests that have timed out. If it is safe to send a request again, it is
-// also rejected when it was forwarded to an earlier leader, or when this member has no contact with
-// any leader: the client then asks another member. A stalled member reports its stranded commands.
-func (cs *admittedRequests) expire(isLeaderless, isStalled bool) {
-	leader := cs.Node.Leader()
-	isReplaced := isStalled && leader != 0 && leader != cs.Config.ID
-	cs.deadline, cs.leader = math.MaxInt64, leader
-	if cs.stoppedPeer != node.None && cs.Clock >= cs.repliesDueAt {
-		if cs.stoppedPeer != leader { // it may have started again
-			cs.failForwarded(cs.stoppedPeer)
+// expire rejects the requests that have timed out. It rejects a submitted idempotent request early
+// if the request was forwarded to a former leader, or if this member reaches no leader. The client
+// then asks a different member.
+//
+// A former leader that is stalled may take long to apply the commands that it has appended. expire
+// reports these commands to their clients as stranded, so that the clients can resend them.
+func (a *admittedRequests) expire(isLeaderless, isStalled bool) {
+	leader := a.Node.Leader()
+	isReplaced := isStalled && leader != 0 && leader != a.Config.ID
+	a.deadline, a.leader = math.MaxInt64, leader
+	if a.stoppedPeer != node.None && a.Clock >= a.repliesDueAt {
+		if a.stoppedPeer != leader { // a peer that leads may have restarted
+			a.failForwarded(a.stoppedPeer)
 		}
-		cs.stoppedPeer = node.None
+		a.stoppedPeer = node.None
 	}
-	for _, c := range cs.open {
-		cs.deadline = min(cs.deadline, c.Deadline)
+	for _, c := range a.open {
+		a.deadline = min(a.deadline, c.Deadline)
 		switch {
 		case c.Answered.Load():
-		case c.Deadline <= cs.Clock:
-			c.Reject(cs.System, reject.TimedOut(c.Outcome()))
+		case c.Deadline <= a.Clock:
+			c.Reject(a.System, reject.TimedOut(c.Outcome()))
 		case isReplaced && c.AtApplier && c.Kind == request.Propose && !c.IsFenced:
 			c.ReportStranded()
 		case c.AtApplier || !c.Submitted || !c.IsIdempotent():
 		case isLeaderless, c.ForwardedTo != 0 && leader != 0 && c.ForwardedTo != leader:
-			c.Reject(cs.System, reject.Unreachable())
+			c.Reject(a.System, reject.Unreachable())
 		}
 	}
-	cs.compact()
+	a.compact()
 }
 
-// TicksUntilDue returns the time after which expire has something to do. Requests that were
-// answered or abandoned are removed within a second.
-func (cs *admittedRequests) ticksUntilDue() int64 {
+// ticksUntilDue returns the number of ticks until expire must run. While requests are open, that is
+// at most a second, so that answered and abandoned requests are removed soon.
+func (a *admittedRequests) ticksUntilDue() int64 {
 	switch {
-	case len(cs.open) == 0:
+	case len(a.open) == 0:
 		return math.MaxInt64
-	case cs.leader != cs.Node.Leader(), cs.stoppedPeer != node.None:
+	case a.leader != a.Node.Leader(), a.stoppedPeer != node.None:
 		return 1
 	}
-	return min(cs.deadline-cs.Clock, cs.Ticks(time.Second))
+	return min(a.deadline-a.Clock, a.Ticks(time.Second))
 }
 
-// dropAbandoned drops the requests whose senders do not exist any more. In another actor system, a
-// sender exists as long as its connection.
-func (cs *admittedRequests) dropAbandoned() {
-	for _, c := range cs.open {
+// dropAbandoned drops the requests whose senders no longer exist. A sender in a different actor
+// system counts as existing while its connection is open.
+func (a *admittedRequests) dropAbandoned() {
+	for _, c := range a.open {
 		if c.Sender != nil && !c.Answered.Load() {
-			sender, exists := cs.System.ProcessRegistry.Get(c.Sender)
+			sender, exists := a.System.ProcessRegistry.Get(c.Sender)
 			if _, hasEnded := sender.(hooks.EndedSender); hasEnded || !exists {
-				c.Reject(cs.System, reject.Unreachable())
+				c.Reject(a.System, reject.Unreachable())
 			}
 		}
 	}
 }
 
 // failForwarded rejects the requests that were forwarded to an unreachable leader.
-func (cs *admittedRequests) failForwarded(leader node.ID) {
-	for _, c := range cs.open {
+func (a *admittedRequests) failForwarded(leader node.ID) {
+	for _, c := range a.open {
 		if c.ForwardedTo == leader {
-			c.Reject(cs.System, reject.Unreachable())
+			c.Reject(a.System, reject.Unreachable())
 		}
 	}
 }
 
-// onPeerStopped rejects the requests that were forwarded to a member, if it is safe to send them
-// again. The others wait: their replies travel on another connection than the member's goodbye, and
-// its transport still declines those that have come too late. If its process has ended, the
-// transport reports it as unreachable.
-func (cs *admittedRequests) onPeerStopped(peer node.ID) {
-	for _, c := range cs.open {
+// onPeerStopped rejects the idempotent requests that were forwarded to a peer that has stopped.
+// Other forwarded requests cannot be retried, so they wait an election timeout for a reply. Replies
+// may still arrive: they use a different connection than the peer's stop notice, and the peer's
+// transport still rejects late requests. If the peer's process has exited, this member's transport
+// reports the peer as unreachable.
+func (a *admittedRequests) onPeerStopped(peer node.ID) {
+	for _, c := range a.open {
 		switch {
 		case c.ForwardedTo != peer:
 		case c.IsIdempotent():
-			c.Reject(cs.System, reject.Unreachable())
+			c.Reject(a.System, reject.Unreachable())
 		default:
-			cs.stoppedPeer = peer
-			cs.repliesDueAt = cs.Clock + cs.ElectionTicks()
+			a.stoppedPeer = peer
+			a.repliesDueAt = a.Clock + a.ElectionTicks()
 		}
 	}
 }
 
 // stop rejects all requests.
-func (cs *admittedRequests) stop() {
-	for _, c := range cs.open {
-		c.Reject(cs.System, reject.Stopped(c.Outcome()))
+func (a *admittedRequests) stop() {
+	for _, c := range a.open {
+		c.Reject(a.System, reject.Stopped(c.Outcome()))
 	}
-	cs.open = nil
+	a.open = nil
 }
 
-// takeAbandoned reports whether the applier has got answered requests to drop since the last call.
-func (cs *admittedRequests) takeAbandoned() (has bool) {
-	has, cs.hasAbandoned = cs.hasAbandoned, false
+// takeAbandoned reports whether the applier holds timed-out or canceled requests that it should
+// drop, and clears that flag.
+func (a *admittedRequests) takeAbandoned() (has bool) {
+	has, a.hasAbandoned = a.hasAbandoned, false
 	return has
 }

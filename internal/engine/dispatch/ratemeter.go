@@ -6,28 +6,29 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A pipeline is the state of a leader's commands at a time of stats.Now.
+// A pipeline describes a leader's uncommitted commands at the time now, a value of stats.Now.
 type pipeline struct {
 	now          time.Duration
 	commit, last node.Index
 	// held counts the commands that are not in the log yet.
 	held int
-	// isWritingQuickly reports that the leader's disk writes an uncommitted batch, and that neither
-	// this write nor the previous one has taken longer than quickWriteMax.
+	// isWritingQuickly is true if the leader's disk is writing an uncommitted batch, and neither
+	// this write nor the previous write has taken longer than quickWriteMax.
 	isWritingQuickly bool
 }
 
-// open returns the number of commands that are not committed.
-func (p pipeline) open() int { return int(p.last-p.commit) + p.held }
+// uncommitted returns the number of commands that are held, or appended but not yet committed.
+func (p pipeline) uncommitted() int { return int(p.last-p.commit) + p.held }
 
-// sampleRounds is the length of a sample. A round ends when all entries from its start are
-// committed.
+// sampleRounds is the number of replication rounds in a sample. A round ends when all entries that
+// were in the log at its start are committed.
 const sampleRounds = 8
 
-// A rateMeter measures how fast a leader commits. Time without open commands does not count. The
-// zero value is ready for use.
+// A rateMeter measures how fast a leader commits. It ignores idle time, in which no command is
+// uncommitted. The zero value is ready for use.
 type rateMeter struct {
-	// first is the state at the start of the sample, and previous that of the last turn.
+	// first is the pipeline at the start of the sample. previous is the pipeline at the last call
+	// of add.
 	first, previous pipeline
 	busy            time.Duration
 	peak, rounds    int
@@ -36,18 +37,19 @@ type rateMeter struct {
 
 // A sample is the result of a [rateMeter].
 type sample struct {
-	// spacing is the mean time between two commands, and roundTime that of a round.
+	// spacing is the mean time per committed command. roundTime is the mean duration of a
+	// replication round.
 	spacing, roundTime time.Duration
-	// peak is the largest number of open commands.
+	// peak is the largest number of uncommitted commands during the sample.
 	peak int
 }
 
-// add records the end of a turn, and returns a sample if one is complete.
+// add records the current pipeline, and returns a sample after every sampleRounds rounds.
 func (m *rateMeter) add(p pipeline) (s sample, isComplete bool) {
-	if m.previous.open() > 0 {
+	if m.previous.uncommitted() > 0 {
 		m.busy += p.now - m.previous.now
 	}
-	m.previous, m.peak = p, max(m.peak, p.open())
+	m.previous, m.peak = p, max(m.peak, p.uncommitted())
 	if p.commit < m.roundEnd || p.commit == p.last {
 		return sample{}, false
 	}
@@ -56,7 +58,7 @@ func (m *rateMeter) add(p pipeline) (s sample, isComplete bool) {
 		s, m.rounds = sample{m.busy / commands, m.busy / sampleRounds, m.peak}, 0
 	}
 	if m.rounds == 0 {
-		m.first, m.busy, m.peak = p, 0, p.open()
+		m.first, m.busy, m.peak = p, 0, p.uncommitted()
 	}
 	m.rounds, m.roundEnd = m.rounds+1, p.last
 	return s, isComplete

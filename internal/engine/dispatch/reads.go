@@ -12,21 +12,23 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// queries are the queries that need a read index. Owned by the raft actor.
+// queries tracks the linearizable queries until they get a read index. The raft actor owns it.
 type queries struct {
 	*core.Member
 	retries  *waitingRequests
 	rejecter *rejecter
 
 	pending []*request.Request
-	// waiting are the batches for which the node determines a read index, by the ID of the
-	// ReadIndex.
+	// waiting contains the batches that wait for a read index, keyed by the ID of their ReadIndex
+	// event.
 	waiting map[uint64]queryBatch
 	id      uint64
 
-	// timedID is the batch whose confirmation is being timed since timedStart, or zero. The timing
-	// goes on if the batch expires. confirmationTicks is the last result.
-	timedID                       uint64
+	// timedID identifies the batch that is used to measure how long a ReadIndex takes, or is zero.
+	// The measurement continues even if the batch expires.
+	timedID uint64
+	// timedStart is the tick at which the running measurement began. confirmationTicks is the
+	// duration of the last measured ReadIndex.
 	timedStart, confirmationTicks int64
 }
 
@@ -35,7 +37,8 @@ type queryBatch struct {
 	start    int64 // in ticks
 }
 
-// takeBatch assigns an ID to the pending queries.
+// takeBatch moves the pending queries into a new batch, and returns the ID for the batch's
+// ReadIndex event.
 func (q *queries) takeBatch(clock int64) (id uint64) {
 	if q.waiting == nil {
 		q.waiting = map[uint64]queryBatch{}
@@ -48,7 +51,8 @@ func (q *queries) takeBatch(clock int64) (id uint64) {
 	return q.id
 }
 
-// takeConfirmed is takeAnswered for a batch that has got its read index.
+// takeConfirmed removes a batch whose read index is confirmed, and returns its queries. If the
+// batch was being timed, takeConfirmed records how long the confirmation took.
 func (q *queries) takeConfirmed(id uint64) []*request.Request {
 	if id == q.timedID {
 		q.timedID, q.confirmationTicks = 0, q.Clock-q.timedStart
@@ -63,8 +67,9 @@ func (q *queries) takeAnswered(id uint64) []*request.Request {
 	return batch.requests
 }
 
-// removeExpired removes the answered queries. It returns those that have waited since before start:
-// the leader may not receive this member's messages.
+// removeExpired drops the answered queries. It also removes the batches that began before the tick
+// start, and returns their queries. These queries may never be confirmed, because the leader may
+// not be receiving this member's messages.
 func (q *queries) removeExpired(start int64) (unconfirmed []*request.Request) {
 	for id, batch := range q.waiting {
 		if batch.start < start {
@@ -79,7 +84,7 @@ func (q *queries) removeExpired(start int64) (unconfirmed []*request.Request) {
 	return unconfirmed
 }
 
-// readFailed rejects linearizable queries, or holds them until there is a leader.
+// readFailed handles a failed ReadIndex. It holds the batch's queries for a retry, or rejects them.
 func (q *queries) readFailed(a *node.ReadFailed) {
 	if a.ID == q.timedID {
 		q.timedID, q.confirmationTicks = 0, 0
@@ -94,8 +99,9 @@ func (q *queries) readFailed(a *node.ReadFailed) {
 	}
 }
 
-// expire gives up the batches that the leader has not confirmed in time. If confirmations are only
-// slow, it waits longer, because each further attempt would expire, too.
+// expire retries or rejects the queries whose read index the leader has not confirmed in time. The
+// time limit grows with the duration of the last measured confirmation. Otherwise every retry would
+// expire, too, while confirmations are merely slow.
 func (q *queries) expire() {
 	const timeoutsMin, timeoutsMax = 4, 32
 	timeout := q.ElectionTicks()

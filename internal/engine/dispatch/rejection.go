@@ -19,7 +19,7 @@ type rejecter struct {
 	membership *membership.Tracker
 }
 
-// rejection converts an error of the node.
+// rejection converts an error of the node to the rejection that the sender receives.
 func (r *rejecter) rejection(err error) *raftpb.Rejected {
 	rejected := reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED, "%s",
 		strings.TrimPrefix(err.Error(), "node: "))
@@ -64,7 +64,8 @@ func (r *rejecter) rejection(err error) *raftpb.Rejected {
 	return rejected
 }
 
-// nameMissingFounders replaces the detail of a rejection if the group waits for founders.
+// nameMissingFounders makes a rejection name the initial members (founders) that the group's
+// bootstrap is still waiting for, if there are any.
 func (r *rejecter) nameMissingFounders(rejected *raftpb.Rejected) {
 	if detail := r.membership.DescribeMissingFounders(); detail != "" {
 		rejected.Reason, rejected.Detail = raftpb.Rejected_NOT_FOUNDED, detail

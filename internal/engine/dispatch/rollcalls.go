@@ -10,13 +10,19 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// rollCalls has the requests that may take a vote away, or ask what a stop would do, and wait for
-// the answers of the remaining voters: see [node.RollCall]. Owned by the raft actor. The zero value
-// has none.
+// rollCalls maps requests to their running roll calls. In a roll call, the leader checks that a
+// quorum would remain without a given voter, by waiting for fresh replies from the other voters
+// (see [node.RollCall]). It does so before it removes, demotes or replaces a member, and for a
+// request that asks whether a member can safely stop. The raft actor owns the map, which may be
+// nil.
 type rollCalls map[*request.Request]*node.RollCall
 
-// eventOf returns the event for a request other than a proposal.
-func (r *rollCalls) eventOf(c *request.Request, leader *node.Node, room *diskspace.Tracker) node.Event {
+// eventOf returns the node's event for a membership change, a leadership transfer or a stop check.
+// If the request needs a quorum check, the event is a [node.RollCall], which is reused each time
+// the request is retried.
+func (r *rollCalls) eventOf(
+	c *request.Request, leader *node.Node, diskSpace *diskspace.Tracker,
+) node.Event {
 	dryRun, isDryRun := c.Change.(*node.RollCall)
 	if !isDryRun && !needsRollCall(c.Change) {
 		return c.Change
@@ -32,7 +38,7 @@ func (r *rollCalls) eventOf(c *request.Request, leader *node.Node, room *diskspa
 	} else if (*r)[c] == nil {
 		(*r)[c] = &node.RollCall{Change: c.Change, EndsGroup: c.IsOfDeletion}
 	}
-	(*r)[c].FullDisks, (*r)[c].Distant = room.FullMembers(), distantMembers(leader)
+	(*r)[c].FullDisks, (*r)[c].Distant = diskSpace.FullMembers(), distantMembers(leader)
 	return (*r)[c]
 }
 
@@ -57,8 +63,9 @@ func needsRollCall(change node.Event) bool {
 	return false
 }
 
-// hold has a request wait that the node has rejected with err, if its roll call is still open.
-// Otherwise it reports false, and a further attempt needs new replies.
+// hold keeps a request for a retry if err means that its quorum check still waits for replies from
+// voters. Otherwise hold discards the check and returns false, so a later attempt needs new
+// replies.
 func (r rollCalls) hold(c *request.Request, err error, w *waitingRequests) bool {
 	if r[c] == nil || err != node.ErrNoContact {
 		delete(r, c)
@@ -66,11 +73,13 @@ func (r rollCalls) hold(c *request.Request, err error, w *waitingRequests) bool 
 	}
 	c.Submitted = false
 	w.hold(c)
-	w.seen = waitState{} // any turn may have the missing reply
+	w.seen = waitState{} // retry in the next turn, which may bring the missing reply
 	return true
 }
 
-// lackOf returns the result of a dry run that the node has rejected with err, if it has one.
+// lackOf converts the node's error for a stop check to what the group would lack if the member
+// stopped. The node reports every result of this check as an error. isResult is false if err is a
+// real failure instead.
 func lackOf(err error) (_ raftpb.StopChecked_Lack, isResult bool) {
 	switch {
 	case errors.Is(err, node.ErrNeededToStore):

@@ -11,8 +11,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// forward sends a request to the leader, or rejects it if there is none or if it must not be
-// forwarded.
+// forward sends a request to the leader. It rejects the request if no other member is known to
+// lead, or if the request must not be forwarded.
 func (d *Dispatcher) forward(c *request.Request) {
 	leader := d.Node.Leader()
 	if c.NoForward || leader == 0 || leader == d.Config.ID {
@@ -20,7 +20,7 @@ func (d *Dispatcher) forward(c *request.Request) {
 		return
 	}
 	c.Submitted, c.ForwardedTo = true, leader
-	d.admitted.accepted(c)
+	d.admitted.recordAccepted(c)
 	f := c.Forward(d.System, d.Mailbox)
 	e := d.outbox.Envelope(leader)
 	e.Forwards = append(e.Forwards, f)
@@ -43,7 +43,8 @@ func (d *Dispatcher) dispatch(c *request.Request) {
 		c.Reject(d.System, reject.Outvoted(raftpb.Outcome_NOT_APPLIED))
 		return
 	}
-	// An entry of this term is applied before all entries of later leaders, or never (§3.6).
+	// Only the leader of the fence's term may append a fenced command. The entry is then applied
+	// before all entries of later leaders, or never (§3.6).
 	if c.IsFenced && (d.Node.Role() != node.Leader || d.Node.Term() != c.Term) {
 		c.Reject(d.System, reject.New(raftpb.Code_FENCED, raftpb.Outcome_NOT_APPLIED,
 			"member %d does not lead in term %d", d.Config.ID, c.Term))
@@ -78,8 +79,8 @@ func (d *Dispatcher) dispatch(c *request.Request) {
 	}
 }
 
-// mustWait reports whether a request has to wait for the machine, for a leader, for the next batch,
-// or for earlier requests.
+// mustWait reports whether a request has to wait for the state machine's start, for a leader, for
+// the group's ID, for the next batch, or for earlier requests.
 func (d *Dispatcher) mustWait(c *request.Request) bool {
 	switch needsLeader := c.Class() != request.Administration && !c.AllowStale || c.IsForLeader(); {
 	case (c.Kind == request.Propose || c.AllowStale) && d.Machine == nil,
@@ -94,7 +95,8 @@ func (d *Dispatcher) mustWait(c *request.Request) bool {
 	}
 }
 
-// dispatchWaiting dispatches the waiting requests again, if anything has changed.
+// dispatchWaiting dispatches the waiting requests again, if the waitState has changed since the
+// last attempt.
 func (d *Dispatcher) dispatchWaiting() {
 	w := &d.waiting
 	if w.isEmpty() || d.IsStopped() {
@@ -150,6 +152,7 @@ func (d *Dispatcher) waitCause() string {
 	}
 }
 
-// outvotedLeader rejects the commands of an outvoted leader, which is about to hand over.
+// outvotedLeader is the rejection of commands by a leader whose state differs from the state of a
+// majority. That leader is about to transfer its leadership.
 var outvotedLeader = reject.ForNow(raftpb.Code_TRANSFERRING, raftpb.Outcome_NOT_APPLIED,
 	"the leader has another state than a majority of the voters, and takes no commands")

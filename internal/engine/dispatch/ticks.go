@@ -32,7 +32,8 @@ func (d *Dispatcher) Tick(elapsed int64) {
 	d.admitted.reportOverload()
 }
 
-// TicksUntilDue returns the number of ticks after which the dispatcher needs a turn.
+// TicksUntilDue returns the number of ticks after which the raft actor must wake up for the
+// dispatcher.
 func (d *Dispatcher) TicksUntilDue() int64 {
 	switch {
 	case !d.waiting.isEmpty(), d.handover.term != 0:
@@ -49,7 +50,9 @@ func (d *Dispatcher) TicksUntilDue() int64 {
 // is one election timeout after the member has last reached a leader.
 func (d *Dispatcher) LeaderWaitEnd() int64 { return d.waiting.leaderWaitEnd }
 
-// addressChange returns the request that records the address of this member if it has moved, or nil.
+// addressChange returns a membership change that updates this member's address, if the
+// configuration lists a different address than the transport uses. It returns nil if no change is
+// needed, or if there is no leader.
 func (d *Dispatcher) addressChange() *request.Request {
 	transport := d.Transport.Addressed
 	if transport == nil || !d.IsIn(d.Node.Configuration()) || d.Node.Leader() == node.None ||

@@ -9,11 +9,12 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// minIndexLeadMax limits how far the minimum index of a read may be above the member's log. Such a
-// read would wait until its deadline.
+// minIndexLeadMax limits how far a read's MinIndex may be after the member's last log index. A read
+// beyond the limit is rejected, because it would only wait until its deadline.
 const minIndexLeadMax = 1 << 20
 
-// validate returns the rejection of an invalid request, or nil. It sets the version of a command.
+// validate returns the rejection of an invalid request, or nil. It gives a command without a
+// version this member's Config.Version.
 func (d *Dispatcher) validate(c *request.Request) *raftpb.Rejected {
 	if add, ok := c.Change.(*node.AddMember); ok {
 		if err := d.Config.CheckAddress(add.Address); err != nil {
@@ -42,10 +43,11 @@ func (d *Dispatcher) validate(c *request.Request) *raftpb.Rejected {
 	return nil
 }
 
-// checkCommand has the machine check a command once, as soon as the machine exists. It returns the
-// rejection of an invalid one, or nil.
+// checkCommand calls the state machine's CheckCommand once per command, as soon as the state
+// machine exists. It returns the rejection of an invalid command, or nil.
 func (d *Dispatcher) checkCommand(c *request.Request) *raftpb.Rejected {
-	isNewer := c.Version > d.Config.Version // dispatch rejects it
+	// This member cannot check a command of a newer version. dispatch checks the version later.
+	isNewer := c.Version > d.Config.Version
 	isChecking := d.Machine != nil && d.Machine.Checker != nil
 	if !isChecking || c.Kind != request.Propose || c.IsChecked || isNewer {
 		return nil

@@ -8,8 +8,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// allowVersion reports whether a command that needs a version may continue. A leader raises the
-// group's version for it, if it can.
+// allowVersion reports whether the group has reached the application version that a command needs.
+// A leader first tries to raise the group's version, if that is too low.
 func (d *Dispatcher) allowVersion(version uint32) bool {
 	if d.Node.Role() != node.Leader {
 		return version <= d.Node.ReachedVersion()
@@ -20,7 +20,7 @@ func (d *Dispatcher) allowVersion(version uint32) bool {
 	return version <= d.Node.Configuration().Version
 }
 
-// versionRejection returns the rejection of a command that allowVersion has held back.
+// versionRejection returns the rejection of a command whose version the group has not reached.
 func (d *Dispatcher) versionRejection(c *request.Request) *raftpb.Rejected {
 	if d.waiting.isVersionDue(c) {
 		return reject.ForNow(raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED,

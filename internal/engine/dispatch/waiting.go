@@ -12,58 +12,64 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// waitingRequests are admitted requests that wait for the machine's start, for a leader, or for
-// the leader's next batch. Owned by the raft actor.
+// waitingRequests holds the admitted requests that wait for the state machine's start, for a
+// leader, or for the leader's next batch. The raft actor owns it.
 //
-// An actor's request waits for a leader until its own timeout, and is sent again if a leader
-// returns it without an effect. A client's request, and a direct one, wait only for an election
-// timeout, because their sender asks another member then.
+// A request from an application's actor (WaitsForLeader) waits for a leader until the request times
+// out, and is retried if a leader declines it without effect. A request from a client, or with the
+// Direct flag, waits for only one election timeout, because its sender can ask a different member.
 type waitingRequests struct {
 	*core.Member
 	membership *membership.Tracker
 
-	// held are the requests that were not sent, in the order of their arrival.
+	// held lists the requests that wait to be executed or forwarded, in order of arrival.
 	held []*request.Request
-	// spare is an empty list that takes the place of held while those are dispatched.
+	// spare is an empty slice that replaces held while the held requests are dispatched, to avoid
+	// an allocation.
 	spare []*request.Request
-	// returned are the actors' commands that were sent, and had no effect. Later ones wait.
+	// returned lists the commands from actors that a leader has declined without effect. Later
+	// commands from actors wait until the list is empty, to keep their order.
 	returned []request.Returned
-	// returnedAt is the time of the last one, in ticks.
+	// returnedAt is the tick at which the latest command was added to returned.
 	returnedAt int64
-	// tickets counts the actors' commands that were sent.
+	// tickets is the sequence number of the latest command from an actor that was sent to a leader.
 	tickets uint32
-	// lastSent is the last of those, or nil.
+	// lastSent is the latest command from an actor that was sent to a leader, or nil.
 	lastSent *request.Request
-	// leaderWaitEnd is the time, in ticks, from which on only actors' requests wait: an election timeout
-	// after the member last reached a leader.
+	// leaderWaitEnd is the tick at which the requests of clients stop waiting for a leader: one
+	// election timeout after the member last reached a leader.
 	leaderWaitEnd int64
-	// changedAt is the time of the last change of the leader, and newLeaderUntil the time from which on
-	// the leader no longer counts as new.
-	changedAt, newLeaderUntil int64
-	// seen is the state in which the requests were last examined.
+	// changedAt is the tick of the last leader change.
+	changedAt int64
+	// newLeaderUntil is the tick until which the leader counts as new. A new leader's
+	// CHANGE_IN_PROGRESS rejections are retried.
+	newLeaderUntil int64
+	// seen is the state in which dispatchWaiting last ran. Clearing it forces a new attempt.
 	seen waitState
 }
 
-// returnTicksMax limits the time for which returned requests wait for later ones to return, too.
-// Those may be lost.
+// returnTicksMax limits how long a member waits for a leader to return forwarded commands, so that
+// it can resend them in order. The wait needs a limit because the commands may be lost.
 const returnTicksMax = 3
 
-// A waitState has everything whose change may end the wait of a request.
+// A waitState contains every value whose change may let a waiting request continue.
 type waitState struct {
 	clock        int64
 	term         node.Term
 	commit       node.Index
-	leader       node.ID // None if it cannot be reached
+	leader       node.ID // None if no leader is reachable
 	isStarted    bool
 	isCollecting bool
 }
 
 func (w *waitingRequests) isEmpty() bool { return len(w.held)+len(w.returned) == 0 }
 
-// holdOrReject keeps an actor's request whose rejection is transient, and rejects any other.
-// A removed member gets no leader.
+// holdOrReject keeps a request for a retry if it is from an actor (WaitsForLeader) and the
+// rejection is transient. Otherwise it rejects the request. A removed member keeps no requests,
+// because it will not hear from a leader again.
 func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Rejected) {
-	// A new leader needs a moment to learn of its members and their versions.
+	// CHANGE_IN_PROGRESS is worth a retry only while a new leader is still learning about its
+	// members and their versions, or if the leader is about to raise the group's version.
 	isLasting := rejected.Code == raftpb.Code_CHANGE_IN_PROGRESS && w.Clock >= w.newLeaderUntil &&
 		!w.isVersionDue(c)
 	if !c.WaitsForLeader || !reject.IsTransient(rejected) || isLasting ||
@@ -71,7 +77,7 @@ func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Reje
 		c.Reject(w.System, rejected)
 		return
 	}
-	if w.isAtFormerLeader(c) { // the present one may accept it at once
+	if w.isAtFormerLeader(c) { // retry at once, because the new leader may accept the request
 		w.seen = waitState{}
 	}
 	c.Submitted, c.ForwardedTo = false, node.None
@@ -87,21 +93,23 @@ func (w *waitingRequests) isAtFormerLeader(c *request.Request) bool {
 	return c.ForwardedTo != node.None && c.ForwardedTo != w.Node.Leader() && !c.Answered.Load()
 }
 
-// awaitsFormerLeader reports whether the last command of an actor may still return from a leader
-// that has just been replaced. A later command would overtake it, and so make it fail.
+// awaitsFormerLeader reports whether a leader that was just replaced may still return the last
+// command that this member forwarded for an actor. If a later command were sent now, the returned
+// command could not be retried in order, and would fail.
 func (w *waitingRequests) awaitsFormerLeader() bool {
 	return w.Clock-w.changedAt <= returnTicksMax && w.lastSent != nil &&
 		w.isAtFormerLeader(w.lastSent)
 }
 
-// isVersionDue reports whether a command needs a version that all voters have. The leader raises
-// that of the group as soon as no other change is in progress.
+// isVersionDue reports whether a command needs a version that all voters already support. The
+// leader raises the group's version as soon as no other configuration change is in progress.
 func (w *waitingRequests) isVersionDue(c *request.Request) bool {
 	return c.Version > 0 && c.Version <= w.Node.ReachedVersion()
 }
 
-// requeue puts the returned requests before the held ones. It rejects those that a later request
-// has overtaken, because an actor's commands are applied in the order in which it has sent them.
+// requeue moves the returned commands to the front of held, for a retry. It rejects a returned
+// command that a later command has overtaken, because an actor's commands must be applied in the
+// order in which they were sent.
 func (w *waitingRequests) requeue() {
 	if len(w.returned) == 0 {
 		return
@@ -122,7 +130,8 @@ func (w *waitingRequests) requeue() {
 	w.held, w.returned = append(again, w.held...), nil
 }
 
-// expire rejects the requests that have timed out, with the cause of their wait.
+// expire rejects the waiting requests that have timed out. Each rejection names what the request
+// was waiting for.
 func (w *waitingRequests) expire(cause func() string) {
 	timeOut := func(c *request.Request, cause string) {
 		c.Reject(w.System,
@@ -140,17 +149,18 @@ func (w *waitingRequests) expire(cause func() string) {
 	}
 }
 
-// tick extends the times for which requests wait.
+// tick advances leaderWaitEnd while the member reaches a leader.
 func (w *waitingRequests) tick(reachesLeader bool) {
 	if reachesLeader {
 		w.leaderWaitEnd = w.Clock + w.ElectionTicks()
 	}
-	if w.Node.Configuration().Group == 0 { // the founding lasts
+	if w.Node.Configuration().Group == 0 { // the leader counts as new until bootstrap completes
 		w.onLeaderChanged()
 	}
 }
 
-// assignTicket gives an actor's command its ticket.
+// assignTicket gives an actor's command the next sequence number, by which requeue detects
+// overtaken commands.
 func (w *waitingRequests) assignTicket(c *request.Request) {
 	if c.IsOrdered() {
 		w.tickets++
@@ -158,12 +168,12 @@ func (w *waitingRequests) assignTicket(c *request.Request) {
 	}
 }
 
-// hold keeps requests that were not sent.
+// hold keeps requests until dispatchWaiting dispatches them again.
 func (w *waitingRequests) hold(requests ...*request.Request) {
 	w.held = append(w.held, requests...)
 }
 
-// onLeaderChanged lets the leader count as new for an election timeout.
+// onLeaderChanged records a leader change. The leader counts as new for one election timeout.
 func (w *waitingRequests) onLeaderChanged() {
 	w.changedAt, w.newLeaderUntil = w.Clock, w.Clock+w.ElectionTicks()
 }
