@@ -16,23 +16,23 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// backups reads snapshots for clients.
+// backups serves the member's stored snapshots, in parts, to clients that take a backup.
 type backups struct {
 	*core.Member
 	streams *backupStreams
 
-	// latest is the newest snapshot in the log. Any goroutine reads it.
+	// latest describes the log's current snapshot. Any goroutine may read it.
 	latest  atomic.Pointer[node.SnapshotMeta]
 	readers transfer.Readers
-	// reads counts the parts that are being read for clients. Any goroutine uses it.
+	// reads counts the ReadSnapshot requests in progress. Any goroutine may access it.
 	reads atomic.Int64
 }
 
-// snapshotReadsMax limits the parts that are being read for clients.
+// snapshotReadsMax limits the number of ReadSnapshot requests in progress.
 const snapshotReadsMax = 64
 
-// startSnapshotRead answers on another goroutine, because the disk may be slow. It is safe for
-// concurrent use.
+// startSnapshotRead answers a ReadSnapshot request on a new goroutine, because the disk may be
+// slow. It is safe for concurrent use.
 func (b *backups) startSnapshotRead(m *raftpb.ReadSnapshot, sender *actor.PID) {
 	if b.reads.Add(1) > snapshotReadsMax {
 		b.reads.Add(-1)
@@ -63,7 +63,7 @@ func (b *backups) readSnapshot(m *raftpb.ReadSnapshot) (reply any) {
 	storage.reportIfUndecodable(index, err)
 	switch {
 	case err != nil && b.latest.Load().Index != latest.Index:
-		return b.readSnapshot(m) // a newer one has just replaced it
+		return b.readSnapshot(m) // retry: a newer snapshot was saved during the read
 	case err != nil:
 		rejected := reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED, "%v",
 			err)

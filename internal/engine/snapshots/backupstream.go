@@ -13,22 +13,25 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// backupStreams serves backups while the disk has no room for a snapshot. The machine writes its
-// next snapshot to the client instead, for one client at a time. It is safe for concurrent use.
+// backupStreams serves backups while the disk has no space for a snapshot. The state machine then
+// streams its next snapshot to the client instead of the disk. backupStreams serves one client at a
+// time, and is safe for concurrent use.
 type backupStreams struct {
 	*core.Member
 
 	mu sync.Mutex
-	// Guarded by mu.
+	// The fields below are guarded by mu.
 
-	// latest is the newest stream, or nil. isWaiting: it waits for the machine's next snapshot.
-	latest    *transfer.Stream
+	// latest is the newest stream, or nil.
+	latest *transfer.Stream
+	// isWaiting is true while latest waits for the state machine to begin a snapshot.
 	isWaiting bool
 }
 
 var errStreamBusy = errors.New("the member is busy with another snapshot")
 
-// read returns the reply to a request for a part of a stream. It waits for the machine.
+// read returns the reply to a request for a part of a streamed snapshot. It blocks while the state
+// machine has not yet written that part.
 func (b *backupStreams) read(m *raftpb.ReadSnapshot) (reply any) {
 	var meta node.SnapshotMeta
 	var part stream.Part
@@ -51,7 +54,7 @@ func (b *backupStreams) read(m *raftpb.ReadSnapshot) (reply any) {
 	}
 	size := m.Offset + int64(len(part.Data))
 	if !part.IsLast {
-		size++ // at least
+		size++ // the total size is unknown; one extra byte shows that more data follows
 	}
 	return &raftpb.SnapshotPart{
 		Index: uint64(meta.Index), Term: uint64(meta.Term), TimeUnixNano: meta.Time,
@@ -61,7 +64,8 @@ func (b *backupStreams) read(m *raftpb.ReadSnapshot) (reply any) {
 	}
 }
 
-// streamFor returns the stream of a request. For a new one, it requests a snapshot.
+// streamFor returns the stream that a request's tag identifies. For a new tag, it creates a stream
+// and asks the member to take a snapshot.
 func (b *backupStreams) streamFor(m *raftpb.ReadSnapshot) (*transfer.Stream, error) {
 	b.mu.Lock()
 	stream := b.latest
@@ -87,14 +91,14 @@ func (b *backupStreams) streamFor(m *raftpb.ReadSnapshot) (*transfer.Stream, err
 	return stream, nil
 }
 
-// A streamRequest gets the reply to the request for a stream's snapshot.
+// A streamRequest receives the reply to the snapshot request that streamFor posts.
 type streamRequest struct {
 	streams *backupStreams
 	stream  *transfer.Stream
 }
 
-// OnReply ends the stream. Either it has had its snapshot, or another snapshot has ended the
-// request, or the member stops.
+// OnReply ends the stream, because no more data will come. Either the snapshot was written to the
+// stream, or a different snapshot has answered the request, or the member is stopping.
 func (r streamRequest) OnReply(*request.Request, request.Reply) {
 	r.streams.mu.Lock()
 	defer r.streams.mu.Unlock()
@@ -104,7 +108,8 @@ func (r streamRequest) OnReply(*request.Request, request.Reply) {
 	r.stream.End(errStreamBusy)
 }
 
-// takeWaiting returns the stream that waits for a snapshot, once, or nil.
+// takeWaiting returns the stream that waits for a snapshot, or nil. It returns each stream only
+// once.
 func (b *backupStreams) takeWaiting() *transfer.Stream {
 	b.mu.Lock()
 	defer b.mu.Unlock()

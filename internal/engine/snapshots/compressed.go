@@ -10,48 +10,53 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// An unwantedSnapshot is the snapshot with which a member without Config.Compress has started, if
-// that may be compressed. An operator who removes the option then requests a snapshot, and expects
-// that an older release opens the store. So this snapshot answers no request, even if it covers all
-// entries. The zero value is no snapshot.
+// An unwantedSnapshot is a possibly compressed snapshot that a member found at its start, although
+// Config.Compress is off. The zero value means that there is none.
+//
+// Older releases cannot read compressed snapshots. To downgrade, an operator turns the option off
+// and requests a snapshot. That request must produce an uncompressed snapshot, even if the existing
+// snapshot covers all entries.
 type unwantedSnapshot struct {
 	index node.Index
-	// isCompressed is false until the applier has opened the snapshot.
+	// isCompressed is true once the snapshot was opened for restoring, and found to be compressed.
 	isCompressed bool
 }
 
 func (u *unwantedSnapshot) is(index node.Index) bool { return index != 0 && index == u.index }
 
-// restoring lets a plain snapshot answer the waiting requests, because its restore may take long.
-func (s *ownSnapshots) restoring(m apply.Restoring) {
+// onRestoring records whether the snapshot that is being restored is compressed. An uncompressed
+// snapshot answers the waiting snapshot requests at once, because restoring it may take long.
+func (s *ownSnapshots) onRestoring(m apply.Restoring) {
 	if s.unwanted.isCompressed = m.IsCompressed; !m.IsCompressed {
 		s.unwanted.index = 0
 		s.serveSnapshotRequests()
 	}
 }
 
-// replaceUnwanted makes a new snapshot possible for the waiting requests. That needs a higher
-// index, so in an idle group the member opens a session, which adds an entry without a command.
+// replaceUnwanted makes it possible to replace the compressed snapshot in an idle group. A new
+// snapshot needs a higher index, so the member opens a session, which appends an entry that does
+// not change the application's state.
 func (s *ownSnapshots) replaceUnwanted() {
 	if !s.unwanted.isCompressed || s.Node.Status().Applied > s.unwanted.index {
 		return
 	}
-	s.owedAt = max(s.owedAt, s.unwanted.index+1)
+	s.dueAt = max(s.dueAt, s.unwanted.index+1)
 	s.Mailbox.PostUserMessage(&request.Request{
 		Kind: request.OpenSession, Timeout: request.TimeoutMax, WaitsForLeader: true,
 		Responder: entryRequest{s.Member, s.unwanted.index, slices.Clone(s.requests)},
 	})
 }
 
-// An entryRequest gets the reply to the request of replaceUnwanted.
+// An entryRequest receives the reply to the OpenSession request that replaceUnwanted posts.
 type entryRequest struct {
 	*core.Member
 	saved   node.Index
 	waiting []*request.Request
 }
 
-// OnReply lets the compressed snapshot serve if the group has no room for an entry, because a
-// backup must work then. Other rejections come with other entries, such as that of a new leader.
+// OnReply answers the waiting requests with the compressed snapshot if the group has no disk space
+// for a new entry, because backups must work on full disks. Other rejections need no handling: in
+// those cases the log grows anyway, for example by a new leader's first entry.
 func (e entryRequest) OnReply(_ *request.Request, r request.Reply) {
 	if r.Rejected.GetCode() != raftpb.Code_NO_SPACE {
 		return

@@ -13,22 +13,25 @@ import (
 	"example.com/raftactor/node"
 )
 
-// snapshotDamaged: a backup or a transfer has found damage in the member's snapshot at index.
+// snapshotDamaged notifies the raft actor that a backup or a transfer has found the member's
+// snapshot at index corrupted or unreadable.
 type snapshotDamaged struct {
 	index node.Index
 	err   error
 }
 
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's dead letter log.
 func (snapshotDamaged) IgnoreDeadLetterLogging() {}
 
-// snapshotDamaged reports damage in the latest snapshot, and replaces that snapshot after the next
-// entry. The member keeps running: its machine has the state, and a restart would lose it.
-func (s *ownSnapshots) snapshotDamaged(m snapshotDamaged) {
+// onDamaged reports damage in the latest snapshot, and schedules a new snapshot for when a later
+// entry is applied. The member keeps running: its state machine still holds the state, which a
+// restart would lose.
+func (s *ownSnapshots) onDamaged(m snapshotDamaged) {
 	if m.index != s.Node.Status().Snapshot || m.index == s.damaged.index {
 		return
 	}
 	s.Logger.Error("the snapshot is damaged", "index", uint64(m.index), "error", m.err)
-	s.damaged, s.owedAt = m, cmp.Or(s.owedAt, m.index+1)
+	s.damaged, s.dueAt = m, cmp.Or(s.dueAt, m.index+1)
 	s.updateProblem()
 }
 
@@ -42,8 +45,9 @@ func (s *ownSnapshots) describeDamage() string {
 	return fmt.Sprintf("%s: %v", text, s.damaged.err)
 }
 
-// damageReportingStorage is the storage as backups and transfers see it. They fail only for their
-// receiver, so it reports a damaged snapshot to the member, which needs it for its next start.
+// damageReportingStorage wraps the storage for backups and transfers, and notifies the member when
+// they find its snapshot damaged. Otherwise only the backup or the transfer would fail, although
+// the member needs the snapshot for its next start.
 type damageReportingStorage struct {
 	node.Storage
 	member *mailbox.Mailbox
@@ -59,9 +63,9 @@ func (s damageReportingStorage) OpenSnapshot(meta node.SnapshotMeta) (node.Snaps
 	return damageReportingReader{reader, s, meta.Index}, nil
 }
 
-// isDamage reports whether an error would also stop the member's next start, unlike errors that
-// pass, such as too many open files. Package persist marks a wrong checksum as file systems do,
-// with EBADMSG.
+// isDamage reports whether a read error is permanent, and would also prevent the member's next
+// start. Transient errors, such as too many open files, do not count. Package persist reports a
+// wrong checksum as EBADMSG, as file systems do.
 func isDamage(err error) bool {
 	return oserror.Is(err, syscall.EBADMSG, syscall.EIO, syscall.EISDIR) ||
 		errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
@@ -73,8 +77,8 @@ func (s damageReportingStorage) reportIfDamage(index node.Index, err error) {
 	}
 }
 
-// reportIfUndecodable reports the damage that only the decompression finds, as in a store without
-// checksums.
+// reportIfUndecodable notifies the member if err means that the snapshot failed to decompress. In a
+// store without checksums, only decompression detects corruption.
 func (s damageReportingStorage) reportIfUndecodable(index node.Index, err error) {
 	if _, ok := errors.AsType[*compress.DamageError](err); ok {
 		s.member.PostUserMessage(snapshotDamaged{index, err})

@@ -15,16 +15,18 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// snapshotFailed reports a failed snapshot. The node requests the next one after the usual number
-// of entries.
-func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
+// onFailed reports a snapshot that was not saved, and rejects the requests that wait for it. The
+// node requests the next snapshot after the usual number of entries.
+func (s *ownSnapshots) onFailed(m *apply.SnapshotEnded) {
 	isStreamed := errors.Is(m.Err, transfer.ErrStreamed)
 	if !isStreamed {
 		s.reportFailure(m)
 	}
 	s.Step(&node.SnapshotFailed{Index: m.Meta.Index})
-	if s.damaged.err != nil { // each attempt doubles the distance to the next one
-		s.owedAt = 2*m.Meta.Index - s.damaged.index
+	// Retry replacing a damaged snapshot with backoff: each failure doubles the number of entries
+	// to wait for.
+	if s.damaged.err != nil {
+		s.dueAt = 2*m.Meta.Index - s.damaged.index
 	}
 	rejected := reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED, "%v", m.Err)
 	if isStreamed || oserror.IsFull(m.Err) {
@@ -46,7 +48,7 @@ func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
 	}
 	s.Logger.Error("snapshot failed", args...)
 	s.lastFailure = fmt.Sprintf("no snapshot was taken, and the log keeps growing: %v", m.Err)
-	s.lackedRoom = oserror.IsFull(m.Err)
+	s.wasDiskFull = oserror.IsFull(m.Err)
 	s.updateProblem()
 	s.Publish(&event.SnapshotFailed{
 		Group: s.Config.Group, Member: s.Config.ID, Index: m.Meta.Index,
@@ -54,8 +56,9 @@ func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
 	})
 }
 
-// snapshotStalled reports the start or the end of a stall.
-func (s *ownSnapshots) snapshotStalled(m snapshotStalled) {
+// onStalled updates the problem SNAPSHOT_FAILED when the running snapshot stalls, or when the stall
+// ends.
+func (s *ownSnapshots) onStalled(m snapshotStalled) {
 	s.stalledAt = m.index
 	if m.index != 0 {
 		s.Logger.Warn("snapshot stalled", "index", uint64(m.index), "waiting", stallTime)
@@ -78,7 +81,7 @@ func (s *ownSnapshots) updateProblem() {
 			"the snapshot at %d has written nothing for more than %v, and the log keeps growing: "+
 				"the encoding of the state or the disk hangs, or is very slow", s.stalledAt,
 			stallTime)
-	case s.lastFailure != "" && s.lackedRoom:
+	case s.lastFailure != "" && s.wasDiskFull:
 		s.reportEffectOf(raftpb.Problem_DISK_NEARLY_FULL, "%s", s.lastFailure)
 	case s.lastFailure != "":
 		s.Problems.Report(raftpb.Problem_SNAPSHOT_FAILED, 0, "%s", s.lastFailure)

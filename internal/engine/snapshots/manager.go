@@ -45,7 +45,7 @@ func New(
 	return m
 }
 
-// IsReport reports whether a message in the raft actor's mailbox is one for OnReport.
+// IsReport reports whether the raft actor must pass a message to [Manager.OnReport].
 func IsReport(message any) bool {
 	switch message.(type) {
 	case compactionNeeded, snapshotDamaged, snapshotStalled, *apply.SnapshotEnded,
@@ -62,19 +62,19 @@ func (m *Manager) OnReport(message any) {
 	case compactionNeeded:
 		m.own.compact()
 	case snapshotDamaged:
-		m.own.snapshotDamaged(report)
+		m.own.onDamaged(report)
 	case snapshotStalled:
-		m.own.snapshotStalled(report)
+		m.own.onStalled(report)
 	case *apply.SnapshotEnded:
-		m.own.snapshotEnded(report)
+		m.own.onEnded(report)
 	case *apply.SnapshotDeferred:
-		m.own.snapshotDeferred(report)
+		m.own.onDeferred(report)
 	case *apply.TrialFailed:
 		m.own.cover(report.Index)
 	case apply.Restoring:
-		m.own.restoring(report)
+		m.own.onRestoring(report)
 	case *apply.Restored:
-		m.own.restored(report)
+		m.own.onRestored(report)
 	case *transfer.Sent:
 		m.transfers.snapshotSent(report)
 	case *transfer.Received:
@@ -91,13 +91,14 @@ func (m *Manager) OnPeer(e *node.PeerEnvelope) {
 	}
 }
 
-// Tick advances the transfers, and starts a snapshot that has waited for the state machine.
+// Tick advances the transfers, and starts a scheduled snapshot once the state machine has applied
+// the required index.
 func (m *Manager) Tick() {
 	m.transfers.tick()
-	m.own.takeIfOwed(m.own.feed.Applied())
+	m.own.takeIfDue(m.own.feed.Applied())
 }
 
-// TicksUntilDue returns the number of ticks after which the manager needs a turn.
+// TicksUntilDue returns the number of ticks after which the raft actor must call Tick.
 func (m *Manager) TicksUntilDue() int64 {
 	if m.transfers.isBusy() {
 		return 1
@@ -117,7 +118,7 @@ func (m *Manager) Take(c *request.Request) { m.own.take(c) }
 // Send starts the transfer that the node has requested.
 func (m *Manager) Send(a *node.SendSnapshot) { m.transfers.sendSnapshot(a) }
 
-// PublishLatest makes the log's current snapshot the one that backups read.
+// PublishLatest makes the log's current snapshot available to backups.
 func (m *Manager) PublishLatest() { m.backups.latest.Store(new(m.member.Storage.Log().Snapshot())) }
 
 // Close closes the snapshots that backups have opened.

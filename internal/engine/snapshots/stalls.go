@@ -12,21 +12,24 @@ import (
 const (
 	// stallTime is the time without a write after which a snapshot counts as stalled.
 	stallTime = time.Minute
-	// stallChecks is the number of checks in that time. The writer counts checks instead
+	// stallChecks is the number of progress checks per stallTime. The writer counts checks instead
 	// of reading the clock, so that a suspended process reports no stall.
 	stallChecks = 6
-	// watchedWriteBytes limits a write to the storage, so that a large one shows its progress.
+	// watchedWriteBytes is the largest single write to the storage. Larger writes are split, so
+	// that they show progress and are not mistaken for a stall.
 	watchedWriteBytes = 1 << 20
 )
 
-// snapshotStalled: the snapshot at index has stalled. With index zero, it has gone on or ended.
+// snapshotStalled notifies the raft actor that writing the snapshot at index has stalled. A zero
+// index means that the stall is over.
 type snapshotStalled struct{ index node.Index }
 
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's dead letter log.
 func (snapshotStalled) IgnoreDeadLetterLogging() {}
 
-// reportStalls returns a writer that reports to the member when the snapshot hangs. A member takes
-// one snapshot at a time, so its log would grow for ever. The caller must call Abort, also after
-// Commit.
+// reportStalls wraps writer so that the member is notified when the snapshot hangs. A member takes
+// one snapshot at a time, so a hanging snapshot lets the log grow without bound. The caller must
+// call Abort, even after Commit.
 func reportStalls(
 	writer node.SnapshotWriter, index node.Index, member *mailbox.Mailbox,
 ) node.SnapshotWriter {
@@ -37,23 +40,24 @@ func reportStalls(
 	return w
 }
 
-// A watchedWriter has a timer of its own, so a member without a running snapshot has no work.
+// A watchedWriter is a snapshot writer that detects stalls. It uses its own timer instead of the
+// member's ticks, so the detection costs nothing while no snapshot is being written.
 type watchedWriter struct {
 	node.SnapshotWriter
 	member *mailbox.Mailbox
 	index  node.Index
 
-	mu sync.Mutex // also keeps the reports in order
-	// Guarded by mu.
+	mu sync.Mutex // also keeps the snapshotStalled messages in order
+	// The fields below are guarded by mu.
 
-	// timer is nil after the end, and does not run during a stall.
+	// timer schedules the next check. It does not run during a stall, and is nil after Abort.
 	timer *time.Timer
 	// checks counts the checks since the last write.
 	checks    int
 	isStalled bool
 }
 
-// Write implements [node.SnapshotWriter]. An empty write only counts as progress.
+// Write implements [node.SnapshotWriter]. An empty write stores nothing, but counts as progress.
 func (w *watchedWriter) Write(p []byte) (written int, err error) {
 	w.recordProgress()
 	for written < len(p) && err == nil {
@@ -68,7 +72,7 @@ func (w *watchedWriter) Write(p []byte) (written int, err error) {
 	return written, err
 }
 
-// Abort implements [node.SnapshotWriter], and ends the watch.
+// Abort implements [node.SnapshotWriter], and stops the stall detection.
 func (w *watchedWriter) Abort() {
 	w.SnapshotWriter.Abort()
 	w.mu.Lock()
@@ -87,7 +91,8 @@ func (w *watchedWriter) recordProgress() {
 	w.endStall()
 }
 
-// endStall is called with mu held.
+// endStall reports the end of a stall, if there is one, and restarts the checks. The caller must
+// hold mu.
 func (w *watchedWriter) endStall() {
 	if w.isStalled {
 		w.isStalled = false
@@ -102,7 +107,7 @@ func (w *watchedWriter) check() {
 	w.checks++
 	switch {
 	case w.timer == nil:
-	case w.checks <= stallChecks: // the first one may have followed a write at once
+	case w.checks <= stallChecks: // one extra check, as the first may come right after a write
 		w.timer.Reset(stallTime / stallChecks)
 	default:
 		w.isStalled = true

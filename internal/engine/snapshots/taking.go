@@ -17,38 +17,41 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// ownSnapshots follows the snapshots of this member's machine.
+// ownSnapshots tracks the snapshots that this member takes of its own state machine.
 type ownSnapshots struct {
 	*core.Member
 	feed *applyfeed.Feed
 
-	// requests wait for a snapshot that covers their index.
+	// requests lists the snapshot requests. Each waits for a snapshot that covers its Index.
 	requests []*request.Request
-	// toCover is an index that needs a snapshot although no request waits for one, or zero.
+	// toCover is an index that a snapshot must cover even if no request is waiting, or zero.
 	toCover node.Index
-	// owedAt is the index from which on a snapshot is to be taken out of turn, or zero.
-	owedAt node.Index
-	// compactIndex is the index up to which the storage needs compaction, or zero if that is
-	// handled. The storage writes it.
+	// dueAt is the applied index at which to take an extra snapshot, outside the node's regular
+	// schedule, or zero.
+	dueAt node.Index
+	// compactIndex is the index up to which the storage has asked to compact the log, or zero if no
+	// request is pending. The storage's goroutine sets it.
 	compactIndex atomic.Uint64
 
-	// unadopted are the saved snapshots that cover entries that are not durable yet.
+	// unadopted lists the saved snapshots that the node does not know of yet, because the entries
+	// that they cover are not yet durable.
 	unadopted []*apply.SnapshotEnded
 
-	// unwanted is the snapshot from before the start, until it is known to have a permitted form.
+	// unwanted is the snapshot that the member started with, if it may be compressed although
+	// Config.Compress is off.
 	unwanted unwantedSnapshot
 
-	// recent are the indices of the last snapshots of an outvoted member.
+	// recent lists the indices of the latest snapshots, oldest first, for limitKeptLog.
 	recent []node.Index
 
-	// damaged is the finding about the latest snapshot, or zero.
+	// damaged describes the damage found in the latest snapshot, or is the zero value.
 	damaged snapshotDamaged
-	// stalledAt is the index of the running snapshot if that has stalled, or zero.
+	// stalledAt is the index of the snapshot whose writing has stalled, or zero.
 	stalledAt node.Index
 	// lastFailure describes why the last snapshot was not taken or not restored, or is empty.
 	lastFailure string
-	// lackedRoom: the disk was too full for the snapshot of lastFailure.
-	lackedRoom bool
+	// wasDiskFull is true if a full disk caused lastFailure.
+	wasDiskFull bool
 }
 
 // onCompactionNeeded records up to which index the storage needs compaction. The storage calls it
@@ -59,20 +62,21 @@ func (s *ownSnapshots) onCompactionNeeded(through node.Index) {
 	}
 }
 
-// compact handles a compactionNeeded.
+// compact passes the storage's pending compaction request to the node.
 func (s *ownSnapshots) compact() {
 	s.Step(&node.RequestCompaction{
 		Through: node.Index(s.compactIndex.Swap(0)), Urgent: s.Storage.Stats().DiskNearlyFull,
 	})
 }
 
-// compactionNeeded: compactIndex is not zero.
+// compactionNeeded notifies the raft actor that the storage has set ownSnapshots.compactIndex.
 type compactionNeeded struct{}
 
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's dead letter log.
 func (compactionNeeded) IgnoreDeadLetterLogging() {}
 
-// serveSnapshotRequests answers the requests that the latest snapshot covers, and takes another one
-// for the rest.
+// serveSnapshotRequests answers the requests that the latest snapshot covers, and asks the node for
+// a new snapshot if any requests remain.
 func (s *ownSnapshots) serveSnapshotRequests() {
 	saved := s.Node.Status().Snapshot
 	if len(s.requests) > 0 {
@@ -95,8 +99,9 @@ func (s *ownSnapshots) serveSnapshotRequests() {
 	}
 }
 
-// compactSkips removes the skipped commands that a snapshot covers from the log, which would
-// otherwise retain them. After that, no other member can get them from this one.
+// compactSkips compacts the log through each skipped command that the snapshot at index saved
+// covers. Commands are skipped because they make the state machine fail. If the log retained them,
+// this member could replicate them to a new member, which would fail, too.
 func (s *ownSnapshots) compactSkips(saved node.Index) {
 	for _, index := range s.feed.Skips() {
 		if index <= saved && index >= s.Node.Status().FirstIndex {
@@ -105,24 +110,25 @@ func (s *ownSnapshots) compactSkips(saved node.Index) {
 	}
 }
 
-// cover takes a snapshot that covers an applied index.
+// cover requests a snapshot unless the latest snapshot covers index, which must be applied.
 func (s *ownSnapshots) cover(index node.Index) {
 	s.toCover = index
 	s.serveSnapshotRequests()
 }
 
-// snapshotEnded reports a snapshot to the node and to the requests for it.
-func (s *ownSnapshots) snapshotEnded(m *apply.SnapshotEnded) {
+// onEnded handles the result of writing a snapshot, which may be a failure.
+func (s *ownSnapshots) onEnded(m *apply.SnapshotEnded) {
 	if m.Err != nil {
-		s.snapshotFailed(m)
+		s.onFailed(m)
 		return
 	}
 	s.unadopted = append(s.unadopted, m)
 	s.adoptDurable()
 }
 
-// adoptDurable passes the saved snapshots to the node whose entries the log has stored. The machine
-// may be ahead of the disk, but no store and no backup has to expect a snapshot that is.
+// adoptDurable passes each saved snapshot to the node once the entries that it covers are durable.
+// The state machine may be ahead of this member's disk. The wait ensures that stores and backups
+// never see a snapshot that is ahead of the durable log.
 func (s *ownSnapshots) adoptDurable() {
 	for len(s.unadopted) > 0 && s.unadopted[0].Meta.Index <= s.Node.Status().Durable {
 		m := s.unadopted[0]
@@ -143,15 +149,20 @@ func (s *ownSnapshots) adopt(m *apply.SnapshotEnded) {
 	s.updateProblem()
 	s.serveSnapshotRequests()
 	if s.keepSnapshot(m.Meta.Handle) {
-		s.Publish(&event.SnapshotSaved{Group: s.Config.Group, Member: s.Config.ID, Index: m.Meta.Index})
+		s.Publish(&event.SnapshotSaved{
+			Group: s.Config.Group, Member: s.Config.ID, Index: m.Meta.Index,
+		})
 	}
 }
 
-// keptSnapshotsMax is the number of snapshots over which limitKeptLog lets a log grow.
+// keptSnapshotsMax bounds the log of a diverged member: limitKeptLog compacts the log through the
+// oldest of the last keptSnapshotsMax snapshots.
 const keptSnapshotsMax = 8
 
-// limitKeptLog bounds the log of an outvoted member whose store does not know its room, such as one
-// in memory. Other stores request an urgent compaction themselves.
+// limitKeptLog bounds the log of a member whose state differs from the majority's state. That
+// member must not send snapshots, so it keeps its log for peers until the store requests an urgent
+// compaction. A store that does not know its capacity, such as the in-memory store, never makes
+// that request, so limitKeptLog makes it instead.
 func (s *ownSnapshots) limitKeptLog(saved node.Index) {
 	if !s.IsOutvoted.Load() || s.Storage.Stats().DiskBytes != 0 {
 		s.recent = nil
@@ -164,42 +175,46 @@ func (s *ownSnapshots) limitKeptLog(saved node.Index) {
 	}
 }
 
-// snapshotDeferred ends an attempt that has come too early for a durable machine.
-func (s *ownSnapshots) snapshotDeferred(m *apply.SnapshotDeferred) {
-	s.owedAt = m.Until
+// onDeferred postpones a snapshot until m.Until is applied. A state machine that persists its own
+// state can be ahead of the requested index, and cannot write a snapshot of an earlier state.
+func (s *ownSnapshots) onDeferred(m *apply.SnapshotDeferred) {
+	s.dueAt = m.Until
 	s.Step(&node.SnapshotFailed{Index: m.Index})
 }
 
-// restored reports how the machine has got the state of a snapshot.
-func (s *ownSnapshots) restored(m *apply.Restored) {
+// onRestored reports the result of restoring a snapshot. If the state had to be rebuilt from the
+// log instead, onRestored schedules a new snapshot.
+func (s *ownSnapshots) onRestored(m *apply.Restored) {
 	switch {
 	case m.Err != nil:
 		s.Logger.Error("the snapshot does not restore; built its state from the log",
 			"index", uint64(m.Index), "error", m.Err)
 		s.lastFailure = fmt.Sprintf("the snapshot at %d does not restore, so "+
 			"the member has built its state from the log: %v", m.Index, m.Err)
-		s.owedAt, s.lackedRoom = m.Index+1, false
+		s.dueAt, s.wasDiskFull = m.Index+1, false
 	case !m.IsKept:
-		s.lastFailure = "" // a received one has shortened the log
-		s.Publish(&event.SnapshotRestored{Group: s.Config.Group, Member: s.Config.ID, Index: m.Index})
+		s.lastFailure = "" // a snapshot from the leader has compacted the log
+		s.Publish(&event.SnapshotRestored{
+			Group: s.Config.Group, Member: s.Config.ID, Index: m.Index,
+		})
 	}
 	s.updateProblem()
 	s.serveSnapshotRequests()
 }
 
-// takeIfOwed takes the snapshot that has waited for the machine.
-func (s *ownSnapshots) takeIfOwed(applied node.Index) {
-	if s.owedAt != 0 && applied >= s.owedAt {
-		s.owedAt = 0
+// takeIfDue requests the scheduled snapshot once the state machine has applied dueAt.
+func (s *ownSnapshots) takeIfDue(applied node.Index) {
+	if s.dueAt != 0 && applied >= s.dueAt {
+		s.dueAt = 0
 		s.Step(&node.RequestSnapshot{})
 	}
 }
 
-// keepSnapshot reports whether the log uses a snapshot that the node has just received.
-// Otherwise it came too late, and keepSnapshot drops it.
+// keepSnapshot reports whether the log uses a snapshot that was just passed to the node. If not,
+// the snapshot is already outdated, and keepSnapshot drops it from the storage.
 func (s *ownSnapshots) keepSnapshot(handle any) bool {
 	if s.IsStopped() {
-		return false // the store drops it when the member opens it again
+		return false // the store drops an unused snapshot when it is next opened
 	}
 	if s.Storage.Log().Snapshot().Handle == handle {
 		return true
@@ -208,10 +223,11 @@ func (s *ownSnapshots) keepSnapshot(handle any) bool {
 	return false
 }
 
-// take has a request wait for a snapshot of all applied entries.
+// take makes a request wait for a snapshot that covers all entries applied so far.
 func (s *ownSnapshots) take(c *request.Request) {
 	c.Index, c.Submitted = s.Node.Status().Applied, true
-	if s.damaged.err != nil && c.Index <= s.damaged.index { // a new one needs a higher index
+	// A damaged snapshot can be replaced only by a snapshot with a higher index.
+	if s.damaged.err != nil && c.Index <= s.damaged.index {
 		c.Reject(s.System, reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED,
 			"%s", s.describeDamage()))
 		return

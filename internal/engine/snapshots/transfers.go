@@ -15,15 +15,16 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// receiversMax limits the receivers of snapshots, including the stopped ones whose storage hangs.
+// receiversMax limits the number of actors that receive snapshots. A receiver that was asked to
+// stop still counts while it is blocked in the storage.
 const receiversMax = 2
 
 // retryDelayTicksMax limits the wait before a snapshot is sent again to a member that has failed to
 // store it.
 const retryDelayTicksMax = 200
 
-// snapshotTransfers are the transfers of a member: at most one to each peer, and one from a peer.
-// Owned by the raft actor.
+// snapshotTransfers tracks a member's snapshot transfers: at most one outgoing transfer per peer,
+// and one incoming transfer. The raft actor owns it.
 type snapshotTransfers struct {
 	*core.Member
 	addresses *peers.AddressBook
@@ -32,21 +33,25 @@ type snapshotTransfers struct {
 	diskSpace *diskspace.Tracker
 
 	senders map[node.ID]*transfer.Transfer
-	// receiver is the running receiver, or nil. newest is the last one that was started.
-	receiver, newest *transfer.Transfer
+	// receiver is the running incoming transfer, or nil.
+	receiver *transfer.Transfer
+	// newest is the latest incoming transfer, even if it has ended.
+	newest *transfer.Transfer
 	// running counts the receivers that have not stopped.
 	running atomic.Int64
-	// lastID numbers the senders. It starts at a random number, so that a peer does not confuse
-	// them with those before a restart.
+	// lastID is the ID of the latest outgoing transfer. IDs start at a random number, so that a
+	// peer does not confuse transfers from before and after this member's restart.
 	lastID uint64
-	// retryDelays are the waits of the next senders, in ticks. They double with each failure.
+	// retryDelays is the delay before the next transfer to each peer, in ticks. The delay doubles
+	// each time the peer fails to store a snapshot.
 	retryDelays map[node.ID]int
-	// published has the senders and the receiver. Any goroutine reads it.
+	// published lists the running transfers, for the status. Any goroutine may read it.
 	published atomic.Pointer[[]*transfer.Transfer]
 }
 
-// sendSnapshot starts to send a snapshot, and ends an earlier attempt. After another election of
-// this member, an attempt with the same snapshot continues instead.
+// sendSnapshot starts to send a snapshot to a peer, and stops any earlier transfer to that peer.
+// But if the earlier transfer has already delivered part of the same snapshot, it continues
+// instead. That happens when this member is re-elected.
 func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 	if old := s.senders[a.To]; old != nil {
 		if old.Index == a.Message.Meta.Index && old.Bytes.Load() > 0 {
@@ -73,15 +78,16 @@ func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 	s.Logger.Info("sending a snapshot", "to", uint64(a.To), "index", uint64(snapshot.Meta.Index))
 }
 
-// sendChunk drops the chunks of an outvoted member, so that its transfers fail as on a broken link,
-// also those that have begun. It is safe for concurrent use.
+// sendChunk sends a chunk, unless this member's state differs from the majority's state. The wrong
+// state must not spread, so sendChunk then drops the chunk, and even a running transfer fails as on
+// a broken link. It is safe for concurrent use.
 func (s *snapshotTransfers) sendChunk(t *transfer.Transfer, e *node.PeerEnvelope) {
 	if !s.IsOutvoted.Load() {
 		s.outbox.SendTo(t.Peer, *t.Address.Load(), e)
 	}
 }
 
-// snapshotSent handles the end of a sender, unless another one has replaced it.
+// snapshotSent handles the end of an outgoing transfer, unless a newer transfer has replaced it.
 func (s *snapshotTransfers) snapshotSent(m *transfer.Sent) {
 	peer := m.Transfer.Peer
 	if s.senders[peer] != m.Transfer {
@@ -103,7 +109,8 @@ func (s *snapshotTransfers) snapshotSent(m *transfer.Sent) {
 	s.Step(&node.SnapshotSent{Peer: peer, OK: m.Err == nil})
 }
 
-// onAck delivers an acknowledgement to its sender.
+// onAck delivers a peer's acknowledgement to the actor that sends the snapshot, and reports any
+// progress to the node.
 func (s *snapshotTransfers) onAck(e *node.PeerEnvelope) {
 	t := s.senders[e.From]
 	if t == nil || t.ID != e.Ack.Transfer {
@@ -133,7 +140,7 @@ func (s *snapshotTransfers) tick() {
 	}
 	switch t := s.receiver; {
 	case t == nil:
-	case t.Index <= s.Node.Status().Commit: // another leader has sent the entries
+	case t.Index <= s.Node.Status().Commit: // obsolete: a different leader has sent the entries
 		s.StopChild(t.PID)
 		t.IsDone, s.receiver = true, nil
 		s.publish()
@@ -162,7 +169,7 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 	if !s.receiver.Matches(e) && c.Offset == 0 {
 		size, _ := s.chooseForm(c)
 		if s.running.Load() >= receiversMax || !s.diskSpace.AllowsSnapshot(c.Snapshot.Meta, size) {
-			return // the storage hangs or is full; the sender repeats its offer
+			return // the storage hangs or is full; the sender will repeat the first chunk
 		}
 		for _, a := range s.Step(&node.Receive{Message: node.Clone(c.Snapshot)}) {
 			if _, ok := a.(*node.AcceptSnapshot); ok {
@@ -174,7 +181,7 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 	case s.Failure != nil:
 	case s.receiver.Matches(e):
 		s.receiver.Deliver(s.System, c)
-	// the first chunk is late; the sender repeats this one
+	// This chunk has overtaken the transfer's first chunk. Drop it; the sender will repeat it.
 	case c.Offset > 0 && !s.newest.Matches(e):
 	default: // the snapshot is not needed, is durable, or has failed
 		done := c.Offset == 0 || s.newest.IsDone
@@ -185,8 +192,9 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 	}
 }
 
-// chooseForm returns the form in which this member wants an offered snapshot, and its size. A
-// member without Config.Compress stores nothing that an older release could not open.
+// chooseForm decides whether this member receives an offered snapshot compressed, and returns the
+// resulting size. A member without Config.Compress wants the snapshot uncompressed, so that an
+// older release can still open its store.
 func (s *snapshotTransfers) chooseForm(offer *node.SnapshotChunk) (size int64, isCompressed bool) {
 	if s.Config.Compress && offer.CompressedSize > 0 {
 		return offer.CompressedSize, true
@@ -194,7 +202,7 @@ func (s *snapshotTransfers) chooseForm(offer *node.SnapshotChunk) (size int64, i
 	return offer.Size, false
 }
 
-// receiveSnapshot starts to receive a snapshot, and ends an earlier attempt.
+// receiveSnapshot starts to receive a snapshot, and stops any earlier incoming transfer.
 func (s *snapshotTransfers) receiveSnapshot(first *node.PeerEnvelope) {
 	if s.receiver != nil {
 		s.StopChild(s.receiver.PID)
@@ -219,7 +227,8 @@ func (s *snapshotTransfers) receiveSnapshot(first *node.PeerEnvelope) {
 		uint64(snapshot.Meta.Index))
 }
 
-// snapshotReceived installs a snapshot, and then acknowledges all of it.
+// snapshotReceived handles the end of an incoming transfer. It installs the snapshot if the
+// transfer has succeeded, and then sends the final acknowledgement.
 func (s *snapshotTransfers) snapshotReceived(m *transfer.Received) {
 	t := m.Transfer
 	t.IsDone = m.Err == nil
@@ -253,7 +262,8 @@ func (s *snapshotTransfers) publish() {
 	s.published.Store(&all)
 }
 
-// progress returns Status.Transfers. It is safe for concurrent use.
+// progress returns the progress of the running transfers, for Status.Transfers. It is safe for
+// concurrent use.
 func (s *snapshotTransfers) progress() (all []*raftpb.SnapshotTransfer) {
 	published := s.published.Load()
 	if published == nil {
