@@ -9,58 +9,64 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A shortage makes a follower wait for room. It also ends with the term, and when the log changes.
-// The zero value is no shortage.
+// A shortage records that a follower has dropped entries or a snapshot for lack of disk space. The
+// shortage ends when enough space is free, or when the term or the last log index changes. The zero
+// value means no shortage.
 type shortage struct {
-	// bytes is the room at which the follower tries again.
+	// bytes is the free space that the follower needs before it tries again.
 	bytes int64
-	// last is the end of its log, and snapshot the index of the snapshot that did not fit, or zero.
-	last, snapshot node.Index
+	// last was the follower's last log index when the shortage began.
+	last node.Index
+	// snapshot is the index of the snapshot that did not fit, or zero.
+	snapshot node.Index
 }
 
-// Allows reports whether the node may get a message.
-func (d *Tracker) Allows(message node.Message) bool {
-	storage := d.Disk.Shared
-	if storage == nil || message.Head().Term < d.Node.Term() {
+// Allows reports whether a peer's message may be passed to the node. It returns false for entries
+// that this follower has no disk space for. It may also report the free space to the leader.
+func (t *Tracker) Allows(message node.Message) bool {
+	storage := t.Disk.Shared
+	if storage == nil || message.Head().Term < t.Node.Term() {
 		return true
 	}
 	switch m := message.(type) {
 	case *node.Heartbeat:
-		d.onLeader(storage, &m.Header)
+		t.onLeader(storage, &m.Header)
 	case *node.AppendEntries:
-		d.onLeader(storage, &m.Header)
-		return d.allowsEntries(storage, m)
+		t.onLeader(storage, &m.Header)
+		return t.allowsEntries(storage, m)
 	}
 	return true
 }
 
-// onLeader keeps the leader informed. The room also changes while the group is idle, because other
-// groups and programs use the disk.
-func (d *Tracker) onLeader(storage hooks.SharedStorage, h *node.Header) {
-	if d.term != h.Term {
-		d.term, d.reportedBytes = h.Term, ampleBytes
-		d.endShortage()
+// onLeader reports this follower's free space to the leader if the disk is full, entries were
+// dropped, or the space has changed by more than an eighth. It runs for heartbeats, too, because
+// other groups and programs use the disk while this group is idle.
+func (t *Tracker) onLeader(storage hooks.SharedStorage, h *node.Header) {
+	if t.term != h.Term {
+		t.term, t.reportedBytes = h.Term, ampleBytes
+		t.endShortage()
 	}
-	hadDropped := d.shortage.bytes > 0
+	hadDropped := t.shortage.bytes > 0
 	if hadDropped {
 		_, room := storage.Room()
-		if d.shortage.bytes <= room || d.shortage.last != d.Storage.Log().LastIndex() {
-			d.endShortage()
+		if t.shortage.bytes <= room || t.shortage.last != t.Storage.Log().LastIndex() {
+			t.endShortage()
 		}
 	}
-	free := d.freeBytes(storage)
-	change := free - d.reportedBytes
+	free := t.freeBytes(storage)
+	change := free - t.reportedBytes
 	if hadDropped || storage.IsFull() || max(change, -change) > free/8 {
-		d.report(h.From, 0)
+		t.report(h.From, 0)
 	}
 }
 
-// allowsEntries drops entries that do not fit, and all later ones until there is room. The node
-// would reject the later ones, and the leader would then repeat them all in each round trip.
-func (d *Tracker) allowsEntries(storage hooks.SharedStorage, m *node.AppendEntries) bool {
-	last := d.Storage.Log().LastIndex()
+// allowsEntries reports whether the node may receive m. It returns false for entries that do not
+// fit on the disk, and for all later entries until there is space. The node would reject the later
+// entries because of the gap, and the leader would then resend them all in each round trip.
+func (t *Tracker) allowsEntries(storage hooks.SharedStorage, m *node.AppendEntries) bool {
+	last := t.Storage.Log().LastIndex()
 	if m.PrevIndex > last {
-		return d.shortage.bytes == 0
+		return t.shortage.bytes == 0
 	}
 	bytes := int64(0)
 	for i := range m.Entries {
@@ -69,93 +75,98 @@ func (d *Tracker) allowsEntries(storage hooks.SharedStorage, m *node.AppendEntri
 		}
 	}
 	_, room := storage.Room()
-	if bytes == 0 || bytes <= room || d.hasEntry(&m.Entries[len(m.Entries)-1]) {
+	if bytes == 0 || bytes <= room || t.hasEntry(&m.Entries[len(m.Entries)-1]) {
 		return true
 	}
-	d.awaitRoom(m.From, shortage{bytes: bytes, last: last})
+	t.awaitSpace(m.From, shortage{bytes: bytes, last: last})
 	return false
 }
 
-func (d *Tracker) hasEntry(e *node.Entry) bool {
-	term, err := d.Storage.Log().Term(e.Index)
+func (t *Tracker) hasEntry(e *node.Entry) bool {
+	term, err := t.Storage.Log().Term(e.Index)
 	return err == nil && term == e.Term
 }
 
-func (d *Tracker) awaitRoom(leader node.ID, s shortage) {
-	d.shortage = s
-	d.catchUp.Restart() // the member is not ready until it has the committed entries
-	d.catchUp.SetLacksRoom(d.term)
-	d.report(leader, 0)
+func (t *Tracker) awaitSpace(leader node.ID, s shortage) {
+	t.shortage = s
+	t.catchUp.Restart() // the member is not ready until it has the committed entries
+	t.catchUp.SetLacksRoom(t.term)
+	t.report(leader, 0)
 }
 
-func (d *Tracker) endShortage() {
-	d.shortage = shortage{}
-	d.catchUp.SetLacksRoom(0)
+func (t *Tracker) endShortage() {
+	t.shortage = shortage{}
+	t.catchUp.SetLacksRoom(0)
 }
 
-// report sends the room of this member to its leader, which lacks wantedBytes, or zero.
-func (d *Tracker) report(leader node.ID, wantedBytes int64) {
-	room := &node.DiskRoom{FreeBytes: ampleBytes, HasDropped: d.shortage.bytes > 0}
-	if storage := d.Disk.Shared; storage != nil {
-		room.FreeBytes = d.freeBytes(storage)
-		wantedBytes = max(wantedBytes, d.shortage.bytes)
+// report sends this member's free space to the leader. wantedBytes is the size of a command that
+// the leader could not accept, or zero. report asks the store to free that much space.
+func (t *Tracker) report(leader node.ID, wantedBytes int64) {
+	room := &node.DiskRoom{FreeBytes: ampleBytes, HasDropped: t.shortage.bytes > 0}
+	if storage := t.Disk.Shared; storage != nil {
+		room.FreeBytes = t.freeBytes(storage)
+		wantedBytes = max(wantedBytes, t.shortage.bytes)
 		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes) || storage.IsFull()
 	}
-	d.reportedBytes = room.FreeBytes
-	d.outbox.Envelope(leader).Room = room
+	t.reportedBytes = room.FreeBytes
+	t.outbox.Envelope(leader).Room = room
 }
 
-// freeBytes returns the room of this follower for new commands, which come after dropped ones.
-func (d *Tracker) freeBytes(storage hooks.SharedStorage) int64 {
-	if d.shortage.bytes > 0 {
+// freeBytes returns this follower's space for new commands, up to ampleBytes. The result is zero
+// during a shortage, because the dropped entries must be stored first.
+func (t *Tracker) freeBytes(storage hooks.SharedStorage) int64 {
+	if t.shortage.bytes > 0 {
 		return 0
 	}
 	free, _ := storage.Room()
 	return min(max(free, 0), ampleBytes)
 }
 
-// RejectRead returns the rejection of a read that needs entries which this follower has dropped,
-// or nil. Clients ask another member, or this one again while its store may still make room.
-func (d *Tracker) RejectRead(c *request.Request, index node.Index) *raftpb.Rejected {
-	if d.shortage.bytes == 0 || index <= d.Storage.Log().LastIndex() {
+// RejectRead returns a rejection if a read needs entries that this follower has dropped, and nil
+// otherwise. The client then asks a different member, or retries here while the store may still
+// free some space.
+func (t *Tracker) RejectRead(c *request.Request, index node.Index) *raftpb.Rejected {
+	if t.shortage.bytes == 0 || index <= t.Storage.Log().LastIndex() {
 		return nil
 	}
 	const format = "member %d is behind, because its disk is full: read at another member, or %s"
-	if c.Kind == request.Ready && d.IsDiskFull() {
-		return reject.New(raftpb.Code_NO_SPACE, raftpb.Outcome_NOT_APPLIED, format, d.Config.ID,
+	if c.Kind == request.Ready && t.IsDiskFull() {
+		return reject.New(raftpb.Code_NO_SPACE, raftpb.Outcome_NOT_APPLIED, format, t.Config.ID,
 			Remedy)
 	}
-	return reject.ForNow(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, format, d.Config.ID,
+	return reject.ForNow(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, format, t.Config.ID,
 		Remedy)
 }
 
-// AllowsSnapshot drops the offer of a snapshot that has not fit, until there is more room. Later
-// snapshots are tried only if they may fit. Otherwise the leader would fill the disk again and
-// again. The first attempt is made in any case, because a file system may compress.
-func (d *Tracker) AllowsSnapshot(meta node.SnapshotMeta, size int64) bool {
-	storage := d.Disk.Shared
+// AllowsSnapshot reports whether this follower should receive an offered snapshot. The first
+// attempt is always allowed, because the file system may compress the data. After a snapshot has
+// failed to fit, the follower waits for more free space, or for a different snapshot that is small
+// enough. Otherwise the leader would fill the disk again and again.
+func (t *Tracker) AllowsSnapshot(meta node.SnapshotMeta, size int64) bool {
+	storage := t.Disk.Shared
 	if storage == nil {
 		return true
 	}
-	_, d.roomBeforeSnapshot = storage.Room()
-	d.snapshotBytes = size
-	if d.shortage.snapshot == 0 || d.shortage.bytes <= d.roomBeforeSnapshot {
+	_, t.spaceBeforeSnapshot = storage.Room()
+	t.snapshotBytes = size
+	if t.shortage.snapshot == 0 || t.shortage.bytes <= t.spaceBeforeSnapshot {
 		return true
 	}
-	return d.shortage.snapshot != meta.Index && size <= d.roomBeforeSnapshot
+	return t.shortage.snapshot != meta.Index && size <= t.spaceBeforeSnapshot
 }
 
-// OnSnapshotFailed handles a snapshot that this member could not receive.
-func (d *Tracker) OnSnapshotFailed(m *node.InstallSnapshot, err error) {
-	storage := d.Disk.Shared
+// OnSnapshotFailed handles a snapshot that this member could not receive. If the disk was full, the
+// member waits for more free space than the failed attempt had.
+func (t *Tracker) OnSnapshotFailed(m *node.InstallSnapshot, err error) {
+	storage := t.Disk.Shared
 	if storage == nil || !oserror.IsFull(err) {
 		return
 	}
 	_, room := storage.Room()
-	// The earlier figure may be from before another program has filled the disk.
-	before := min(d.roomBeforeSnapshot, max(room, 0)+d.snapshotBytes)
-	d.awaitRoom(m.From, shortage{
+	// spaceBeforeSnapshot is too high if a different program has filled the disk in the meantime.
+	before := min(t.spaceBeforeSnapshot, max(room, 0)+t.snapshotBytes)
+	t.awaitSpace(m.From, shortage{
 		bytes: max(room, before, 0) + 1,
-		last:  d.Storage.Log().LastIndex(), snapshot: m.Meta.Index,
+		last:  t.Storage.Log().LastIndex(), snapshot: m.Meta.Index,
 	})
 }

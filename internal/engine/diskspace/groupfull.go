@@ -10,44 +10,49 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// diskRefusal reports DISK_FULL on a member whose own disk has room, while the full disks of others
-// make its group refuse commands. The leader knows that, and notifies the others. They stay ready:
-// they serve reads, and no other member would accept a command.
-type diskRefusal struct {
+// groupFullReporter reports the problem DISK_FULL on a member whose own disk has space, while the
+// group rejects commands because other members' disks are full. The leader detects this condition,
+// and notifies the followers. The members still count as ready: they serve reads, and no other
+// member would accept a command either.
+type groupFullReporter struct {
 	*core.Member
-	room   *Tracker
-	outbox *peers.Outbox
+	tracker *Tracker
+	outbox  *peers.Outbox
 
-	// cause is the member that the problem names, or None without one.
+	// cause is the member that the DISK_FULL problem names, or None if no problem is reported.
 	cause node.ID
-	// isRefusing is the content of the last notice, sent or received, in term and at noticedAt.
-	isRefusing bool
-	term       node.Term
-	noticedAt  int64
+	// isRejecting is true if the leader rejects commands, according to the last notice that this
+	// member has sent or received.
+	isRejecting bool
+	// term and noticedAt are the term and the tick of the last notice.
+	term      node.Term
+	noticedAt int64
 }
 
 const (
-	// noticeInterval is the time between a refusing leader's notices. Each gives the followers a
-	// turn, in which they notice new room.
+	// noticeInterval is how often a leader notifies its followers while it rejects commands. Each
+	// notice also wakes idle followers, so that they detect newly freed space.
 	noticeInterval = time.Second
-	// noticeLife ends the problem of a follower that has missed the last notice.
-	noticeLife = 5 * noticeInterval
+	// noticeTTL is how long a follower trusts the leader's notice. It ends DISK_FULL on a follower
+	// that has missed the notice that commands are accepted again.
+	noticeTTL = 5 * noticeInterval
 )
 
-// onNotice handles a notice of the leader.
-func (r *diskRefusal) onNotice(room *node.DiskRoom) {
-	r.isRefusing, r.term, r.noticedAt = room.IsFull, r.Node.Term(), r.Clock
+// onNotice records the leader's notice of whether it rejects commands for lack of disk space.
+func (r *groupFullReporter) onNotice(room *node.DiskRoom) {
+	r.isRejecting, r.term, r.noticedAt = room.IsFull, r.Node.Term(), r.Clock
 }
 
-// update runs after each turn.
-func (r *diskRefusal) update() {
+// update reports or resolves the problem DISK_FULL. On the leader, it also notifies the followers.
+// It runs after each batch of mailbox messages.
+func (r *groupFullReporter) update() {
 	cause := node.None
 	if r.Node.Role() == node.Leader {
-		cause = r.room.fullFollower()
+		cause = r.tracker.fullFollower()
 		r.notifyFollowers(cause != node.None || r.IsDiskFull())
-	} else if r.isRefusing {
-		r.isRefusing = r.term == r.Node.Term() && r.ticksSinceNotice() <= r.Config.Ticks(noticeLife)
-		if r.isRefusing {
+	} else if r.isRejecting {
+		r.isRejecting = r.term == r.Node.Term() && r.ticksSinceNotice() <= r.Config.Ticks(noticeTTL)
+		if r.isRejecting {
 			cause = r.Node.Leader()
 		}
 	}
@@ -69,39 +74,40 @@ func (r *diskRefusal) update() {
 	}
 }
 
-func (r *diskRefusal) notifyFollowers(isRefusing bool) {
-	isDue := isRefusing && r.ticksSinceNotice() >= r.Config.Ticks(noticeInterval)
-	if isRefusing == r.isRefusing && !isDue {
+func (r *groupFullReporter) notifyFollowers(isRejecting bool) {
+	isDue := isRejecting && r.ticksSinceNotice() >= r.Config.Ticks(noticeInterval)
+	if isRejecting == r.isRejecting && !isDue {
 		return
 	}
-	r.isRefusing, r.term, r.noticedAt = isRefusing, r.Node.Term(), r.Clock
+	r.isRejecting, r.term, r.noticedAt = isRejecting, r.Node.Term(), r.Clock
 	for _, m := range r.Node.Configuration().Members {
 		if m.ID != r.Config.ID {
-			notice := &node.DiskRoom{FreeBytes: ampleBytes, IsFull: isRefusing}
+			notice := &node.DiskRoom{FreeBytes: ampleBytes, IsFull: isRejecting}
 			r.outbox.Send(&node.PeerEnvelope{To: m.ID, Room: notice})
 		}
 	}
 }
 
-func (r *diskRefusal) ticksSinceNotice() int { return int(r.Clock - r.noticedAt) }
+func (r *groupFullReporter) ticksSinceNotice() int { return int(r.Clock - r.noticedAt) }
 
-// TicksUntilDue returns the time of the next update.
-func (r *diskRefusal) ticksUntilDue() int64 {
-	if !r.isRefusing {
+// ticksUntilDue returns the number of ticks after which update must run again.
+func (r *groupFullReporter) ticksUntilDue() int64 {
+	if !r.isRejecting {
 		return math.MaxInt64
 	}
 	return r.Ticks(noticeInterval)
 }
 
-// fullFollower returns a voter whose disk is full if the others are no majority, or else None. A
-// report may be old, so the fitness in the voter's replies has to confirm it.
-func (d *Tracker) fullFollower() node.ID {
-	if len(d.reports) == 0 {
+// fullFollower returns one of the voters with a full disk, if the voters with space are too few for
+// a majority. Otherwise it returns None. A voter's space report may be stale, so it counts only if
+// the voter's Raft replies also show ConditionStalled.
+func (t *Tracker) fullFollower() node.ID {
+	if len(t.reports) == 0 {
 		return node.None
 	}
 	full := node.None
-	room := d.roomOfMajority(func(p *node.PeerStatus) int64 {
-		if d.reports[p.ID].IsFull && p.Fitness.Condition == node.ConditionStalled {
+	room := t.quorumValue(func(p *node.PeerStatus) int64 {
+		if t.reports[p.ID].IsFull && p.Fitness.Condition == node.ConditionStalled {
 			full = p.ID
 			return 0
 		}

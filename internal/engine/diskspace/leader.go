@@ -11,38 +11,42 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// makingRoom rejects a command while there may soon be room. Clients try again.
-var makingRoom = reject.Overloaded("a disk has little space: its store is making more, or the " +
+// awaitingSpace is the rejection of a command for which there may soon be disk space. Clients retry
+// the command.
+var awaitingSpace = reject.Overloaded("a disk has little space: its store is making more, or the " +
 	"leader waits for a successor that has space")
 
-// Reserve takes the room for a command at the leader, or returns its rejection.
-func (d *Tracker) Reserve(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
-	storage := d.Disk.Shared
+// Reserve reserves disk space for a command at the leader. It returns a rejection unless the
+// command fits on the leader's disk and on the disks of a majority. isFirstOfTurn marks the first
+// command of a batch, for which Reserve looks up the free space again.
+func (t *Tracker) Reserve(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
+	storage := t.Disk.Shared
 	if isFirstOfTurn {
-		d.ownBytes, d.majorityBytes = math.MaxInt64, d.majorityRoom()
+		t.ownBytes, t.majorityBytes = math.MaxInt64, t.majoritySpace()
 		if storage != nil {
-			d.ownBytes, _ = storage.Room()
+			t.ownBytes, _ = storage.Room()
 		}
 	}
 	bytes := int64(entryBytes + len(command))
-	if bytes <= min(d.ownBytes, d.majorityBytes) {
-		d.ownBytes -= bytes
-		d.majorityBytes -= bytes
+	if bytes <= min(t.ownBytes, t.majorityBytes) {
+		t.ownBytes -= bytes
+		t.majorityBytes -= bytes
 		return nil
 	}
-	// Volumes often fill up together, and an operator has to learn of all at once.
-	d.askFollowers(bytes)
-	isFull := func(r roomReport) bool { return d.isFull(r) && r.FreeBytes < bytes }
+	// Ask the followers even if the leader's own disk is full. Volumes often fill up together, and
+	// the operator should learn of all full disks at once.
+	t.askFollowers(bytes)
+	isFull := func(r spaceReport) bool { return t.isFull(r) && r.FreeBytes < bytes }
 	switch {
-	case bytes > d.ownBytes && storage.NeedRoom(bytes) && !d.expectsSuccessor(bytes):
-		return d.noSpace(append(d.followersWithout(bytes), d.Config.ID), command)
-	case bytes <= d.ownBytes && !d.hasMajorityWithout(isFull):
-		return d.noSpace(d.followersWithout(bytes), command)
+	case bytes > t.ownBytes && storage.NeedRoom(bytes) && !t.expectsSuccessor(bytes):
+		return t.noSpace(append(t.followersWithout(bytes), t.Config.ID), command)
+	case bytes <= t.ownBytes && !t.hasMajorityWithout(isFull):
+		return t.noSpace(t.followersWithout(bytes), command)
 	}
-	return makingRoom
+	return awaitingSpace
 }
 
-func (d *Tracker) noSpace(members []node.ID, command []byte) *raftpb.Rejected {
+func (t *Tracker) noSpace(members []node.ID, command []byte) *raftpb.Rejected {
 	slices.Sort(members)
 	names := make([]string, len(members))
 	for i, id := range members {
@@ -53,84 +57,87 @@ func (d *Tracker) noSpace(members []node.ID, command []byte) *raftpb.Rejected {
 		strings.Join(names, " and "), Remedy)
 }
 
-// majorityRoom returns the room that enough followers have to commit a command.
-func (d *Tracker) majorityRoom() int64 {
-	if len(d.reports) == 0 {
+// majoritySpace returns how many bytes of new commands fit on enough followers to be committed.
+func (t *Tracker) majoritySpace() int64 {
+	if len(t.reports) == 0 {
 		return math.MaxInt64
 	}
-	room := d.roomOfMajority(func(p *node.PeerStatus) int64 {
-		if report, exists := d.reports[p.ID]; exists {
+	room := t.quorumValue(func(p *node.PeerStatus) int64 {
+		if report, exists := t.reports[p.ID]; exists {
 			return report.FreeBytes
 		}
 		if p.Match == 0 {
-			return 0 // a new leader does not know yet whether it is down
+			return 0 // no entry acknowledged yet, so this follower may be down
 		}
 		return math.MaxInt64
 	})
-	return room - int64(d.Node.Status().UncommittedBytes)
+	return room - int64(t.Node.Status().UncommittedBytes)
 }
 
-// roomOfMajority returns the highest room that enough live followers have for a majority.
-func (d *Tracker) roomOfMajority(roomOf func(*node.PeerStatus) int64) int64 {
-	s := d.Node.Status()
-	d.sorted = d.sorted[:0]
+// quorumValue returns the highest value of valueOf that enough live voters reach to form a majority
+// with the leader. It returns math.MaxInt64 if the leader needs no followers, or if too few voters
+// are live.
+func (t *Tracker) quorumValue(valueOf func(*node.PeerStatus) int64) int64 {
+	s := t.Node.Status()
+	t.sorted = t.sorted[:0]
 	for i := range s.Peers {
-		if p := &s.Peers[i]; d.isLiveVoter(p) {
-			d.sorted = append(d.sorted, roomOf(p))
+		if p := &s.Peers[i]; t.isLiveVoter(p) {
+			t.sorted = append(t.sorted, valueOf(p))
 		}
 	}
 	needed := s.Configuration.VoterCount()/2 + 1
-	if s.Configuration.IsVoter(d.Config.ID) {
+	if s.Configuration.IsVoter(t.Config.ID) {
 		needed--
 	}
-	if needed == 0 || needed > len(d.sorted) {
-		return math.MaxInt64 // room is not what the group lacks
+	if needed == 0 || needed > len(t.sorted) {
+		return math.MaxInt64 // the followers' disk space is not the limit
 	}
-	slices.Sort(d.sorted)
-	return d.sorted[len(d.sorted)-needed]
+	slices.Sort(t.sorted)
+	return t.sorted[len(t.sorted)-needed]
 }
 
-func (d *Tracker) isLiveVoter(p *node.PeerStatus) bool {
-	return p.Active && d.Node.Configuration().IsVoter(p.ID)
+func (t *Tracker) isLiveVoter(p *node.PeerStatus) bool {
+	return p.Active && t.Node.Configuration().IsVoter(p.ID)
 }
 
-// askFollowers asks the followers with little room to make enough for a command.
-func (d *Tracker) askFollowers(bytes int64) {
-	for id := range d.reports {
-		if _, isMember := d.Node.Configuration().Member(id); !isMember {
-			delete(d.reports, id)
+// askFollowers asks the followers that are low on disk space to free enough for a command of the
+// given size. It asks at most once per tick.
+func (t *Tracker) askFollowers(bytes int64) {
+	for id := range t.reports {
+		if _, isMember := t.Node.Configuration().Member(id); !isMember {
+			delete(t.reports, id)
 			continue
 		}
-		if d.askedAt != d.Clock {
-			d.outbox.Envelope(id).Room = &node.DiskRoom{WantedBytes: bytes}
+		if t.askedAt != t.Clock {
+			t.outbox.Envelope(id).Room = &node.DiskRoom{WantedBytes: bytes}
 		}
 	}
-	d.askedAt = d.Clock
+	t.askedAt = t.Clock
 }
 
-// followersWithout returns the live voters whose last report has less room than so many bytes.
-func (d *Tracker) followersWithout(bytes int64) (lacking []node.ID) {
-	for _, p := range d.Node.Status().Peers {
-		report, hasLittleRoom := d.reports[p.ID]
-		if hasLittleRoom && report.FreeBytes < bytes && d.isLiveVoter(&p) {
+// followersWithout returns the live voters that last reported less free space than bytes.
+func (t *Tracker) followersWithout(bytes int64) (lacking []node.ID) {
+	for _, p := range t.Node.Status().Peers {
+		report, isLowOnSpace := t.reports[p.ID]
+		if isLowOnSpace && report.FreeBytes < bytes && t.isLiveVoter(&p) {
 			lacking = append(lacking, p.ID)
 		}
 	}
 	return lacking
 }
 
-func (d *Tracker) isFull(r roomReport) bool {
-	return r.IsFull && d.Clock-r.receivedAt <= d.Ticks(reportLife)
+func (t *Tracker) isFull(r spaceReport) bool {
+	return r.IsFull && t.Clock-r.receivedAt <= t.Ticks(reportTTL)
 }
 
-// FullMembers returns the members whose disks this leader knows to be full. Each message to such a
-// follower renews its report.
-func (d *Tracker) FullMembers() (full []node.ID) {
-	if d.IsDiskFull() {
-		full = append(full, d.Config.ID)
+// FullMembers returns the members whose disks this leader knows to be full. The result is current,
+// because a full follower sends a new report for each heartbeat or AppendEntries.
+func (t *Tracker) FullMembers() (full []node.ID) {
+	if t.IsDiskFull() {
+		full = append(full, t.Config.ID)
 	}
-	for id, report := range d.reports {
-		if d.isFull(report) {
+	for id, report := range t.reports {
+		if t.isFull(report) {
 			full = append(full, id)
 		}
 	}
@@ -138,9 +145,9 @@ func (d *Tracker) FullMembers() (full []node.ID) {
 	return full
 }
 
-func (d *Tracker) hasMajorityWithout(isExcluded func(roomReport) bool) bool {
-	return d.roomOfMajority(func(p *node.PeerStatus) int64 {
-		if isExcluded(d.reports[p.ID]) {
+func (t *Tracker) hasMajorityWithout(isExcluded func(spaceReport) bool) bool {
+	return t.quorumValue(func(p *node.PeerStatus) int64 {
+		if isExcluded(t.reports[p.ID]) {
 			return 0
 		}
 		return 1

@@ -2,28 +2,30 @@ package diskspace
 
 import "example.com/raftactor/node"
 
-// expectsSuccessor reports whether a leader whose disk is full will hand over to a voter that can
-// commit a command of so many bytes. Until then, the command has to wait rather than fail: the
-// group has room for it. Slow voters count, because room is not what they lack.
-func (d *Tracker) expectsSuccessor(bytes int64) bool {
-	s := d.Node.Status()
+// expectsSuccessor reports whether this leader, whose disk is full, can expect to transfer its
+// leadership to a voter that can commit a command of the given size. If so, the command should be
+// retried rather than fail, because the group has space for it. Slow voters count towards the
+// majority, as long as they have space.
+func (t *Tracker) expectsSuccessor(bytes int64) bool {
+	s := t.Node.Status()
 	count, mayLead := 0, false
 	for i := range s.Peers {
 		p := &s.Peers[i]
-		report, hasLittleRoom := d.reports[p.ID]
-		hasRoom := !hasLittleRoom || !report.IsFull && report.FreeBytes >= bytes
-		if hasRoom && d.isLiveVoter(p) {
+		report, isLowOnSpace := t.reports[p.ID]
+		hasSpace := !isLowOnSpace || !report.IsFull && report.FreeBytes >= bytes
+		if hasSpace && t.isLiveVoter(p) {
 			count++
-			mayLead = mayLead || d.maySucceed(p.Fitness)
+			mayLead = mayLead || t.mayBecomeLeader(p.Fitness)
 		}
 	}
 	return mayLead && count > s.Configuration.VoterCount()/2
 }
 
-// maySucceed reports whether a voter may get the leadership soon. Voters of older releases are
-// never chosen, and neither are those whose machines hang.
-func (d *Tracker) maySucceed(f node.Fitness) bool {
+// mayBecomeLeader reports whether a voter with fitness f may soon be chosen as the leader's
+// successor. A voter is never chosen if its state machine hangs, or if it runs an older release,
+// which reports no condition.
+func (t *Tracker) mayBecomeLeader(f node.Fitness) bool {
 	hangs := f.Condition == node.ConditionStalled && !f.DiskStalled &&
-		int(f.DelayTicks) >= d.Config.Ticks(d.Config.RequestTimeout)
+		int(f.DelayTicks) >= t.Config.Ticks(t.Config.RequestTimeout)
 	return f.Condition != 0 && !hangs
 }

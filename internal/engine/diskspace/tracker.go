@@ -9,82 +9,89 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Tracker keeps commands from filling the disks of a group, because a write without room holds up
-// the member. The leader accepts a command only if its own disk has room, and those of a majority.
-// Followers with little room report it to the leader, and drop entries that do not fit. If a report
-// came too late, so that no majority can store an entry, the leader gives that entry up.
+// A Tracker keeps commands from filling the disks of a group, because a write to a full disk stalls
+// the member. The leader accepts a command only if the command fits on the leader's disk and on the
+// disks of a majority. Followers that are low on space report their free space to the leader, and
+// drop entries that do not fit. If the reports come too late, and no majority can store an appended
+// entry, the leader discards that entry.
 type Tracker struct {
 	*core.Member
-	outbox  *peers.Outbox
-	catchUp *catchup.Tracker
-	refusal diskRefusal
+	outbox    *peers.Outbox
+	catchUp   *catchup.Tracker
+	groupFull groupFullReporter
 
-	// ownBytes and majorityBytes are the room that is left for the commands of this turn.
+	// ownBytes and majorityBytes are the space that is left for the current batch of commands, on
+	// the leader's disk and on the disks of a majority.
 	ownBytes, majorityBytes int64
-	// reports are those of followers with little room. askedAt is the time of the last question.
-	reports map[node.ID]roomReport
+	// reports contains the latest report of each follower that is low on disk space.
+	reports map[node.ID]spaceReport
+	// askedAt is the tick at which the leader last asked its followers to free space.
 	askedAt int64
-	sorted  []int64 // reused
+	sorted  []int64 // scratch buffer for quorumValue
 
-	// reportedBytes is the room that this follower has reported in term.
+	// reportedBytes is the free space that this follower last reported to the leader of term.
 	reportedBytes int64
 	term          node.Term
 	shortage      shortage
-	// roomBeforeSnapshot is the room for entries when the latest snapshot began to arrive, and
-	// snapshotBytes is its size.
-	roomBeforeSnapshot, snapshotBytes int64
+	// spaceBeforeSnapshot was the free space for entries when the latest snapshot began to arrive.
+	// snapshotBytes is the size of that snapshot.
+	spaceBeforeSnapshot, snapshotBytes int64
 }
 
-type roomReport struct {
+type spaceReport struct {
 	node.DiskRoom
 	receivedAt int64 // in ticks
 }
 
 const (
-	// ampleBytes is the room from which on a follower reports nothing.
+	// ampleBytes is the free space that counts as plenty. The leader tracks only followers with
+	// less.
 	ampleBytes = 128 << 20
 	// entryBytes is about the size of an entry on disk, without its command.
 	entryBytes = 64
-	// reportLife is the time for which the leader believes that a follower's disk is full.
-	reportLife = time.Second
+	// reportTTL is how long the leader trusts a follower's report that its disk is full.
+	reportTTL = time.Second
 )
 
-// Remedy omits the deletion of a group, which cannot be undone and may free nothing.
+// Remedy is the advice to operators in messages about a full disk. It does not suggest deleting a
+// group, which cannot be undone and may free no space.
 const Remedy = "enlarge the volume, or delete files of other programs"
 
-// New returns the tracker of a member. While the disk has no room for the leader's entries, the
+// New returns the tracker of a member. While the disk has no space for the leader's entries, the
 // tracker marks the member as behind in catchUp.
 func New(m *core.Member, outbox *peers.Outbox, catchUp *catchup.Tracker) *Tracker {
-	d := &Tracker{Member: m, outbox: outbox, catchUp: catchUp}
-	d.refusal = diskRefusal{Member: m, room: d, outbox: outbox}
-	return d
+	t := &Tracker{Member: m, outbox: outbox, catchUp: catchUp}
+	t.groupFull = groupFullReporter{Member: m, tracker: t, outbox: outbox}
+	return t
 }
 
-// EndTurn updates the problem DISK_FULL that the disks of other members cause.
-func (d *Tracker) EndTurn() { d.refusal.update() }
+// EndTurn reports or resolves the problem DISK_FULL for the full disks of other members. The raft
+// actor calls it after each batch of mailbox messages.
+func (t *Tracker) EndTurn() { t.groupFull.update() }
 
-// TicksUntilDue returns the number of ticks after which the tracker needs a turn.
-func (d *Tracker) TicksUntilDue() int64 { return d.refusal.ticksUntilDue() }
+// TicksUntilDue returns the number of ticks after which the raft actor must call EndTurn.
+func (t *Tracker) TicksUntilDue() int64 { return t.groupFull.ticksUntilDue() }
 
-// OnPeer handles the question or the notice of a leader, or the report of a follower.
-func (d *Tracker) OnPeer(from node.ID, room *node.DiskRoom) {
-	_, isMember := d.Node.Configuration().Member(from)
+// OnPeer handles a peer's message about disk space: a leader's request to free space, a leader's
+// notice of whether it rejects commands, or a follower's report of its free space.
+func (t *Tracker) OnPeer(from node.ID, room *node.DiskRoom) {
+	_, isMember := t.Node.Configuration().Member(from)
 	switch {
 	case !isMember:
 	case room.WantedBytes > 0:
-		d.report(from, room.WantedBytes)
-	case from == d.Node.Leader():
-		d.refusal.onNotice(room)
+		t.report(from, room.WantedBytes)
+	case from == t.Node.Leader():
+		t.groupFull.onNotice(room)
 	case room.FreeBytes >= ampleBytes:
-		delete(d.reports, from)
+		delete(t.reports, from)
 	default:
-		if d.reports == nil {
-			d.reports = map[node.ID]roomReport{}
+		if t.reports == nil {
+			t.reports = map[node.ID]spaceReport{}
 		}
-		d.reports[from] = roomReport{*room, d.Clock}
-		isStuck := func(r roomReport) bool { return r.HasDropped && d.isFull(r) }
-		if isStuck(d.reports[from]) && !d.hasMajorityWithout(isStuck) {
-			d.Step(&node.FollowersFull{})
+		t.reports[from] = spaceReport{*room, t.Clock}
+		isStuck := func(r spaceReport) bool { return r.HasDropped && t.isFull(r) }
+		if isStuck(t.reports[from]) && !t.hasMajorityWithout(isStuck) {
+			t.Step(&node.FollowersFull{})
 		}
 	}
 }
