@@ -45,7 +45,7 @@ func newRaftActor(
 	r := &raftActor{
 		Member: core.Member{
 			Config: cfg.WithDefaults(), Keeper: cfg.Keeper,
-			Transport: hooks.TransportOf(cfg.Transport),
+			TransportHooks: hooks.TransportOf(cfg.Transport),
 		},
 		newMachine: newMachine, started: make(chan struct{}),
 	}
@@ -69,7 +69,7 @@ func (r *raftActor) open() error {
 		return errors.Join(fmt.Errorf("raft: starting the member: %w", err), storage.Close())
 	}
 	r.Storage, r.Node = storage, n
-	r.Disk, r.storageLosses = hooks.StorageOf(storage)
+	r.StorageHooks, r.storageLosses = hooks.StorageOf(storage)
 	return nil
 }
 
@@ -129,14 +129,14 @@ func (r *raftActor) start(ctx actor.Context) {
 	clock := ticker.Of(r.System, r.Config.Timer, r.Config.TickInterval)
 	r.meter.start(r.health.Status, clock)
 	link, err := r.Config.Transport.Register(r.Config.Group, r.Config.ID,
-		peerReceiver{r.Mailbox, &r.transportReports, r.Keeper, r.health, !r.Disk.IsInMemory})
+		peerReceiver{r.Mailbox, &r.transportReports, r.Keeper, r.health, !r.StorageHooks.IsInMemory})
 	if err != nil {
 		r.fail(fmt.Errorf("raft: joining the transport: %w", err))
 		return
 	}
 	own, losses := hooks.LinkOf(r.Config.Transport, link)
 	hooks.Warn(r.Logger.Warn, append(r.storageLosses, losses...))
-	r.Link, r.OwnLink = link, own
+	r.Link, r.LinkHooks = link, own
 	r.addresses.ConfigureLink()
 	r.membership.Start()
 	r.feed.Start(r.newMachine, machineHistory{r.history, &r.hub, r.health},
@@ -165,7 +165,7 @@ func (r *raftActor) start(ctx actor.Context) {
 // new group waits for an election timeout if it is on a network: the group may already exist, and
 // its members need time to make contact.
 func (r *raftActor) mayLeadAtOnce() bool {
-	isNetwork := r.Transport.Addressed != nil
+	isNetwork := r.TransportHooks.Addressed != nil
 	return !isNetwork || r.Node.Status().LastIndex > 1 || r.Node.Configuration().VoterCount() != 1
 }
 

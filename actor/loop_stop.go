@@ -56,8 +56,8 @@ func (r *raftActor) fail(err error) {
 			r.Config.OnFailure(err)
 		}()
 	}
-	if r.OwnLink != nil {
-		r.OwnLink.RecordFailure(err)
+	if r.LinkHooks != nil {
+		r.LinkHooks.RecordFailure(err)
 	}
 	r.disconnect()
 	r.Context.Stop(r.Context.Self())

@@ -24,7 +24,7 @@ type shortage struct {
 // Allows reports whether a peer's message may be passed to the node. It returns false for entries
 // that this follower has no disk space for. It may also report the free space to the leader.
 func (t *Tracker) Allows(message node.Message) bool {
-	storage := t.Disk.Shared
+	storage := t.StorageHooks.Shared
 	if storage == nil || message.Head().Term < t.Node.Term() {
 		return true
 	}
@@ -90,20 +90,20 @@ func (t *Tracker) hasEntry(e *node.Entry) bool {
 func (t *Tracker) awaitSpace(leader node.ID, s shortage) {
 	t.shortage = s
 	t.catchUp.Restart() // the member is not ready until it has the committed entries
-	t.catchUp.SetLacksRoom(t.term)
+	t.catchUp.SetDiskFull(t.term)
 	t.report(leader, 0)
 }
 
 func (t *Tracker) endShortage() {
 	t.shortage = shortage{}
-	t.catchUp.SetLacksRoom(0)
+	t.catchUp.SetDiskFull(0)
 }
 
 // report sends this member's free space to the leader. wantedBytes is the size of a command that
 // the leader could not accept, or zero. report asks the store to free that much space.
 func (t *Tracker) report(leader node.ID, wantedBytes int64) {
 	room := &node.DiskRoom{FreeBytes: ampleBytes, HasDropped: t.shortage.bytes > 0}
-	if storage := t.Disk.Shared; storage != nil {
+	if storage := t.StorageHooks.Shared; storage != nil {
 		room.FreeBytes = t.freeBytes(storage)
 		wantedBytes = max(wantedBytes, t.shortage.bytes)
 		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes) || storage.IsFull()
@@ -143,7 +143,7 @@ func (t *Tracker) RejectRead(c *request.Request, index node.Index) *raftpb.Rejec
 // failed to fit, the follower waits for more free space, or for a different snapshot that is small
 // enough. Otherwise the leader would fill the disk again and again.
 func (t *Tracker) AllowsSnapshot(meta node.SnapshotMeta, size int64) bool {
-	storage := t.Disk.Shared
+	storage := t.StorageHooks.Shared
 	if storage == nil {
 		return true
 	}
@@ -158,7 +158,7 @@ func (t *Tracker) AllowsSnapshot(meta node.SnapshotMeta, size int64) bool {
 // OnSnapshotFailed handles a snapshot that this member could not receive. If the disk was full, the
 // member waits for more free space than the failed attempt had.
 func (t *Tracker) OnSnapshotFailed(m *node.InstallSnapshot, err error) {
-	storage := t.Disk.Shared
+	storage := t.StorageHooks.Shared
 	if storage == nil || !oserror.IsFull(err) {
 		return
 	}

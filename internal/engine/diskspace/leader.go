@@ -20,7 +20,7 @@ var awaitingSpace = reject.Overloaded("a disk has little space: its store is mak
 // command fits on the leader's disk and on the disks of a majority. isFirstOfTurn marks the first
 // command of a batch, for which Reserve looks up the free space again.
 func (t *Tracker) Reserve(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
-	storage := t.Disk.Shared
+	storage := t.StorageHooks.Shared
 	if isFirstOfTurn {
 		t.ownBytes, t.majorityBytes = math.MaxInt64, t.majoritySpace()
 		if storage != nil {

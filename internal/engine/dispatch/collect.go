@@ -15,7 +15,7 @@ import (
 
 // beginCollecting decides whether the commands of this turn wait for the next batch.
 func (d *Dispatcher) beginCollecting() {
-	shared := d.Disk.Shared
+	shared := d.StorageHooks.Shared
 	d.isSoleWriter = d.Node.Role() == node.Leader && shared != nil && shared.WritesAlone()
 	if !d.isSoleWriter {
 		d.batcher.reset()
@@ -36,7 +36,7 @@ func (d *Dispatcher) releaseCollected() {
 // leader measures no real time, and never waits for more callers.
 func (d *Dispatcher) endCollecting() {
 	if d.isSoleWriter && d.Config.Scheduler == nil {
-		d.batcher.endTurn(d.pipeline(), d.syncs.LatestTime())
+		d.batcher.endTurn(d.pipeline(), d.syncs.LatestDuration())
 	}
 	var deadline time.Duration
 	if len(d.waiting.held) > 0 {
@@ -75,5 +75,5 @@ func (d *Dispatcher) isDiskQuick() bool {
 	if d.Config.Scheduler != nil {
 		return d.Config.IsDiskQuick
 	}
-	return max(d.syncs.LatestTime(), d.syncs.OldestAge()) <= quickWriteMax
+	return max(d.syncs.LatestDuration(), d.syncs.OldestAge()) <= quickWriteMax
 }

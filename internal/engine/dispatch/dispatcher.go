@@ -118,7 +118,7 @@ func (d *Dispatcher) Dispatch() {
 	d.executor.submitProposals()
 	d.endCollecting()
 	d.handover.update()
-	if len(d.queries.pending) > 0 || d.catchUp.NeedsReadIndex() {
+	if len(d.queries.pending) > 0 || d.catchUp.BeginReadIndex() {
 		d.Step(&node.ReadIndex{ID: d.queries.takeBatch(d.Clock)})
 	}
 }

@@ -54,7 +54,7 @@ func (d *Dispatcher) LeaderWaitEnd() int64 { return d.waiting.leaderWaitEnd }
 // configuration lists a different address than the transport uses. It returns nil if no change is
 // needed, or if there is no leader.
 func (d *Dispatcher) addressChange() *request.Request {
-	transport := d.Transport.Addressed
+	transport := d.TransportHooks.Addressed
 	if transport == nil || !d.IsIn(d.Node.Configuration()) || d.Node.Leader() == node.None ||
 		d.addresses.AddressOf(d.Config.ID) == transport.Address() {
 		return nil

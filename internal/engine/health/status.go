@@ -163,7 +163,7 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		s.Problems = append(s.Problems, awaited...)
 		commitDelay = 0
 	}
-	late := lateLeaderProblems(p.Config, p.Transport.Network, s, commitDelay, leaderDelay)
+	late := lateLeaderProblems(p.Config, p.TransportHooks.Network, s, commitDelay, leaderDelay)
 	s.Problems = append(s.Problems, late...)
 	return s
 }

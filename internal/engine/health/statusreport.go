@@ -68,17 +68,17 @@ func (r *statusReporter) status() *raftpb.Status {
 	q.Pending, q.PendingBytes = uint64(pending), uint64(pendingBytes)
 	q.LogRecords, q.Events = uint64(r.Logger.Len()), uint64(r.Events.Len())
 	q.RequestsRejected, q.NoticesDropped = r.Stats.Overloaded.Load(), r.Stats.NoticesDropped.Load()
-	if transport := r.Transport.Addressed; transport != nil {
+	if transport := r.TransportHooks.Addressed; transport != nil {
 		s.Address = transport.Address()
 	}
-	if transport := r.Transport.Network; transport != nil {
+	if transport := r.TransportHooks.Network; transport != nil {
 		s.ListenAddress, s.Notes = transport.ListenAddress(), transport.Notes()
 	}
-	if s.InMemory = r.Disk.IsInMemory; s.InMemory && s.Address != "" {
+	if s.InMemory = r.StorageHooks.IsInMemory; s.InMemory && s.Address != "" {
 		s.Notes = append(s.Notes, "this member keeps its data in memory only")
 	}
 	s.Notes = append(s.Notes, r.programNotes(s)...)
-	s.Problems = slices.Concat(s.Problems, statusProblems(r.Config, r.Transport, s),
+	s.Problems = slices.Concat(s.Problems, statusProblems(r.Config, r.TransportHooks, s),
 		configProblems(r.Config, s), skipProblems(s, r.feed.Skips()),
 		r.transportReports.Problems(s), r.catchUp.ProblemsOf(s))
 	r.time.AddTo(s)
@@ -120,7 +120,7 @@ func (r *statusReporter) addDetails(s *raftpb.Status) {
 
 // addStorageStats adds the sizes of the storage, and the problems of its disk.
 func (r *statusReporter) addStorageStats(s *raftpb.Status) {
-	shared := r.Disk.Shared
+	shared := r.StorageHooks.Shared
 	// An idle member writes nothing, but the writes of other groups to the shared store can still
 	// reveal a stalled disk.
 	if shared != nil {

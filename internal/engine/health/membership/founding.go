@@ -93,10 +93,10 @@ func (f *founding) tick() {
 // describePorts returns a hint to append to a message if peers may fail to connect because the
 // member listens on a different port than it advertises. Otherwise it returns "".
 func (f *founding) describePorts() string {
-	if f.Transport.Network == nil || f.Transport.Addressed == nil {
+	if f.TransportHooks.Network == nil || f.TransportHooks.Addressed == nil {
 		return ""
 	}
-	address, bound := f.Transport.Addressed.Address(), f.Transport.Network.ListenAddress()
+	address, bound := f.TransportHooks.Addressed.Address(), f.TransportHooks.Network.ListenAddress()
 	if cause := raftstatus.DescribePorts(address, bound); cause != "" {
 		return "; " + cause
 	}

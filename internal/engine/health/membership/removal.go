@@ -140,7 +140,7 @@ func (d *removalDetector) probeRemoval(elapsed int64) {
 	if len(others) > 0 {
 		d.requestStatus(others[d.Random.IntN(len(others))])
 	}
-	if d.Transport.Addressed == nil {
+	if d.TransportHooks.Addressed == nil {
 		return
 	}
 	contacts := slices.Clone(d.Config.Contacts)

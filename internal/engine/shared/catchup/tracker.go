@@ -59,9 +59,9 @@ func (t *Tracker) Target() node.Index { return node.Index(t.target.Load()) }
 // LeaderCommit returns the highest commit index that a leader has reported to this member.
 func (t *Tracker) LeaderCommit() node.Index { return t.leaderCommit }
 
-// SetLacksRoom records that the disk has no space for the entries from the leader of term. Zero
+// SetDiskFull records that the disk has no space for the entries from the leader of term. Zero
 // means that the disk has space again.
-func (t *Tracker) SetLacksRoom(term node.Term) { t.diskFullTerm.Store(uint64(term)) }
+func (t *Tracker) SetDiskFull(term node.Term) { t.diskFullTerm.Store(uint64(term)) }
 
 // Restart marks the member as behind, so that it requests a new read index.
 func (t *Tracker) Restart() {
@@ -75,9 +75,9 @@ func (t *Tracker) NeedsTicks() bool {
 	return !t.isDone && !t.isAsking && t.Node.Configuration().Group != 0
 }
 
-// NeedsReadIndex reports whether the member has to request a read index now. If it returns true,
+// BeginReadIndex reports whether the member has to request a read index now. If it returns true,
 // the tracker counts the request as in flight until OnReadIndex or OnReadFailed is called.
-func (t *Tracker) NeedsReadIndex() bool {
+func (t *Tracker) BeginReadIndex() bool {
 	if t.target.Load() != 0 || t.isAsking || t.Clock < t.askAt || t.Node.Leader() == node.None ||
 		t.Node.Status().Group == 0 {
 		return false

@@ -56,16 +56,16 @@ type Member struct {
 
 	// Storage contains the member's log and snapshots.
 	Storage node.Storage
-	// Disk contains the optional features of Storage. Any goroutine may read it.
-	Disk hooks.Storage
-	// Transport contains the optional features of Config.Transport. Any goroutine may read it.
-	Transport hooks.Transport
+	// StorageHooks contains the optional features of Storage. Any goroutine may read it.
+	StorageHooks hooks.Storage
+	// TransportHooks contains the optional features of Config.Transport. Any goroutine may read it.
+	TransportHooks hooks.Transport
 	// Link sends messages to the peers. It is nil until the member has registered with the
 	// transport.
 	Link node.Link
-	// OwnLink offers the additional methods of the library's own link (package remote). It is nil
+	// LinkHooks offers the additional methods of the library's own link (package remote). It is nil
 	// if Link lacks these methods.
-	OwnLink hooks.Link
+	LinkHooks hooks.Link
 
 	// The state machine.
 
@@ -152,7 +152,9 @@ func (m *Member) IsIn(members node.Configuration) bool {
 
 // IsDiskFull reports whether the member rejects commands for lack of disk space. It is safe for
 // concurrent use, and does not block.
-func (m *Member) IsDiskFull() bool { return m.Disk.Shared != nil && m.Disk.Shared.IsFull() }
+func (m *Member) IsDiskFull() bool {
+	return m.StorageHooks.Shared != nil && m.StorageHooks.Shared.IsFull()
+}
 
 // SendDeadLetter publishes a message for this member as a dead letter.
 func (m *Member) SendDeadLetter(message any) {

@@ -152,14 +152,14 @@ func (b *AddressBook) ConfigureLink() {
 	b.linked = c.Members
 	b.Link.Configure(c)
 	b.UpdateConnectivity()
-	transport := b.Transport.Addressed
+	transport := b.TransportHooks.Addressed
 	own, isMember := c.Member(b.Config.ID)
 	b.hasMoved = transport != nil && isMember && own.Address != transport.Address()
 }
 
 // UpdateConnectivity asks the link which peers are disconnected, and which peers are listening.
 func (b *AddressBook) UpdateConnectivity() {
-	if link := b.OwnLink; link != nil {
+	if link := b.LinkHooks; link != nil {
 		b.disconnected, b.listening.Members = link.Disconnected(), link.Listening()
 	}
 }

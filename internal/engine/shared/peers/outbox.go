@@ -50,8 +50,8 @@ func (o *Outbox) SendTo(peer node.ID, address string, e *node.PeerEnvelope) {
 // ChunkRoom returns the size of the largest snapshot chunk that fits into the link's queue to a
 // peer now, or zero if the queue is full. It is safe for concurrent use.
 func (o *Outbox) ChunkRoom(peer node.ID, address string) int {
-	if o.OwnLink != nil {
-		return o.OwnLink.ChunkRoom(peer, address)
+	if o.LinkHooks != nil {
+		return o.LinkHooks.ChunkRoom(peer, address)
 	}
 	return math.MaxInt
 }

@@ -59,7 +59,7 @@ func (s *Syncs) BeginTurn() (_ SyncDone, isDone bool) {
 // Only the library's own link uses the relay. If an application's transport panicked or blocked on
 // the store's goroutine, it would harm all groups of that store.
 func (s *Syncs) EndTurn(awaitsDisk func() bool) {
-	if s.OwnLink != nil && s.IsWriting() {
+	if s.LinkHooks != nil && s.IsWriting() {
 		s.relay.endTurn(s, !s.hasUnstarted() && !awaitsDisk())
 	}
 }

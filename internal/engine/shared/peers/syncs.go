@@ -133,8 +133,8 @@ func (s *Syncs) hasUnstarted() bool { return s.requested > s.started }
 // IsWriting reports whether a sync is in flight.
 func (s *Syncs) IsWriting() bool { return len(s.inflight) > 0 }
 
-// LatestTime returns the duration of the latest complete sync.
-func (s *Syncs) LatestTime() time.Duration { return s.latestSyncTime }
+// LatestDuration returns the duration of the latest complete sync.
+func (s *Syncs) LatestDuration() time.Duration { return s.latestSyncTime }
 
 // OldestAge returns the age of the oldest sync in flight. Call it only if IsWriting is true.
 func (s *Syncs) OldestAge() time.Duration { return stats.Now() - s.inflight[0].start }
