@@ -44,19 +44,24 @@ func (p *Problems) Report(
 
 // Set adds a problem, and replaces any earlier problem of the same kind.
 func (p *Problems) Set(problem *raftpb.Problem) {
-	p.Resolve(problem.Kind)
 	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.remove(problem.Kind)
 	p.problems = append(p.problems, problem)
-	p.mu.Unlock()
 }
 
 // Resolve removes the problem of the given kind, if there is one.
 func (p *Problems) Resolve(kind raftpb.Problem_Kind) {
 	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.remove(kind)
+}
+
+// remove is called with mu held.
+func (p *Problems) remove(kind raftpb.Problem_Kind) {
 	p.problems = slices.DeleteFunc(p.problems, func(p *raftpb.Problem) bool {
 		return p.Kind == kind
 	})
-	p.mu.Unlock()
 }
 
 // NewProblem returns a problem with a formatted detail text. member is the ID of the member that
