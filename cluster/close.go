@@ -44,9 +44,10 @@ import (
 //   - The next activation gets the events of a value if it subscribes from its cursor, and the
 //     value has Options.HistoryBytes.
 //   - Callbacks of a value, continuations of ReenterAfter and Terminated run in the first step, and
-//     for a second after its last call. Nested calls give their grain up to one more second. Later
-//     ones are dropped. A grain that asks again in each callback holds up the calls of its
-//     partition for that time. The partition does not wait for the future of a ReenterAfter.
+//     for a second after that step's last call. Nested calls give their grain up to one more
+//     second. Later callbacks are dropped. A grain that asks again in each callback holds up the
+//     calls of its partition for that time. The partition does not wait for the future of a
+//     ReenterAfter.
 //   - Messages to the grain's PID, such as those of children, goroutines and timers, run for the
 //     same time, and later ones become dead letters. The partition cannot know that a child is
 //     still working, so it does not wait for a reply unless a turn does.

@@ -1703,7 +1703,7 @@ type SubscriptionStarted struct {
 	// The first Applied has a higher index than this, and has it as its previous_index.
 	PreviousIndex uint64 `protobuf:"varint,1,opt,name=previous_index,json=previousIndex,proto3" json:"previous_index,omitempty"`
 	// As in Status. After a restore or a recovery, the group has another id, and its indices mean
-	// other commands: get its state again. Zero is no other id: the member does not know it yet.
+	// other commands: get its state again. Zero means that the member does not know the id yet.
 	// Unset in release 0.2.
 	GroupId       *uint64 `protobuf:"fixed64,2,opt,name=group_id,json=groupId,proto3,oneof" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -24,6 +24,9 @@ import (
 // which kind of turn makes a call. The mark also passes to the goroutines that a turn starts, such
 // as that of an idle child's mailbox, but not to a pool. Outside a handover, no call reads its
 // stack until it has waited for a second.
+//
+// The turn of an ordinary grain has no mark if it began before the handover. Its calls are held
+// until releaseCalls finds them overdue, which takes longer after a slow turn in their partition.
 
 // framesMax limits the depth at which a call finds its turn on the stack.
 const framesMax = 256
