@@ -129,11 +129,13 @@ func (a *admittedRequests) failForwarded(leader node.ID) {
 	}
 }
 
-// onPeerStopped rejects the idempotent requests that were forwarded to a peer that has stopped.
-// Other forwarded requests cannot be retried, so they wait an election timeout for a reply. Replies
-// may still arrive: they use a different connection than the peer's stop notice, and the peer's
-// transport still rejects late requests. If the peer's process has exited, this member's transport
-// reports the peer as unreachable.
+// onPeerStopped handles the requests that were forwarded to a peer that has stopped. It rejects the
+// idempotent requests at once, because their senders can safely retry them.
+//
+// The other requests wait for up to an election timeout, because a reply may still report their
+// outcome. Replies use a different connection than the peer's stop notice, so they can arrive after
+// the notice. The peer's transport also sends a rejection for each request that arrives after the
+// stop. If the peer's process has exited, Dispatcher.OnPeerUnreachable ends the wait.
 func (a *admittedRequests) onPeerStopped(peer node.ID) {
 	for _, c := range a.open {
 		switch {

@@ -32,9 +32,10 @@ type waitingRequests struct {
 	returned []request.Returned
 	// returnedAt is the tick at which the latest command was added to returned.
 	returnedAt int64
-	// tickets is the sequence number of the latest command from an actor that was sent to a leader.
+	// tickets is the Request.Ticket that was assigned last. The member numbers the commands of the
+	// application's actors as it sends them to a leader, so that requeue can keep their order.
 	tickets uint32
-	// lastSent is the latest command from an actor that was sent to a leader, or nil.
+	// lastSent is the command that most recently got a ticket, or nil.
 	lastSent *request.Request
 	// leaderWaitEnd is the tick at which the requests of clients stop waiting for a leader: one
 	// election timeout after the member last reached a leader.
@@ -44,7 +45,8 @@ type waitingRequests struct {
 	// newLeaderUntil is the tick until which the leader counts as new. A new leader's
 	// CHANGE_IN_PROGRESS rejections are retried.
 	newLeaderUntil int64
-	// seen is the state in which dispatchWaiting last ran. Clearing it forces a new attempt.
+	// seen is the waitState at the last attempt to dispatch the waiting requests. dispatchWaiting
+	// tries again only when the state differs, so clearing seen forces a new attempt.
 	seen waitState
 }
 

@@ -10,9 +10,12 @@ import (
 // provided that the group's first leader completes the bootstrap.
 const foundingIDIndex = 3
 
-// hasBegunEmpty reports whether the log proves that the group got id when it was bootstrapped, and
-// not from a restore, a recovery or an import. If a snapshot covers the entry that assigned the ID,
-// the proof requires that this entry is still the snapshot's configuration.
+// hasBegunEmpty reports whether the log proves that the group with the given ID began with an empty
+// state: by a bootstrap, and not by a restore, a recovery or an import.
+//
+// The evidence is the configuration entry that assigned the ID. A snapshot stores only the latest
+// configuration that it covers, so the result is false once a snapshot covers a later
+// configuration.
 func hasBegunEmpty(log node.Log, id node.GroupID) bool {
 	snapshot := log.Snapshot()
 	if c := snapshot.Configuration; c.Group != 0 {

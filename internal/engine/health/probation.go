@@ -65,9 +65,11 @@ func (p *probation) isActive() bool { return p.fault != noFault }
 
 func (p *probation) end() int64 { return p.faultAt + p.length }
 
-// condition returns the best condition that the probation allows the member to report. A member
-// that has stalled as the leader ranks as slow. Then even a successor with the priority
-// node.NeverLeads does not transfer the leadership back.
+// condition returns the best condition that the probation allows the member to report.
+//
+// A member that has stalled as the leader must not get the leadership straight back. But a leader
+// with the priority node.NeverLeads transfers the leadership even to a reluctant member. The former
+// leader therefore reports ConditionSlow, which ranks below ConditionReluctant.
 func (p *probation) condition() node.Condition {
 	switch {
 	case p.hasStalledAsLeader:

@@ -78,7 +78,8 @@ func (f *founding) tick() {
 		"all run, keep their stores, and see their own status: another group may list them"
 	switch {
 	case hasData:
-		// A group with migrated data contains commands before its bootstrap is complete.
+		// Do not advise emptying the stores. A group with migrated data contains commands even
+		// before its bootstrap is complete, and would lose them.
 		remedy = ", remove it with raftctl members remove, or without a quorum use raftctl " +
 			"recover; keep all stores"
 	case isContacted:

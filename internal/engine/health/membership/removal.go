@@ -73,8 +73,8 @@ func (d *removalDetector) onMembershipChanged(a *node.MembershipChanged) {
 // removal. committed is the index of a newly committed configuration without the member, or zero.
 //
 // A joining member may replay the removal of a former member with the same ID. A removal therefore
-// counts only if an earlier configuration listed this member's incarnation, or if the removal comes
-// after the commit index that the member got from the leader for catching up.
+// counts only if an earlier configuration listed this member's incarnation, or if the removal is
+// new: its index is after the leader's commit index at the time when the member began to catch up.
 func (d *removalDetector) updateMembership(committed node.Index) {
 	m, ok := d.Node.Configuration().Member(d.Config.ID)
 	known := d.catchUp.Target()

@@ -86,11 +86,12 @@ type moment struct {
 	hasOffset bool
 }
 
-// IsAfter implements [hooks.Moment].
+// IsAfter reports whether the entry at p was proposed before the moment. It implements
+// [hooks.Moment].
 func (m *moment) IsAfter(ctx context.Context, p hooks.Position) (bool, error) {
-	// An entry that was already in the log precedes the moment. The index alone does not prove
-	// that, because a leader may have overwritten the log's tail, with entries of a later term or
-	// time.
+	// If the log already contained the entry at the moment, the entry is older than the moment.
+	// Compare the term and the time as well as the index: a leader may since have replaced the
+	// log's tail, so a newer entry can have an old index.
 	if p.Index <= m.end.Index && p.Term <= m.end.Term && p.Time <= m.end.Time {
 		return true, nil
 	}
