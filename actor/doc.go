@@ -69,7 +69,8 @@
 //     transport: loop_receiver.go, loop_othergroups.go.
 //   - The output of a turn: loop_endturn.go, loop_events.go, loop_subscriptions.go,
 //     loop_metrics.go.
-//   - The start and the end of a member: spawn.go, loop_start.go, loop_drain.go, loop_stop.go.
+//   - The start and the end of a member: spawn.go, spawn_registry.go, loop_start.go,
+//     loop_drain.go, loop_stop.go.
 //   - Proposals, reads and their limits: /internal/engine/dispatch/doc.go.
 //   - Applying commands: /internal/engine/apply/doc.go; which entries the state machine gets, and
 //     how many: /node/apply.go.

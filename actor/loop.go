@@ -30,7 +30,8 @@ import (
 //
 //	Receive -> turn -> step -> node.Step -> perform
 //
-// A turn is one pass through the loop: it handles one batch of messages from the mailbox.
+// A turn is one pass through the loop: it handles one batch of messages from the mailbox. The
+// components call step through Member.Step, as package dispatch does for proposals and reads.
 //
 // The actor never waits for the disk, the network or the state machine, except when it calls the
 // state machine's CheckCommand. The state machine runs in a child actor, the applier. The storage,
@@ -39,8 +40,9 @@ type raftActor struct {
 	// Member contains the state that all components below share, such as the node and the storage.
 	core.Member
 
-	// Each of these components is a package that owns its state, and calls only components that are
-	// listed after it. The loop calls them for messages, actions, ticks and the end of a turn.
+	// Each of these components is a package that owns its state, and imports only components that
+	// are listed after it. The loop calls them for messages, actions, ticks and the end of a turn.
+	// A component that calls Member.Step reenters the loop, which may then call any component.
 	requests   *dispatch.Dispatcher // admits, forwards and batches requests
 	health     *health.Monitor      // builds the status, and decides whether the member may lead
 	membership *membership.Tracker  // detects when the member does not belong to its group

@@ -13,7 +13,8 @@ import (
 )
 
 // handleControl handles a message from the mailbox's control lane: a report from a child actor, the
-// timer, the storage or the transport.
+// timer, the storage or the transport. A new message type must also be listed in classify, or the
+// message goes to the request lane.
 func (r *raftActor) handleControl(message any) {
 	if r.IsStopped() {
 		return

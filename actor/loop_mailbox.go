@@ -45,7 +45,7 @@ func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 }
 
 // classify returns the mailbox lane for a message, and the size that counts towards the lane's
-// limit.
+// limit. A message of an unlisted type counts as a request.
 func classify(message any) (lane mailbox.Lane, bytes int) {
 	switch m := message.(type) {
 	case *node.PeerEnvelope:

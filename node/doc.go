@@ -29,8 +29,8 @@
 //
 // # Drivers
 //
-// Package internal/engine/driver drives a node in production, and package nodetest in tests. A
-// driver must
+// A driver is the code that calls Step and performs the actions: the raft actor (/actor/loop.go) in
+// production, and package nodetest in tests. A driver must
 //
 //   - give each node its own [Log], and call Step from one goroutine;
 //   - execute actions in order; only Sends may overtake each other, and only Sends wait for a Sync;

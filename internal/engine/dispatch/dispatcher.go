@@ -159,7 +159,8 @@ func (d *Dispatcher) OnReturned(m *request.Returned) {
 // appends an entry that evicts the oldest sessions.
 func (d *Dispatcher) OnEvictionDue(m *apply.EvictionDue) { d.executor.evictions.due = m }
 
-// OnPeerStopped ends the requests that were forwarded to a member that has stopped gracefully.
+// OnPeerStopped handles the requests that were forwarded to a member that has stopped gracefully.
+// It rejects the idempotent requests, and limits how long the others wait for a reply.
 func (d *Dispatcher) OnPeerStopped(peer node.ID) { d.admitted.onPeerStopped(peer) }
 
 // OnPeerUnreachable rejects the requests that were forwarded over a connection that is now lost.
