@@ -24,8 +24,8 @@ type shortage struct {
 // Allows reports whether a peer's message may be passed to the node. It returns false for entries
 // that this follower has no disk space for. It may also report the free space to the leader.
 func (t *Tracker) Allows(message node.Message) bool {
-	storage := t.StorageHooks.Shared
-	if storage == nil || message.Head().Term < t.Node.Term() {
+	storage := t.member.StorageHooks.Shared
+	if storage == nil || message.Head().Term < t.member.Node.Term() {
 		return true
 	}
 	switch m := message.(type) {
@@ -49,7 +49,7 @@ func (t *Tracker) onLeader(storage hooks.SharedStorage, h *node.Header) {
 	hadDropped := t.shortage.bytes > 0
 	if hadDropped {
 		_, room := storage.Room()
-		if t.shortage.bytes <= room || t.shortage.last != t.Storage.Log().LastIndex() {
+		if t.shortage.bytes <= room || t.shortage.last != t.member.Storage.Log().LastIndex() {
 			t.endShortage()
 		}
 	}
@@ -64,7 +64,7 @@ func (t *Tracker) onLeader(storage hooks.SharedStorage, h *node.Header) {
 // fit on the disk, and for all later entries until there is space. The node would reject the later
 // entries because of the gap, and the leader would then resend them all in each round trip.
 func (t *Tracker) allowsEntries(storage hooks.SharedStorage, m *node.AppendEntries) bool {
-	last := t.Storage.Log().LastIndex()
+	last := t.member.Storage.Log().LastIndex()
 	if m.PrevIndex > last {
 		return t.shortage.bytes == 0
 	}
@@ -83,7 +83,7 @@ func (t *Tracker) allowsEntries(storage hooks.SharedStorage, m *node.AppendEntri
 }
 
 func (t *Tracker) hasEntry(e *node.Entry) bool {
-	term, err := t.Storage.Log().Term(e.Index)
+	term, err := t.member.Storage.Log().Term(e.Index)
 	return err == nil && term == e.Term
 }
 
@@ -103,7 +103,7 @@ func (t *Tracker) endShortage() {
 // the leader could not accept, or zero. report asks the store to free that much space.
 func (t *Tracker) report(leader node.ID, wantedBytes int64) {
 	room := &node.DiskRoom{FreeBytes: ampleBytes, HasDropped: t.shortage.bytes > 0}
-	if storage := t.StorageHooks.Shared; storage != nil {
+	if storage := t.member.StorageHooks.Shared; storage != nil {
 		room.FreeBytes = t.freeBytes(storage)
 		wantedBytes = max(wantedBytes, t.shortage.bytes)
 		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes) || storage.IsFull()
@@ -126,16 +126,16 @@ func (t *Tracker) freeBytes(storage hooks.SharedStorage) int64 {
 // otherwise. The client then asks a different member, or retries here while the store may still
 // free some space.
 func (t *Tracker) RejectRead(c *request.Request, index node.Index) *raftpb.Rejected {
-	if t.shortage.bytes == 0 || index <= t.Storage.Log().LastIndex() {
+	if t.shortage.bytes == 0 || index <= t.member.Storage.Log().LastIndex() {
 		return nil
 	}
 	const format = "member %d is behind, because its disk is full: read at another member, or %s"
-	if c.Kind == request.Ready && t.IsDiskFull() {
-		return reject.New(raftpb.Code_NO_SPACE, raftpb.Outcome_NOT_APPLIED, format, t.Config.ID,
-			Remedy)
+	if c.Kind == request.Ready && t.member.IsDiskFull() {
+		return reject.New(raftpb.Code_NO_SPACE, raftpb.Outcome_NOT_APPLIED, format,
+			t.member.Config.ID, Remedy)
 	}
-	return reject.ForNow(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, format, t.Config.ID,
-		Remedy)
+	return reject.ForNow(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, format,
+		t.member.Config.ID, Remedy)
 }
 
 // AllowsSnapshot reports whether this follower should receive an offered snapshot. The first
@@ -143,7 +143,7 @@ func (t *Tracker) RejectRead(c *request.Request, index node.Index) *raftpb.Rejec
 // failed to fit, the follower waits for more free space, or for a different snapshot that is small
 // enough. Otherwise the leader would fill the disk again and again.
 func (t *Tracker) AllowsSnapshot(meta node.SnapshotMeta, size int64) bool {
-	storage := t.StorageHooks.Shared
+	storage := t.member.StorageHooks.Shared
 	if storage == nil {
 		return true
 	}
@@ -158,7 +158,7 @@ func (t *Tracker) AllowsSnapshot(meta node.SnapshotMeta, size int64) bool {
 // OnSnapshotFailed handles a snapshot that this member could not receive. If the disk was full, the
 // member waits for more free space than the failed attempt had.
 func (t *Tracker) OnSnapshotFailed(m *node.InstallSnapshot, err error) {
-	storage := t.StorageHooks.Shared
+	storage := t.member.StorageHooks.Shared
 	if storage == nil || !oserror.IsFull(err) {
 		return
 	}
@@ -167,6 +167,6 @@ func (t *Tracker) OnSnapshotFailed(m *node.InstallSnapshot, err error) {
 	before := min(t.spaceBeforeSnapshot, max(room, 0)+t.snapshotBytes)
 	t.awaitSpace(m.From, shortage{
 		bytes: max(room, before, 0) + 1,
-		last:  t.Storage.Log().LastIndex(), snapshot: m.Meta.Index,
+		last:  t.member.Storage.Log().LastIndex(), snapshot: m.Meta.Index,
 	})
 }

@@ -20,7 +20,7 @@ var awaitingSpace = reject.Overloaded("a disk has little space: its store is mak
 // command fits on the leader's disk and on the disks of a majority. isFirstOfTurn marks the first
 // command of a batch, for which Reserve looks up the free space again.
 func (t *Tracker) Reserve(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
-	storage := t.StorageHooks.Shared
+	storage := t.member.StorageHooks.Shared
 	if isFirstOfTurn {
 		t.ownBytes, t.majorityBytes = math.MaxInt64, t.majoritySpace()
 		if storage != nil {
@@ -39,7 +39,7 @@ func (t *Tracker) Reserve(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
 	isFull := func(r spaceReport) bool { return t.isFull(r) && r.FreeBytes < bytes }
 	switch {
 	case bytes > t.ownBytes && storage.NeedRoom(bytes) && !t.expectsSuccessor(bytes):
-		return t.noSpace(append(t.followersWithout(bytes), t.Config.ID), command)
+		return t.noSpace(append(t.followersWithout(bytes), t.member.Config.ID), command)
 	case bytes <= t.ownBytes && !t.hasMajorityWithout(isFull):
 		return t.noSpace(t.followersWithout(bytes), command)
 	}
@@ -71,14 +71,14 @@ func (t *Tracker) majoritySpace() int64 {
 		}
 		return math.MaxInt64
 	})
-	return room - int64(t.Node.Status().UncommittedBytes)
+	return room - int64(t.member.Node.Status().UncommittedBytes)
 }
 
 // quorumValue returns the highest value of valueOf that enough live voters reach to form a majority
 // with the leader. It returns math.MaxInt64 if the leader needs no followers, or if too few voters
 // are live.
 func (t *Tracker) quorumValue(valueOf func(*node.PeerStatus) int64) int64 {
-	s := t.Node.Status()
+	s := t.member.Node.Status()
 	t.sorted = t.sorted[:0]
 	for i := range s.Peers {
 		if p := &s.Peers[i]; t.isLiveVoter(p) {
@@ -86,7 +86,7 @@ func (t *Tracker) quorumValue(valueOf func(*node.PeerStatus) int64) int64 {
 		}
 	}
 	needed := s.Configuration.VoterCount()/2 + 1
-	if s.Configuration.IsVoter(t.Config.ID) {
+	if s.Configuration.IsVoter(t.member.Config.ID) {
 		needed--
 	}
 	if needed == 0 || needed > len(t.sorted) {
@@ -97,27 +97,27 @@ func (t *Tracker) quorumValue(valueOf func(*node.PeerStatus) int64) int64 {
 }
 
 func (t *Tracker) isLiveVoter(p *node.PeerStatus) bool {
-	return p.Active && t.Node.Configuration().IsVoter(p.ID)
+	return p.Active && t.member.Node.Configuration().IsVoter(p.ID)
 }
 
 // askFollowers asks the followers that are low on disk space to free enough for a command of the
 // given size. It asks at most once per tick.
 func (t *Tracker) askFollowers(bytes int64) {
 	for id := range t.reports {
-		if _, isMember := t.Node.Configuration().Member(id); !isMember {
+		if _, isMember := t.member.Node.Configuration().Member(id); !isMember {
 			delete(t.reports, id)
 			continue
 		}
-		if t.askedAt != t.Clock {
+		if t.askedAt != t.member.Clock {
 			t.outbox.Envelope(id).Room = &node.DiskRoom{WantedBytes: bytes}
 		}
 	}
-	t.askedAt = t.Clock
+	t.askedAt = t.member.Clock
 }
 
 // followersWithout returns the live voters that last reported less free space than bytes.
 func (t *Tracker) followersWithout(bytes int64) (lacking []node.ID) {
-	for _, p := range t.Node.Status().Peers {
+	for _, p := range t.member.Node.Status().Peers {
 		report, isLowOnSpace := t.reports[p.ID]
 		if isLowOnSpace && report.FreeBytes < bytes && t.isLiveVoter(&p) {
 			lacking = append(lacking, p.ID)
@@ -127,14 +127,14 @@ func (t *Tracker) followersWithout(bytes int64) (lacking []node.ID) {
 }
 
 func (t *Tracker) isFull(r spaceReport) bool {
-	return r.IsFull && t.Clock-r.receivedAt <= t.Ticks(reportTTL)
+	return r.IsFull && t.member.Clock-r.receivedAt <= t.member.Ticks(reportTTL)
 }
 
 // FullMembers returns the members whose disks this leader knows to be full. The result is current,
 // because a full follower sends a new report for each heartbeat or AppendEntries.
 func (t *Tracker) FullMembers() (full []node.ID) {
-	if t.IsDiskFull() {
-		full = append(full, t.Config.ID)
+	if t.member.IsDiskFull() {
+		full = append(full, t.member.Config.ID)
 	}
 	for id, report := range t.reports {
 		if t.isFull(report) {

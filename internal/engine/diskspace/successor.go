@@ -7,7 +7,7 @@ import "example.com/raftactor/node"
 // retried rather than fail, because the group has space for it. Slow voters count towards the
 // majority, as long as they have space.
 func (t *Tracker) expectsSuccessor(bytes int64) bool {
-	s := t.Node.Status()
+	s := t.member.Node.Status()
 	count, mayLead := 0, false
 	for i := range s.Peers {
 		p := &s.Peers[i]
@@ -26,6 +26,6 @@ func (t *Tracker) expectsSuccessor(bytes int64) bool {
 // which reports no condition.
 func (t *Tracker) mayBecomeLeader(f node.Fitness) bool {
 	hangs := f.Condition == node.ConditionStalled && !f.DiskStalled &&
-		int(f.DelayTicks) >= t.Config.Ticks(t.Config.RequestTimeout)
+		int(f.DelayTicks) >= t.member.Config.Ticks(t.member.Config.RequestTimeout)
 	return f.Condition != 0 && !hangs
 }

@@ -15,7 +15,7 @@ import (
 // drop entries that do not fit. If the reports come too late, and no majority can store an appended
 // entry, the leader discards that entry.
 type Tracker struct {
-	*core.Member
+	member    *core.Member
 	outbox    *peers.Outbox
 	catchUp   *catchup.Tracker
 	groupFull groupFullReporter
@@ -60,7 +60,7 @@ const Remedy = "enlarge the volume, or delete files of other programs"
 // New returns the tracker of a member. While the disk has no space for the leader's entries, the
 // tracker marks the member as behind in catchUp.
 func New(m *core.Member, outbox *peers.Outbox, catchUp *catchup.Tracker) *Tracker {
-	t := &Tracker{Member: m, outbox: outbox, catchUp: catchUp}
+	t := &Tracker{member: m, outbox: outbox, catchUp: catchUp}
 	t.groupFull = groupFullReporter{Member: m, tracker: t, outbox: outbox}
 	return t
 }
@@ -75,12 +75,12 @@ func (t *Tracker) TicksUntilDue() int64 { return t.groupFull.ticksUntilDue() }
 // OnPeer handles a peer's message about disk space: a leader's request to free space, a leader's
 // notice of whether it rejects commands, or a follower's report of its free space.
 func (t *Tracker) OnPeer(from node.ID, room *node.DiskRoom) {
-	_, isMember := t.Node.Configuration().Member(from)
+	_, isMember := t.member.Node.Configuration().Member(from)
 	switch {
 	case !isMember:
 	case room.WantedBytes > 0:
 		t.report(from, room.WantedBytes)
-	case from == t.Node.Leader():
+	case from == t.member.Node.Leader():
 		t.groupFull.onNotice(room)
 	case room.FreeBytes >= ampleBytes:
 		delete(t.reports, from)
@@ -88,10 +88,10 @@ func (t *Tracker) OnPeer(from node.ID, room *node.DiskRoom) {
 		if t.reports == nil {
 			t.reports = map[node.ID]spaceReport{}
 		}
-		t.reports[from] = spaceReport{*room, t.Clock}
+		t.reports[from] = spaceReport{*room, t.member.Clock}
 		isStuck := func(r spaceReport) bool { return r.HasDropped && t.isFull(r) }
 		if isStuck(t.reports[from]) && !t.hasMajorityWithout(isStuck) {
-			t.Step(&node.FollowersFull{})
+			t.member.Step(&node.FollowersFull{})
 		}
 	}
 }

@@ -35,16 +35,16 @@ func (d *Dispatcher) HasPlainForwards() bool { return d.hasPlainForwards }
 // follower gets no messages from other followers, so it assumes a quorum as long as it reaches its
 // leader.
 func (d *Dispatcher) mayHaveQuorum() bool {
-	if d.Node.Role() != node.Leader && d.addresses.ReachesLeader() {
+	if d.member.Node.Role() != node.Leader && d.addresses.ReachesLeader() {
 		return true
 	}
-	c, reachable := d.Node.Configuration(), 0
+	c, reachable := d.member.Node.Configuration(), 0
 	for _, m := range c.Members {
 		if m.Suffrage == node.Voter && !d.addresses.IsAbsent(m.ID) {
 			reachable++
 		}
 	}
-	expectsLeader := d.Node.Role() == node.Leader || d.Clock < d.waiting.leaderWaitEnd
+	expectsLeader := d.member.Node.Role() == node.Leader || d.member.Clock < d.waiting.leaderWaitEnd
 	return expectsLeader && 2*reachable > c.VoterCount()
 }
 

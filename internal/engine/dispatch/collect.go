@@ -15,8 +15,8 @@ import (
 
 // beginCollecting decides whether the commands of this turn wait for the next batch.
 func (d *Dispatcher) beginCollecting() {
-	shared := d.StorageHooks.Shared
-	d.isSoleWriter = d.Node.Role() == node.Leader && shared != nil && shared.WritesAlone()
+	shared := d.member.StorageHooks.Shared
+	d.isSoleWriter = d.member.Node.Role() == node.Leader && shared != nil && shared.WritesAlone()
 	if !d.isSoleWriter {
 		d.batcher.reset()
 	}
@@ -35,7 +35,7 @@ func (d *Dispatcher) releaseCollected() {
 // for the next batch's deadline. Runs under a test scheduler must be repeatable, so there the
 // leader measures no real time, and never waits for more callers.
 func (d *Dispatcher) endCollecting() {
-	if d.isSoleWriter && d.Config.Scheduler == nil {
+	if d.isSoleWriter && d.member.Config.Scheduler == nil {
 		d.batcher.endTurn(d.pipeline(), d.syncs.LatestDuration())
 	}
 	var deadline time.Duration
@@ -53,7 +53,7 @@ func (d *Dispatcher) wakeAt(deadline time.Duration) {
 	case deadline == 0:
 		d.timer.Stop()
 	case d.timer == nil:
-		d.timer = time.AfterFunc(deadline-stats.Now(), d.Wake)
+		d.timer = time.AfterFunc(deadline-stats.Now(), d.member.Wake)
 	default:
 		d.timer.Reset(deadline - stats.Now())
 	}
@@ -61,7 +61,7 @@ func (d *Dispatcher) wakeAt(deadline time.Duration) {
 }
 
 func (d *Dispatcher) pipeline() pipeline {
-	log := d.Storage.Log()
+	log := d.member.Storage.Log()
 	p := pipeline{
 		now: stats.Now(), commit: log.Commit(), last: log.LastIndex(), held: len(d.waiting.held),
 	}
@@ -72,8 +72,8 @@ func (d *Dispatcher) pipeline() pipeline {
 // isDiskQuick reports whether neither the latest sync nor a running sync has taken longer than
 // quickWriteMax. Runs under a test scheduler must be repeatable, so they use a configured answer.
 func (d *Dispatcher) isDiskQuick() bool {
-	if d.Config.Scheduler != nil {
-		return d.Config.IsDiskQuick
+	if d.member.Config.Scheduler != nil {
+		return d.member.Config.IsDiskQuick
 	}
 	return max(d.syncs.LatestDuration(), d.syncs.OldestAge()) <= quickWriteMax
 }

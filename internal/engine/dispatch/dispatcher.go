@@ -22,7 +22,7 @@ import (
 
 // A Dispatcher owns the requests of one member, from their admission to their reply.
 type Dispatcher struct {
-	*core.Member
+	member     *core.Member
 	addresses  *peers.AddressBook
 	outbox     *peers.Outbox
 	syncs      *peers.Syncs
@@ -80,7 +80,7 @@ type Services struct {
 // New returns the dispatcher of a member.
 func New(m *core.Member, s Services) *Dispatcher {
 	d := &Dispatcher{
-		Member: m, addresses: s.Addresses, outbox: s.Outbox, syncs: s.Syncs, catchUp: s.CatchUp,
+		member: m, addresses: s.Addresses, outbox: s.Outbox, syncs: s.Syncs, catchUp: s.CatchUp,
 		feed: s.Feed, membership: s.Membership, health: s.Health,
 	}
 	d.inline = inlineRequests{Member: m, hub: s.Hub, snapshots: s.Snapshots, health: s.Health}
@@ -119,7 +119,7 @@ func (d *Dispatcher) Dispatch() {
 	d.endCollecting()
 	d.handover.update()
 	if len(d.queries.pending) > 0 || d.catchUp.BeginReadIndex() {
-		d.Step(&node.ReadIndex{ID: d.queries.takeBatch(d.Clock)})
+		d.member.Step(&node.ReadIndex{ID: d.queries.takeBatch(d.member.Clock)})
 	}
 }
 

@@ -43,9 +43,6 @@
 // The applier could make the same check. But that would need a new kind of entry, which no member
 // of an older release could read, and each command that comes too early would cost a commit.
 //
-// This mechanism uses Request.Order. Request.IsOrdered is unrelated: it identifies the commands of
-// the application's actors, whose order the previous section describes.
-//
 // # Known gaps
 //
 //   - The first command without a session that a follower forwards to a leader can get an unknown

@@ -31,15 +31,15 @@ func (d *Dispatcher) handleRequest(posted any) {
 	if c == nil || c.Answered.Load() {
 		return // there is no valid request, or the client has canceled it
 	}
-	if d.IsStopped() {
-		c.Reject(d.System, reject.Stopped(c.Outcome()))
+	if d.member.IsStopped() {
+		c.Reject(d.member.System, reject.Stopped(c.Outcome()))
 		return
 	}
 	if c.Kind == request.Propose && c.IsForwarded() && !c.IsIdempotent() {
 		d.hasPlainForwards = true
 	}
 	if d.isClosing && c.Class() == request.Proposals {
-		c.Reject(d.System, closingRejection(c))
+		c.Reject(d.member.System, closingRejection(c))
 		return
 	}
 	if m, ok := message.(*raftpb.ChangeMembers); ok {
@@ -47,16 +47,16 @@ func (d *Dispatcher) handleRequest(posted any) {
 	}
 	if m, ok := message.(interface{ GetGroupId() uint64 }); ok &&
 		m.GetGroupId() != 0 && m.GetGroupId() != d.health.Group().PublicID {
-		c.Reject(d.System, reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED,
-			"member %d belongs to another group of this name, or to none yet", d.Config.ID))
+		c.Reject(d.member.System, reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED,
+			"member %d belongs to another group of this name, or to none yet", d.member.Config.ID))
 		return
 	}
 	if rejected := d.validate(c); rejected != nil {
-		c.Reject(d.System, rejected)
+		c.Reject(d.member.System, rejected)
 		return
 	}
 	if rejected := d.admitted.admit(c); rejected != nil {
-		c.Reject(d.System, rejected)
+		c.Reject(d.member.System, rejected)
 		return
 	}
 	d.dispatch(c)
@@ -67,27 +67,27 @@ func (d *Dispatcher) handleRequest(posted any) {
 func (d *Dispatcher) decodeRequest(
 	message any, sender *actor.PID, headers map[string]string,
 ) *request.Request {
-	c, rejected := request.Decode(d.System, message, sender)
+	c, rejected := request.Decode(d.member.System, message, sender)
 	if f, ok := message.(*request.Forward); ok && rejected != nil {
-		d.Stats.RecordRejected(rejected.Code)
+		d.member.Stats.RecordRejected(rejected.Code)
 		f.OnReply(&request.Request{}, request.Reply{Rejected: rejected})
 		return nil
 	}
 	if rejected != nil {
 		if _, isRequest := message.(interface{ GetTimeoutMs() int64 }); isRequest && sender == nil {
-			d.SendDeadLetter(message)
+			d.member.SendDeadLetter(message)
 		}
-		d.Stats.RecordRejected(rejected.Code)
-		async.Send(d.System, sender, async.WithHeaders(rejected, headers))
+		d.member.Stats.RecordRejected(rejected.Code)
+		async.Send(d.member.System, sender, async.WithHeaders(rejected, headers))
 		return nil
 	}
 	if c == nil {
 		return nil
 	}
-	c.RecordReceived(&d.Stats)
-	c.EchoHeaders(d.System, headers)
+	c.RecordReceived(&d.member.Stats)
+	c.EchoHeaders(d.member.System, headers)
 	if c.Sender == nil && c.Responder == nil {
-		c.Responder = (*nilSender)(d.Member)
+		c.Responder = (*nilSender)(d.member)
 	}
 	return c
 }

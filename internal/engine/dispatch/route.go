@@ -14,14 +14,14 @@ import (
 // forward sends a request to the leader. It rejects the request if no other member is known to
 // lead, or if the request must not be forwarded.
 func (d *Dispatcher) forward(c *request.Request) {
-	leader := d.Node.Leader()
-	if c.NoForward || leader == 0 || leader == d.Config.ID {
-		c.Reject(d.System, d.rejecter.notLeader())
+	leader := d.member.Node.Leader()
+	if c.NoForward || leader == 0 || leader == d.member.Config.ID {
+		c.Reject(d.member.System, d.rejecter.notLeader())
 		return
 	}
 	c.Submitted, c.ForwardedTo = true, leader
 	d.admitted.recordAccepted(c)
-	f := c.Forward(d.System, d.Mailbox)
+	f := c.Forward(d.member.System, d.member.Mailbox)
 	e := d.outbox.Envelope(leader)
 	e.Forwards = append(e.Forwards, f)
 }
@@ -30,28 +30,28 @@ func (d *Dispatcher) forward(c *request.Request) {
 func (d *Dispatcher) dispatch(c *request.Request) {
 	exclusion := d.membership.Exclusion()
 	if exclusion.GetKind() == raftpb.Problem_SUPERSEDED {
-		c.Reject(d.System,
+		c.Reject(d.member.System,
 			reject.New(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED, "%s", exclusion.Detail))
 		return
 	}
 	if exclusion.GetKind() == raftpb.Problem_GROUP_CONFLICT &&
 		c.Class() != request.Administration {
-		c.Reject(d.System, notReadable("%s", exclusion.Detail))
+		c.Reject(d.member.System, notReadable("%s", exclusion.Detail))
 		return
 	}
-	if !c.IsWrite() && d.IsOutvoted.Load() {
-		c.Reject(d.System, reject.Outvoted(raftpb.Outcome_NOT_APPLIED))
+	if !c.IsWrite() && d.member.IsOutvoted.Load() {
+		c.Reject(d.member.System, reject.Outvoted(raftpb.Outcome_NOT_APPLIED))
 		return
 	}
 	// Only the leader of the fence's term may append a fenced command. The entry is then applied
 	// before all entries of later leaders, or never (§3.6).
-	if c.IsFenced && (d.Node.Role() != node.Leader || d.Node.Term() != c.Term) {
-		c.Reject(d.System, reject.New(raftpb.Code_FENCED, raftpb.Outcome_NOT_APPLIED,
-			"member %d does not lead in term %d", d.Config.ID, c.Term))
+	if c.IsFenced && (d.member.Node.Role() != node.Leader || d.member.Node.Term() != c.Term) {
+		c.Reject(d.member.System, reject.New(raftpb.Code_FENCED, raftpb.Outcome_NOT_APPLIED,
+			"member %d does not lead in term %d", d.member.Config.ID, c.Term))
 		return
 	}
 	if rejected := d.checkCommand(c); rejected != nil {
-		c.Reject(d.System, rejected)
+		c.Reject(d.member.System, rejected)
 		return
 	}
 	if d.mustWait(c) {
@@ -59,16 +59,16 @@ func (d *Dispatcher) dispatch(c *request.Request) {
 		return
 	}
 	if rejected := d.localReads.check(c); rejected != nil {
-		c.Reject(d.System, rejected)
+		c.Reject(d.member.System, rejected)
 		return
 	}
 	d.waiting.assignTicket(c)
 	switch {
-	case c.Version > 0 && d.Node.Leader() != 0 && !d.allowVersion(c.Version):
+	case c.Version > 0 && d.member.Node.Leader() != 0 && !d.allowVersion(c.Version):
 		d.waiting.holdOrReject(c, d.versionRejection(c))
-	case c.IsForLeader() && d.Node.Role() != node.Leader:
+	case c.IsForLeader() && d.member.Node.Role() != node.Leader:
 		d.forward(c)
-	case c.Kind == request.Propose && d.IsOutvoted.Load():
+	case c.Kind == request.Propose && d.member.IsOutvoted.Load():
 		d.waiting.holdOrReject(c, outvotedLeader)
 	case d.handover.mustDelay(c):
 		d.handover.hold(c)
@@ -83,15 +83,16 @@ func (d *Dispatcher) dispatch(c *request.Request) {
 // the group's ID, for the next batch, or for earlier requests.
 func (d *Dispatcher) mustWait(c *request.Request) bool {
 	switch needsLeader := c.Class() != request.Administration && !c.AllowStale || c.IsForLeader(); {
-	case (c.Kind == request.Propose || c.AllowStale) && d.Machine == nil,
+	case (c.Kind == request.Propose || c.AllowStale) && d.member.Machine == nil,
 		c.Kind == request.Propose && d.isCollecting:
 		return true
 	case needsLeader && !d.addresses.ReachesLeader():
-		return d.Clock < d.waiting.leaderWaitEnd || c.WaitsForLeader && !d.membership.IsRemoved()
+		return d.member.Clock < d.waiting.leaderWaitEnd ||
+			c.WaitsForLeader && !d.membership.IsRemoved()
 	case needsLeader && !c.IsWrite():
 		return d.catchUp.AwaitsGroupID()
 	default:
-		return c.IsOrdered() && (len(d.waiting.returned) > 0 || d.waiting.awaitsFormerLeader())
+		return c.IsActorCommand() && (len(d.waiting.returned) > 0 || d.waiting.awaitsFormerLeader())
 	}
 }
 
@@ -99,14 +100,14 @@ func (d *Dispatcher) mustWait(c *request.Request) bool {
 // last attempt.
 func (d *Dispatcher) dispatchWaiting() {
 	w := &d.waiting
-	if w.isEmpty() || d.IsStopped() {
+	if w.isEmpty() || d.member.IsStopped() {
 		w.seen = waitState{}
 		return
 	}
-	status := d.Node.Status()
+	status := d.member.Node.Status()
 	state := waitState{
-		clock: d.Clock, term: status.Term, commit: status.Commit,
-		isStarted: d.Machine != nil, isCollecting: d.isCollecting,
+		clock: d.member.Clock, term: status.Term, commit: status.Commit,
+		isStarted: d.member.Machine != nil, isCollecting: d.isCollecting,
 	}
 	if d.addresses.ReachesLeader() {
 		state.leader = status.Leader
@@ -116,9 +117,9 @@ func (d *Dispatcher) dispatchWaiting() {
 	}
 	w.seen = state
 	mayReturn := func(c *request.Request) bool {
-		return c.IsOrdered() && c.ForwardedTo == state.leader && !c.Answered.Load()
+		return c.IsActorCommand() && c.ForwardedTo == state.leader && !c.Answered.Load()
 	}
-	isLate := d.Clock-w.returnedAt >= returnTicksMax
+	isLate := d.member.Clock-w.returnedAt >= returnTicksMax
 	if state.leader != node.None && !w.awaitsFormerLeader() &&
 		(isLate || !slices.ContainsFunc(d.admitted.open, mayReturn)) {
 		w.requeue()
@@ -137,9 +138,9 @@ func (d *Dispatcher) dispatchWaiting() {
 // waitCause returns the reason why requests wait.
 func (d *Dispatcher) waitCause() string {
 	switch {
-	case d.Machine == nil:
+	case d.member.Machine == nil:
 		return "newMachine has not returned"
-	case d.Node.Leader() == node.None:
+	case d.member.Node.Leader() == node.None:
 		return d.rejecter.notLeader().Detail
 	case d.isCollecting:
 		return "earlier commands are not committed yet"
@@ -148,7 +149,8 @@ func (d *Dispatcher) waitCause() string {
 	case d.catchUp.AwaitsGroupID():
 		return cmp.Or(d.membership.DescribeMissingFounders(), "this member has no group ID yet")
 	default:
-		return fmt.Sprintf("member %d leads, and has not accepted the request", d.Node.Leader())
+		return fmt.Sprintf("member %d leads, and has not accepted the request",
+			d.member.Node.Leader())
 	}
 }
 

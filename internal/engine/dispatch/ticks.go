@@ -12,14 +12,14 @@ import (
 // ticks.
 func (d *Dispatcher) Tick(elapsed int64) {
 	d.waiting.tick(d.addresses.ReachesLeader())
-	perSecond := d.Ticks(time.Second)
-	if d.Clock/perSecond != (d.Clock-elapsed)/perSecond {
+	perSecond := d.member.Ticks(time.Second)
+	if d.member.Clock/perSecond != (d.member.Clock-elapsed)/perSecond {
 		d.admitted.dropAbandoned()
 		if c := d.addressChange(); c != nil {
 			d.handleRequest(c)
 		}
 	}
-	isLeaderless := !d.addresses.ReachesLeader() && d.Clock >= d.waiting.leaderWaitEnd
+	isLeaderless := !d.addresses.ReachesLeader() && d.member.Clock >= d.waiting.leaderWaitEnd
 	if isLeaderless {
 		d.catchUp.Restart()
 	}
@@ -54,12 +54,14 @@ func (d *Dispatcher) LeaderWaitEnd() int64 { return d.waiting.leaderWaitEnd }
 // configuration lists a different address than the transport uses. It returns nil if no change is
 // needed, or if there is no leader.
 func (d *Dispatcher) addressChange() *request.Request {
-	transport := d.TransportHooks.Addressed
-	if transport == nil || !d.IsIn(d.Node.Configuration()) || d.Node.Leader() == node.None ||
-		d.addresses.AddressOf(d.Config.ID) == transport.Address() {
+	transport := d.member.TransportHooks.Addressed
+	if transport == nil || !d.member.IsIn(d.member.Node.Configuration()) ||
+		d.member.Node.Leader() == node.None ||
+		d.addresses.AddressOf(d.member.Config.ID) == transport.Address() {
 		return nil
 	}
 	return &request.Request{Kind: request.Change, Change: &node.AddMember{
-		ID: d.Config.ID, Address: transport.Address(), Incarnation: d.Node.Status().Incarnation,
+		ID: d.member.Config.ID, Address: transport.Address(),
+		Incarnation: d.member.Node.Status().Incarnation,
 	}}
 }

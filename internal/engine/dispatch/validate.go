@@ -17,28 +17,29 @@ const minIndexLeadMax = 1 << 20
 // version this member's Config.Version.
 func (d *Dispatcher) validate(c *request.Request) *raftpb.Rejected {
 	if add, ok := c.Change.(*node.AddMember); ok {
-		if err := d.Config.CheckAddress(add.Address); err != nil {
+		if err := d.member.Config.CheckAddress(add.Address); err != nil {
 			return reject.Invalid("adding member %d: its address: %v", add.ID, err)
 		}
 	}
-	if c.MinIndex > minIndexLeadMax && c.MinIndex-minIndexLeadMax > d.Node.Status().LastIndex {
+	if c.MinIndex > minIndexLeadMax &&
+		c.MinIndex-minIndexLeadMax > d.member.Node.Status().LastIndex {
 		return reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED,
 			"min_index %d is too far above index %d, the last that this member knows: is it an "+
-				"index of this group?", c.MinIndex, d.Node.Status().LastIndex)
+				"index of this group?", c.MinIndex, d.member.Node.Status().LastIndex)
 	}
 	if c.Kind != request.Propose {
 		return nil
 	}
 	if !c.HasVersion {
-		c.Version, c.HasVersion = d.Config.Version, true
+		c.Version, c.HasVersion = d.member.Config.Version, true
 	}
-	if len(c.Payload) <= d.Config.CommandBytesMax {
+	if len(c.Payload) <= d.member.Config.CommandBytesMax {
 		return nil
 	}
 	command, _ := session.Decode(c.Payload)
-	if bytes := len(command.Data); bytes > d.Config.CommandBytesMax {
+	if bytes := len(command.Data); bytes > d.member.Config.CommandBytesMax {
 		return reject.New(raftpb.Code_TOO_LARGE, raftpb.Outcome_NOT_APPLIED,
-			"command of %d bytes exceeds the limit of %d", bytes, d.Config.CommandBytesMax)
+			"command of %d bytes exceeds the limit of %d", bytes, d.member.Config.CommandBytesMax)
 	}
 	return nil
 }
@@ -47,15 +48,15 @@ func (d *Dispatcher) validate(c *request.Request) *raftpb.Rejected {
 // machine exists. It returns the rejection of an invalid command, or nil.
 func (d *Dispatcher) checkCommand(c *request.Request) *raftpb.Rejected {
 	// This member cannot check a command of a newer version. dispatch checks the version later.
-	isNewer := c.Version > d.Config.Version
-	isChecking := d.Machine != nil && d.Machine.Checker != nil
+	isNewer := c.Version > d.member.Config.Version
+	isChecking := d.member.Machine != nil && d.member.Machine.Checker != nil
 	if !isChecking || c.Kind != request.Propose || c.IsChecked || isNewer {
 		return nil
 	}
 	c.IsChecked = true
 	command, _ := session.Decode(c.Payload)
 	if err := apply.CallMachine("CheckCommand", func() (err error) {
-		c.Version, err = d.Machine.Checker.CheckCommand(command.Data, c.Version)
+		c.Version, err = d.member.Machine.Checker.CheckCommand(command.Data, c.Version)
 		return err
 	}); err != nil {
 		return reject.Invalid("proposing: %v", err)

@@ -11,13 +11,13 @@ import (
 // allowVersion reports whether the group has reached the application version that a command needs.
 // A leader first tries to raise the group's version, if that is too low.
 func (d *Dispatcher) allowVersion(version uint32) bool {
-	if d.Node.Role() != node.Leader {
-		return version <= d.Node.ReachedVersion()
+	if d.member.Node.Role() != node.Leader {
+		return version <= d.member.Node.ReachedVersion()
 	}
-	if version > d.Node.Configuration().Version {
-		d.Step(&node.RequireVersion{Version: version})
+	if version > d.member.Node.Configuration().Version {
+		d.member.Step(&node.RequireVersion{Version: version})
 	}
-	return version <= d.Node.Configuration().Version
+	return version <= d.member.Node.Configuration().Version
 }
 
 // versionRejection returns the rejection of a command whose version the group has not reached.
@@ -29,5 +29,5 @@ func (d *Dispatcher) versionRejection(c *request.Request) *raftpb.Rejected {
 	}
 	return reject.ForNow(raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Outcome_NOT_APPLIED,
 		"the command needs version %d, and the group has version %d: upgrade all members; %s",
-		c.Version, d.Node.ReachedVersion(), health.AbsentMemberAdvice)
+		c.Version, d.member.Node.ReachedVersion(), health.AbsentMemberAdvice)
 }

@@ -83,7 +83,7 @@ func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Reje
 		w.seen = waitState{}
 	}
 	c.Submitted, c.ForwardedTo = false, node.None
-	if c.IsOrdered() {
+	if c.IsActorCommand() {
 		w.returned = append(w.returned, request.Returned{Request: c, Rejected: rejected})
 		w.returnedAt = w.Clock
 	} else {
@@ -164,7 +164,7 @@ func (w *waitingRequests) tick(reachesLeader bool) {
 // assignTicket gives an actor's command the next sequence number, by which requeue detects
 // overtaken commands.
 func (w *waitingRequests) assignTicket(c *request.Request) {
-	if c.IsOrdered() {
+	if c.IsActorCommand() {
 		w.tickets++
 		c.Ticket, w.lastSent = w.tickets, c
 	}

@@ -219,8 +219,9 @@ func (c *Request) IsIdempotent() bool {
 		c.Kind == Propose && len(c.Payload) > 0 && c.Payload[0] == session.KindSessionCommand
 }
 
-// IsOrdered reports whether the request is an actor's command, which no later one may overtake.
-func (c *Request) IsOrdered() bool { return c.WaitsForLeader && c.Kind == Propose }
+// IsActorCommand reports whether the request is a command from an actor. No later command may
+// overtake it.
+func (c *Request) IsActorCommand() bool { return c.WaitsForLeader && c.Kind == Propose }
 
 // Bytes returns the size of the request in memory.
 func (c *Request) Bytes() int {

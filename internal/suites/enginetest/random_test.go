@@ -112,7 +112,7 @@ func runSchedule(t *testing.T, seed uint64) *schedule {
 		if p := recover(); p != nil || t.Failed() {
 			t.Errorf(
 				"seed %d: replay with\n"+
-					"\tgo test ./internal/engine/driver -run 'TestRandomSchedules$' -seed %d",
+					"\tgo test ./internal/suites/enginetest -run 'TestRandomSchedules$' -seed %d",
 				seed, seed)
 			if p != nil {
 				panic(p)
@@ -138,7 +138,7 @@ type replayable struct {
 func (r replayable) Fatalf(format string, args ...any) {
 	r.Helper()
 	r.T.Fatalf(
-		"seed %d: %s\n\tgo test ./internal/engine/driver -run 'TestRandomSchedules$' -seed %d",
+		"seed %d: %s\n\tgo test ./internal/suites/enginetest -run 'TestRandomSchedules$' -seed %d",
 		r.seed, fmt.Sprintf(format, args...), r.seed)
 }
 

@@ -79,14 +79,22 @@ var imports = map[string]string{
 
 	// The subjects of the raft actor, from the top down.
 	"internal/engine/dispatch": "internal/engine/health internal/engine/snapshots " +
-		"internal/engine/diskspace internal/engine/shared parts leaves protoactor protobuf",
+		"internal/engine/diskspace internal/engine/shared parts leaves protoactor",
 	"internal/engine/health": "internal/engine/snapshots internal/engine/divergence " +
-		"internal/engine/diskspace internal/engine/shared parts leaves protoactor protobuf",
+		"internal/engine/diskspace internal/engine/shared parts leaves protobuf",
+	"internal/engine/health/membership": "internal/engine/divergence internal/engine/shared " +
+		"parts leaves protoactor",
 	"internal/engine/snapshots": "internal/engine/diskspace internal/engine/shared parts " +
 		"leaves protoactor protobuf",
-	"internal/engine/divergence": "internal/engine/shared parts leaves protoactor protobuf",
-	"internal/engine/diskspace":  "internal/engine/shared parts leaves protoactor protobuf",
-	"internal/engine/shared":     "parts leaves protoactor protobuf",
+	"internal/engine/divergence": "internal/engine/shared parts leaves",
+	"internal/engine/diskspace":  "internal/engine/shared parts leaves",
+	"internal/engine/shared/applyfeed": "internal/engine/shared/peers " +
+		"internal/engine/shared/core parts leaves protoactor",
+	"internal/engine/shared/commandtime": "internal/engine/shared/catchup " +
+		"internal/engine/shared/core parts leaves",
+	"internal/engine/shared/catchup": "internal/engine/shared/core parts leaves",
+	"internal/engine/shared/peers":   "internal/engine/shared/core parts leaves protoactor",
+	"internal/engine/shared/core":    "parts leaves protoactor",
 
 	"internal/engine/rafterr":            "raftpb node internal/platform",
 	"internal/engine/raftstatus":         "raftpb node",
