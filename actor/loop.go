@@ -31,7 +31,8 @@ import (
 //	Receive -> turn -> step -> node.Step -> perform
 //
 // A turn is one pass through the loop: it handles one batch of messages from the mailbox. The
-// components call step through Member.Step, as package dispatch does for proposals and reads.
+// components below also call step, through Member.Step. For example, package dispatch passes
+// proposals and reads to the node in this way.
 //
 // The actor never waits for the disk, the network or the state machine, except when it calls the
 // state machine's CheckCommand. The state machine runs in a child actor, the applier. The storage,
@@ -187,8 +188,9 @@ func (r *raftActor) perform(actions []node.Action) {
 		case *node.SendSnapshot:
 			r.snapshots.Send(a)
 		case *node.AcceptSnapshot:
-			// Package snapshots looks for this action in the result of its own call to Step. After
-			// any other step the action is ignored, and the peer sends the snapshot again.
+			// Nothing to do here: package snapshots passes a snapshot's header to Member.Step, and
+			// finds this action in the result. If a different step returns the action, it is
+			// ignored, and the peer sends the snapshot again.
 		case *node.RestoreSnapshot:
 			r.feed.Restore(a.Meta)
 		default:

@@ -7,14 +7,16 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// A member that stops cannot know whether its commands in flight will be applied, and the sender of
-// a command without a client session cannot retry safely. A graceful stop therefore drains the
-// member first: the member rejects new commands, and finishes the accepted commands. Draining does
-// not wait for commands with a session, because their clients retry them, and because the waits of
-// many groups would add up.
+// If a member stops with a command in flight, the sender does not learn whether the command was
+// applied. Without a client session, a retry could apply the command twice. A graceful stop
+// therefore drains the member first: the member rejects new commands, and finishes the accepted
+// commands.
+//
+// Draining does not wait for commands with a session. Their clients can retry safely, and the waits
+// would add up in a process that stops many groups.
 
-// drainRequested asks the raft actor to reject all further commands. The actor replies on isBusy
-// whether an accepted command without a session may still get its result.
+// drainRequested asks the raft actor to reject all further commands. The actor sends true on isBusy
+// if the stop still has to wait for a command.
 type drainRequested struct{ isBusy chan<- bool }
 
 func (drainRequested) IgnoreDeadLetterLogging() {}

@@ -17,8 +17,9 @@ func (r *raftActor) endTurn() {
 	}
 	applied := r.feed.Applied()
 	r.catchUp.Update(r.health.NodeStatus(), applied)
-	// Updating the member's fitness to lead can produce more output: a message that announces the
-	// change, or a write that probes the disk. A probe may complete at once, so check again.
+	// UpdateFitness checks whether the member is healthy enough to lead. It may queue a message
+	// that announces a change, or request a write that tests the disk. That write may complete at
+	// once and change the fitness again, hence the loop.
 	for r.health.UpdateFitness(applied) {
 		if !r.sendAndSync() {
 			return
@@ -90,16 +91,16 @@ func (r *raftActor) completeSync(done peers.SyncDone) {
 	r.snapshots.OnSynced()
 }
 
-// awaitsDisk reports whether the raft actor must be woken when the next sync completes, because it
-// may then have more to do than send acknowledgements. Any new code that waits for the member's own
-// disk needs a case here.
+// awaitsDisk reports whether the raft actor must be woken when the next sync completes. To save CPU
+// time, the actor usually sleeps on, and the store's goroutine sends the acknowledgements. Any new
+// code that waits for a sync needs a case here, or it will notice the sync late.
 func (r *raftActor) awaitsDisk() bool {
 	s := r.health.NodeStatus()
 	switch {
 	case r.requests.AwaitsDisk():
 		return true
-	// A durable state machine cannot apply committed entries until they are synced locally, and the
-	// status would show this member as lagging.
+	// Committed entries or a received snapshot are not synced yet. A durable state machine has to
+	// wait for that sync, and meanwhile the status shows this member as lagging.
 	case s.Durable < s.Commit, r.feed.AwaitsDisk():
 		return true
 	case r.snapshots.AwaitsDisk():

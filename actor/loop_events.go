@@ -17,7 +17,8 @@ type notifier struct {
 
 	// leader is the latest LeaderChanged event that was published.
 	leader event.LeaderChanged
-	// logged is the configuration that the next membership change is compared with for logging.
+	// logged is the configuration that the log records have shown so far. logMembers compares each
+	// newly committed configuration with it.
 	logged node.Configuration
 	// startIndex is the Raft log's last index when the member started. Configurations up to this
 	// index are not logged again.
@@ -112,9 +113,9 @@ func (n *notifier) logMembers(a *node.MembershipChanged) {
 	}
 }
 
-// hasVotedIn reports whether this member took part in bootstrapping the group, which is the case if
-// c lists the incarnation of its current storage. An initial member that joins an existing group
-// with an empty store has written the bootstrap entry too, but took no part in the first election.
+// hasVotedIn reports whether this member took part in the group's first election. Being listed in c
+// is no proof: an initial member may have lost its store, and rejoined the existing group. So c
+// must also list the member's current incarnation (the generation of its storage).
 func (n *notifier) hasVotedIn(c node.Configuration) bool {
 	m, _ := c.Member(n.Config.ID)
 	return m.Incarnation == n.Node.Status().Incarnation

@@ -30,10 +30,10 @@ func (p peerReceiver) Admits(e *node.PeerEnvelope) bool {
 	return admission == keeper.Admit
 }
 
-// Vouches reports whether the transport may accept an admitted envelope from an unexpected address.
-// A member that bootstraps with an empty store knows only the configured addresses, and no
-// incarnations by which to recognize a peer that has moved. It relies on Admits instead, which has
-// checked the sender's group.
+// Vouches reports whether the transport may accept an envelope from an unexpected address. A peer
+// that has moved is normally recognized by its incarnation (the generation of its storage). But a
+// member that bootstraps with an empty store knows no incarnations yet. It trusts the sender
+// anyway, because Admits has already checked the sender's group.
 func (p peerReceiver) Vouches(e *node.PeerEnvelope) bool {
 	m := firstMessage(e)
 	if p.keeper == nil || m == nil || m.Head().Group == 0 {

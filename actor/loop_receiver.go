@@ -84,13 +84,13 @@ func (p peerReceiver) Unreachable(id node.ID) {
 }
 
 // Unsent records an AppendEntries that the transport has dropped because its queue is full. The
-// transport calls Unsent during Send, and the raft actor collects the record right after sending.
-// The report bypasses the mailbox, where an earlier message could first make the node send further
-// entries, beyond the gap.
+// node must learn of the gap before it sends later entries, and a report through the mailbox could
+// come too late. So the transport calls Unsent during Send, and sendMessages collects the record
+// right afterwards.
 func (p peerReceiver) Unsent(m *node.AppendEntries) { p.reports.AddUnsent(m) }
 
-// Silent implements [node.SilenceReceiver]. The report uses the same bounded mailbox lane as the
-// messages from peers, so it cannot overtake a heartbeat.
+// Silent implements [node.SilenceReceiver]. The report must not overtake a heartbeat that is still
+// in the mailbox, so it uses the same bounded lane as the messages from peers.
 func (p peerReceiver) Silent(id node.ID, nanoseconds int64) {
 	p.mailbox.PostUserMessage(peerSilent{id, time.Duration(nanoseconds)})
 }

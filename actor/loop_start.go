@@ -111,7 +111,7 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 // first steps. After an error, the member fails.
 func (r *raftActor) start(ctx actor.Context) {
 	defer close(r.started)
-	// Copy the PID, because the receiver of keeper.Stopped may change the original's address.
+	// Copy the PID. close passes the original to the keeper, which may change its address.
 	r.Self = actor.NewPID(ctx.Self().Address, ctx.Self().Id)
 	r.beginRunning()
 	r.StartReporting()
@@ -161,9 +161,9 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.endTurn()
 }
 
-// mayLeadAtOnce reports whether the member may campaign as soon as it starts. The only voter of a
-// new group waits for an election timeout if it is on a network: the group may already exist, and
-// its members need time to make contact.
+// mayLeadAtOnce reports whether the member may campaign as soon as it starts. A sole voter with a
+// new log would win at once, even if its group already exists on other hosts. On a network, it
+// therefore waits for an election timeout, so that the existing members can make contact.
 func (r *raftActor) mayLeadAtOnce() bool {
 	isNetwork := r.TransportHooks.Addressed != nil
 	return !isNetwork || r.Node.Status().LastIndex > 1 || r.Node.Configuration().VoterCount() != 1

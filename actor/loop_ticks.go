@@ -42,8 +42,8 @@ func (r *raftActor) ticksUntilDue() int64 {
 		// Once a second, the member asks the leader to record its new address.
 		sleep = time.Second
 	}
-	// For a while after losing its leader, the member also wakes between campaigns, to report the
-	// missing leader in time.
+	// A member that slept until its next campaign would report a missing leader too late. For a
+	// while after losing its leader, it therefore wakes twice per election timeout.
 	reportsEnd := r.requests.LeaderWaitEnd() + 2*r.ElectionTicks()
 	if !hasLeader && (r.Clock < reportsEnd || r.membership.DelaysFounding()) {
 		sleep = r.Config.ElectionTimeout / 2
@@ -54,9 +54,11 @@ func (r *raftActor) ticksUntilDue() int64 {
 		r.snapshots.TicksUntilDue(), r.divergence.TicksUntilDue(r.health.NodeStatus().Applied)))
 }
 
-// ticksUntilNodeIsDue returns the number of ticks until the node's next timeout. The leader of an
-// idle group sends heartbeats rarely, and its wait is rounded up to a tick that all groups share.
-// The heartbeats and replies of these groups then share frames, system calls and process wake-ups.
+// ticksUntilNodeIsDue returns the number of ticks until the node's next timeout.
+//
+// If many idle groups sent their heartbeats at different times, each heartbeat would cost a network
+// frame, a system call and a wake-up of the process. An idle leader therefore rounds its wait up to
+// a tick that all groups share.
 func (r *raftActor) ticksUntilNodeIsDue() int64 {
 	due := r.Node.TicksUntilDue()
 	isIdleLeader := r.Node.Role() == node.Leader && due > r.Config.Ticks(r.Config.ElectionTimeout)

@@ -52,10 +52,12 @@ func (a *admittedRequests) admit(c *request.Request) *raftpb.Rejected {
 	return nil
 }
 
-// reportOverload reports the problem OVERLOADED if all requests of a class have been rejected for a
-// whole request timeout. The problem ends when a request of the class is accepted. It also ends
-// after a request timeout without rejections, so that a load balancer tries the member again.
-// reportOverload is called in each tick.
+// reportOverload updates the problem OVERLOADED at each tick. The problem begins when all requests
+// of a class, such as all reads, have been rejected for a whole request timeout. It ends when a
+// request of that class is accepted.
+//
+// A load balancer may send no requests at all to an overloaded member. The problem therefore also
+// ends after a request timeout without rejections.
 func (a *admittedRequests) reportOverload() {
 	timeout, isOverloaded := a.Ticks(a.Config.RequestTimeout), false
 	for i := range a.usage {

@@ -43,10 +43,11 @@ const (
 	// lingerMax limits the time for which a command waits for other callers.
 	lingerMax = 50 * time.Millisecond
 
-	// creditsFirst and creditsMax are the initial and the largest number of a trial's credits. A
-	// batch that misses its deadline costs a credit, and a batch on time earns a credit. The trial
-	// ends when its credits are negative. The first batch waits until its deadline, so a new trial
-	// survives one more miss. A long trial survives four misses in a row.
+	// A single late batch should not end a trial, so a trial has credits. It starts with
+	// creditsFirst. A batch on time earns a credit, up to creditsMax, and a late batch costs a
+	// credit. The trial ends when its credits are negative. The first batch normally waits until
+	// its deadline, so a new trial survives one more late batch. A long trial survives four in a
+	// row.
 	creditsFirst, creditsMax = 2, 4
 	// trialBatchesMax is the number of batches after which a trial ends, because the commit rate
 	// measured before the trial gets out of date. Measuring again takes sampleRounds replication
@@ -134,9 +135,9 @@ func (b *batcher) measure(p pipeline, writeTime time.Duration) {
 	}
 	b.skipped++
 	if b.skipped > b.backoff {
-		// The first batch serves to count the callers, so it waits for the maximum number. The
-		// sample's peak misses callers that were just receiving their results, so the deadline
-		// allows for 50% more commands than the peak.
+		// The number of callers is not known yet. To count them, the first batch waits for
+		// callersMax commands or its deadline. The deadline allows for 50% more commands than the
+		// sample's peak, because the peak misses callers that were just receiving their results.
 		b.trial = trial{callers: callersMax, spacing: s.spacing, credits: creditsFirst}
 		b.trial.await(p, s.peak+s.peak/2)
 	}
@@ -155,9 +156,9 @@ func (b *batcher) reset() {
 	b.trial, b.meter = trial{}, rateMeter{}
 }
 
-// isClosedLoop reports whether all uncommitted commands can be from callers that block on their
-// results. It tolerates an eighth more commands than the estimated number of callers, which is one
-// extra caller at batchMin.
+// isClosedLoop reports whether the callers still seem to block on their results. A blocking caller
+// has only one uncommitted command, so there should be no more commands than callers. The number of
+// callers is an estimate, so an eighth more is tolerated: 9 commands for 8 callers.
 func (t *trial) isClosedLoop(p pipeline) bool {
 	return p.uncommitted() <= min(t.callers+t.callers/8, callersMax)
 }

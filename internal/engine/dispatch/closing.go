@@ -9,9 +9,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// Drain makes the member reject all further commands. It reports whether shutdown should wait,
-// because an admitted command without a session may still get its result. The sender could not
-// safely retry that command.
+// Drain makes the member reject all further commands, and reports whether the shutdown should wait.
+// A sender cannot safely retry a command without a session. So the shutdown waits while any of
+// these commands is unanswered, unless the group has lost its quorum.
 func (d *Dispatcher) Drain() (isBusy bool) {
 	d.isClosing = true
 	isUnanswered := func(c *request.Request) bool {

@@ -32,8 +32,8 @@ func (d *Dispatcher) releaseCollected() {
 }
 
 // endCollecting updates the batcher after the proposals of a turn are submitted, and sets the timer
-// for the next batch's deadline. Runs under a test scheduler must be repeatable, so there the
-// leader measures no real time, and never waits for more callers.
+// for the next batch's deadline. The batcher's measurements depend on real time. They are skipped
+// under a test scheduler, whose runs must be repeatable.
 func (d *Dispatcher) endCollecting() {
 	if d.isSoleWriter && d.member.Config.Scheduler == nil {
 		d.batcher.endTurn(d.pipeline(), d.syncs.LatestDuration())

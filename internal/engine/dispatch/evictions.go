@@ -22,10 +22,10 @@ func (e *executor) openingEntry(sessionsMax int) []byte {
 	return session.EncodeOpenSession(e.Random.Uint64(), sessionsMax, e.Config.SessionBytesMax)
 }
 
-// evictIfDue appends an entry that evicts sessions, if the applier has requested an eviction. It
-// ignores the request if the log may already contain a newer eviction, from this leader or from an
-// earlier leader. If the sessions still exceed their limit, the applier repeats the request after
-// further entries.
+// evictIfDue appends an entry that evicts sessions, if the applier has requested an eviction. The
+// applier lags behind the log, so it may request an eviction that is already appended. evictIfDue
+// therefore ignores a request from before the last eviction entry, or from an earlier term. If the
+// sessions still exceed their limit, the applier asks again after further entries.
 func (e *executor) evictIfDue() {
 	due := e.evictions.due
 	if due == nil {

@@ -53,8 +53,8 @@ func (e *executor) execute(c *request.Request) {
 			c.Reject(e.System, rejected)
 			return
 		}
-		// Check the order last. If the disk is full, all of a sender's commands then fail in one
-		// round trip, instead of being retried as out of order.
+		// Check the order after the disk space. Otherwise a full disk would fail only a sender's
+		// first command. The later commands would count as out of order, and be retried in vain.
 		if !e.order.allows(c.Order, e.Node.Term()) {
 			c.Reject(e.System, outOfOrder)
 			return

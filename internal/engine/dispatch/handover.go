@@ -8,10 +8,10 @@ import (
 	"example.com/raftactor/node"
 )
 
-// lateSuccessorTimeouts is the number of election timeouts for which the state machine starts no
-// new work after a leadership transfer with an unknown outcome. The target may have stalled during
-// its election, and may still win. Callers wait during this time, so it is shorter than their usual
-// timeout.
+// A leadership transfer can end with an unknown outcome: the target may have stalled during its
+// election, and may still win. The leader's state machine then starts no new work for
+// lateSuccessorTimeouts election timeouts. Callers wait meanwhile, so the time is shorter than
+// their usual timeout.
 const lateSuccessorTimeouts = 4
 
 // A handoverGate delays a request that makes the leader step down, until the state machine has
@@ -98,9 +98,9 @@ func (g *handoverGate) update() {
 	}
 }
 
-// mayLoseLeadership reports whether the request that was passed to the node may still make this
-// leader step down. A removal or demotion may do so while it waits for its quorum check (see
-// [node.RollCall]), and then while it waits to be committed.
+// mayLoseLeadership reports whether the request in g.begun may still make this leader step down. A
+// transfer may do so while it runs, and until resumeAt. A removal or demotion may do so while it
+// waits for its quorum check (see [node.RollCall]), or for its commit.
 func (g *handoverGate) mayLoseLeadership() bool {
 	awaitsRollCall := g.executor.rollCalls[g.begun] != nil && !g.begun.Answered.Load()
 	return g.executor.transfer != nil || g.Clock < g.resumeAt || awaitsRollCall ||

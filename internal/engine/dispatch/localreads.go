@@ -16,9 +16,10 @@ import (
 // stale. A member starts with an empty state machine, and passes through old states while it
 // replays its log. A reader must not mistake these states for the group's state.
 //
-// So the member rejects local reads until it has caught up with a leader once. Without a leader, it
-// is enough that the state machine has applied all entries that the member knows to be committed. A
-// rejection names the cause, and lets a client in a different process try the next member.
+// So the member rejects local reads until it has caught up with a leader once. A member without a
+// leader must instead have applied all entries that it knows to be committed; checkStart lists the
+// further conditions. A rejection names the cause, and lets a client in a different process try the
+// next member.
 type localReads struct {
 	*core.Member
 	catchUp    *catchup.Tracker

@@ -10,10 +10,11 @@ import (
 // commandOrder makes a leader append each sender's ordered commands in the order in which they were
 // issued. The commands of one sender form a stream, in which each command names its predecessor.
 //
-// A leader never removes an entry from its own log. So if it appends a command only after it has
-// appended the predecessor, the predecessor is committed and applied first, whichever member leads
-// later (§3.5). A new leader can start without knowing any stream: the sender resends its commands,
-// starting with the oldest unanswered command, which names no predecessor.
+// The leader appends a command only after it has appended the predecessor. A leader never removes
+// its own entries, so the predecessor is then applied first, whichever member leads later (§3.5).
+//
+// A new leader knows no streams, and rejects a command that names a predecessor. The sender then
+// resends its commands, starting with the oldest unanswered command, which names no predecessor.
 type commandOrder struct {
 	// last maps each stream to the highest command number that this member has appended in term. A
 	// value that is too low is safe: it only causes a rejection.

@@ -11,9 +11,10 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// pages serves the pages of a large query result after the first page. The result is fixed when the
-// first page is produced, so later pages bypass the state machine's queue. In that queue, each page
-// would wait for earlier commands, and a read would take hundreds of times as long as a command.
+// pages serves the second and later pages of a large query result. If each page waited behind
+// commands in the state machine's queue, a read would take hundreds of times as long as a command.
+// These pages therefore bypass the queue. That is safe because the whole result is fixed when the
+// first page is produced.
 type pages struct {
 	*core.Member
 	feed *applyfeed.Feed

@@ -63,12 +63,14 @@ func (a *admittedRequests) compact() {
 	a.compactAt = 2 * len(a.open) // keeps the amortized cost per request constant
 }
 
-// expire rejects the requests that have timed out. It rejects a submitted idempotent request early
-// if the request was forwarded to a former leader, or if this member reaches no leader. The client
-// then asks a different member.
+// expire rejects the requests that have timed out.
 //
-// A former leader that is stalled may take long to apply the commands that it has appended. expire
-// reports these commands to their clients as stranded, so that the clients can resend them.
+// A request may never get a reply if its leader was replaced or is out of reach. If a retry is
+// safe, expire rejects the request early, so that the client can ask a different member.
+//
+// This member may itself be a replaced leader, and too slow (isStalled) to apply the commands that
+// it has appended. expire then notifies their clients, which can resend the commands. It does not
+// reject these commands, because their results may still come.
 func (a *admittedRequests) expire(isLeaderless, isStalled bool) {
 	leader := a.Node.Leader()
 	isReplaced := isStalled && leader != 0 && leader != a.Config.ID

@@ -67,9 +67,9 @@ func (q *queries) takeAnswered(id uint64) []*request.Request {
 	return batch.requests
 }
 
-// removeExpired drops the answered queries. It also removes the batches that began before the tick
-// start, and returns their queries. These queries may never be confirmed, because the leader may
-// not be receiving this member's messages.
+// removeExpired removes the batches that began before the tick start, and returns their queries.
+// They might otherwise wait in vain, for example if this member's messages do not reach the leader.
+// removeExpired also drops the answered queries from the remaining batches.
 func (q *queries) removeExpired(start int64) (unconfirmed []*request.Request) {
 	for id, batch := range q.waiting {
 		if batch.start < start {

@@ -10,11 +10,13 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// rollCalls maps requests to their running roll calls. In a roll call, the leader checks that a
-// quorum would remain without a given voter, by waiting for fresh replies from the other voters
-// (see [node.RollCall]). It does so before it removes, demotes or replaces a member, and for a
-// request that asks whether a member can safely stop. The raft actor owns the map, which may be
+// rollCalls maps requests to their running roll calls. The raft actor owns the map, which may be
 // nil.
+//
+// Removing one of three voters while a second voter is down would leave no quorum. So the leader
+// first waits for fresh replies from the remaining voters: a roll call (see [node.RollCall]). It
+// does so before it replaces a member, and before a removal or demotion without Force. A roll call
+// also answers a stop check, which asks whether a member can safely stop.
 type rollCalls map[*request.Request]*node.RollCall
 
 // eventOf returns the node's event for a membership change, a leadership transfer or a stop check.
@@ -77,9 +79,9 @@ func (r rollCalls) hold(c *request.Request, err error, w *waitingRequests) bool 
 	return true
 }
 
-// lackOf converts the node's error for a stop check to what the group would lack if the member
-// stopped. The node reports every result of this check as an error. isResult is false if err is a
-// real failure instead.
+// lackOf returns what the group would lack if a member stopped, for example a majority. The node
+// reports every result of a stop check as an error, even the result that the member is not needed.
+// isResult is false if err is a real failure.
 func lackOf(err error) (_ raftpb.StopChecked_Lack, isResult bool) {
 	switch {
 	case errors.Is(err, node.ErrNeededToStore):

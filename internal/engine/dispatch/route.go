@@ -43,8 +43,8 @@ func (d *Dispatcher) dispatch(c *request.Request) {
 		c.Reject(d.member.System, reject.Outvoted(raftpb.Outcome_NOT_APPLIED))
 		return
 	}
-	// Only the leader of the fence's term may append a fenced command. The entry is then applied
-	// before all entries of later leaders, or never (§3.6).
+	// A fenced command must not take effect after any entry of a later leader. So only the leader
+	// of c.Term may append it. Raft then applies it before those entries, or never (§3.6).
 	if c.IsFenced && (d.member.Node.Role() != node.Leader || d.member.Node.Term() != c.Term) {
 		c.Reject(d.member.System, reject.New(raftpb.Code_FENCED, raftpb.Outcome_NOT_APPLIED,
 			"member %d does not lead in term %d", d.member.Config.ID, c.Term))
@@ -154,7 +154,7 @@ func (d *Dispatcher) waitCause() string {
 	}
 }
 
-// outvotedLeader is the rejection of commands by a leader whose state differs from the state of a
-// majority. That leader is about to transfer its leadership.
+// outvotedLeader rejects commands at a leader whose state machine has diverged from the majority.
+// That leader is about to transfer its leadership.
 var outvotedLeader = reject.ForNow(raftpb.Code_TRANSFERRING, raftpb.Outcome_NOT_APPLIED,
 	"the leader has another state than a majority of the voters, and takes no commands")

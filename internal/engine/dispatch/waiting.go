@@ -15,9 +15,10 @@ import (
 // waitingRequests holds the admitted requests that wait for the state machine's start, for a
 // leader, or for the leader's next batch. The raft actor owns it.
 //
-// A request from an application's actor (WaitsForLeader) waits for a leader until the request times
-// out, and is retried if a leader declines it without effect. A request from a client, or with the
-// Direct flag, waits for only one election timeout, because its sender can ask a different member.
+// An application's actor has no other member to ask. Its request (WaitsForLeader) therefore waits
+// for a leader until it times out, and is retried if a leader declines it without effect. A client,
+// or a sender that sets Direct, can ask a different member, so its request waits for only one
+// election timeout.
 type waitingRequests struct {
 	*core.Member
 	membership *membership.Tracker
@@ -70,8 +71,9 @@ func (w *waitingRequests) isEmpty() bool { return len(w.held)+len(w.returned) ==
 // rejection is transient. Otherwise it rejects the request. A removed member keeps no requests,
 // because it will not hear from a leader again.
 func (w *waitingRequests) holdOrReject(c *request.Request, rejected *raftpb.Rejected) {
-	// CHANGE_IN_PROGRESS is worth a retry only while a new leader is still learning about its
-	// members and their versions, or if the leader is about to raise the group's version.
+	// CHANGE_IN_PROGRESS can last long, so it is usually not retried. It ends soon in two cases: a
+	// new leader is still learning about its members and their versions, or the leader is about to
+	// raise the group's version.
 	isLasting := rejected.Code == raftpb.Code_CHANGE_IN_PROGRESS && w.Clock >= w.newLeaderUntil &&
 		!w.isVersionDue(c)
 	if !c.WaitsForLeader || !reject.IsTransient(rejected) || isLasting ||
@@ -95,9 +97,10 @@ func (w *waitingRequests) isAtFormerLeader(c *request.Request) bool {
 	return c.ForwardedTo != node.None && c.ForwardedTo != w.Node.Leader() && !c.Answered.Load()
 }
 
-// awaitsFormerLeader reports whether a leader that was just replaced may still return the last
-// command that this member forwarded for an actor. If a later command were sent now, the returned
-// command could not be retried in order, and would fail.
+// awaitsFormerLeader reports whether actors' commands have to wait after a leader change. Suppose
+// that command A went to the former leader, which is about to return it. If command B went to the
+// new leader now, A could not be retried in order, and would fail. So B waits for the reply to A,
+// for at most returnTicksMax ticks.
 func (w *waitingRequests) awaitsFormerLeader() bool {
 	return w.Clock-w.changedAt <= returnTicksMax && w.lastSent != nil &&
 		w.isAtFormerLeader(w.lastSent)

@@ -41,9 +41,9 @@ func (c *Counter) Overdue() int64 {
 	return max(0, min(c.Elapsed()-c.due.Load(), source.Calls()-c.wokenAt.Load())+1)
 }
 
-// TakeIdle is like Take, but stops before the tick at which a timeout is due. The raft actor
-// handles these idle ticks first, then its messages, and then the remaining ticks. A message such
-// as a heartbeat can therefore still postpone the timeout.
+// TakeIdle is like Take, but stops before the tick at which a timeout is due. A follower must not
+// time out while a heartbeat is waiting in its mailbox. The raft actor therefore calls TakeIdle,
+// then handles its messages, and only then calls Take.
 func (c *Counter) TakeIdle() (elapsed, active int64) {
 	if elapsed = min(c.Elapsed(), c.due.Load()-1); elapsed <= 0 {
 		return 0, 0
@@ -68,10 +68,10 @@ func (c *Counter) Take() (elapsed, active int64) {
 	return elapsed, active
 }
 
-// nodeTicks returns how many of the elapsed ticks count towards the node's timeouts. After the
-// process was suspended, the timer reports all missed ticks in one call. They count as a single
-// tick, because the member could not receive messages meanwhile. For the same reason, ticks beyond
-// due do not count: the raft actor was busy then.
+// nodeTicks returns how many of the elapsed ticks count towards the node's timeouts. A member must
+// not blame its peers for a time in which it could not receive their messages. So a suspension of
+// the process, which the timer reports in one call, counts as one tick. Ticks beyond due do not
+// count either, because the raft actor was too busy to run.
 func nodeTicks(elapsed, calls, due int64) int64 { return max(1, min(elapsed, calls, due)) }
 
 // TakeSuspension returns the length in ticks of the process's latest suspension, or zero if there

@@ -43,8 +43,9 @@ type Feed struct {
 	isSnapshotAwaited atomic.Bool
 	// hasRestore is true if Restore was called since the last Flush.
 	hasRestore bool
-	// heldSeq is the sync that records the latest snapshot to restore. Flush holds all work until
-	// this sync is complete, so that a durable state machine is not ahead of the log after a crash.
+	// heldSeq is the number of the sync that records the latest received snapshot in the log. If a
+	// durable state machine restored the snapshot earlier, a crash could leave it ahead of the log.
+	// Flush therefore holds all work until this sync is complete.
 	heldSeq uint64
 	// startIndex is the log's last index when the member started. A durable state machine must not
 	// start beyond this index.

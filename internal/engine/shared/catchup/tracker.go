@@ -25,9 +25,10 @@ type Tracker struct {
 	isDone bool
 	// wasDone is true if the member has caught up at least once since its start.
 	wasDone bool
-	// diskFullTerm is the term of the leader whose entries do not fit on this member's disk, or
-	// zero. The member counts as behind even if these entries are uncommitted, because it cannot
-	// apply any later command without them. Any goroutine may read the field.
+	// diskFullTerm is the leader's term if this member's disk has no space for the leader's
+	// entries, and otherwise zero. The member can apply no later command without these entries, so
+	// its status shows it as behind even before they are committed. Any goroutine may read the
+	// field.
 	diskFullTerm atomic.Uint64
 	// askAt is the earliest tick for the next read index request.
 	askAt int64
@@ -69,8 +70,9 @@ func (t *Tracker) Restart() {
 	t.isDone = false
 }
 
-// NeedsTicks reports whether the tracker has to poll at each tick: the member is behind, and has no
-// read index request in flight whose reply would wake it.
+// NeedsTicks reports whether the raft actor has to wake at each tick, to check whether the member
+// has caught up. That is unnecessary during a read index request, because the reply wakes the
+// actor.
 func (t *Tracker) NeedsTicks() bool {
 	return !t.isDone && !t.isAsking && t.Node.Configuration().Group != 0
 }

@@ -19,9 +19,9 @@ const (
 	// clockSkewMax is the difference between a member's wall clock and the command time at which
 	// the status starts to report CLOCK_SKEW.
 	clockSkewMax = 10 * time.Second
-	// slewDivisor makes an extrapolated time run 0.05 % slow, as NTP would, so that a time that is
-	// ahead returns to the wall clock. Otherwise the small errors of successive leaders would add
-	// up.
+	// slewDivisor keeps the command time from creeping ahead of the real time. The command time
+	// never goes back, so the small errors of successive leaders would add up. An extrapolated time
+	// therefore runs 0.05 % slow, as under NTP, and the wall clock catches up with it.
 	slewDivisor = 2000
 )
 
@@ -126,10 +126,13 @@ func (c *Clock) Now() int64 {
 	return now
 }
 
-// trustedTime returns the best available estimate of the current time. A follower uses its leader's
-// time. Any other member computes the latest time that the clocks of a majority have reached. It
-// uses its own wall clock if the two are within clockErrorMax, and otherwise the majority's time.
-// isKnown is false if the necessary readings are missing.
+// trustedTime returns the best available estimate of the current time. isKnown is false if the
+// necessary readings are missing.
+//
+// A follower uses its leader's time. Any other member checks its wall clock against the latest time
+// that a majority of the voters has reached. If three voters show 10:00, 10:01 and 15:00, that time
+// is 10:01. The member uses its own clock if it is within clockErrorMax of the majority's time, and
+// otherwise the majority's time.
 func (c *Clock) trustedTime(wall, monotonic int64) (trusted int64, isKnown bool) {
 	read := func(r clockReading) int64 {
 		if r.time == 0 {
@@ -165,8 +168,8 @@ func (c *Clock) trustedTime(wall, monotonic int64) (trusted int64, isKnown bool)
 	return wall, true
 }
 
-// Stamp sets the time in an outgoing message. A heartbeat with a round carries the command time,
-// and a reply to a heartbeat or a vote request carries this member's wall clock.
+// Stamp sets the time in an outgoing message. A heartbeat that requests a reply (Round > 0) carries
+// the command time. Heartbeat replies and vote replies carry this member's wall clock.
 func (c *Clock) Stamp(m node.Message) {
 	switch m := m.(type) {
 	case *node.Heartbeat:

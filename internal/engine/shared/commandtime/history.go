@@ -49,9 +49,9 @@ func (h *History) logEnd() hooks.Position {
 	return hooks.Position{Index: log.LastIndex(), Term: term, Time: log.Time()}
 }
 
-// Update makes the end of the log visible to other goroutines. It also records the first command
-// time from a leader, but only once a read index has arrived: earlier heartbeats may have been
-// queued while the connection was down, and carry a stale time.
+// Update makes the end of the log visible to other goroutines, and records the first reliable
+// command time. A heartbeat may carry a stale time, if it was queued while the connection was down.
+// Update therefore trusts the time only once the leader has answered a read index request.
 func (h *History) Update() {
 	end := h.logEnd()
 	h.mu.Lock()

@@ -9,9 +9,9 @@ import (
 // A Backlog measures how long a position has lagged behind a rising target, for example the applied
 // index behind the commit index. Times are in ticks.
 type Backlog struct {
-	// marks lists earlier targets that the position has not reached yet, oldest first. A new mark
-	// is added only after an eighth of the current delay. This keeps the list short, at the price
-	// of an error of an eighth of the delay.
+	// marks lists earlier targets that the position has not reached yet, oldest first. To keep the
+	// list short, the marks get sparser as the delay grows: at a delay of 80 ticks, a new mark is
+	// added only after more than 10 ticks. Delay may therefore be too low by about an eighth.
 	marks []backlogMark
 }
 

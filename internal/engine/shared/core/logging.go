@@ -32,9 +32,9 @@ func (m *Member) StartReporting() {
 	}
 }
 
-// InfoUnlessAlone logs the progress of an election at level Info. The only member of a group always
-// wins, so it logs at [stats.LevelEvent] instead: the record then appears only among the recent
-// events in the status, and in a debug log.
+// InfoUnlessAlone logs the progress of an election at level Info. In a group of one member,
+// elections are no news, so it uses [stats.LevelEvent] instead. The record then appears only in a
+// debug log, and among the recent events in the status.
 func (m *Member) InfoUnlessAlone(message string, args ...any) {
 	level := slog.LevelInfo
 	members := m.Node.Configuration().Members

@@ -82,8 +82,8 @@ type Member struct {
 
 	// Clock is the number of ticks that the member has handled since its start.
 	Clock int64
-	// ActiveClock is like Clock, but omits the ticks during which the process was suspended or
-	// short of CPU.
+	// ActiveClock is like Clock, but omits the ticks in which the member could not run: the process
+	// was suspended or short of CPU, or the raft actor was overdue.
 	ActiveClock int64
 	// Random is seeded with Config.Seed, so that tests are repeatable.
 	Random *rand.Rand

@@ -21,8 +21,9 @@ type AddressBook struct {
 	unreachable []node.ID
 	// stopped lists the members that announced in their latest envelope that they are stopping.
 	stopped []node.ID
-	// disconnected is the bit set for node.Fitness.Disconnected. Unlike unreachable, it also stays
-	// current for peers that send this member no messages, such as other followers.
+	// disconnected has bit k set if the transport has no connection to Members[k] of the
+	// configuration. unreachable cannot serve here: only a message clears it, and followers send
+	// each other no messages.
 	disconnected uint64
 	// listening is the set of peers at whose addresses a process accepts messages, according to the
 	// transport.
@@ -50,9 +51,9 @@ func NewAddressBook(m *core.Member) *AddressBook {
 	return &AddressBook{Member: m, moved: map[loggedAddress]string{}}
 }
 
-// PIDAt returns the PID of a peer's raft actor, either in this actor system or at address. For a
-// peer in a different actor system, it returns nil if address is empty or Proto.Actor's remoting is
-// off: without remoting, a PID cannot distinguish two actor systems.
+// PIDAt returns the PID of a peer's raft actor. It looks in this actor system first, and otherwise
+// returns a remote PID at address. A remote PID needs an address and Proto.Actor's remoting, so
+// PIDAt returns nil if either is missing.
 func (b *AddressBook) PIDAt(id node.ID, address string) *actor.PID {
 	pid := actor.NewPID(b.Self.Address, process.MemberName(b.Config.Group, id))
 	if _, here := b.System.ProcessRegistry.GetLocal(pid.Id); here {

@@ -16,10 +16,10 @@ func (p *peerMessages) add(m node.Message) {
 	e.Messages = append(e.Messages, m)
 }
 
-// supersedes reports whether later makes it unnecessary to send earlier. Acknowledgements and
-// commit notices (heartbeats without a round) are cumulative, so the recipient needs only the
-// newest. Dropping an acknowledgement also saves the commit notices that the leader would answer it
-// with.
+// supersedes reports whether the message later makes the message earlier unnecessary. For example,
+// an acknowledgement of index 7 implies an acknowledgement of index 5. Commit notices (heartbeats
+// with Round 0) are cumulative in the same way. Dropping an acknowledgement also saves the commit
+// notices that the leader would send in response.
 //
 // The network may lose any message, so members of all releases tolerate the dropped message. Any
 // new field in these messages must be cumulative, too, or be compared here.

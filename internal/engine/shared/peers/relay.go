@@ -14,8 +14,8 @@ import (
 //
 // Before it goes idle, the raft actor therefore leaves its acknowledgements in a relay, and the
 // store's goroutine sends them after the sync. If nothing else waits for the disk, the raft actor
-// learns of the sync only when it next runs. Its timer wakes it at the latest when the disk would
-// count as slow.
+// learns of the sync only when it next runs. A hanging sync is still noticed: the actor's timer
+// fires by the time that the disk would count as slow.
 
 // relayedMax limits the number of replies in a relay. Further replies stay in Syncs.messages.
 const relayedMax = 64
@@ -96,8 +96,9 @@ func (s *syncRelay) onSynced(seq uint64, at time.Duration) (needsTurn bool) {
 	return !s.isQuiet
 }
 
-// beginTurn makes later syncs wake the raft actor again. If the relay was quiet, it returns the
-// newest complete sync. Otherwise it returns zero, because SyncDone messages report all syncs.
+// beginTurn ends the quiet period, in which syncs complete without waking the raft actor. It
+// returns the newest complete sync, which the actor may have missed. If the relay was not quiet,
+// the actor gets a SyncDone message for each sync, and beginTurn returns zero.
 func (s *syncRelay) beginTurn() (seq uint64, at time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
