@@ -60,9 +60,10 @@ func (t *Tracker) onLeader(storage hooks.SharedStorage, h *node.Header) {
 	}
 }
 
-// allowsEntries reports whether the node may receive m. It returns false for entries that do not
-// fit on the disk, and for all later entries until there is space. The node would reject the later
-// entries because of the gap, and the leader would then resend them all in each round trip.
+// allowsEntries reports whether the node may receive m. Entries that do not fit on the disk are
+// dropped, which leaves a gap before the leader's next entries. If the node saw those entries, it
+// would reject them, and the leader would resend everything in each round trip. The later entries
+// are therefore dropped, too, until there is space.
 func (t *Tracker) allowsEntries(storage hooks.SharedStorage, m *node.AppendEntries) bool {
 	last := t.member.Storage.Log().LastIndex()
 	if m.PrevIndex > last {
@@ -122,9 +123,10 @@ func (t *Tracker) freeBytes(storage hooks.SharedStorage) int64 {
 	return min(max(free, 0), ampleBytes)
 }
 
-// RejectRead returns a rejection if a read needs entries that this follower has dropped, and nil
-// otherwise. The client then asks a different member, or retries here while the store may still
-// free some space.
+// RejectRead returns a rejection if a read needs entries that this follower has dropped for lack of
+// disk space, and nil otherwise. The rejection normally lets the client retry, here or at a
+// different member. Only a Ready request fails with NO_SPACE, once the store can free no more
+// space.
 func (t *Tracker) RejectRead(c *request.Request, index node.Index) *raftpb.Rejected {
 	if t.shortage.bytes == 0 || index <= t.member.Storage.Log().LastIndex() {
 		return nil

@@ -33,8 +33,9 @@ const (
 	// noticeInterval is how often a leader notifies its followers while it rejects commands. Each
 	// notice also wakes idle followers, so that they detect newly freed space.
 	noticeInterval = time.Second
-	// noticeTTL is how long a follower trusts the leader's notice. It ends DISK_FULL on a follower
-	// that has missed the notice that commands are accepted again.
+	// noticeTTL is how long a follower trusts the leader's notice. The leader announces only once
+	// that it accepts commands again. Without an expiry, a follower that misses this message would
+	// keep reporting DISK_FULL.
 	noticeTTL = 5 * noticeInterval
 )
 

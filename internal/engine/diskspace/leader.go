@@ -74,9 +74,11 @@ func (t *Tracker) majoritySpace() int64 {
 	return room - int64(t.member.Node.Status().UncommittedBytes)
 }
 
-// quorumValue returns the highest value of valueOf that enough live voters reach to form a majority
-// with the leader. It returns math.MaxInt64 if the leader needs no followers, or if too few voters
-// are live.
+// quorumValue returns the highest value that enough live voters reach to form a majority with the
+// leader. For example, the leader of five voters needs two followers. If valueOf returns 10, 20, 30
+// and 40 for the followers, the result is 30.
+//
+// The result is math.MaxInt64 if the leader needs no followers, or if too few voters are live.
 func (t *Tracker) quorumValue(valueOf func(*node.PeerStatus) int64) int64 {
 	s := t.member.Node.Status()
 	t.sorted = t.sorted[:0]

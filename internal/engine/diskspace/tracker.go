@@ -33,7 +33,7 @@ type Tracker struct {
 	reportedBytes int64
 	term          node.Term
 	shortage      shortage
-	// spaceBeforeSnapshot was the free space for entries when the latest snapshot began to arrive.
+	// spaceBeforeSnapshot was the free space for entries when the leader last offered a snapshot.
 	// snapshotBytes is the size of that snapshot.
 	spaceBeforeSnapshot, snapshotBytes int64
 }

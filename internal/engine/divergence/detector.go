@@ -29,8 +29,10 @@ func New(m *core.Member, outbox *peers.Outbox, feed *applyfeed.Feed) *Detector {
 // before the restart.
 func (d *Detector) Start() { d.states.restoreOutvoted() }
 
-// OnMachineStarted lets the member serve again if a divergence was stored before the restart, but
-// no comparison of state hashes can confirm it. Call it once Member.Machine is set.
+// OnMachineStarted keeps a member that was marked as diverged before its restart from staying out
+// of service for ever. It clears the mark if the member is the only voter. It also clears a mark
+// that rests only on command results, if the state machine cannot hash its state. Call it once
+// Member.Machine is set.
 func (d *Detector) OnMachineStarted() { d.states.clearUnverifiableOutvoted() }
 
 // OnResults sends the peers c, this member's checksum of the results of a range of commands.

@@ -22,9 +22,9 @@ import (
 // replacing one correct voter would let the member serve again, and the new voter might receive a
 // snapshot of the wrong state. For the same reason, the node stores node.Outvoted across restarts.
 //
-// Only state hashes can outvote a member. Release 0.6 also outvoted members for different results,
-// which prove nothing (hashrequests.go). A member that release 0.6 has outvoted in this way stays
-// outvoted only while it can hash its state, so that a comparison of states can decide.
+// Only state hashes can outvote a member. But a store from release 0.6 may record that the member
+// was outvoted for different results, which prove nothing (hashrequests.go). If the member can hash
+// its state, it stays outvoted until a comparison of states decides. Otherwise it serves again.
 
 // checkMajority counts the voters' state hashes at own.Index. If a majority agrees on one hash,
 // that hash decides whether this member's state is correct.
@@ -77,9 +77,10 @@ func (c *comparisons) restoreOutvoted() {
 	}
 }
 
-// clearUnverifiableOutvoted lets a member that is marked as diverged serve again if no comparison
-// can verify the mark. Either the member is the only voter, or the mark is based only on results
-// and the state machine cannot hash its state.
+// clearUnverifiableOutvoted lets an outvoted member serve again if the member would wait for ever
+// for a comparison of states. There are two cases. The group's only voter has no other voter to
+// compare with. And a member that release 0.6 outvoted for its results may be unable to hash its
+// state.
 func (c *comparisons) clearUnverifiableOutvoted() {
 	members := c.Node.Configuration()
 	isOnlyVoter := members.VoterCount() == 1 && members.IsVoter(c.Config.ID)
@@ -95,9 +96,8 @@ func (c *comparisons) setOutvoted(outvoted node.Outvoted) {
 	}
 }
 
-// publishOutvoted copies the node's record of whether this member has diverged from the majority to
-// Member.IsOutvoted, where other packages read it. It also logs the change and updates the DIVERGED
-// problem.
+// publishOutvoted copies Node.Outvoted to Member.IsOutvoted, where other packages read it. It also
+// logs the change and updates the DIVERGED problem.
 func (c *comparisons) publishOutvoted() {
 	c.IsOutvoted.Store(c.Node.Outvoted().Index != 0)
 	if c.IsOutvoted.Load() {

@@ -98,9 +98,10 @@ func (r *resultChecker) compareResults(from node.ID, c *node.ResultChecksum) {
 	}
 }
 
-// recordAhead saves a checksum for entries that this member has not applied yet, if the sender's
-// results have differed before. Peers do not reply to an equal checksum, so the slowest member
-// would otherwise never learn that the results match again.
+// recordAhead lets a slow member find out that a differing peer's results match again. The peer's
+// checksum c arrives before this member has applied the entries. The peer will not send c again,
+// because it does not reply to an equal checksum. recordAhead therefore saves c for shareResults to
+// compare later.
 func (r *resultChecker) recordAhead(from node.ID, c *node.ResultChecksum) {
 	for k, d := range r.differing {
 		if d.id == from && d.ahead.Last <= r.blocks[len(r.blocks)-1].mine.Last {

@@ -20,8 +20,9 @@ const (
 	// idleMin is how long the applied index must stay unchanged before the member counts as idle.
 	// All members are then probably at the same index, so their state hashes can be compared.
 	idleMin = 200 * time.Millisecond
-	// idleWaitMax is the time since the last hash after which a member hashes its state even if it
-	// is not idle. If commands are rare, the peers still stay at the same index long enough.
+	// idleWaitMax is the time since the last hash after which a member stops waiting to become
+	// idle, and hashes its state anyway. A trickle of commands can keep a member from ever being
+	// idle, and still leave the peers enough time to hash at the same index.
 	idleWaitMax = 5 * time.Second
 	// idleHashCostPerEntry and idleHashTimeDivisor define the time budget for hashing an idle
 	// member's state: 20 µs for each entry since the last hash, plus 0.2 % of the elapsed time.
@@ -71,8 +72,9 @@ type comparisons struct {
 	// nextDemandAt is the earliest tick at which this member, as the leader, may again ask all
 	// members for their hashes.
 	nextDemandAt int64
-	// reported stores the DIVERGED problem for states and skipped commands. It is separate from
-	// Member.Problems, where the DIVERGED problem for results may be resolved sooner.
+	// reported stores the DIVERGED problem for states and skipped commands. Member.Problems holds
+	// only one problem of each kind, and resultChecker resolves DIVERGED there as soon as the
+	// results match again, even if the states still differ.
 	reported core.Problems
 
 	// applied is the node's applied index, which last changed at the tick appliedAt.
@@ -160,10 +162,12 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 // started with, while checkReplay is not done yet.
 func (c *comparisons) hasPassedReplay() bool { return c.replayEnd > 1 && c.applied > c.replayEnd }
 
-// checkReplay asks all members to compare their states soon after this member's restart, if hashing
-// is cheap. Replaying the log may produce a different state, which must be detected before a
-// rolling restart reaches the next member. In a busy group, this member's first hash is not enough,
-// because the peers have already passed the index of that hash.
+// checkReplay verifies the state of a restarted member. Replaying the log may produce a different
+// state, which must be detected before a rolling restart reaches the next member.
+//
+// In a busy group, the peers cannot answer the member's first hash, because they have already
+// passed its index. If hashing is cheap, checkReplay therefore asks all members to hash at a common
+// index.
 func (c *comparisons) checkReplay() {
 	if !c.hasPassedReplay() || len(c.states) == 0 || c.applied <= c.states[0].Index {
 		return

@@ -13,9 +13,9 @@ const foundingIDIndex = 3
 // hasBegunEmpty reports whether the log proves that the group with the given ID began with an empty
 // state: by a bootstrap, and not by a restore, a recovery or an import.
 //
-// The evidence is the configuration entry that assigned the ID. A snapshot stores only the latest
-// configuration that it covers, so the result is false once a snapshot covers a later
-// configuration.
+// The evidence is the configuration entry that assigned the ID. Compaction can destroy the
+// evidence, because a snapshot keeps only its latest configuration. Once a snapshot covers a later
+// membership change, the result is false.
 func hasBegunEmpty(log node.Log, id node.GroupID) bool {
 	snapshot := log.Snapshot()
 	if c := snapshot.Configuration; c.Group != 0 {
@@ -35,11 +35,14 @@ func hasBegunEmpty(log node.Log, id node.GroupID) bool {
 	return false
 }
 
-// isBootstrapped reports whether configuration c results from a bootstrap, and not from a restore
-// or an import. The index of c is no proof: a restore keeps the index of the backup's
-// configuration, and an import may use any index. But a restored configuration lists only one
-// voter, an imported configuration contains only the importer's incarnation, and both operations
-// store the founders (the initial members) without addresses.
+// isBootstrapped reports whether configuration c results from a bootstrap. A restore or an import
+// can leave a configuration at the same index, so isBootstrapped looks at the contents.
+//
+// A restore leaves only one voter. If c lists several members, it is therefore enough to rule out
+// an import, which leaves all voters but the importer without an incarnation (a storage ID).
+//
+// If c lists one member, the stored initial members decide: a restore and an import both store them
+// without addresses.
 func isBootstrapped(log node.Log, c node.Configuration) bool {
 	if len(c.Members) > 1 {
 		return !slices.ContainsFunc(c.Members, func(m node.Member) bool {

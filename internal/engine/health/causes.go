@@ -9,16 +9,18 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// One fault often affects several parts of a member, and each part reports a problem. For example,
-// a full disk also fails snapshots, and makes the member fall behind. An operator needs only the
-// cause. But programs and older members look for specific kinds of problems, and the problem that
-// makes the member unready may be an effect. The status therefore keeps all problems. Each effect
-// names its cause in Problem.Cause, and reports for operators omit the effects.
+// One fault often causes several problems. For example, a full disk also fails snapshots, and makes
+// the member fall behind. An operator needs only the cause.
+//
+// The status cannot simply drop the effects. Programs and older members look for specific kinds of
+// problems, and an effect may be the reason why the member is not ready. Instead, each effect names
+// its cause in Problem.Cause, and only the reports for operators omit the effects.
 
-// knownEffects lists each kind of problem that can be the effect of a different problem, with its
-// possible causes, the likeliest first. A kind is listed after all its causes, so two problems
-// never hide each other. Add a cause only if the operator must repair it in any case: if the effect
-// was wrongly attributed, it then reappears after the repair.
+// knownEffects lists the possible causes of each kind of problem, the likeliest first. A kind's row
+// comes after the rows of its causes, so two problems never hide each other.
+//
+// A wrongly guessed cause hides an unrelated problem from the operator. Therefore add only causes
+// that the operator must repair anyway. The hidden problem then reappears after the repair.
 var knownEffects = []struct {
 	kind   raftpb.Problem_Kind
 	causes []raftpb.Problem_Kind
@@ -87,9 +89,9 @@ func withCauses(problems []*raftpb.Problem) []*raftpb.Problem {
 	return problems
 }
 
-// rootCause finds the first kind in suspects for which one of the problems explains effect. It
-// returns that problem's own Cause if set, and otherwise its kind. Without a match, it returns
-// KIND_UNSPECIFIED.
+// rootCause returns the kind of problem that ultimately explains effect, or KIND_UNSPECIFIED. It
+// tries the suspects in order. For example, if effect is explained by STORAGE_STALLED, whose own
+// Cause is DISK_FULL, the result is DISK_FULL.
 func rootCause(
 	effect *raftpb.Problem, suspects []raftpb.Problem_Kind, problems []*raftpb.Problem,
 ) raftpb.Problem_Kind {

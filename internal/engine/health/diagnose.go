@@ -73,9 +73,9 @@ func awaitedVoters(s *raftpb.Status) string {
 		strings.Join(voters, ", "))
 }
 
-// AbsentMemberAdvice is appended to messages that report that the group is still at an old version.
-// After a restart, a leader does not know the version of a voter that is down, even if that voter's
-// version has never changed.
+// AbsentMemberAdvice explains to an operator why a group can stay at an old version although all
+// members are upgraded. A restarted leader does not know the version of a voter that is down, so
+// that voter counts as not upgraded.
 const AbsentMemberAdvice = "a member that is down may count as not upgraded: start or remove it"
 
 // applyLagMax is the number of committed but unapplied entries above which the status reports

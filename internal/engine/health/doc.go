@@ -19,11 +19,13 @@
 // A member whose state differs from the majority's state is unfit, too. The member keeps its vote,
 // because its log is correct, but sends its state to no client and no peer (package divergence).
 //
-// A leader whose disk is only slow need not be replaced. The state machine applies an entry as soon
-// as a majority has stored it, even if the local write is incomplete. After a crash, the member
-// receives the entry again from its leader. A durable state machine would then be ahead of the log,
-// so durable state machines wait for the local write. Likewise, a snapshot is added to the log only
-// after the entries that it covers (package snapshots).
+// A leader whose disk is only slow need not be replaced, because its state machine does not wait
+// for the local write. It applies an entry as soon as a majority has stored the entry. If a crash
+// loses the local copy, the member receives the entry again from the next leader.
+//
+// State on disk must not get ahead of the log, though. A state machine that persists its own state
+// therefore does wait for the local write. So does a snapshot, before it is added to the log
+// (package snapshots).
 //
 // # Where to start
 //

@@ -19,8 +19,9 @@ import (
 const machineStallTimeouts = 2
 
 // peakTimeoutsMax limits how long, in election timeouts, a follower keeps reporting a delay that
-// has ended (see comparableDelay). If all members have hung, a follower that has recovered must
-// soon be able to replace a leader that still hangs.
+// has ended (see comparableDelay). Suppose that all members hang for a minute, and only a follower
+// recovers. Without the limit, the follower would seem too slow to replace the leader for two more
+// minutes.
 const peakTimeoutsMax = 5
 
 // These reasons why a member is unfit to lead appear in Status.UnfitReason.
@@ -56,8 +57,8 @@ type fitness struct {
 	// delay is the state machine's or the disk's current delay, whichever is longer, in ticks. It
 	// is -1 if both are idle.
 	delay int64
-	// peaks lists the recent delays that are longer than all later delays, the longest first. So
-	// peaks[0] is the recent maximum.
+	// peaks tracks the maximum of the recent delays, which is peaks[0]. Each further element is
+	// newer and shorter, and becomes the maximum if it outlasts the elements before it.
 	peaks     []peak
 	probation probation
 	contact   leaderContact
@@ -196,8 +197,9 @@ func (f *fitness) comparableDelay(cause string, isLeader bool) int64 {
 	if !isLeader && len(f.peaks) > 0 {
 		delay = f.peaks[0].delay
 	}
-	// A full disk or a diverged state need not cause a delay. Report the delay at which a stall
-	// begins: the member then ranks below healthy members, but above a member that hangs.
+	// A stalled leader chooses its successor by comparing delays. A member with a full disk or a
+	// diverged state may have no delay, and would seem fast. Report at least the delay of a stall,
+	// which ranks the member below healthy members, but above a member that hangs.
 	if cause == causeDiskFull || cause == causeDiverged {
 		delay = max(delay, f.machineLimit())
 	}

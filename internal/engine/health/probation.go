@@ -54,8 +54,8 @@ type probation struct {
 	// hasStalledAsLeader is true if the member was the leader during a stall of this probation, and
 	// so has held up the whole group.
 	hasStalledAsLeader bool
-	// needsDiskProbe is true if the disk has stalled, and the probe (a test write that must
-	// complete before a follower's probation ends) has not started yet.
+	// needsDiskProbe is true from a disk stall until a test write starts. A disk that still hangs
+	// looks healthy while it is idle, so a follower's probation ends only after that write.
 	needsDiskProbe bool
 	// probe is the sequence number of the sync that tests the disk, or zero if no test is running.
 	probe uint64
@@ -67,9 +67,10 @@ func (p *probation) end() int64 { return p.faultAt + p.length }
 
 // condition returns the best condition that the probation allows the member to report.
 //
-// A member that has stalled as the leader must not get the leadership straight back. But a leader
-// with the priority node.NeverLeads transfers the leadership even to a reluctant member. The former
-// leader therefore reports ConditionSlow, which ranks below ConditionReluctant.
+// A member that has stalled as the leader must not get the leadership straight back. The usual
+// ConditionReluctant would not prevent that: a successor with the priority node.NeverLeads
+// transfers the leadership even to a reluctant member. The former leader therefore reports the next
+// worse condition, ConditionSlow.
 func (p *probation) condition() node.Condition {
 	switch {
 	case p.hasStalledAsLeader:
@@ -106,10 +107,12 @@ func (p *probation) update(now int64, s *node.Status, detected fault) (mustProbe
 	return false
 }
 
-// begin starts or restarts the probation at the tick now. After a repeated fault, the length grows
-// to twice the time between the last two faults, up to probationTimeoutsMax. A fault after the end
-// of a probation therefore at least doubles the length, and a member whose fault recurs at regular
-// intervals fails as the leader only twice.
+// begin starts or restarts the probation at the tick now.
+//
+// The probation should outlast the gap between recurring faults. For example, a member that stalls
+// once a minute gets two minutes of probation at its second stall, so it does not lead during the
+// third. In general, the length grows to twice the time between the last two faults, up to
+// probationTimeoutsMax.
 func (p *probation) begin(now int64, detected fault) {
 	sinceFault, lengthMax := now-p.faultAt, probationTimeoutsMax*p.electionTicks
 	if p.length == 0 || sinceFault >= lengthMax && !p.isActive() {

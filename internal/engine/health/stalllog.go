@@ -18,8 +18,9 @@ type stallLog struct {
 	applied, finished node.Index
 	// progressAt is the tick at which applied or finished last changed.
 	progressAt int64
-	// beganAsLeader is true if the current stall began while the member was the leader, and has not
-	// caused a warning yet. The member may have stepped down since.
+	// beganAsLeader is true if the current stall began while the member was the leader. The stall
+	// then deserves a warning even if the member has stepped down since. The warning resets the
+	// field.
 	beganAsLeader bool
 	// nextInfo and nextWarning are the earliest ticks for the next record of each log level.
 	nextInfo, nextWarning int64

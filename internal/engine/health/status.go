@@ -147,8 +147,9 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 		s.Members = append(s.Members, p.memberInfo(m))
 	}
 	clock := p.updatedAt + ticks
-	// The delay counts only if the state machine has advanced since the oldest waiting work
-	// arrived. A state machine that makes no progress is reported later, as MACHINE_STALLED.
+	// A slow state machine is reported here, as MACHINE_BEHIND. A hanging state machine is reported
+	// later, as MACHINE_STALLED. To distinguish them, count the delay only if the state machine has
+	// advanced since the oldest waiting work arrived.
 	var delay int64
 	if applied >= now.Applicable {
 		delay = p.work.delay(p.updatedAt)

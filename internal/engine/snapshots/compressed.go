@@ -10,12 +10,13 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// An unwantedSnapshot is a possibly compressed snapshot that a member found at its start, although
-// Config.Compress is off. The zero value means that there is none.
+// An unwantedSnapshot is a snapshot that may prevent a downgrade, because older releases cannot
+// read compressed snapshots. A member that starts with Config.Compress off treats its stored
+// snapshot as unwanted until the snapshot proves to be uncompressed. The zero value means that
+// there is none.
 //
-// Older releases cannot read compressed snapshots. To downgrade, an operator turns the option off
-// and requests a snapshot. That request must produce an uncompressed snapshot, even if the existing
-// snapshot covers all entries.
+// To downgrade, an operator turns the option off and requests a snapshot. That request must produce
+// an uncompressed snapshot, even if the existing snapshot covers all entries.
 type unwantedSnapshot struct {
 	index node.Index
 	// isCompressed is true once the snapshot was opened for restoring, and found to be compressed.
@@ -25,7 +26,8 @@ type unwantedSnapshot struct {
 func (u *unwantedSnapshot) is(index node.Index) bool { return index != 0 && index == u.index }
 
 // onRestoring records whether the snapshot that is being restored is compressed. An uncompressed
-// snapshot answers the waiting snapshot requests at once, because restoring it may take long.
+// snapshot needs no replacement. The requests that it covers are then answered at once, and do not
+// wait for the restore, which may take long.
 func (s *ownSnapshots) onRestoring(m apply.Restoring) {
 	if s.unwanted.isCompressed = m.IsCompressed; !m.IsCompressed {
 		s.unwanted.index = 0
@@ -54,9 +56,10 @@ type entryRequest struct {
 	waiting []*request.Request
 }
 
-// OnReply answers the waiting requests with the compressed snapshot if the group has no disk space
-// for a new entry, because backups must work on full disks. Other rejections need no handling: in
-// those cases the log grows anyway, for example by a new leader's first entry.
+// OnReply handles a group that has no disk space for the new entry. The compressed snapshot then
+// cannot be replaced. Backups must work on full disks, so OnReply answers the waiting requests with
+// the compressed snapshot. After other rejections, the log grows anyway, for example by a new
+// leader's first entry.
 func (e entryRequest) OnReply(_ *request.Request, r request.Reply) {
 	if r.Rejected.GetCode() != raftpb.Code_NO_SPACE {
 		return

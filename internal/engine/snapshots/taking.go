@@ -155,8 +155,8 @@ func (s *ownSnapshots) adopt(m *apply.SnapshotEnded) {
 	}
 }
 
-// keptSnapshotsMax bounds the log of a diverged member: limitKeptLog compacts the log through the
-// oldest of the last keptSnapshotsMax snapshots.
+// keptSnapshotsMax is how many snapshots back the log of a diverged member reaches, if the store
+// does not know its capacity. See limitKeptLog.
 const keptSnapshotsMax = 8
 
 // limitKeptLog bounds the log of a member whose state differs from the majority's state. That

@@ -39,8 +39,8 @@ type peerFault struct {
 	// committed.
 	isContradicted bool
 	// isPredecessor is true if the peer belongs to the old group from which this group was
-	// recovered or restored. The node's reply makes the old group stop, so continuing messages mean
-	// that the old group may still be serving.
+	// recovered or restored. The peer should stop when it gets this member's reply. If its messages
+	// continue, the old group may still be serving.
 	isPredecessor bool
 }
 
@@ -68,9 +68,12 @@ func (f *peerFaults) reportFault(a *node.ProtocolViolation) {
 }
 
 // isFromPredecessor reports whether m comes from the old group that this group has replaced in a
-// recovery or a restore. When the old members stop, they notify all former peers with a
-// HeartbeatReply that lacks the old group's ID. Any HeartbeatReply therefore counts while a
-// conflict with the old group is open.
+// recovery or a restore.
+//
+// The group ID in m normally decides. But an old member that stops notifies its former peers with a
+// HeartbeatReply that lacks the old ID. That message must not look like a new conflict with a third
+// group. During a conflict with the old group, any HeartbeatReply is therefore attributed to the
+// old group.
 func (f *peerFaults) isFromPredecessor(m node.Message) bool {
 	if _, isReply := m.(*node.HeartbeatReply); isReply {
 		for key := range f.conflicts {

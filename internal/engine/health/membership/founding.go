@@ -138,9 +138,9 @@ func memberNames(c config.Config, ids []node.ID) string {
 	return strings.Join(names, ", ")
 }
 
-// isDelayed reports whether a member whose log contains only the bootstrap entry must not campaign
-// yet, because its group may already exist. The members of an existing group campaign at least
-// twice in four election timeouts (listenTimeouts), so their messages arrive during the delay.
+// isDelayed reports whether a new member must not campaign yet. Its group may already exist, and
+// the member must not bootstrap a second group. The member therefore first listens for messages
+// from an existing group, whose members campaign at least twice within listenTimeouts.
 func (f *founding) isDelayed() bool {
 	isEarly := f.Clock < listenTimeouts*f.ElectionTicks()
 	return !f.hasData && f.Keeper != nil && f.Keeper.DelaysFounding(isEarly) &&

@@ -49,8 +49,8 @@ func (i *incarnationCheck) incarnationMismatch(a *node.IncarnationMismatch) {
 		return // storageOutdated has already reported the mismatch, with its reason
 	}
 	// If the member has a leader, that leader has accepted this storage, and the peer's information
-	// is stale. The log record then mentions no former storage, because this case also occurs for a
-	// new member that was added to Options.Founders after the bootstrap.
+	// is stale. Do not log that a former storage was lost, because there may have been none: a new
+	// member also gets here if it was added to Options.Founders after the bootstrap.
 	if i.Node.Leader() != node.None {
 		i.Logger.Info("the group exists, and has accepted this new storage", "by", uint64(a.By))
 	} else {

@@ -32,8 +32,8 @@ type removalDetector struct {
 	// isMember is true from the time when a configuration lists this member until the member's
 	// removal is reported.
 	isMember bool
-	// wasIncarnationListed is true if a configuration has listed this member with its incarnation
-	// (its storage's generation), and so cannot have meant a former member with the same ID.
+	// wasIncarnationListed is true if a configuration has listed this member's incarnation (its
+	// storage's generation). The member ID alone could refer to a former member.
 	wasIncarnationListed bool
 	// isRemoved is true if event.Removed has been published, and the member was not added again.
 	isRemoved bool
@@ -48,8 +48,9 @@ type removalDetector struct {
 	// nil before the first request.
 	sender *actor.PID
 	cancel func()
-	// term and lastIndex come from a leader's status that did not list this member, but showed
-	// uncommitted entries. The removal is certain once that leader has committed lastIndex.
+	// A leader's status may omit this member although the removal is not committed yet. term and
+	// lastIndex then record the leader's term and last log index. The removal is certain once the
+	// leader has committed lastIndex in the same term.
 	term      node.Term
 	lastIndex node.Index
 }
@@ -72,9 +73,10 @@ func (d *removalDetector) onMembershipChanged(a *node.MembershipChanged) {
 // updateMembership checks whether the newest configuration lists this member, and reports a
 // removal. committed is the index of a newly committed configuration without the member, or zero.
 //
-// A joining member may replay the removal of a former member with the same ID. A removal therefore
-// counts only if an earlier configuration listed this member's incarnation, or if the removal is
-// new: its index is after the leader's commit index at the time when the member began to catch up.
+// Member IDs can be reused. A new member 3 may replay the removal of a former member 3, and must
+// not take that removal for its own. Either of two facts shows that a removal means this member: an
+// earlier configuration listed this member's incarnation, or the removal was committed after this
+// member began to catch up.
 func (d *removalDetector) updateMembership(committed node.Index) {
 	m, ok := d.Node.Configuration().Member(d.Config.ID)
 	known := d.catchUp.Target()

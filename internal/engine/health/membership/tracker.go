@@ -61,8 +61,8 @@ func (t *Tracker) Stop() { t.removal.stop() }
 // OnMessage and to the node.
 func (t *Tracker) OnEnvelope(e *node.PeerEnvelope) { t.incarnation.senderAddress = e.FromAddress }
 
-// OnMessage ends any group conflict with the sender if m shows that the sender is now in this
-// member's group. Call it before the node handles m.
+// OnMessage notices when a peer that was reported as part of a different group now uses this
+// group's ID, and ends that conflict. Call it before the node handles m.
 func (t *Tracker) OnMessage(m node.Message) { t.faults.onMessage(m, t.incarnation.senderAddress) }
 
 // OnOtherGroup reports a peer that belongs to a different group with the same name.
