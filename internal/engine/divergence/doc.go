@@ -23,4 +23,6 @@
 //     log until the disk is nearly full. With a store in memory, it keeps the log back to its
 //     eighth-last snapshot. It reports REPLICATION_STALLED if a voter needs older entries, and no
 //     correct member runs.
+//   - If the results of two peers differ from the local results, DIVERGED can keep naming the peer
+//     that agrees again, until the other peer agrees, too.
 package divergence

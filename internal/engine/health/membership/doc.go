@@ -19,4 +19,9 @@
 //   - The member's storage was lost or replaced: incarnation.go.
 //   - A peer belongs to a different group, or sends invalid messages: conflicts.go.
 //   - The member must stop serving subscriptions and reads: exclusion.go.
+//
+// # Known gaps
+//
+//   - If two peers conflict with this member, GROUP_CONFLICT can keep naming the peer that agrees
+//     again, until the other conflict ends or is reported again (at most once a minute).
 package membership
