@@ -135,9 +135,9 @@ func (b *batcher) measure(p pipeline, writeTime time.Duration) {
 	}
 	b.skipped++
 	if b.skipped > b.backoff {
-		// The number of callers is not known yet. To count them, the first batch waits for
-		// callersMax commands or its deadline. The deadline allows for 50% more commands than the
-		// sample's peak, because the peak misses callers that were just receiving their results.
+		// The first batch counts the callers: it collects commands until its deadline, up to
+		// callersMax. s.peak underestimates the callers, because some were between two commands.
+		// The deadline therefore leaves time for 1.5 times s.peak commands.
 		b.trial = trial{callers: callersMax, spacing: s.spacing, credits: creditsFirst}
 		b.trial.await(p, s.peak+s.peak/2)
 	}

@@ -69,8 +69,8 @@ func (a *admittedRequests) compact() {
 // safe, expire rejects the request early, so that the client can ask a different member.
 //
 // This member may itself be a replaced leader, and too slow (isStalled) to apply the commands that
-// it has appended. expire then notifies their clients, which can resend the commands. It does not
-// reject these commands, because their results may still come.
+// it has appended. Unless a command is fenced, expire then notifies its client, which can resend
+// it. expire does not reject these commands, because their results may still come.
 func (a *admittedRequests) expire(isLeaderless, isStalled bool) {
 	leader := a.Node.Leader()
 	isReplaced := isStalled && leader != 0 && leader != a.Config.ID

@@ -158,8 +158,8 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 	}
 }
 
-// hasPassedReplay reports whether a restarted member has applied entries beyond the log that it
-// started with, while checkReplay is not done yet.
+// hasPassedReplay reports whether a restarted member has replayed its stored log and applied a
+// newer entry. It returns false again once checkReplay has finished its check.
 func (c *comparisons) hasPassedReplay() bool { return c.replayEnd > 1 && c.applied > c.replayEnd }
 
 // checkReplay verifies the state of a restarted member. Replaying the log may produce a different

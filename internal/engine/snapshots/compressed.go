@@ -35,9 +35,9 @@ func (s *ownSnapshots) onRestoring(m apply.Restoring) {
 	}
 }
 
-// replaceUnwanted makes it possible to replace the compressed snapshot in an idle group. A new
-// snapshot needs a higher index, so the member opens a session, which appends an entry that does
-// not change the application's state.
+// replaceUnwanted requests a log entry, so that a new snapshot can replace the compressed snapshot.
+// The new snapshot needs a higher index, but an idle group appends no entries. The member therefore
+// opens a client session, whose entry does not change the application's state.
 func (s *ownSnapshots) replaceUnwanted() {
 	if !s.unwanted.isCompressed || s.Node.Status().Applied > s.unwanted.index {
 		return

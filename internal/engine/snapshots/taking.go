@@ -37,8 +37,8 @@ type ownSnapshots struct {
 	// that they cover are not yet durable.
 	unadopted []*apply.SnapshotEnded
 
-	// unwanted is the snapshot that the member started with, if it may be compressed although
-	// Config.Compress is off.
+	// unwanted tracks the snapshot that the member found at its start, if Config.Compress is off.
+	// If that snapshot is compressed, the next TakeSnapshot request must replace it.
 	unwanted unwantedSnapshot
 
 	// recent lists the indices of the latest snapshots, oldest first, for limitKeptLog.

@@ -91,9 +91,9 @@ func (c *Clock) clocks() (wall, monotonic int64) {
 	return now.UnixNano() + persystem.ClockError(c.System), int64(now.Sub(c.start))
 }
 
-// undoSlew corrects the readings after a test simulation has skipped idle time. Extrapolated
-// readings run slightly slow (see slewDivisor), and no heartbeats renewed them during the skipped
-// time, so they would fall behind.
+// undoSlew keeps the command time from falling behind when a test simulation skips idle time. A
+// clock reading loses 0.05 % of its age (see slewDivisor). Heartbeats normally replace the readings
+// before the loss matters, but no heartbeats are sent in skipped time. undoSlew adds the loss back.
 func (c *Clock) undoSlew() {
 	skipped := c.idle.Skipped()
 	if skipped == c.skipped {

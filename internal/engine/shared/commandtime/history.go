@@ -103,8 +103,9 @@ func (m *moment) IsAfter(ctx context.Context, p hooks.Position) (bool, error) {
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
-	// The monotonic clocks of two hosts drift apart. Subtract an allowance for the drift, so that
-	// an entry counts as new in case of doubt.
+	// The member learned the command time only after the moment, so it counts back on its own
+	// clock. That clock may have drifted from the leader's clock meanwhile. Assume the earliest
+	// time for the moment, so that a borderline entry counts as proposed after the moment.
 	drift := (m.history.timedAt - m.monotonic) / slewDivisor
 	return p.Time < m.monotonic+m.history.firstOffset-drift, nil
 }

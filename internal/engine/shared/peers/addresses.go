@@ -22,8 +22,8 @@ type AddressBook struct {
 	// stopped lists the members that announced in their latest envelope that they are stopping.
 	stopped []node.ID
 	// disconnected has bit k set if the transport has no connection to Members[k] of the
-	// configuration. unreachable cannot serve here: only a message clears it, and followers send
-	// each other no messages.
+	// configuration. The list unreachable may be stale: only a message from the peer clears an
+	// entry, and followers rarely send each other messages.
 	disconnected uint64
 	// listening is the set of peers at whose addresses a process accepts messages, according to the
 	// transport.
