@@ -85,7 +85,8 @@ func TestNoGoroutineIsLeftOfAGroup(t *testing.T) {
 	for deadline := time.Now().Add(actortest.HangTimeout); ; runtime.Gosched() {
 		buffer := make([]byte, 4<<20)
 		stacks := string(buffer[:runtime.Stack(buffer, true)])
-		left := strings.Count(stacks, "raftactor/mailbox.(*goroutine)") + strings.Count(stacks, "raftactor/timer.(*Real).run")
+		left := strings.Count(stacks, "raftactor/mailbox.(*Mailbox).serve") +
+			strings.Count(stacks, "raftactor/timer.(*Real).run")
 		if left == 0 {
 			return
 		}

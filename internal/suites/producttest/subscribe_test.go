@@ -193,12 +193,13 @@ func TestAnyKindOfActorCanSubscribe(t *testing.T) {
 	}
 }
 
-// expectNoSubscription waits until the goroutines of all subscriptions have ended.
+// expectNoSubscription waits until the goroutines of all subscriptions have ended. It sees the
+// whole process, so its test must not run in parallel.
 func expectNoSubscription(t *testing.T) {
 	for start := time.Now(); time.Since(start) < hangTimeout; time.Sleep(time.Millisecond) {
 		var stacks strings.Builder
 		pprof.Lookup("goroutine").WriteTo(&stacks, 1)
-		if !strings.Contains(stacks.String(), "raftactor.(*subscription[") {
+		if !strings.Contains(stacks.String(), "value.(*Value).subscribe.func") {
 			return
 		}
 	}
@@ -210,8 +211,7 @@ func TestNoMessageFollowsTheEndOfASubscription(t *testing.T) {
 		"stop": func(stop func()) { stop() }, "restart": func(func()) { panic("restart") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			simulate(t, func(t *testing.T) {
-				system := newSystem(t)
+			withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
 				v := closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp))
 				addAll(t, v, 0)
 				defer expectNoSubscription(t)
