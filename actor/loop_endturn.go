@@ -44,8 +44,8 @@ const busyRequests = 8
 // reports whether the member is still running.
 //
 // Messages that need no sync are sent first, so that the leader and its followers write to their
-// disks in parallel (§10.2.1). A sync that completes at once releases more messages, so sendAndSync
-// sends again afterwards.
+// disks in parallel (§10.2.1). A sync that completes at once releases more messages, so
+// sendAndSync sends again afterwards.
 func (r *raftActor) sendAndSync() bool {
 	if !r.IsStopped() {
 		r.sendMessages()

@@ -128,8 +128,9 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.Mailbox.Intercept(r.requests.HandleInline)
 	clock := ticker.Of(r.System, r.Config.Timer, r.Config.TickInterval)
 	r.meter.start(r.health.Status, clock)
-	link, err := r.Config.Transport.Register(r.Config.Group, r.Config.ID,
-		peerReceiver{r.Mailbox, &r.transportReports, r.Keeper, r.health, !r.StorageHooks.IsInMemory})
+	link, err := r.Config.Transport.Register(r.Config.Group, r.Config.ID, peerReceiver{
+		r.Mailbox, &r.transportReports, r.Keeper, r.health, !r.StorageHooks.IsInMemory,
+	})
 	if err != nil {
 		r.fail(fmt.Errorf("raft: joining the transport: %w", err))
 		return

@@ -141,7 +141,8 @@ func (f *Fixture) Store(id node.ID) *Store {
 // Spawn starts a member on its store, with an empty machine unless it has been given one.
 func (f *Fixture) Spawn(id node.ID, journal *Journal) {
 	f.Helper()
-	pid, err := spawn.RaftActor(f.Home(id).Root, f.Config(id), func() machine.Machine { return journal })
+	pid, err := spawn.RaftActor(f.Home(id).Root, f.Config(id),
+		func() machine.Machine { return journal })
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -267,7 +267,8 @@ func (t *trial) start(id node.ID) {
 	if t.hooks.machine != nil {
 		state = t.hooks.machine(d)
 	}
-	pid, err := spawn.RaftActor(t.System.Root, t.Config(id), func() machine.Machine { return state })
+	pid, err := spawn.RaftActor(t.System.Root, t.Config(id),
+		func() machine.Machine { return state })
 	if err != nil {
 		t.Fatal(err)
 	}

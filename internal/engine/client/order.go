@@ -3,8 +3,8 @@ package client
 import "example.com/raftactor/raftpb"
 
 // The commands of ProposeAsync are ordered. Each attempt names the command's predecessor, and a
-// leader appends it only after that one (/internal/engine/dispatch/order.go). This file has the client's
-// part: who precedes whom, and when another attempt can succeed.
+// leader appends it only after that one (/internal/engine/dispatch/order.go). This file has the
+// client's part: who precedes whom, and when another attempt can succeed.
 //
 // What the predecessor is depends on how the command before has ended:
 //
