@@ -139,7 +139,9 @@
 //   - Commands that are held back are lost if their process is killed, or closes in an outage.
 //     Those of a client with a Term are also lost when that leadership ends.
 //   - When the leader changes, commands that a follower has forwarded, or that have been in flight
-//     for 100 ms, may be sent again. They take effect once, but have two entries in the log.
+//     for 100 ms, may be sent again. They take effect once, but have two entries in the log. The
+//     pace does not measure them, so a burst that begins then and exceeds its timeout can end with
+//     ErrUnknown instead of refusals.
 //   - Many commands in flight can evict their own session if their results are much larger than the
 //     recent ones. The client continues in a new session, in order, but a command whose reply is
 //     lost at that moment fails with ErrUnknown.

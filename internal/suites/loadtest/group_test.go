@@ -78,6 +78,11 @@ func startGroup(t *testing.T, w *simtest.World, r row) *group {
 	must(t, within(time.Minute, func(ctx context.Context) error {
 		return leader.value.TransferLeadership(ctx, leader.Options.ID)
 	}))
+	// An idle client would send the start of the load to the former leader, and then repeat it.
+	time.Sleep(2 * sec)
+	for _, s := range sites {
+		must(t, s.propose(time.Minute, command{}))
+	}
 	for _, s := range sites {
 		s.SetLink(simtest.Link{Delay: r.roundTrip / 4}) // at both ends, in both directions
 		s.Disk.SetSyncTime(r.sync)
