@@ -86,7 +86,7 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 	r.feed = applyfeed.New(c, &r.hub, r.syncs)
 	r.diskSpace = diskspace.New(c, r.outbox, r.catchUp)
 	r.divergence = divergence.New(c, r.outbox, r.feed)
-	r.snapshots = snapshots.New(c, r.addresses, r.outbox, r.feed, r.diskSpace)
+	r.snapshots = snapshots.New(c, r.addresses, r.outbox, r.syncs, r.feed, r.diskSpace)
 	r.membership = membership.New(c, membership.Services{
 		Ticks: &r.ticks, Addresses: r.addresses, CatchUp: r.catchUp, Feed: r.feed, Hub: &r.hub,
 		Divergence: r.divergence,

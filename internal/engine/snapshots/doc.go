@@ -16,7 +16,7 @@
 //
 // # Where to start
 //
-//   - Taking a snapshot, and compacting the log: taking.go.
+//   - Taking a snapshot, and compacting the log: taking.go. The reply: confirmations.go.
 //   - The problem SNAPSHOT_FAILED: failures.go, with its causes in stalls.go and damage.go.
 //   - Sending and receiving: transfers.go.
 //   - Backups: backup.go. Backups from a full disk: backupstream.go.

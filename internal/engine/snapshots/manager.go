@@ -27,11 +27,13 @@ type Manager struct {
 
 // New returns the manager of a member whose storage has just been opened.
 func New(
-	member *core.Member, addresses *peers.AddressBook, outbox *peers.Outbox, feed *applyfeed.Feed,
-	diskSpace *diskspace.Tracker,
+	member *core.Member, addresses *peers.AddressBook, outbox *peers.Outbox, syncs *peers.Syncs,
+	feed *applyfeed.Feed, diskSpace *diskspace.Tracker,
 ) *Manager {
 	m := &Manager{member: member}
-	m.own = ownSnapshots{Member: member, feed: feed}
+	m.own = ownSnapshots{
+		Member: member, feed: feed, confirmations: confirmations{Member: member, syncs: syncs},
+	}
 	if !member.Config.Compress {
 		m.own.unwanted.index = member.Node.Status().Snapshot
 	}
@@ -106,13 +108,19 @@ func (m *Manager) TicksUntilDue() int64 {
 	return math.MaxInt64
 }
 
-// AwaitsDisk reports whether a saved snapshot waits until the entries that it covers are durable.
-func (m *Manager) AwaitsDisk() bool { return len(m.own.unadopted) > 0 }
+// AwaitsDisk reports whether a saved snapshot waits for a sync of the log.
+func (m *Manager) AwaitsDisk() bool {
+	return len(m.own.unadopted) > 0 || len(m.own.confirmations.waiting) > 0
+}
 
-// OnSynced passes the saved snapshots whose entries are now durable to the node.
-func (m *Manager) OnSynced() { m.own.adoptDurable() }
+// OnSynced passes the saved snapshots whose entries are now durable to the node, and confirms
+// those whose records are.
+func (m *Manager) OnSynced() {
+	m.own.adoptDurable()
+	m.own.confirmations.sendDurable()
+}
 
-// Take answers a TakeSnapshot request as soon as a snapshot covers all entries applied so far.
+// Take answers a TakeSnapshot request once a durable snapshot covers all entries applied so far.
 func (m *Manager) Take(c *request.Request) { m.own.take(c) }
 
 // Send starts the transfer that the node has requested.

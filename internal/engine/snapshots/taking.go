@@ -20,7 +20,8 @@ import (
 // ownSnapshots tracks the snapshots that this member takes of its own state machine.
 type ownSnapshots struct {
 	*core.Member
-	feed *applyfeed.Feed
+	feed          *applyfeed.Feed
+	confirmations confirmations
 
 	// requests lists the snapshot requests. Each waits for a snapshot that covers its Index.
 	requests []*request.Request
@@ -86,7 +87,8 @@ func (s *ownSnapshots) serveSnapshotRequests() {
 	isUnwanted := s.unwanted.is(saved)
 	s.requests = slices.DeleteFunc(s.requests, func(c *request.Request) bool {
 		if c.Index <= saved && !isUnwanted {
-			c.Answer(s.System, request.Reply{Index: saved})
+			s.confirmations.reply(c, saved)
+			return true
 		}
 		return c.Answered.Load()
 	})
@@ -106,6 +108,7 @@ func (s *ownSnapshots) compactSkips(saved node.Index) {
 	for _, index := range s.feed.Skips() {
 		if index <= saved && index >= s.Node.Status().FirstIndex {
 			s.Step(&node.RequestCompaction{Through: index})
+			s.confirmations.onRecordWritten()
 		}
 	}
 }
@@ -144,14 +147,13 @@ func (s *ownSnapshots) adopt(m *apply.SnapshotEnded) {
 		TimeUnixMs: time.Now().UnixMilli(),
 	})
 	s.Step(&node.SnapshotSaved{Meta: m.Meta, Bytes: int64(m.Bytes)})
+	s.confirmations.onRecordWritten()
 	s.limitKeptLog(m.Meta.Index)
 	s.lastFailure = ""
 	s.updateProblem()
 	s.serveSnapshotRequests()
 	if s.keepSnapshot(m.Meta.Handle) {
-		s.Publish(&event.SnapshotSaved{
-			Group: s.Config.Group, Member: s.Config.ID, Index: m.Meta.Index,
-		})
+		s.confirmations.publish(m.Meta.Index)
 	}
 }
 

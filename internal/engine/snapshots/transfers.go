@@ -242,6 +242,7 @@ func (s *snapshotTransfers) snapshotReceived(m *transfer.Received) {
 	} else {
 		s.Stats.Count(stats.SnapshotsInstalled)
 		s.Step(&node.SnapshotReceived{Message: m.Snapshot, Handle: m.Handle})
+		s.snapshots.confirmations.onRecordWritten()
 		s.snapshots.keepSnapshot(m.Handle)
 	}
 	if s.Failure == nil {

@@ -56,7 +56,10 @@ func TestASnapshotWaitsForItsEntries(t *testing.T) {
 	if got := f.Status(leader).SnapshotIndex; got != 0 {
 		t.Errorf("got a snapshot at %d before the sync", got)
 	}
-	f.Store(leader).Complete(1)
+	f.Store(leader).Complete(1) // the entry
+	f.Settle()
+	f.NoReply(reply)
+	f.Store(leader).Complete(1) // the record that names the snapshot
 	f.Settle()
 	if got := actortest.Only[*raftpb.SnapshotTaken](f, reply).Index; got != last.Index {
 		t.Errorf("got a snapshot at %d, want %d", got, last.Index)

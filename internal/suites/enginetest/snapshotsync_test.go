@@ -1,0 +1,40 @@
+package enginetest_test
+
+import (
+	"math"
+	"testing"
+
+	"example.com/raftactor/actor/event"
+	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/raftpb"
+)
+
+// A store that opens after a crash drops a snapshot that its log does not name.
+func TestASnapshotIsConfirmedOnlyWhenTheDurableLogNamesIt(t *testing.T) {
+	f := actortest.NewFixture(t, 1)
+	f.SpawnFounders()
+	id := f.Elect()
+	f.Apply(id, "a")
+	events := func() int { return len(actortest.Events[*event.SnapshotSaved](f)) }
+	f.Store(id).Set(func(s *actortest.Store) { s.Slow = true })
+
+	first := f.Ask(id, &raftpb.TakeSnapshot{})
+	f.Until("the snapshot is written", func() bool { return f.Status(id).SnapshotIndex > 0 })
+	second := f.Ask(id, &raftpb.TakeSnapshot{})
+	f.Pass(1)
+	if got := events(); got != 0 {
+		t.Errorf("got %d events before the sync, want none", got)
+	}
+	f.NoReply(first)
+	f.NoReply(second)
+
+	f.Store(id).Complete(math.MaxInt)
+	f.Until("the event is published", func() bool { return events() == 1 })
+	actortest.Only[*raftpb.SnapshotTaken](f, first)
+	actortest.Only[*raftpb.SnapshotTaken](f, second)
+
+	// Later writes do not delay the reply for a snapshot that is durable.
+	f.Propose(id, "b")
+	f.Until("the command is written", func() bool { return f.Store(id).Waiting() > 0 })
+	actortest.Done[*raftpb.SnapshotTaken](f, id, &raftpb.TakeSnapshot{})
+}
