@@ -126,7 +126,7 @@ type SnapshotAck struct {
 	Transfer uint64
 	// Received is the number of received bytes from the start.
 	Received int64
-	// Done reports that the snapshot is durable at the receiver, or not needed.
+	// Done reports that the receiver has stored the snapshot's file, or does not need it.
 	Done bool
 	// Failed reports that the receiver has stopped the transfer.
 	Failed bool

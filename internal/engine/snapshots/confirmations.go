@@ -17,7 +17,7 @@ type confirmations struct {
 	*core.Member
 	syncs *peers.Syncs
 
-	// seq is the number of the sync that covers the newest record of a snapshot.
+	// seq is the number of the sync that covers the newest record of a snapshot or compaction.
 	seq     uint64
 	waiting []confirmation
 }
@@ -29,7 +29,7 @@ type confirmation struct {
 	request *request.Request
 }
 
-// onRecordWritten follows a step in which the node has written a snapshot's record to the log.
+// onRecordWritten must be called after a step that may have logged a snapshot or a compaction.
 func (c *confirmations) onRecordWritten() { c.seq = c.syncs.Requested() }
 
 // reply answers a request as soon as the log's snapshot, which is at index, is durable.

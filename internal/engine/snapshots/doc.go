@@ -20,4 +20,10 @@
 //   - The problem SNAPSHOT_FAILED: failures.go, with its causes in stalls.go and damage.go.
 //   - Sending and receiving: transfers.go.
 //   - Backups: backup.go. Backups from a full disk: backupstream.go.
+//
+// # Known gaps
+//
+//   - The status shows a new snapshot one sync before it is durable.
+//   - A backup of a new snapshot waits for that sync, so it times out at a member whose log hangs,
+//     even if the member can still write snapshot files.
 package snapshots

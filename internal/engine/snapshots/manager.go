@@ -113,8 +113,8 @@ func (m *Manager) AwaitsDisk() bool {
 	return len(m.own.unadopted) > 0 || len(m.own.confirmations.waiting) > 0
 }
 
-// OnSynced passes the saved snapshots whose entries are now durable to the node, and confirms
-// those whose records are.
+// OnSynced passes the saved snapshots whose entries are now durable to the node. It also confirms
+// the snapshots whose log records are durable.
 func (m *Manager) OnSynced() {
 	m.own.adoptDurable()
 	m.own.confirmations.sendDurable()

@@ -76,8 +76,8 @@ type compactionNeeded struct{}
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's dead letter log.
 func (compactionNeeded) IgnoreDeadLetterLogging() {}
 
-// serveSnapshotRequests answers the requests that the latest snapshot covers, and asks the node for
-// a new snapshot if any requests remain.
+// serveSnapshotRequests answers the requests that the latest snapshot covers, once it is durable.
+// It asks the node for a new snapshot if any requests remain.
 func (s *ownSnapshots) serveSnapshotRequests() {
 	saved := s.Node.Status().Snapshot
 	if len(s.requests) > 0 {

@@ -6,6 +6,8 @@ import (
 
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
@@ -37,4 +39,38 @@ func TestASnapshotIsConfirmedOnlyWhenTheDurableLogNamesIt(t *testing.T) {
 	f.Propose(id, "b")
 	f.Until("the command is written", func() bool { return f.Store(id).Waiting() > 0 })
 	actortest.Done[*raftpb.SnapshotTaken](f, id, &raftpb.TakeSnapshot{})
+}
+
+func TestAReceivedSnapshotIsConfirmedAfterItsSync(t *testing.T) {
+	l := newLag(t, 100)
+	l.Store(l.late).Set(func(s *actortest.Store) { s.Slow = true })
+	l.Network.Heal()
+	l.Until("the snapshot is received", func() bool { return l.Status(l.late).SnapshotIndex > 0 })
+	expectSnapshotReplyAfterSync(l.Fixture, l.late)
+}
+
+func TestASnapshotIsConfirmedAfterTheCompactionOfSkippedCommands(t *testing.T) {
+	f := actortest.NewFixture(t, 1)
+	f.SpawnFounders()
+	id := f.Elect()
+	skipped := node.Index(f.Apply(id, "a").Index)
+	f.Stop(id)
+	f.Configure = func(c *config.Config) { c.Skip, c.SnapshotEntries = []node.Index{skipped}, 1 }
+	f.Spawn(id, &actortest.Journal{})
+	f.Elect()
+	f.Until("a snapshot covers the log", func() bool {
+		return f.Status(id).SnapshotIndex == f.Status(id).LastIndex
+	})
+	f.Store(id).Set(func(s *actortest.Store) { s.Slow = true })
+	expectSnapshotReplyAfterSync(f, id)
+}
+
+func expectSnapshotReplyAfterSync(f *actortest.Fixture, id node.ID) {
+	f.Helper()
+	reply := f.Ask(id, &raftpb.TakeSnapshot{})
+	f.Settle()
+	f.NoReply(reply)
+	f.Store(id).Complete(math.MaxInt)
+	f.Settle()
+	actortest.Only[*raftpb.SnapshotTaken](f, reply)
 }
