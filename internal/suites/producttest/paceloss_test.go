@@ -267,7 +267,8 @@ func TestTheTimeoutOfAskIsExactInAnOutage(t *testing.T) {
 			t.Errorf("the last callback has taken %v, want %v", time.Since(start), askTimeout)
 		}
 		time.Sleep(askTimeout)
-		expectText(t, g.sender.Shutdown(patient(t)), "1 commands have failed without a callback")
+		// The command without a callback was held back, so it outlasts the outage.
+		expectText(t, g.sender.Shutdown(patient(t)), "1 commands are unfinished")
 	})
 }
 
