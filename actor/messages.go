@@ -218,7 +218,9 @@ type SnapshotTaken = raftpb.SnapshotTaken
 // [Client.OpenSnapshot] sends these requests for you. It is an alias of [raftpb.ReadSnapshot], with
 // these fields:
 //
-//   - Index selects the snapshot. 0 means the latest one.
+//   - Index selects the snapshot. Begin with 0, which means the latest one, and continue with the
+//     index of the first part. A newer snapshot may already have replaced the one that
+//     [SnapshotTaken] or [SnapshotSaved] names.
 //   - Offset is the first byte of the part.
 //   - PartBytes is the size of the part, at most 1 MiB. With 0, the member chooses it.
 //   - DoneOffset, together with PartBytes, releases the bytes before this offset.

@@ -23,7 +23,8 @@
 //
 // # Known gaps
 //
-//   - The status shows a new snapshot one sync before it is durable.
+//   - The status shows a new snapshot one sync before it is durable. A member that stops during
+//     that sync publishes no SnapshotSaved for it.
 //   - A backup of a new snapshot waits for that sync, so it times out at a member whose log hangs,
 //     even if the member can still write snapshot files.
 package snapshots
