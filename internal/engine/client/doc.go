@@ -142,6 +142,8 @@
 //     for 100 ms, may be sent again. They take effect once, but have two entries in the log. The
 //     pace does not measure them, so a burst that begins then and exceeds its timeout can end with
 //     ErrUnknown instead of refusals.
+//   - A client that meets an election leaves its own member for three seconds. When it returns, it
+//     also repeats the ordered commands that have waited for a second at the leader.
 //   - Many commands in flight can evict their own session if their results are much larger than the
 //     recent ones. The client continues in a new session, in order, but a command whose reply is
 //     lost at that moment fails with ErrUnknown.
