@@ -66,7 +66,7 @@ func newChoreGroup(
 	keep(raftactor.Connect(processes[3].System, "chores", processes[1].Address, o, apply))
 	must(t, values[0].Read(patient(t), func(*int) {}))
 	must(t, values[0].TransferLeadership(patient(t), 1))
-	// A sender that meets the election leaves its own member, and may repeat commands as it returns.
+	// A sender that meets the election leaves its own member, and may later repeat commands.
 	time.Sleep(100 * time.Millisecond)
 	sender := processes[position]
 	return choreGroup{t, values[position], sender.System, values[2], sender, processes[2]}
