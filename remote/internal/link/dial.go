@@ -12,6 +12,7 @@ import (
 
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/platform/tcpdial"
 )
 
 // Pauses between attempts to connect.
@@ -57,7 +58,7 @@ func (p *peer) onReturn() {
 	for kind := range p.outbound {
 		o := &p.outbound[kind]
 		o.mu.Lock()
-		if isNoProcess(o.failure) || os.IsTimeout(o.failure) || isFailedLookup(o.failure) {
+		if tcpdial.IsNoProcess(o.failure) || os.IsTimeout(o.failure) || isFailedLookup(o.failure) {
 			o.retryAt = time.Time{}
 			o.queue.reopen()
 			select {
@@ -106,7 +107,7 @@ func (o *outbound) run() {
 			}
 			continue // at once: a refusal shows that the process has ended
 		}
-		if !isConnected && process != 0 && isNoProcess(err) {
+		if !isConnected && process != 0 && tcpdial.IsNoProcess(err) {
 			o.peer.processEnded(process)
 			process = 0
 		}
@@ -153,7 +154,7 @@ func (o *outbound) connect() (*conn, error) {
 func (t *Transport) dialRaw(ctx context.Context, address string, r resolver) (net.Conn, error) {
 	dial := persystem.EdgesOf(t.cfg.Actors).Dial
 	if dial == nil {
-		return dialTCP(ctx, r, address, t.cfg.PeerTimeout)
+		return tcpdial.Dial(ctx, &net.Dialer{Timeout: t.cfg.PeerTimeout}, r, address)
 	}
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.PeerTimeout)
 	defer cancel()

@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/platform/tcpdial"
 )
 
 // A new leader dials further connections to its followers, and the name server may have been lost
@@ -76,10 +77,7 @@ func (o *outbound) dialBeside(open *conn) (*conn, error) {
 	return c, err
 }
 
-// A resolver returns at least one IP address of a host, as [net.Resolver] does.
-type resolver interface {
-	LookupHost(ctx context.Context, host string) ([]string, error)
-}
+type resolver = tcpdial.Resolver
 
 // A systemResolver uses [net.DefaultResolver], which a program may replace at any time.
 type systemResolver struct{}

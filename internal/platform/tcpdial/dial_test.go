@@ -1,4 +1,4 @@
-package link
+package tcpdial
 
 import (
 	"context"
@@ -44,14 +44,14 @@ func TestAnyAddressOfAHostIsEnough(t *testing.T) {
 	}
 }
 
-func TestPeerTimeoutDoesNotLimitTheResolver(t *testing.T) {
+func TestTheTimeoutDoesNotLimitTheResolver(t *testing.T) {
 	const reason = "the slow resolver's own answer"
 	slow := func(context.Context, string, string) (net.Conn, error) {
 		time.Sleep(20 * time.Millisecond)
 		return nil, errors.New(reason)
 	}
 	resolver := &net.Resolver{PreferGo: true, Dial: slow}
-	_, err := dialTCP(t.Context(), resolver, "db.test.:1", time.Millisecond)
+	_, err := Dial(t.Context(), &net.Dialer{Timeout: time.Millisecond}, resolver, "db.test.:1")
 	if err == nil || !strings.Contains(err.Error(), reason) {
 		t.Errorf("got %v, want %q", err, reason)
 	}

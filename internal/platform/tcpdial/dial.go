@@ -1,4 +1,7 @@
-package link
+// Package tcpdial connects to a host by its name, with a time limit that counts only the wait for
+// that host. The limit of a [net.Dialer] also counts the lookup, which takes five seconds for each
+// name server that is down.
+package tcpdial
 
 import (
 	"context"
@@ -15,11 +18,14 @@ import (
 // nextAddressDelay is the head start of each address of a host before the next one (RFC 8305).
 const nextAddressDelay = 250 * time.Millisecond
 
-// dialTCP connects to HOST:PORT. The timeout applies to each address of the host, and not to the
-// resolver, which has its own: a slow name server does not show that the peer is silent.
-func dialTCP(ctx context.Context, r resolver, address string, timeout time.Duration) (
-	net.Conn, error,
-) {
+// A Resolver returns at least one IP address of a host, as [net.Resolver] does.
+type Resolver interface {
+	LookupHost(ctx context.Context, host string) ([]string, error)
+}
+
+// Dial connects to HOST:PORT. The dialer's timeout applies to each address of the host, and not to
+// the resolver, which has its own: a slow name server does not show that the peer is silent.
+func Dial(ctx context.Context, dialer *net.Dialer, r Resolver, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
@@ -31,7 +37,6 @@ func dialTCP(ctx context.Context, r resolver, address string, timeout time.Durat
 		}
 	}
 	return dialFirst(ctx, ips, func(ctx context.Context, ip string) (net.Conn, error) {
-		dialer := net.Dialer{Timeout: timeout}
 		return dialer.DialContext(ctx, "tcp", net.JoinHostPort(ip, port))
 	})
 }
@@ -73,12 +78,12 @@ func dialFirst(
 	if i := slices.IndexFunc(failures, os.IsTimeout); i >= 0 {
 		return nil, failures[i]
 	}
-	return nil, failures[max(0, slices.IndexFunc(failures, isNoProcess))]
+	return nil, failures[max(0, slices.IndexFunc(failures, IsNoProcess))]
 }
 
-// isNoProcess reports whether a host has answered, but no process. A host that is down or cut off
+// IsNoProcess reports whether a host has answered, but no process. A host that is down or cut off
 // does not answer.
-func isNoProcess(err error) bool {
+func IsNoProcess(err error) bool {
 	var op *net.OpError
 	isDial := errors.As(err, &op) && op.Op == "dial"
 	return isDial && oserror.Is(err, syscall.ECONNREFUSED, syscall.ECONNRESET)
