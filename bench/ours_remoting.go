@@ -20,8 +20,7 @@ var oursOverRemoting = contender{
 
 func connectByRemoting(h *home, link raftremote.Config) error {
 	at := netip.MustParseAddrPort(link.Listen)
-	config := remote.Configure(at.Addr().String(), int(at.Port()))
-	config.MaxRetryCount = 1
+	config := remote.Configure(at.Addr().String(), int(at.Port()), remoting.Prepare)
 	r := remote.NewRemote(h.system, config)
 	r.Start()
 	transport, err := remoting.New(h.system, r)

@@ -19,6 +19,7 @@ import (
 	"example.com/raftactor/cluster/internal/copies"
 	"example.com/raftactor/cluster/internal/durable"
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/platform/protoremote"
 )
 
 // openWait is the time for which StartMember waits for an error of the options.
@@ -88,7 +89,9 @@ func New(o Options) (*Provider, error) {
 }
 
 // Configure is an option for cluster.Configure. It replaces the provider, the identity lookup and
-// the producer of contexts, and switches off the failure detector of gossip.
+// the producer of contexts, and switches off the failure detector of gossip. It also makes remoting
+// reconnect only once after a loss, and stop dialing a dead process. Between hosts, pass
+// remoting.Prepare to remote.Configure, which adds time limits for lost hosts.
 func (p *Provider) Configure(config *cluster.Config) {
 	config.ClusterProvider, config.IdentityLookup = clusterProvider{p}, identityLookup{p}
 	config.ClusterContextProducer = p.attach
@@ -132,6 +135,9 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 		router: p.router, host: p.host, accepts: p.router.acceptsConnections, isLed: p.isLed,
 	}
 	p.adaptToKit()
+	if c.Config.RemoteConfig != nil { // the program may still set it
+		protoremote.Mend(c.Config.RemoteConfig)
+	}
 	return newClusterContext(p, actor.NewFuture)
 }
 

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/internal/platform/protoremote"
 	"example.com/raftactor/remote/internal/link"
 )
 
@@ -18,19 +19,32 @@ import (
 // the certificates, and a filter. Without the filter, a malformed frame ends the process, and
 // anyone may stop raft actors. Options for gRPC's servers and clients that follow these replace
 // them.
+//
+// With these options, remoting also reconnects only once after a loss, and stops dialing a dead
+// process. Between hosts, add remoting.Prepare for its time limits, before or after them.
 func (r *Remote) Options() []remote.ConfigOption {
-	client := insecure.NewCredentials()
-	if r.cfg.TLS != nil {
-		client = grpcCredentials{client, r}
-	}
 	options := []remote.ConfigOption{
 		remote.WithServerOptions(r.serverOptions()...),
-		remote.WithDialOptions(grpc.WithTransportCredentials(client)),
+		r.setDialOptions,
 	}
 	if r.cfg.Advertise != "" {
 		options = append(options, remote.WithAdvertisedHost(r.cfg.Advertise))
 	}
 	return options
+}
+
+// setDialOptions replaces the dial options, and repeats an earlier remoting.Prepare.
+func (r *Remote) setDialOptions(config *remote.Config) {
+	client := insecure.NewCredentials()
+	if r.cfg.TLS != nil {
+		client = grpcCredentials{client, r}
+	}
+	wasPrepared := protoremote.IsPrepared(config)
+	config.DialOptions = []grpc.DialOption{grpc.WithTransportCredentials(client)}
+	protoremote.Mend(config)
+	if wasPrepared {
+		protoremote.Prepare(config)
+	}
 }
 
 func (r *Remote) serverOptions() []grpc.ServerOption {
@@ -58,7 +72,7 @@ const (
 	// remotingFrameBytesMax limits the frames of Proto.Actor's remoting, and remotingPartsMax the
 	// messages, names and actors in one: an empty one needs 2 bytes in the frame, and a hundred in
 	// memory.
-	remotingFrameBytesMax = 32 << 20 // a batch of 1,000 commands of 32 KiB
+	remotingFrameBytesMax = protoremote.FrameBytesMax
 	remotingPartsMax      = 1 << 14
 	// remotingPIDBytesMax limits the PIDs in a request, which the raft actor keeps.
 	remotingPIDBytesMax = 2 << 10

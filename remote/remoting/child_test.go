@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"flag"
 	"io"
 	"log"
 	"net/rpc"
@@ -29,6 +30,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	_ = flag.Set("test.parallel", "8") // most tests only wait; the command line prevails
 	m.Run()
 }
 
@@ -48,12 +50,11 @@ type pipes struct {
 // runMember runs a member with mutual TLS, and serves calls until the standard input ends.
 func runMember(s settings) error {
 	config := configAt(s.Members[s.ID-1].Address)
-	config.MaxRetryCount = 1
 	file := func(name string) string { return filepath.Join(s.CertDir, name) }
 	if err := requireTLS(config, file("host.crt"), file("host.key"), file("ca.crt")); err != nil {
 		return err
 	}
-	keepAlive(config)
+	remoting.Prepare(config)
 	system := actor.NewActorSystem()
 	r := remote.NewRemote(system, config)
 	r.Start()

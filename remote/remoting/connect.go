@@ -3,11 +3,11 @@ package remoting
 import (
 	"context"
 	"errors"
-	"net"
 	"os"
 	"syscall"
 	"time"
 
+	"example.com/raftactor/internal/platform/protoremote"
 	"example.com/raftactor/node"
 )
 
@@ -35,10 +35,10 @@ const (
 	// outageWarningTime is the duration of an outage that a person should look at.
 	outageWarningTime = 30 * time.Second
 
-	probeTimeout, probeWait      = 5 * time.Second, 100 * time.Millisecond
+	probeWait                    = 100 * time.Millisecond
 	probePauseMin, probePauseMax = time.Millisecond, 250 * time.Millisecond
-	// reconnectPause lets remoting close its old connection first. It reports that as a further
-	// loss, which would end the new connection.
+	// reconnectPause lets remoting close its old connection first. Without Prepare, it reports that
+	// as a further loss, which would end the new connection.
 	reconnectPause = 20 * time.Millisecond
 )
 
@@ -47,7 +47,7 @@ var (
 	errDisconnected = errors.New("remoting has lost the connection")
 	errSilent       = errors.New("it does not answer: check that the process runs, has called " +
 		"remoting.New, advertises exactly this address, and reaches this process with the same " +
-		"TLS settings; if its host was replaced, remoting needs grpc.WithKeepaliveParams here")
+		"TLS settings; if its host was replaced, remoting needs remoting.Prepare here")
 )
 
 // An outage is the time for which a peer is unreachable. The zero value means none.
@@ -174,8 +174,7 @@ func (p *peer) probeIfNeeded() bool {
 // accept connections for a moment, and so may a proxy in front of it. So probe waits for the first
 // byte of gRPC or, since a server with TLS sends none, for probeWait without a reset.
 func probe(ctx context.Context, address string) error {
-	dialer := net.Dialer{Timeout: probeTimeout}
-	conn, err := dialer.DialContext(ctx, "tcp", address)
+	conn, err := protoremote.Dial(ctx, address)
 	if err != nil {
 		return err
 	}

@@ -4,22 +4,21 @@
 // Any process that may send to that remoting can speak for a member, and thus read or destroy the
 // group's data. Use mutual TLS, as the example does, or a network in which you trust every host.
 //
-//	r := remote.NewRemote(system, remote.Configure("10.0.0.1", 7001))
+//	r := remote.NewRemote(system, remote.Configure("10.0.0.1", 7001, remoting.Prepare))
 //	r.Start()
 //	transport, err := remoting.New(system, r) // for raft.Config.Transport
 //
 // A member's address is the HOST:PORT that its remoting advertises, spelled exactly as
 // system.Address returns it. To shut down, stop the members, then the transport, and then remoting.
 //
-// Between hosts, also set gRPC's keepalive, as the example does. Otherwise remoting keeps its
-// connection to a lost host until TCP gives up, after about 15 minutes on Linux. For that long, it
-// does not reach a member that has returned under the same name with a different IP address.
+// [Prepare] corrects the faults that remoting has between real hosts. Without it, a restart can
+// start a loop of reconnects, and a replaced host stays unreachable for about 15 minutes.
 //
 // docs/start/remoting.md has a whole program, and compares this transport with the library's link.
 //
 // # Design
 //
-// The package uses only exported names, so it also shows how to write a transport.
+// The transport needs only the exported names of Raft, so it also shows how to write a transport.
 // internal/wire/packet.proto specifies its messages.
 //
 // Remoting queues messages without a limit, and puts all that wait into one frame, which breaks the
@@ -28,17 +27,17 @@
 // not fit, and the whole backlog of a peer that is silent for five seconds. Raft sends it again.
 //
 // A leader's memory also rises between two snapshots, with any transport, because its store keeps
-// the recent entries, up to persist.Options.RecentBytesMax. Remoting adds 16 MB for each peer,
-// unless its EndpointWriterQueueSize is lowered.
+// the recent entries, up to persist.Options.RecentBytesMax. Without Prepare, remoting adds 16 MB
+// for each peer.
 //
 // A leader queues up to 16 MiB of entries for a follower. Heartbeats behind them would arrive late,
 // and cause elections, above all while the quorum depends on that one follower. Heartbeats and
 // votes therefore have a lane of their own, and wait only for the unacknowledged bytes (queue.go).
 //
-// If remoting fails to connect, it sleeps for two seconds, and leaks the goroutines of a gRPC
-// client. The transport therefore sends nothing to a lost peer until a TCP probe finds its port
-// open. A closed port also shows that the process has ended, so that the election can begin at once
-// (connect.go).
+// If remoting fails to connect, it sleeps for two seconds. Without Prepare, it also leaks the
+// goroutines of a gRPC client. The transport therefore sends nothing to a lost peer until a TCP
+// probe finds its port open. A closed port also shows that the process has ended, so that the
+// election can begin at once (connect.go).
 //
 // The transport is no [node.AddressedTransport]. Its members would otherwise pause their
 // heartbeats, and search for moved members through remoting, without the probe.
@@ -46,9 +45,6 @@
 // # Known gaps
 //
 //   - A peer's address must be reachable by plain TCP, even if remoting has a custom dialer.
-//   - Remoting still leaks if an open port fails the TLS handshake, if a port closes just as a
-//     packet leaves, or if other actors send to a dead peer. MaxRetryCount = 1 in remote.Config
-//     prevents all these leaks.
 //   - A group's only founder leads at once, without waiting to be contacted. If its group has
 //     grown, never start it with Config.Members on an empty store: it would found a second group.
 //   - Remoting itself crashes the process at a message of a type that the program lacks.

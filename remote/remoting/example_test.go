@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/keepalive"
 
 	"example.com/raftactor/remote/remoting"
 )
@@ -22,11 +20,10 @@ import (
 // certificate names the host of its process, and is valid for a server and a client.
 func Example_mutualTLS() {
 	config := remote.Configure("0.0.0.0", 7001, remote.WithAdvertisedHost("db1:7001"))
-	config.MaxRetryCount = 1
 	if err := requireTLS(config, "certs/db1.crt", "certs/db1.key", "certs/ca.crt"); err != nil {
 		log.Fatal(err)
 	}
-	keepAlive(config)
+	remoting.Prepare(config) // after all other settings
 	system := actor.NewActorSystem()
 	r := remote.NewRemote(system, config)
 	r.Start()
@@ -62,12 +59,4 @@ func requireTLS(config *remote.Config, certFile, keyFile, caFile string) error {
 	config.ServerOptions = []grpc.ServerOption{grpc.Creds(mutual)}
 	config.DialOptions = []grpc.DialOption{grpc.WithTransportCredentials(mutual)}
 	return nil
-}
-
-// keepAlive ends the connection to a lost host after 15 s, so that remoting dials its successor.
-func keepAlive(config *remote.Config) {
-	pings := keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}
-	policy := keepalive.EnforcementPolicy{MinTime: 5 * time.Second}
-	config.DialOptions = append(config.DialOptions, grpc.WithKeepaliveParams(pings))
-	config.ServerOptions = append(config.ServerOptions, grpc.KeepaliveEnforcementPolicy(policy))
 }

@@ -88,8 +88,8 @@ type stub struct {
 }
 
 // startPair returns two members that have heard from each other.
-func startPair(t *testing.T, options ...remote.ConfigOption) (a, b *stub) {
-	hosts := startHosts(t, 2, options...)
+func startPair(t *testing.T) (a, b *stub) {
+	hosts := startHosts(t, 2, remoting.Prepare)
 	a, b = newStub(t, hosts[0], 1), newStub(t, hosts[1], 2)
 	a.reach(t, b)
 	b.reach(t, a)

@@ -36,8 +36,9 @@ var imports = map[string]string{
 	"remote":        "raftpb node leaves protoactor remoting protobuf hclog otel unix",
 	"timer":         "",
 
-	// It proves that the public API suffices for a transport.
-	"remote/remoting":      "node remote/envelope protoactor remoting protobuf",
+	// It proves that the public API suffices for a transport. Package protoremote knows no Raft.
+	"remote/remoting": "node remote/envelope internal/platform/protoremote " +
+		"protoactor remoting protobuf",
 	"remote/envelope":      "node remote/internal/link",
 	"remote/transporttest": "actor node",
 
@@ -105,8 +106,9 @@ var imports = map[string]string{
 	"internal/engine/transfer/stream":    "raftpb node internal/platform protoactor protobuf",
 	"internal/raftctl/grainadmin":        "raftpb internal/platform protoactor protobuf",
 
-	"internal/platform":          "timer protoactor protobuf hclog windows",
-	"internal/platform/compress": "zstd",
+	"internal/platform":             "timer protoactor protobuf hclog windows",
+	"internal/platform/compress":    "zstd",
+	"internal/platform/protoremote": "internal/platform/tcpdial protoactor remoting",
 
 	"internal/group": "actor raftpb persist internal/engine/client " +
 		"leaves protoactor protobuf hclog",

@@ -1,0 +1,95 @@
+package protoremote
+
+import (
+	"context"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/keepalive"
+
+	"example.com/raftactor/internal/platform/tcpdial"
+)
+
+const (
+	// FrameBytesMax limits a received frame. It fits a batch of 1,000 messages of 32 KiB.
+	FrameBytesMax = 32 << 20
+
+	// silenceMax limits the wait for the answer to a ping. On Linux, gRPC also makes it the limit
+	// for TCP's acknowledgements, so any message discovers a lost host.
+	silenceMax = 10 * time.Second
+	// pingInterval suits a peer with gRPC's defaults, which closes a connection that pings more
+	// than once in five minutes.
+	pingInterval = 6 * time.Minute
+	// peerPingIntervalMin admits the most frequent pings that gRPC can send.
+	peerPingIntervalMin = 5 * time.Second
+	// connectTimeout limits a dial to a lost host, during which its successor gets no messages.
+	// gRPC's MinConnectTimeout would also count the lookup, and the handshake of a paused process.
+	connectTimeout = 5 * time.Second
+
+	// queueSize is the initial size of a connection's queue, which grows. The default takes 16 MB.
+	queueSize = 1 << 10
+)
+
+// mended and prepared mark a configuration among its dial options.
+type (
+	mended   struct{ grpc.EmptyDialOption }
+	prepared struct{ grpc.EmptyDialOption }
+)
+
+// mending serializes Mend, because a program may start several clusters with one configuration.
+var mending sync.Mutex
+
+// Mend makes remoting reconnect only once after a loss, and close the connections that have failed.
+// It only reads a configuration that it has mended before.
+func Mend(config *remote.Config) {
+	mending.Lock()
+	defer mending.Unlock()
+	if slices.Contains(config.DialOptions, grpc.DialOption(mended{})) {
+		return
+	}
+	config.DialOptions = append([]grpc.DialOption{
+		mended{},
+		grpc.WithChainStreamInterceptor(newStreams().open),
+	}, config.DialOptions...)
+}
+
+// Prepare does what Mend does, and sets the limits above. It puts its options before the existing
+// ones, which therefore prevail. It only reads a configuration that it has prepared before.
+func Prepare(config *remote.Config) {
+	if IsPrepared(config) {
+		return
+	}
+	Mend(config)
+	config.DialOptions = append([]grpc.DialOption{
+		prepared{},
+		grpc.WithContextDialer(Dial),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingInterval, Timeout: silenceMax}),
+	}, config.DialOptions...)
+	config.ServerOptions = append([]grpc.ServerOption{
+		grpc.MaxRecvMsgSize(FrameBytesMax),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: peerPingIntervalMin}),
+		grpc.ChainStreamInterceptor(deliverByName(config)),
+	}, config.ServerOptions...)
+	if config.EndpointWriterQueueSize == remote.Configure("", 0).EndpointWriterQueueSize {
+		config.EndpointWriterQueueSize = queueSize
+	}
+}
+
+// IsPrepared reports whether a configuration has the dial options of [Prepare].
+func IsPrepared(config *remote.Config) bool {
+	return slices.Contains(config.DialOptions, grpc.DialOption(prepared{}))
+}
+
+// Dial connects to HOST:PORT, and gives up on a silent host after connectTimeout. It returns a
+// *net.TCPConn, because gRPC sets silenceMax on no other type.
+func Dial(ctx context.Context, address string) (net.Conn, error) {
+	dialer := &net.Dialer{
+		Timeout:   connectTimeout,
+		KeepAlive: -1, // with silenceMax, one lost probe would end an idle connection
+	}
+	return tcpdial.Dial(ctx, dialer, net.DefaultResolver, address)
+}

@@ -1,0 +1,175 @@
+package protoremote
+
+import (
+	"context"
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/grpc"
+)
+
+// Remoting has one writer for each address, with one gRPC stream. If a stream ends with an error,
+// remoting reports a loss, and stops the present writer of that address. The next message starts a
+// new writer.
+//
+// The report names only the address, and remoting also makes it for a stream that it has closed
+// itself. So the end of an old stream stops its successor, whose end stops the next one, and so on.
+// The more a connection takes to open, the longer this loop lasts.
+//
+// A stream that has been replaced therefore ends with io.EOF, which remoting does not report. The
+// last stream must still be reported: after a panic of its writer, nothing else makes remoting
+// connect again.
+
+const (
+	// successorWait is the time within which the successor of a closed stream begins to connect.
+	successorWait = 100 * time.Millisecond
+	// receiveMethod is remoting's only stream.
+	receiveMethod = "/remote.Remoting/Receive"
+)
+
+// streams lists the streams of a configuration, from the attempt to connect until their end. It is
+// safe for concurrent use.
+type streams struct {
+	mu        sync.Mutex
+	byAddress map[string][]*stream // the oldest first; guarded by mu
+}
+
+// A stream belongs to its writer during the handshake. Afterwards, a further goroutine receives.
+type stream struct {
+	grpc.ClientStream
+	all  *streams
+	conn *grpc.ClientConn
+
+	// handshakeDone is closed when origin and isConnected are final.
+	handshakeDone chan struct{}
+	// origin is the address of the writer's system. Several systems can share a configuration.
+	origin      string
+	isConnected bool
+
+	hasFailed  bool        // a send has failed; owned by the writer
+	isClosed   atomic.Bool // the writer has closed the stream while it worked
+	isReported bool        // owned by the receiver
+}
+
+func newStreams() *streams { return &streams{byAddress: map[string][]*stream{}} }
+
+// open is a [grpc.StreamClientInterceptor].
+func (all *streams) open(
+	ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string,
+	next grpc.Streamer, options ...grpc.CallOption,
+) (_ grpc.ClientStream, err error) {
+	if method != receiveMethod { // the program uses the options for a service of its own, too
+		return next(ctx, desc, conn, method, options...)
+	}
+	s := &stream{all: all, conn: conn, handshakeDone: make(chan struct{})}
+	all.add(s)
+	if s.ClientStream, err = next(ctx, desc, conn, method, options...); err != nil {
+		s.finishHandshake(false)
+		return nil, err
+	}
+	return s, nil
+}
+
+func (all *streams) add(s *stream) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.byAddress[s.conn.Target()] = append(all.byAddress[s.conn.Target()], s)
+}
+
+// remove returns the remaining streams to the same address, and the newer ones among them.
+func (all *streams) remove(s *stream) (others, newer []*stream) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	address := s.conn.Target()
+	list := all.byAddress[address]
+	k := slices.Index(list, s)
+	if k < 0 {
+		return nil, nil
+	}
+	others = slices.Concat(list[:k], list[k+1:])
+	if all.byAddress[address] = others; len(others) == 0 {
+		delete(all.byAddress, address)
+	}
+	return others, others[k:]
+}
+
+// SendMsg implements [grpc.ClientStream].
+func (s *stream) SendMsg(message any) error {
+	m, _ := message.(*remote.RemoteMessage)
+	request := m.GetConnectRequest()
+	if request != nil {
+		s.origin = request.GetServerConnection().GetAddress()
+	}
+	err := s.ClientStream.SendMsg(message)
+	if err != nil {
+		s.hasFailed = true
+		if request != nil {
+			s.finishHandshake(false)
+		}
+	}
+	return err
+}
+
+// CloseSend implements [grpc.ClientStream].
+func (s *stream) CloseSend() error {
+	s.isClosed.Store(!s.hasFailed)
+	return s.ClientStream.CloseSend()
+}
+
+// RecvMsg implements [grpc.ClientStream].
+func (s *stream) RecvMsg(message any) error {
+	err := s.ClientStream.RecvMsg(message)
+	switch {
+	case !s.isConnected:
+		m, _ := message.(*remote.RemoteMessage)
+		s.finishHandshake(err == nil && m.GetConnectResponse() != nil)
+		return err
+	case err == nil: // the peer announces its shutdown, which remoting reports as a loss
+		s.isReported = true
+		s.all.remove(s)
+		return nil
+	case s.isReported:
+		return io.EOF
+	default:
+		return s.end(err)
+	}
+}
+
+// finishHandshake closes the connection after a failure. Remoting would forget it at its next
+// attempt, and gRPC would go on dialing for half an hour.
+func (s *stream) finishHandshake(isConnected bool) {
+	s.isConnected = isConnected
+	close(s.handshakeDone)
+	if !isConnected {
+		s.all.remove(s)
+		_ = s.conn.Close() // it fails only if it is closed
+	}
+}
+
+// end returns the error with which a stream ends for remoting.
+func (s *stream) end(cause error) error {
+	if !s.isClosed.Load() {
+		// An older stream is no replacement: it may wait for a lost host for many minutes.
+		if _, newer := s.all.remove(s); slices.ContainsFunc(newer, s.isReplacedBy) {
+			return io.EOF
+		}
+		return cause
+	}
+	time.Sleep(successorWait)
+	// The replacement may be older, because a stopped writer first finishes its attempts to connect.
+	if others, _ := s.all.remove(s); slices.ContainsFunc(others, s.isReplacedBy) {
+		return io.EOF
+	}
+	return net.ErrClosed // the cause may be io.EOF
+}
+
+// isReplacedBy waits for the handshake of a stream to the same address.
+func (s *stream) isReplacedBy(other *stream) bool {
+	<-other.handshakeDone
+	return other.isConnected && other.origin == s.origin
+}

@@ -1,0 +1,32 @@
+package remoting
+
+import (
+	"github.com/asynkron/protoactor-go/remote"
+
+	"example.com/raftactor/internal/platform/protoremote"
+)
+
+// Prepare is an option for remote.Configure that makes Proto.Actor's remoting hold between real
+// hosts. It serves any use of remoting: this transport, a cluster of grains, a shared port, and
+// your own actors. Peers need not have it. With Prepare, remoting
+//
+//   - reconnects once after a loss, instead of in a loop,
+//   - stops dialing a dead process when it has given up on it,
+//   - ends a connection whose host has acknowledged nothing for 10 s, and a dial after 5 s, so that
+//     it reaches a host that was replaced under the same name,
+//   - accepts frames of 32 MiB, instead of 4 MiB,
+//   - delivers a message to any spelling of its address, instead of forwarding it to itself, and
+//   - begins with a small queue for each peer, instead of 16 MB.
+//
+// Pass Prepare last, or call it with the finished configuration, because remote.WithDialOptions and
+// remote.WithServerOptions replace all earlier options. Your own settings still prevail.
+//
+// The time limits have a price. A network that is cut for about 8 s ends a connection: its waiting
+// messages are lost, and watchers get Terminated. So does a peer that reads nothing for 10 s while
+// its buffers are full.
+//
+// The 10 s need Linux, and a direct connection that no dialer of yours wraps. Otherwise remoting
+// notices a lost host after six minutes, unless you pass grpc.WithKeepaliveParams. Peers with
+// Prepare accept a ping every 10 s. Prepare's dialer ignores HTTPS_PROXY, and
+// grpc.WithContextDialer(nil) restores the default.
+func Prepare(config *remote.Config) { protoremote.Prepare(config) }

@@ -1,0 +1,293 @@
+package remoting_test
+
+import (
+	"context"
+	"net"
+	"runtime/pprof"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/harness/hosttest"
+	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/remote/remoting"
+)
+
+// eachPair runs a test for each sender and receiver, in a process of its own.
+func eachPair(t *testing.T, pairs map[string][2]setup, test func(t *testing.T, a, b *site)) {
+	t.Parallel()
+	for name, pair := range pairs {
+		t.Run(name, func(t *testing.T) {
+			if proctest.IsAlone(t) {
+				sites := startSites(t, 0, pair[:]...)
+				test(t, sites[0], sites[1])
+			}
+		})
+	}
+}
+
+// mendedPairs have a sender that reconnects once, and leaks nothing.
+var mendedPairs = map[string][2]setup{
+	"prepared":             {prepared, prepared},
+	"TLS":                  {preparedWithTLS, preparedWithTLS},
+	"an unprepared peer":   {prepared, unprepared},
+	"only the shared port": {sharedPort, sharedPort},
+}
+
+func TestALossCostsOneReconnect(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	eachPair(t, mendedPairs, func(t *testing.T, a, b *site) {
+		a.reach(t, b)
+		// The second report comes while remoting connects, so two writers then have a stream.
+		a.reportLoss(b)
+		a.sendFor(b, 20*time.Millisecond)
+		a.reportLoss(b)
+		a.sendFor(b, 2*time.Second)
+		a.reach(t, b)
+		if connects, losses := a.connects.Load(), a.losses.Load(); connects != 3 || losses != 2 {
+			t.Errorf("got %d connections and %d losses, want 3 and 2", connects, losses)
+		}
+	})
+}
+
+// A poison is a message at which remoting's writer panics.
+type poison struct{}
+
+func (poison) ProtoReflect() protoreflect.Message { panic("poison") }
+
+func TestRemotingReconnectsAfterItsWriterHasFailed(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	eachPair(t, map[string][2]setup{"prepared": {prepared, prepared}}, func(t *testing.T, a, b *site) {
+		for name, fail := range map[string]func(){
+			"a panic":            func() { a.send(b, poison{}) },
+			"an oversized frame": func() { a.send(b, wrapperspb.Bytes(make([]byte, 33<<20))) },
+			"a frame that cannot be encoded": func() {
+				a.system.Root.Send(actor.NewPID(b.port.Advertised, "\xff"), wrapperspb.Bytes(nil))
+			},
+		} {
+			a.reach(t, b)
+			a.losses.Store(0)
+			fail()
+			awaitCall(t, "a loss after "+name, &a.losses)
+			b.received.Store(0)
+		}
+		a.reach(t, b)
+	})
+}
+
+func TestSystemsThatShareAConfigurationEachNoticeALoss(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	if !proctest.IsAlone(t) {
+		return
+	}
+	var shared []grpc.DialOption
+	first := func(*testing.T, *site, string) []remote.ConfigOption {
+		return []remote.ConfigOption{remoting.Prepare, func(c *remote.Config) { shared = c.DialOptions }}
+	}
+	second := func(*testing.T, *site, string) []remote.ConfigOption {
+		return []remote.ConfigOption{remote.WithDialOptions(shared...)}
+	}
+	sites := startSites(t, 0, first, second, prepared)
+	a, twin, b := sites[0], sites[1], sites[2]
+	a.reach(t, b)
+	twin.reach(t, b)
+	a.send(b, poison{})
+	awaitCall(t, "a loss", &a.losses)
+}
+
+func TestAShutdownIsReportedOnce(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	sampletest.SkipIfShort(t) // Proto.Actor's graceful shutdown has data races
+	eachPair(t, map[string][2]setup{"prepared": {prepared, prepared}}, func(t *testing.T, a, b *site) {
+		a.reach(t, b)
+		b.remote.Shutdown(true)
+		awaitCall(t, "a loss", &a.losses)
+		awaitNoConnection(t)
+		if got := a.losses.Load(); got != 1 {
+			t.Errorf("got %d losses, want 1", got)
+		}
+	})
+}
+
+// awaitNoConnection waits until the process has no goroutine of a connection that it has dialed.
+func awaitNoConnection(t *testing.T) {
+	t.Helper()
+	eventually(t, "no goroutine of a client", func() bool {
+		var stacks strings.Builder
+		_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1) // a Builder has no errors
+		return !strings.Contains(stacks.String(), "grpcsync.(*CallbackSerializer)") &&
+			!strings.Contains(stacks.String(), "remote.(*endpointWriter)")
+	})
+}
+
+func TestALatePeerGetsAllMessagesAndADeadOneLeaksNothing(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	eachPair(t, mendedPairs, func(t *testing.T, a, b *site) {
+		b.at.Down()
+		count := a.sendFor(b, 2500*time.Millisecond)
+		b.at.Up()
+		b.awaitReceived(t, count)
+
+		b.at.Down()
+		a.reportLoss(b)
+		a.send(b, wrapperspb.Bytes(nil))
+		awaitNoConnection(t)
+	})
+}
+
+func TestAServerThatRejectsStreamsLeaksNothing(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	rejecting := func(*testing.T, *site, string) []remote.ConfigOption {
+		reject := func(any, grpc.ServerStream, *grpc.StreamServerInfo, grpc.StreamHandler) error {
+			return net.ErrClosed
+		}
+		return []remote.ConfigOption{remote.WithServerOptions(grpc.StreamInterceptor(reject))}
+	}
+	eachPair(t, map[string][2]setup{"a proxy": {prepared, rejecting}}, func(t *testing.T, a, b *site) {
+		a.send(b, wrapperspb.Bytes(nil))
+		awaitCall(t, "the end of the attempts", &a.losses)
+		awaitNoConnection(t)
+	})
+}
+
+// The name moves while remoting dials the old IP address, which is the worst moment.
+func TestAReplacedHostIsReached(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	eachPair(t, map[string][2]setup{
+		"TLS":                         {preparedWithTLS, preparedWithTLS},
+		"an unprepared peer":          {prepared, unprepared},
+		"a shared port, then Prepare": {sharedPortThenPrepare, sharedPortThenPrepare},
+		"Prepare, then a shared port": {prepareThenSharedPort, prepareThenSharedPort},
+	}, func(t *testing.T, a, b *site) {
+		a.reach(t, b)
+		b.at.Vanish()
+		a.send(b, wrapperspb.Bytes(nil))
+		awaitCall(t, "the end of the connection", &a.losses)
+		a.sendFor(b, 500*time.Millisecond)
+		b.at.Replace()
+		b.at.Up()
+		replaced := time.Now()
+		a.reach(t, b)
+		if got := time.Since(replaced); got > 20*time.Second {
+			t.Errorf("the new host is reached after %v, want at most 20 s", got)
+		}
+	})
+}
+
+func TestACutBelowTheLimitLosesNothing(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	for name, test := range map[string]struct {
+		setup setup
+		cut   time.Duration
+	}{
+		"prepared":             {prepared, 5 * time.Second},
+		"only the shared port": {sharedPort, 20 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if !proctest.IsAlone(t) {
+				return
+			}
+			sites := startSites(t, 0, test.setup, test.setup)
+			a, b := sites[0], sites[1]
+			count := a.sendFor(b, 100*time.Millisecond)
+			b.awaitReceived(t, count)
+			b.at.Cut()
+			count += a.sendFor(b, test.cut)
+			b.at.Rejoin()
+			b.awaitReceived(t, count)
+			if got := a.losses.Load(); got != 0 {
+				t.Errorf("got %d losses, want none", got)
+			}
+		})
+	}
+}
+
+// A resolver waits 5 s for the first name server, which is as long as the limit for a dial.
+func TestMembersConnectWhileTheFirstNameServerIsDown(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	if !proctest.IsAlone(t) {
+		return
+	}
+	sites := startSites(t, 5500*time.Millisecond, preparedWithTLS, preparedWithTLS)
+	a, b := newStub(t, sites[0].host, 1), newStub(t, sites[1].host, 2)
+	sites[0].send(sites[1], wrapperspb.Bytes(nil))
+	sites[1].send(sites[0], wrapperspb.Bytes(nil))
+	a.reach(t, b)
+	for _, s := range sites {
+		if log := s.log.String(); strings.Contains(log, "failed") || strings.Contains(log, "lookup") {
+			t.Errorf("a dial of %s has failed", s.at.Name)
+		}
+	}
+}
+
+func TestTheProgramsOwnSettingsPrevail(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	if !proctest.IsAlone(t) {
+		return
+	}
+	var dials atomic.Int64
+	dial := func(ctx context.Context, address string) (net.Conn, error) {
+		dials.Add(1)
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	}
+	own := []remote.ConfigOption{
+		remote.WithDialOptions(
+			grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithContextDialer(dial)),
+		remote.WithServerOptions(grpc.MaxRecvMsgSize(1 << 20)),
+		remote.WithEndpointWriterQueueSize(7),
+		remoting.Prepare,
+	}
+	if got := remote.Configure("", 0, own...); got.EndpointWriterQueueSize != 7 {
+		t.Errorf("got a queue of %d messages, want 7", got.EndpointWriterQueueSize)
+	}
+	sites := startSites(t, 0, func(*testing.T, *site, string) []remote.ConfigOption { return own },
+		prepared)
+	a, b := sites[0], sites[1]
+	a.send(b, wrapperspb.Bytes(make([]byte, 31<<20)))
+	b.awaitReceived(t, 1)
+	b.send(a, wrapperspb.Bytes(make([]byte, 2<<20)))
+	awaitCall(t, "a loss at the program's limit", &b.losses)
+	if got := dials.Load(); got != 1 {
+		t.Errorf("got %d calls of the program's dialer, want 1", got)
+	}
+}
+
+func TestADifferentSpellingOfTheAddressIsDelivered(t *testing.T) {
+	if !proctest.IsAlone(t) {
+		return
+	}
+	network := hosttest.NewNetwork(t, 2, 0)
+	a, b := newSite(t, network.Hosts[0]), newSite(t, network.Hosts[1])
+	a.start(t, configAt(a.port.Listen, remoting.Prepare, remote.WithAdvertisedHost(a.port.Listen)))
+	b.start(t, configAt(b.port.Listen, remoting.Prepare))
+	for _, to := range []*site{a, b} {
+		address := strings.Replace(to.port.Listen, "127.0.0.1", "localhost", 1)
+		a.system.Root.Send(actor.NewPID(address, "sink"), wrapperspb.Bytes(nil))
+		to.awaitReceived(t, 1)
+	}
+}
+
+func TestMembersReachAHostThatReplacesALostOne(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	eachPair(t, map[string][2]setup{"prepared": {prepared, prepared}}, func(t *testing.T, x, y *site) {
+		a, b := newStub(t, x.host, 1), newStub(t, y.host, 2)
+		a.reach(t, b)
+		check(t, b.transport.Stop(t.Context()))
+		y.at.Vanish()
+		y.at.Replace()
+		y.at.Up()
+		b = newStub(t, y.host, 2)
+		a.reach(t, b)
+		b.reach(t, a)
+	})
+}
