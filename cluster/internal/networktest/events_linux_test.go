@@ -1,0 +1,152 @@
+package networktest
+
+import (
+	"flag"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"example.com/raftactor/cluster/internal/networktest/service"
+)
+
+var every = flag.Bool("every", false, "run the long forms")
+
+const (
+	hostCount = service.MemberCount + 1
+	client    = hostCount - 1
+
+	reconnectsMax = 2
+	// replacementTimeMax is the time within which a replaced host is served.
+	replacementTimeMax = 20 * time.Second
+)
+
+var programs = []service.Program{service.Actors, service.Grains}
+
+// event runs a step that starts a new process on a host, and checks the reconnects. It returns the
+// time until that process was served.
+func (f *fleet) event(name string, k int, mayFail bool, stop func(*process)) time.Duration {
+	f.t.Helper()
+	before := f.tally()
+	stop(f.current[k])
+	f.start(k)
+	started := f.current[k].started
+	f.awaitServed(started)
+	took := time.Since(started)
+	f.awaitCalm()
+
+	after, most := f.tally(), 0
+	for pair, connects := range after.connects {
+		reconnects := connects - before.connects[pair]
+		if pair[0] == k || pair[1] == k {
+			reconnects-- // the new process's first connection
+		}
+		most = max(most, reconnects)
+	}
+	failures := after.failures - before.failures
+	f.t.Logf("%s of host %d: served after %.1f s, %d of %d calls failed, at most %d reconnects",
+		name, k+1, took.Seconds(), failures, failures+after.successes-before.successes, most)
+	if most > reconnectsMax {
+		f.t.Errorf("got %d reconnects of one pair, want at most %d", most, reconnectsMax)
+	}
+	if failures > 0 && !mayFail {
+		f.t.Errorf("got %d failed calls, want none: %s", failures, after.lastFailure)
+	}
+	return took
+}
+
+func (f *fleet) restart(k int, downtime time.Duration) {
+	f.t.Helper()
+	f.event("restart", k, false, func(p *process) {
+		p.Stop()
+		f.network.Hosts[k].Down()
+		time.Sleep(downtime)
+	})
+}
+
+func (f *fleet) kill(k int, downtime time.Duration) {
+	f.t.Helper()
+	f.event("kill", k, true, func(p *process) {
+		f.network.Hosts[k].Down()
+		p.Kill()
+		time.Sleep(downtime)
+	})
+}
+
+// replace starts a process with the same name and directory at a different IP address.
+func (f *fleet) replace(k int, downtime time.Duration) {
+	f.t.Helper()
+	took := f.event("replacement", k, true, func(p *process) {
+		f.network.Hosts[k].Vanish()
+		p.Kill()
+		time.Sleep(downtime)
+		f.network.Hosts[k].Replace()
+	})
+	if took > replacementTimeMax {
+		f.t.Errorf("the new host is served after %v, want at most %v", took, replacementTimeMax)
+	}
+}
+
+// goroutines returns the lowest count of a host's process within a second.
+func (f *fleet) goroutines(k int) int {
+	lowest := math.MaxInt
+	for range 10 {
+		lowest = min(lowest, f.current[k].report.Load().Goroutines)
+		time.Sleep(100 * time.Millisecond)
+	}
+	return lowest
+}
+
+// watchGoroutines returns a function that waits until each host is back at its present level.
+func (f *fleet) watchGoroutines() (awaitLevel func()) {
+	// A new leader has a few more. One leaked connection has five, and a kill leaked several.
+	const slack = 8
+	var levels [hostCount]int
+	for k := range levels {
+		levels[k] = f.goroutines(k)
+	}
+	return func() {
+		for k, level := range levels {
+			var got int
+			defer func() { f.t.Logf("host %d has %d goroutines, and had %d", k+1, got, level) }()
+			f.await(fmt.Sprintf("the goroutines of host %d at their level", k+1), func() bool {
+				got = f.goroutines(k)
+				return got <= level+slack
+			})
+		}
+	}
+}
+
+func TestRestartsKillsAndReplacedHosts(t *testing.T) {
+	restarts, kills, replaced := 2, 1, []int{2}
+	roundTrips := []time.Duration{30 * time.Millisecond}
+	if *every {
+		restarts, kills, replaced = 20, 5, []int{2, client}
+		roundTrips = append(roundTrips, 2*time.Millisecond)
+	}
+	for _, roundTrip := range roundTrips {
+		for _, program := range programs {
+			t.Run(fmt.Sprint(program, "/", roundTrip), func(t *testing.T) {
+				t.Parallel()
+				f, random := newFleet(t, program, hostCount, roundTrip), rand.New(rand.NewPCG(1, 1))
+				upTo := func(d time.Duration) time.Duration {
+					return time.Duration(random.Int64N(int64(d)))
+				}
+				f.useTLS()
+				f.startAll()
+				awaitLevel := f.watchGoroutines()
+				for n := range restarts {
+					f.restart(n%hostCount, upTo(3*time.Second))
+				}
+				for n := range kills { // the first host sees them all, so it would collect their leaks
+					f.kill(1+n%(hostCount-1), 2*time.Second+upTo(4*time.Second))
+				}
+				for _, k := range replaced {
+					f.replace(k, upTo(15*time.Second))
+				}
+				awaitLevel()
+			})
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"example.com/raftactor"
+	raftcluster "example.com/raftactor/cluster"
+)
+
+const grainCount = 100
+
+var kinds = [...]string{"ordinary", "durable"}
+
+// grains follows docs/grains/cluster.md.
+type grains struct {
+	cluster  *cluster.Cluster
+	provider *raftcluster.Provider
+	isMember bool
+}
+
+func startGrains(system *actor.ActorSystem, config *remote.Config, s Settings) *grains {
+	var founders []string
+	for k, port := range s.Links[:MemberCount] {
+		founders = append(founders, fmt.Sprint(k+1, "=", port.Advertised))
+	}
+	options := raftactor.Options{Founders: strings.Join(founders, ","), Insecure: true}
+	if s.isMember() {
+		options.ID, options.Dir, options.Listen = uint64(s.Index+1), s.Dir, s.Links[s.Index].Listen
+	}
+	g := &grains{isMember: s.isMember()}
+	g.provider = must(raftcluster.New(raftcluster.Options{Raft: options, Durable: kinds[1:]}))
+	kind := func(name string, isDurable bool) *cluster.Kind {
+		return cluster.NewKind(name,
+			actor.PropsFromProducer(func() actor.Actor { return &grain{isDurable: isDurable} }))
+	}
+	g.cluster = cluster.New(system, cluster.Configure("shop", nil, nil, config,
+		cluster.WithKinds(kind(kinds[0], false), kind(kinds[1], true)), g.provider.Configure))
+	if g.isMember {
+		g.cluster.StartMember()
+	} else {
+		g.cluster.StartClient()
+	}
+	return g
+}
+
+func (g *grains) awaitReady(ctx context.Context) error { return g.provider.Ready(ctx) }
+
+func (g *grains) call(_ context.Context, number int) error {
+	_, err := g.cluster.Request(fmt.Sprint(number/2%grainCount), kinds[number%2], &emptypb.Empty{})
+	return err
+}
+
+func (g *grains) shutDown() error {
+	if g.isMember {
+		g.cluster.Shutdown(true)
+		return nil
+	}
+	defer g.cluster.Remote.Shutdown(true)
+	return g.provider.Close(context.Background())
+}
+
+// A grain counts its calls.
+type grain struct {
+	isDurable bool
+	calls     int
+}
+
+func (g *grain) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *actor.Started:
+		if g.isDurable {
+			raftcluster.Keep(ctx, &g.calls)
+		}
+	case *emptypb.Empty:
+		g.calls++
+		ctx.Respond(m)
+	}
+}

@@ -1,0 +1,54 @@
+package service
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/types/known/timestamppb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+)
+
+const pingInterval = 25 * time.Millisecond
+
+// ping is the application's own traffic. It sends the time to all other processes, which echo it.
+func ping(running context.Context, system *actor.ActorSystem, s Settings, r *reporter) {
+	echo := must(system.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *timestamppb.Timestamp:
+			ctx.Request(ctx.Sender(), wrapperspb.Int64(m.AsTime().UnixNano()))
+		case *wrapperspb.Int64Value:
+			r.update(ctx.Sender().Address, func(p *Peer) {
+				p.Echoes++
+				p.LastEchoed = time.Unix(0, m.Value)
+			})
+		}
+	}), "echo"))
+	for ; running.Err() == nil; time.Sleep(pingInterval) {
+		for k, port := range s.Remoting {
+			if k != s.Index {
+				r.update(port.Advertised, func(p *Peer) { p.Pings++ })
+				to := actor.NewPID(port.Advertised, echo.Id)
+				system.Root.RequestWithCustomSender(to, timestamppb.Now(), echo)
+			}
+		}
+	}
+}
+
+// pings is a program without Raft.
+type pings struct{ remote *remote.Remote }
+
+func startPings(system *actor.ActorSystem, config *remote.Config) pings {
+	r := remote.NewRemote(system, config)
+	r.Start()
+	return pings{r}
+}
+
+func (pings) awaitReady(context.Context) error { return nil }
+func (pings) call(context.Context, int) error  { return nil }
+
+func (p pings) shutDown() error {
+	p.remote.Shutdown(false)
+	return nil
+}

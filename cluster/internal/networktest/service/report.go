@@ -1,0 +1,94 @@
+package service
+
+import (
+	"encoding/json"
+	"os"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/remote"
+)
+
+// A Report has the counts of a process since its start.
+type Report struct {
+	Successes, Failures int
+	LastFailure         string
+	// OldestCall is the start of the oldest call without a result, or else the present time.
+	OldestCall time.Time
+	Goroutines int
+	Peers      map[string]Peer // by the address of remoting
+}
+
+// A Peer has the counts for another process.
+type Peer struct {
+	// Connects and Losses count remoting's events. Each loss sends Terminated to all watchers.
+	Connects, Losses int
+	Pings, Echoes    int
+	// LastEchoed is the time at which the last echoed ping was sent.
+	LastEchoed time.Time
+}
+
+// A reporter is safe for concurrent use.
+type reporter struct {
+	mu     sync.Mutex
+	report Report            // guarded by mu
+	calls  map[int]time.Time // the starts of those without a result; guarded by mu
+}
+
+func newReporter(system *actor.ActorSystem) *reporter {
+	r := &reporter{report: Report{Peers: map[string]Peer{}}, calls: map[int]time.Time{}}
+	system.EventStream.Subscribe(func(event any) {
+		switch e := event.(type) {
+		case *remote.EndpointConnectedEvent:
+			r.update(e.Address, func(p *Peer) { p.Connects++ })
+		case *remote.EndpointTerminatedEvent:
+			r.update(e.Address, func(p *Peer) { p.Losses++ })
+		}
+	})
+	return r
+}
+
+func (r *reporter) update(address string, change func(*Peer)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	p := r.report.Peers[address]
+	change(&p)
+	r.report.Peers[address] = p
+}
+
+// count runs a call, and counts its result.
+func (r *reporter) count(number int, call func() error) {
+	r.mu.Lock()
+	r.calls[number] = time.Now()
+	r.mu.Unlock()
+	err := call()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.calls, number)
+	if err != nil {
+		r.report.Failures++
+		r.report.LastFailure = err.Error()
+	} else {
+		r.report.Successes++
+	}
+}
+
+func (r *reporter) run() {
+	for range time.Tick(100 * time.Millisecond) {
+		r.write()
+	}
+}
+
+func (r *reporter) write() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.report.Goroutines, r.report.OldestCall = runtime.NumGoroutine()-len(r.calls), time.Now()
+	for _, began := range r.calls {
+		if began.Before(r.report.OldestCall) {
+			r.report.OldestCall = began
+		}
+	}
+	_ = json.NewEncoder(os.Stdout).Encode(r.report) // the test has ended
+}

@@ -1,0 +1,138 @@
+// Package service is the program that package networktest runs on each host. It is configured as
+// the guides show, and imports only the public API, so that it also builds with release 0.9.
+package service
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"log"
+	"log/slog"
+	"net/netip"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+
+	"example.com/raftactor/remote/remoting"
+)
+
+// MemberCount is the number of members. A further process is a client.
+const MemberCount = 3
+
+// callInterval is the time between two calls of a process. It does not wait for their results.
+const callInterval = 20 * time.Millisecond
+
+// A Program is a way to use remoting. Each program also pings the other processes.
+type Program string
+
+// The programs.
+const (
+	Actors Program = "actors" // raft.Spawn over remote/remoting, and raft.Client
+	Grains Program = "grains" // ordinary and durable grains
+	Pings  Program = "pings"  // only the application's messages
+)
+
+// A Port has the address at which a process listens, and the one by which the others reach it.
+type Port struct{ Listen, Advertised string }
+
+// Settings describe one process.
+type Settings struct {
+	Program Program
+	// Index is the position of this process in Remoting and Links.
+	Index           int
+	Remoting, Links []Port
+	Dir             string
+	// CertDir has the files ca.crt, host.crt and host.key for remoting. Empty means no TLS.
+	CertDir    string
+	Unprepared bool
+}
+
+func (s Settings) isMember() bool { return s.Index < MemberCount }
+
+// An app is a started program.
+type app interface {
+	awaitReady(context.Context) error
+	call(ctx context.Context, number int) error
+	shutDown() error
+}
+
+// Run writes a [Report] to the standard output ten times a second. When the standard input ends,
+// it waits for its calls, shuts down, and writes a last one.
+func Run(s Settings) {
+	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.NewTextHandler(os.Stderr, nil))
+	}))
+	r := newReporter(system)
+	running, stop := context.WithCancel(context.Background())
+	go func() {
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		stop()
+	}()
+	go r.run()
+
+	var a app
+	switch config := s.remoteConfig(); s.Program {
+	case Actors:
+		a = startActors(system, config, s)
+	case Grains:
+		a = startGrains(system, config, s)
+	case Pings:
+		a = startPings(system, config)
+	}
+	go ping(running, system, s, r)
+	if a.awaitReady(running) == nil {
+		load(running, a, r)
+	}
+	if err := a.shutDown(); err != nil {
+		log.Panic("shutting down: ", err)
+	}
+	r.write()
+}
+
+func load(running context.Context, a app, r *reporter) {
+	var calls sync.WaitGroup
+	for number := 0; running.Err() == nil; number++ {
+		calls.Go(func() {
+			ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+			defer cancel()
+			r.count(number, func() error { return a.call(ctx, number) })
+		})
+		time.Sleep(callInterval)
+	}
+	calls.Wait()
+}
+
+func (s Settings) remoteConfig() *remote.Config {
+	port := s.Remoting[s.Index]
+	at := netip.MustParseAddrPort(port.Listen)
+	config := remote.Configure(at.Addr().String(), int(at.Port()),
+		remote.WithAdvertisedHost(port.Advertised))
+	if s.CertDir != "" {
+		certificate := must(tls.LoadX509KeyPair(s.CertDir+"/host.crt", s.CertDir+"/host.key"))
+		ca := x509.NewCertPool()
+		ca.AppendCertsFromPEM(must(os.ReadFile(s.CertDir + "/ca.crt")))
+		mutual := credentials.NewTLS(&tls.Config{
+			Certificates: []tls.Certificate{certificate},
+			RootCAs:      ca, ClientCAs: ca, ClientAuth: tls.RequireAndVerifyClientCert,
+		})
+		config.ServerOptions = []grpc.ServerOption{grpc.Creds(mutual)}
+		config.DialOptions = []grpc.DialOption{grpc.WithTransportCredentials(mutual)}
+	}
+	if !s.Unprepared {
+		remoting.Prepare(config)
+	}
+	return config
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		log.Panic(err)
+	}
+	return v
+}
