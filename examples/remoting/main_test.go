@@ -18,6 +18,7 @@ import (
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/remote/remoting"
 )
 
 func TestMain(m *testing.M) {
@@ -38,14 +39,14 @@ type terminal struct {
 func start(t *testing.T, k int, dir string, addresses []string) *terminal {
 	id, term := fmt.Sprint(k+1), new(terminal)
 	cmd := proctest.Child(t, []string{
-		"-id", id, "-dir", dir + "/" + id, "-members", strings.Join(addresses, ","),
+		"-id", id, "-dir", dir + "/" + id, "-members", strings.Join(addresses, ", "),
 	})
 	cmd.Stdout = &term.screen
 	term.Process = proctest.Start(t, "member "+id, cmd)
 	return term
 }
 
-var appliedLine = regexp.MustCompile(`(?m)^applied .*`)
+var appliedLine = regexp.MustCompile(`(?m)^applied: .*`)
 
 // await waits for a line, and returns the applied ones.
 func (term *terminal) await(t *testing.T, line string) []string {
@@ -79,9 +80,9 @@ func proposeMany(t *testing.T, client *raft.Client, count int) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var callers sync.WaitGroup
-	for range count {
+	for k := range count {
 		callers.Go(func() {
-			if _, err := client.Propose(ctx, []byte("before")); err != nil {
+			if _, err := client.Propose(ctx, fmt.Append(nil, "before ", k)); err != nil {
 				t.Error(err)
 			}
 		})
@@ -100,12 +101,17 @@ func TestThreeProcessesShowTheSameLinesAfterTheLeaderIsKilled(t *testing.T) {
 	for k := range addresses {
 		terminals = append(terminals, start(t, k, dir, addresses))
 	}
+	for _, term := range terminals {
+		term.await(t, "ready: type a line, and it appears in all terminals")
+		if log := term.Log.String(); log != "" {
+			t.Errorf("got a log before the first line:\n%s", log)
+		}
+	}
 	system := actor.NewActorSystem()
-	r := remote.NewRemote(system, remote.Configure("127.0.0.1", 0))
+	r := remote.NewRemote(system, remote.Configure("127.0.0.1", 0, remoting.Prepare))
 	r.Start()
 	defer r.Shutdown(false)
 
-	awaitLeader(t, system, addresses[0], 0, -1)
 	proposeMany(t, raft.NewClient(system, actor.NewPID(addresses[0], raft.Name("lines", 1))), count)
 
 	leader := awaitLeader(t, system, addresses[0], 0, -1)
