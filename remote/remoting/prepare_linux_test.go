@@ -169,7 +169,7 @@ func TestAReplacedHostIsReached(t *testing.T) {
 		"Prepare, then a shared port": {prepareThenSharedPort, prepareThenSharedPort},
 	}, func(t *testing.T, a, b *site) {
 		a.reach(t, b)
-		b.at.Vanish()
+		b.at.Cut()
 		a.send(b, wrapperspb.Bytes(nil))
 		awaitCall(t, "the end of the connection", &a.losses)
 		a.sendFor(b, 500*time.Millisecond)
@@ -283,7 +283,7 @@ func TestMembersReachAHostThatReplacesALostOne(t *testing.T) {
 		a, b := newStub(t, x.host, 1), newStub(t, y.host, 2)
 		a.reach(t, b)
 		check(t, b.transport.Stop(t.Context()))
-		y.at.Vanish()
+		y.at.Cut()
 		y.at.Replace()
 		y.at.Up()
 		b = newStub(t, y.host, 2)

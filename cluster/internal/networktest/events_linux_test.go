@@ -78,7 +78,7 @@ func (f *fleet) kill(k int, downtime time.Duration) {
 func (f *fleet) replace(k int, downtime time.Duration) {
 	f.t.Helper()
 	took := f.event("replacement", k, true, func(p *process) {
-		f.network.Hosts[k].Vanish()
+		f.network.Hosts[k].Cut()
 		p.Kill()
 		time.Sleep(downtime)
 		f.network.Hosts[k].Replace()

@@ -7,8 +7,8 @@ import (
 	"example.com/raftactor/cluster/internal/networktest/service"
 )
 
-// expectNoLoss checks that all pings of a process to a host get their echo. missing is the number
-// of echoes that it has lacked before.
+// expectNoLoss checks that the pings of a process to a host have all got their echo, since the
+// counts before.
 func (f *fleet) expectNoLoss(p *process, host int, before service.Peer) {
 	f.t.Helper()
 	sent := f.peer(p, host).Pings

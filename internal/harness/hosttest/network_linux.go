@@ -61,6 +61,7 @@ func (n *Network) close() {
 	n.mu.Lock()
 	for r := range n.relays {
 		r.reset()
+		r.release()
 	}
 	n.relays = nil
 	n.mu.Unlock()
@@ -113,22 +114,25 @@ func (h *Host) Down() {
 }
 
 // Cut drops the packets of the host's connections, and of attempts to connect to it, until Rejoin.
-func (h *Host) Cut() { h.filter(dropPackets) }
-
-// Rejoin ends a cut.
-func (h *Host) Rejoin() { h.filter(passPackets) }
-
-// Vanish cuts the host off for ever. The other hosts do not notice if its process then ends.
-func (h *Host) Vanish() {
+// The other hosts do not notice if its process ends meanwhile, so the host seems to have vanished.
+func (h *Host) Cut() {
 	for _, r := range h.relays() {
-		r.isFrozen.Store(true)
+		r.hold()
 	}
 	// The proxy would repeat its unacknowledged bytes, which the peer would take for signs of life.
 	time.Sleep(250 * time.Millisecond)
-	h.Cut()
+	h.filter(dropPackets)
 }
 
-// Replace moves the name of a vanished host to a new IP address, at which the host is down.
+// Rejoin ends a cut.
+func (h *Host) Rejoin() {
+	h.filter(passPackets)
+	for _, r := range h.relays() {
+		r.release()
+	}
+}
+
+// Replace moves the name of a host that is cut off to a new IP address, at which the host is down.
 func (h *Host) Replace() {
 	n, silent := h.network, h.listeners
 	n.mu.Lock()

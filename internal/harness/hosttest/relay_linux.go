@@ -18,7 +18,8 @@ type relay struct {
 	ends           [2]*Host
 	client, server *net.TCPConn
 	delay          time.Duration
-	isFrozen       atomic.Bool // it passes nothing on any more
+	// released is nil, or a channel for which the bytes wait.
+	released atomic.Pointer[chan struct{}]
 }
 
 // A segment is the result of one read.
@@ -80,8 +81,10 @@ func (r *relay) pass(from, to *net.TCPConn) {
 	}()
 	for s := range segments {
 		time.Sleep(time.Until(s.due))
+		if released := r.released.Load(); released != nil {
+			<-*released
+		}
 		switch {
-		case r.isFrozen.Load():
 		case s.err == nil:
 			if _, err := to.Write(s.data); err != nil {
 				_ = from.CloseRead() // the other direction passes on what it has, and the reset
@@ -91,6 +94,14 @@ func (r *relay) pass(from, to *net.TCPConn) {
 		default:
 			r.reset()
 		}
+	}
+}
+
+func (r *relay) hold() { r.released.CompareAndSwap(nil, new(make(chan struct{}))) }
+
+func (r *relay) release() {
+	if released := r.released.Swap(nil); released != nil {
+		close(*released)
 	}
 }
 

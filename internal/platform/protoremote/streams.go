@@ -26,8 +26,9 @@ import (
 // connect again.
 
 const (
-	// successorWait is the time within which the successor of a closed stream begins to connect.
-	successorWait = 100 * time.Millisecond
+	// successorWait delays the report of a closed stream. Otherwise a busy process could start a
+	// successor between the decision to report and the report. Only a panic needs that report.
+	successorWait = 500 * time.Millisecond
 	// receiveMethod is remoting's only stream.
 	receiveMethod = "/remote.Remoting/Receive"
 )

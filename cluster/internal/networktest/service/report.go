@@ -2,6 +2,7 @@ package service
 
 import (
 	"encoding/json"
+	"log"
 	"os"
 	"runtime"
 	"sync"
@@ -68,6 +69,7 @@ func (r *reporter) count(number int, call func() error) {
 	defer r.mu.Unlock()
 	delete(r.calls, number)
 	if err != nil {
+		log.Print("a call has failed: ", err)
 		r.report.Failures++
 		r.report.LastFailure = err.Error()
 	} else {

@@ -1,0 +1,17 @@
+// This is the process of a host that runs release 0.9.
+package main
+
+import (
+	"example.com/raftactor/cluster/internal/networktest/service"
+	"example.com/raftactor/internal/harness/hosttest"
+	"example.com/raftactor/internal/harness/proctest"
+)
+
+func main() {
+	s, _ := proctest.Settings[struct {
+		service.Settings
+		NameServer string
+	}]()
+	hosttest.UseNameServer(s.NameServer, 0)
+	service.Run(s.Settings)
+}
