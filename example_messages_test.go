@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	raftremote "example.com/raftactor/remote"
+	"example.com/raftactor/remote/remoting"
 )
 
 // The PID of a value is a raft actor, which takes commands and returns results as bytes.
@@ -73,16 +74,17 @@ func Example_remoting() {
 
 	conns, err := raftremote.New(raftremote.Config{Listen: address, Insecure: true}) // or TLS
 	check(err)
-	remoting := remote.NewRemote(system, remote.Configure(host, port, conns.Options()...))
+	options := append(conns.Options(), remoting.Prepare)
+	r := remote.NewRemote(system, remote.Configure(host, port, options...))
 	check(conns.Attach(system)) // before remoting starts
-	remoting.Start()
+	r.Start()
 	sum, err := raftactor.Open(system, "sum", raftactor.Options{Remote: conns}, add)
 	check(err)
 
 	ctx := context.Background()
 	fmt.Println(sum.Propose(ctx, 5))
 	fmt.Println(sum.Close(ctx), conns.Stop(ctx)) // shut down in this order
-	remoting.Shutdown(false)
+	r.Shutdown(false)
 	// Output:
 	// 5 <nil>
 	// <nil> <nil>
@@ -91,7 +93,8 @@ func Example_remoting() {
 // A system with nothing but Proto.Actor's remoting sends a command to a member.
 func Example_plainRemoting() {
 	sender := newSystem()
-	remote.NewRemote(sender, remote.Configure("app1", 7100)).Start() // the member replies there
+	config := remote.Configure("app1", 7100, remoting.Prepare) // the member replies there
+	remote.NewRemote(sender, config).Start()
 
 	member := actor.NewPID("db1:7001", raft.Name("sum", 1))
 	future := sender.Root.RequestFuture(member, &raft.Propose{Command: []byte("5")}, time.Minute)

@@ -1,7 +1,7 @@
 // Package raftcluster runs Proto.Cluster on a Raft group, without Consul, etcd or Kubernetes:
 //
 //	provider, err := raftcluster.New(raftcluster.Options{Raft: options})
-//	config := cluster.Configure("shop", nil, nil, remote.Configure(host, port),
+//	config := cluster.Configure("shop", nil, nil, remote.Configure(host, port, remoting.Prepare),
 //		cluster.WithKinds(carts), provider.Configure)
 //	c := cluster.New(system, config)
 //	c.StartMember()

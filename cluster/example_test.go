@@ -16,6 +16,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	raftcluster "example.com/raftactor/cluster"
+	"example.com/raftactor/remote/remoting"
 )
 
 // startMember starts a cluster of one process, with one kind of grain.
@@ -35,7 +36,8 @@ func startMember(
 	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(slog.DiscardHandler)
 	}))
-	c := cluster.New(system, cluster.Configure("shop", nil, nil, remote.Configure("127.0.0.1", 0),
+	c := cluster.New(system, cluster.Configure("shop", nil, nil,
+		remote.Configure("127.0.0.1", 0, remoting.Prepare),
 		cluster.WithKinds(kind), cluster.WithRequestTimeout(time.Minute), provider.Configure))
 	c.StartMember()
 	return c, provider

@@ -146,7 +146,8 @@ func (e *StartError) Unwrap() error { return e.Err }
 // New returns a Remote that shares its port with Proto.Actor's remoting, which listens for both:
 //
 //	r, err := raftremote.New(cfg) // with the host and port of the remoting
-//	base := remote.NewRemote(system, remote.Configure(host, port, r.Options()...))
+//	options := append(r.Options(), remoting.Prepare)
+//	base := remote.NewRemote(system, remote.Configure(host, port, options...))
 //	err = r.Attach(system) // before base.Start()
 //	base.Start()
 //

@@ -14,6 +14,7 @@ import (
 
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
+	"example.com/raftactor/remote/remoting"
 )
 
 // serve runs a member of the ledger and of the cluster, until the standard input ends. The two
@@ -53,7 +54,7 @@ func newCluster(
 	if err != nil {
 		return nil, nil, err
 	}
-	config := cluster.Configure("bank", nil, nil, remote.Configure("127.0.0.1", 0),
+	config := cluster.Configure("bank", nil, nil, remote.Configure("127.0.0.1", 0, remoting.Prepare),
 		cluster.WithKinds(kinds...), provider.Configure)
 	return cluster.New(system, config), provider, nil
 }

@@ -16,6 +16,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	raftremote "example.com/raftactor/remote"
+	"example.com/raftactor/remote/remoting"
 )
 
 const (
@@ -34,7 +35,7 @@ type child struct {
 // startProcesses starts three members, each in a child process. This process has no member, and
 // reaches them with Proto.Actor's remoting. It returns those that run, also with an error.
 func startProcesses(system *actor.ActorSystem, dir string) (members []member, err error) {
-	remote.NewRemote(system, remote.Configure(host, 0)).Start()
+	remote.NewRemote(system, remote.Configure(host, 0, remoting.Prepare)).Start()
 	founders, err := foundersAtFreePorts(3)
 	if err != nil {
 		return nil, err
@@ -127,7 +128,8 @@ func (c child) run() error {
 		return err
 	}
 	port := int(netip.MustParseAddrPort(c.Self.Address).Port())
-	remote.NewRemote(system, remote.Configure(host, port, connections.Options()...)).Start()
+	options := append(connections.Options(), remoting.Prepare)
+	remote.NewRemote(system, remote.Configure(host, port, options...)).Start()
 
 	cfg := raft.Config{ID: c.Self.ID, Members: c.Founders, Transport: connections.Transport()}
 	m, err := spawn(system, cfg, c.Dir)

@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
 	"example.com/raftactor/cluster/example/durable/bank"
+	"example.com/raftactor/remote/remoting"
 )
 
 var accountKind = bank.NewAccountKind(func() bank.Account { return &account{} }, time.Minute)
@@ -45,7 +46,7 @@ func newCluster(
 	if err != nil {
 		return nil, nil, err
 	}
-	config := cluster.Configure("bank", nil, nil, remote.Configure("127.0.0.1", 0),
+	config := cluster.Configure("bank", nil, nil, remote.Configure("127.0.0.1", 0, remoting.Prepare),
 		cluster.WithKinds(accountKind), cluster.WithRequestTimeout(30*time.Second),
 		provider.Configure)
 	return cluster.New(system, config), provider, nil

@@ -24,6 +24,7 @@ import (
 	raft "example.com/raftactor/actor"
 	raftcluster "example.com/raftactor/cluster"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/remote/remoting"
 )
 
 const (
@@ -81,7 +82,8 @@ func runMember(s Settings) {
 	}))
 	host, portText, _ := net.SplitHostPort(s.Remoting)
 	port, _ := strconv.Atoi(portText)
-	c := cluster.New(system, cluster.Configure("faults", nil, nil, remote.Configure(host, port),
+	c := cluster.New(system, cluster.Configure("faults", nil, nil,
+		remote.Configure(host, port, remoting.Prepare),
 		cluster.WithKinds(kind), cluster.WithRequestTimeout(lease), provider.Configure))
 	go report(provider, database, s.Address)
 	for range callerCount {

@@ -43,6 +43,9 @@ var imports = map[string]string{
 	"remote/transporttest": "actor node",
 
 	"cluster": ". actor admin leaves internal/value/codec grains protoactor remoting protobuf otel",
+	"cluster/example": ". actor admin cluster remote/remoting grains protoactor remoting " +
+		"protobuf otel",
+	"cluster/internal/networktest": ". actor cluster persist remote/remoting",
 	"cluster/internal/copies": ". actor persist cluster/internal/durable internal/host leaves " +
 		"protoactor",
 	"cluster/internal/durable": ". actor leaves grains protoactor protobuf otel btree memlimit",
@@ -118,6 +121,7 @@ var imports = map[string]string{
 	"internal/harness/cachetest":   "internal/platform",
 	"internal/harness/fatetest":    "actor/machine raftpb leaves",
 	"internal/harness/historytest": "actor",
+	"internal/harness/hosttest":    "remote/proxytest",
 	"internal/harness/proctest":    "",
 	"internal/harness/replaytest":  "",
 	"internal/harness/sampletest":  "timer/timertest",
