@@ -30,6 +30,8 @@ type CompactedError = raftpb.CompactedError
 // continue in a restored or recovered group, and ends with an error that matches [ErrCompacted]. If
 // you save an index, also save Status.GroupId, and discard the index when a nonzero ID changes.
 //
+// A command that is too large for the connection ends the stream with [ErrTooLarge].
+//
 // A log keeps the commands since the last snapshot, and Limits.RetainEntries entries before it.
 //
 // Each loop over the sequence is a separate stream, and leaving the loop ends it. A slow loop

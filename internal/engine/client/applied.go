@@ -14,6 +14,7 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
@@ -115,6 +116,8 @@ type appliedStream struct {
 
 	// next is the first index that was not received. Zero: the stream has not started yet.
 	next node.Index
+	// tooLargeAt is the value of next when a subscription has last ended with TOO_LARGE.
+	tooLargeAt node.Index
 	// failures counts the subscriptions that have failed since the last start.
 	failures int
 	// passed are the members that have failed or stalled since one has last served, and resume is
@@ -288,11 +291,30 @@ func (s *appliedStream) stream(
 			goesOn = s.onApplied(sub, m)
 		case nil:
 			goesOn = s.onTimeout(sub)
+		case *raftpb.SubscriptionEnded:
+			if err := s.checkSize(m); err != nil {
+				return 0, err
+			}
+			return causeOfEnd(m)
 		default:
 			return causeOfEnd(message)
 		}
 	}
 	return 0, nil
+}
+
+// checkSize returns an error if the same command has ended two subscriptions as too large. One is
+// no proof: a member reports that reason for any loss of remoting's connection after a large
+// command.
+func (s *appliedStream) checkSize(end *raftpb.SubscriptionEnded) error {
+	if end.Reason != raftpb.SubscriptionEnded_TOO_LARGE {
+		return nil
+	}
+	if s.tooLargeAt != s.next || s.next == 0 {
+		s.tooLargeAt = s.next
+		return nil
+	}
+	return reject.New(raftpb.Code_TOO_LARGE, raftpb.Outcome_NOT_APPLIED, "%s", end.Detail).Err()
 }
 
 // onStarted reports whether a subscription continues the stream.

@@ -19,6 +19,8 @@ type destination struct {
 	pid     *actor.PID
 	process actor.Process // nil if there is no such actor
 	isLocal bool          // in the client's actor system
+	// isRemoting: the member is behind Proto.Actor's remoting.
+	isRemoting bool
 	// isDetour: the client has left the member only for a closer one. Owned by the worker.
 	isDetour bool
 }
@@ -26,7 +28,7 @@ type destination struct {
 func (c *Client) resolve(member *actor.PID) *destination {
 	d := &destination{client: c, pid: member, isLocal: async.IsLocal(c.system, member)}
 	if process, exists := c.system.ProcessRegistry.Get(member); exists {
-		d.process = process
+		d.process, d.isRemoting = process, async.IsRemoting(process)
 	}
 	return d
 }
@@ -54,10 +56,32 @@ func (d *destination) send(attempt *request.Request) {
 		if p, ok := m.(*raftpb.Propose); ok && group != 0 && group == requests.writtenGroup.Load() {
 			p.Command = bytes.TrimSuffix(p.Command, d.client.firstSuffix)
 		}
-		d.process.SendUserMessage(d.pid, &actor.MessageEnvelope{
+		envelope := &actor.MessageEnvelope{
 			Message: m, Sender: requests.add(remoteRequest{attempt, d.pid, group}),
-		})
+		}
+		if d.isRemoting {
+			d.sendByRemoting(attempt, envelope)
+		} else {
+			d.process.SendUserMessage(d.pid, envelope)
+		}
 	}
+}
+
+// sendByRemoting keeps the requests in flight from overfilling a frame of Proto.Actor's remoting.
+func (d *destination) sendByRemoting(attempt *request.Request, envelope *actor.MessageEnvelope) {
+	system, requests, sender := d.client.system, d.client.remoteRequests, envelope.Sender
+	async.SendRequest(system, d.pid, d.process, &async.Tracked{
+		Message: envelope, IsObsolete: &attempt.Answered,
+		OnUnreachable: func() { attempt.Reject(system, reject.Undelivered(d.pid, d.pid)) },
+		OnTooLarge: func(reason string, wasSent bool) {
+			outcome := raftpb.Outcome_NOT_APPLIED
+			if wasSent {
+				outcome = raftpb.Outcome_UNKNOWN
+			}
+			requests.SendUserMessage(sender, reject.New(raftpb.Code_TOO_LARGE, outcome,
+				"the request is too large: %s", reason))
+		},
+	})
 }
 
 // SetFirstSuffix names an end of commands that only the first command of a group needs. The client

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
@@ -137,7 +138,7 @@ type headerEcho struct {
 }
 
 func (e *headerEcho) OnReply(c *Request, r Reply) {
-	async.Send(e.system, c.Sender, async.WithHeaders(c.replyMessage(r), e.headers))
+	c.sendAsync(e.system, r, e.headers)
 }
 
 // A Reply is a result or a rejection. For an opened session, Index is its id.
@@ -190,19 +191,34 @@ func (c *Request) releaseAndDeliver(system *actor.ActorSystem, r Reply) {
 	case c.Responder != nil:
 		c.Responder.OnReply(c, r)
 	case c.Sender != nil:
-		c.sendReply(system, c.replyMessage(r))
+		c.sendReply(system, r)
 	}
 }
 
 // sendReply needs no goroutine for a client on a connection, whose queue never blocks,
 // unless the reply has to pass the application's middleware.
-func (c *Request) sendReply(system *actor.ActorSystem, reply any) {
+func (c *Request) sendReply(system *actor.ActorSystem, r Reply) {
 	if c.isOfRemoteClient && !async.HasSenderMiddleware(system.Root) {
 		process, _ := async.Find(system, c.Sender)
 		if connection, ok := process.(async.BoundedProcess); ok {
-			connection.SendUserMessage(c.Sender, reply)
+			connection.SendUserMessage(c.Sender, c.replyMessage(r))
 			return
 		}
+	}
+	c.sendAsync(system, r, nil)
+}
+
+// sendAsync queues the reply to the sender. A rejection takes the place of a result that the
+// sender's remoting does not accept.
+func (c *Request) sendAsync(system *actor.ActorSystem, r Reply, headers map[string]string) {
+	reply := async.WithHeaders(c.replyMessage(r), headers)
+	if len(r.Result) > async.RemotingFrameBytesMax/2 { // smaller ones fit with any headers
+		sender, tag, outcome := c.Sender, c.tag, c.LostOutcome()
+		reply = &async.Tracked{Message: reply, OnTooLarge: func(reason string, _ bool) {
+			rejected := reject.New(raftpb.Code_TOO_LARGE, outcome, "the result is too large: %s",
+				reason)
+			async.Send(system, sender, async.WithHeaders(reject.WithTag(rejected, tag), headers))
+		}}
 	}
 	async.Send(system, c.Sender, reply)
 }

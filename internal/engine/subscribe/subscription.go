@@ -166,7 +166,7 @@ func (s *subscription) disconnected() *raftpb.SubscriptionEnded {
 	if c := s.oversizedNow(); c != nil {
 		end.Reason = raftpb.SubscriptionEnded_TOO_LARGE
 		end.Detail = fmt.Sprintf("command %d has %d bytes, more than the subscriber's remoting "+
-			"accepts: raise grpc.MaxRecvMsgSize there, or use raftremote", c.index, c.bytes)
+			"accepts: %s", c.index, c.bytes, async.FrameAdvice)
 	}
 	return end
 }

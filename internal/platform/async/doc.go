@@ -8,7 +8,9 @@
 // Remoting puts all messages that wait for an address into one frame, and a frame above the
 // receiver's limit breaks the stream. Messages to plain remoting therefore have to be paced, but
 // remoting has no acknowledgements. The sender adds a marker now and then, and waits until remoting
-// encodes that marker: the earlier messages have left the queue by then (pace.go).
+// encodes that marker: the earlier messages have left the queue by then (pace.go). A single message
+// above the limit is rejected once a test has shown that the receiver does not accept it
+// (oversize.go).
 //
 // An actor system can have several addresses. Proto.Actor's process registry knows only one, and
 // remoting replaces that address when it starts. This package therefore decides whether a PID is
@@ -19,4 +21,13 @@
 // With a meter provider, older versions of Proto.Actor register a callback for each actor and never
 // remove it, which keeps the actor in memory for ever. The actors of this module are therefore
 // spawned without the meter provider ([Spawn]).
+//
+// # Known gaps
+//
+//   - A message above the receiver's limit breaks the connection two or three times before it is
+//     rejected. A program that keeps sending such messages causes that again each minute.
+//   - After any loss of a connection that has just carried a message above 4 MiB, the test delays
+//     further large messages, and those behind them, by about 3 s.
+//   - The pacing assumes that the receiver has not lowered gRPC's limit.
+//   - If a receiver is frozen for over a minute, the messages that wait for it may exceed a frame.
 package async

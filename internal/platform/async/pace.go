@@ -28,17 +28,34 @@ const (
 	markerInterval, markerTimeout = time.Second, time.Minute
 )
 
-// IsRemoting reports whether a process is an actor behind Proto.Actor's remoting. To import that
-// package would link gRPC into every program.
-func IsRemoting(process actor.Process) bool {
-	t := reflect.TypeOf(process)
-	return t.Kind() == reflect.Pointer &&
-		t.Elem().PkgPath() == "github.com/asynkron/protoactor-go/remote"
+// envelopeBytes is about the size that remoting adds to a message, besides its names and headers.
+const envelopeBytes = 96
+
+// ignoringProcess exists in each system, and ignores system messages.
+const ignoringProcess = "eventstream"
+
+// IsRemoting reports whether a process is an actor behind Proto.Actor's remoting.
+func IsRemoting(process actor.Process) bool { return remotingTypeName(process) != "" }
+
+// remotingTypeName returns the name of the type to which a value points, if Proto.Actor's package
+// remote declares it. To import that package would link gRPC into every program.
+func remotingTypeName(value any) string {
+	t := reflect.TypeOf(value)
+	if t == nil || t.Kind() != reflect.Pointer ||
+		t.Elem().PkgPath() != "github.com/asynkron/protoactor-go/remote" {
+		return ""
+	}
+	return t.Elem().Name()
 }
 
 // A window limits the bytes that wait in remoting's queue for one address.
 type window struct {
+	system  *actor.ActorSystem
+	address string
 	lastUse time.Time // guarded by the mutex of windows
+	// lostAt is the time at which remoting has last lost its connection, or nil.
+	lostAt atomic.Pointer[time.Time]
+	limit  frameLimit // its mutex comes before mu
 
 	mu locks.Mutex // held while a message waits or is sent
 	// bytes were sent after the last marker that has left the queue. Guarded by mu.
@@ -49,11 +66,15 @@ type window struct {
 
 // windows are those of all addresses.
 type windows struct {
+	system      *actor.ActorSystem
+	subscribing sync.Once // a system without remoting needs no events
+
 	mu        sync.Mutex
 	byAddress map[string]*window // guarded by mu
 }
 
 func (all *windows) of(address string) *window {
+	all.subscribing.Do(func() { all.system.EventStream.Subscribe(all.onEvent) })
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	w := all.byAddress[address]
@@ -61,58 +82,125 @@ func (all *windows) of(address string) *window {
 		maps.DeleteFunc(all.byAddress, func(_ string, w *window) bool {
 			return time.Since(w.lastUse) > 2*markerTimeout
 		})
-		w = &window{}
+		w = &window{system: all.system, address: address}
 		all.byAddress[address] = w
 	}
 	w.lastUse = time.Now()
 	return w
 }
 
-// send sends a message when there is room for it.
-func (w *window) send(system *actor.ActorSystem, d delivery) {
-	message, _ := actor.UnwrapEnvelopeMessage(d.message).(proto.Message)
-	size := proto.Size(message)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.bytes > 0 && w.bytes+size > windowBytes {
-		w.drain(system, d.to.Address)
-		w.bytes = 0
+// onEvent handles an event of the actor system.
+func (all *windows) onEvent(event any) {
+	if remotingTypeName(event) != "EndpointTerminatedEvent" {
+		return
 	}
-	w.bytes += size
-	d.run(system)
+	address := reflect.ValueOf(event).Elem().FieldByName("Address").String()
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if w := all.byAddress[address]; w != nil {
+		w.onLoss()
+	}
 }
 
-// drain waits until the messages that were sent have left the queue.
-func (w *window) drain(system *actor.ActorSystem, address string) {
+func (w *window) isLostSince(t time.Time) bool {
+	lostAt := w.lostAt.Load()
+	return lostAt != nil && lostAt.After(t)
+}
+
+// send sends a message when there is room for it.
+func (w *window) send(d delivery) {
+	t, isTracked := d.message.(*Tracked)
+	if isTracked {
+		d.message = t.Message
+	}
+	if size := frameBytes(d); isTracked && size > RemotingFrameBytesMax {
+		w.sendLarge(d, t, size)
+	} else {
+		w.sendPaced(d, t, size)
+	}
+}
+
+// frameBytes returns the size of a frame with one message, or slightly more.
+func frameBytes(d delivery) int {
+	_, posted, sender := actor.UnwrapEnvelope(d.message)
+	message, _ := posted.(proto.Message)
+	size := envelopeBytes + proto.Size(message) + proto.Size(d.to) + proto.Size(sender)
+	for key, value := range HeadersOf(d.message) {
+		size += len(key) + len(value) + 10 // with tags and lengths
+	}
+	return size
+}
+
+// sendPaced reports whether it has sent a message. t may be nil.
+func (w *window) sendPaced(d delivery, t *Tracked, size int) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.drainFor(t, size) {
+		if t.OnUnreachable != nil {
+			t.OnUnreachable()
+		}
+		return false
+	}
+	w.bytes += size
+	d.run(w.system)
+	return true
+}
+
+// makeRoom is drainFor for a caller that does not hold mu.
+func (w *window) makeRoom(t *Tracked, size int) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.drainFor(t, size)
+}
+
+// drainFor waits until a message fits into the window. It reports whether the message still has to
+// be sent. The caller holds mu.
+func (w *window) drainFor(t *Tracked, size int) bool {
+	isDropped := func() bool {
+		return t != nil && (t.IsObsolete != nil && t.IsObsolete.Load() ||
+			t.OnUnreachable != nil && w.isLostSince(t.queuedAt))
+	}
+	if w.bytes > 0 && w.bytes+size > windowBytes && w.drain(isDropped) {
+		w.bytes = 0
+	}
+	return !isDropped()
+}
+
+// drain waits until the messages that were sent have left the queue, or their receiver counts as
+// gone. It returns false if it is canceled before.
+func (w *window) drain(isCanceled func() bool) bool {
 	encoded := make(chan struct{})
 	onEncode := sync.OnceFunc(func() {
 		w.isGone.Store(false)
 		close(encoded)
 	})
 	for range markerTimeout / markerInterval {
-		SendMarker(system, address, onEncode)
+		if isCanceled() {
+			return false
+		}
+		SendMarker(w.system, w.address, onEncode)
 		patience := markerInterval
 		if w.isGone.Load() {
 			patience /= 10 // enough for a system that has returned
 		}
 		select {
 		case <-encoded:
-			return
+			return true
 		case <-time.After(patience):
 			if w.isGone.Load() {
-				return
+				return true
 			}
 		}
 	}
 	w.isGone.Store(true)
+	return true
 }
 
 // SendMarker sends a message that the other system ignores through Proto.Actor's remoting. Remoting
 // calls onEncode, maybe more than once, when it has a connection and the earlier messages have left
 // its queue. It drops the marker if it cannot connect.
 func SendMarker(system *actor.ActorSystem, address string, onEncode func()) {
-	// Each system has this process, which ignores system messages.
-	to := actor.NewPID(address, "eventstream")
+	to := actor.NewPID(address, ignoringProcess)
 	process, _ := system.ProcessRegistry.Get(to)
 	delivery{to, process, &marker{&actor.Unwatch{Watcher: to}, onEncode}}.run(system)
 }

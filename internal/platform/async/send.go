@@ -2,6 +2,7 @@ package async
 
 import (
 	"sync"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -79,6 +80,13 @@ func AfterSent(system *actor.ActorSystem, to *actor.PID, process actor.Process, 
 	queue(system, delivery{to, process, afterSent(f)}, false)
 }
 
+// SendRequest sends a request to an actor behind remoting, after the earlier ones, and when
+// remoting's queue has room. The caller limits the requests that are not obsolete.
+func SendRequest(system *actor.ActorSystem, to *actor.PID, process actor.Process, t *Tracked) {
+	t.queuedAt = time.Now()
+	senders.Of(system).add(delivery{to, process, t}, false)
+}
+
 // An afterSent is called in the place of a message.
 type afterSent func()
 
@@ -103,6 +111,9 @@ type delivery struct {
 
 func (d delivery) run(system *actor.ActorSystem) {
 	defer func() { _ = recover() }() // a panic is no fault of the member
+	if t, ok := d.message.(*Tracked); ok {
+		d.message = t.Message
+	}
 	if f, ok := d.message.(afterSent); ok {
 		f()
 	} else if bounded, ok := d.process.(BoundedProcess); ok {
@@ -147,7 +158,7 @@ type receiver struct {
 var senders = persystem.NewSlot(func(system *actor.ActorSystem) *sender {
 	return &sender{
 		system: system, queues: map[receiver][]delivery{},
-		windows: windows{byAddress: map[string]*window{}},
+		windows: windows{system: system, byAddress: map[string]*window{}},
 	}
 })
 
@@ -199,7 +210,7 @@ func (s *sender) run(to receiver, pid *actor.PID, process actor.Process) {
 		if isRemoting {
 			w := s.windows.of(to.address)
 			for _, d := range waiting {
-				w.send(s.system, d)
+				w.send(d)
 			}
 			continue
 		}

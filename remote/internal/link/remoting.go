@@ -9,6 +9,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
 )
 
@@ -71,12 +72,41 @@ func (p *peer) sendBy(process actor.Process, m *actorMessage) {
 	if m.kind == userMessage {
 		p.takeReceivers(m.from, m.requestID)
 		if m.posted != nil {
-			process.SendUserMessage(to, m.posted)
+			async.SendRequest(p.t.cfg.Actors, to, process, p.t.track(to, m.posted))
 		}
 		return
 	}
 	p.removeWatch(watch{m.from, m.to})
 	process.SendSystemMessage(to, m.posted)
+}
+
+// track returns a request whose sender gets a reply if remoting cannot deliver it.
+func (t *Transport) track(to *actor.PID, posted any) *async.Tracked {
+	_, request, sender := actor.UnwrapEnvelope(posted)
+	headers, tag := async.HeadersOf(posted), uint64(0)
+	if tagged, ok := request.(interface{ GetTag() uint64 }); ok {
+		tag = tagged.GetTag()
+	}
+	return &async.Tracked{
+		Message: posted,
+		OnUnreachable: func() {
+			if sender == nil {
+				async.SendDeadLetter(t.cfg.Actors, to, posted)
+			} else {
+				t.cfg.Send(sender, &actor.DeadLetterResponse{Target: to})
+			}
+		},
+		OnTooLarge: func(reason string, wasSent bool) {
+			rejected := &raftpb.Rejected{
+				Code: raftpb.Code_TOO_LARGE, Outcome: raftpb.Outcome_NOT_APPLIED, Tag: tag,
+				Detail: "the request is too large: " + reason,
+			}
+			if wasSent {
+				rejected.Outcome = raftpb.Outcome_UNKNOWN
+			}
+			async.Send(t.cfg.Actors, sender, async.WithHeaders(rejected, headers))
+		},
+	}
 }
 
 // locate returns the address of the members' port, if an attempt with TLS has failed at a port of

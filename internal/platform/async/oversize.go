@@ -1,0 +1,182 @@
+package async
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"example.com/raftactor/internal/platform/locks"
+)
+
+// A single message above the receiver's limit breaks the connection, and so does each of its
+// retries. Remoting reveals neither that limit nor the reason for a loss, and the receiver may have
+// raised the limit. So a large message is sent. If the connection is lost soon afterwards, the
+// sender tests the next one with padding that the receiver ignores. Only if the padding breaks a
+// stable connection, too, are messages of its size rejected.
+const (
+	// suspicionTime is the time in which a loss may be due to a message. Remoting dials for 10 s.
+	suspicionTime = 15 * time.Second
+	// stableTime without a loss makes a connection stable. Remoting reports its own close of the
+	// previous connection as a further loss. A test gives up after stableWaitMax.
+	stableTime, stableWaitMax = 500 * time.Millisecond, 5 * time.Second
+	// breakTime is the wait for a loss after the padding. gRPC checks a frame's size at its start,
+	// so the loss takes one round trip.
+	breakTime = time.Second
+	// verdictTime limits the harm of a test that has met an unrelated loss.
+	verdictTime = time.Minute
+)
+
+// FrameAdvice names the limit for a frame, and the remedy.
+const FrameAdvice = "its limit is 4 MiB by default, and 32 MiB with remoting.Prepare; " +
+	"to raise it, append grpc.MaxRecvMsgSize to the ServerOptions of that process's remote.Config"
+
+// A Tracked is a message whose sender learns why remoting does not deliver it. Pass it to [Send] or
+// [SendRequest]. Its functions must not block.
+type Tracked struct {
+	Message any
+	// OnTooLarge is called if the receiver rejects frames of the message's size. wasSent reports
+	// that remoting has had the message, which may then have reached an earlier process. The
+	// function is kept for a while after the message has left, so it should not refer to it.
+	OnTooLarge func(reason string, wasSent bool)
+	// OnUnreachable is called instead of sending if the connection fails while a request waits.
+	// It is nil for a reply, which waits for the next connection.
+	OnUnreachable func()
+	// IsObsolete may be nil. Once it is true, the message is dropped.
+	IsObsolete *atomic.Bool
+
+	queuedAt time.Time
+}
+
+// A frameLimit is the knowledge about the limit for frames at one address.
+type frameLimit struct {
+	mu locks.Mutex // held while a large message is sent, and during a test; guards all fields
+	// suspects are the recent large messages, oldest first.
+	suspects []suspect
+	// rejectedBytes have broken a connection. The verdict holds until the next loss after testedAt,
+	// because only a restart changes the limit.
+	rejectedBytes int
+	testedAt      time.Time
+}
+
+// A suspect is a large message that was sent.
+type suspect struct {
+	bytes      int
+	sentAt     time.Time
+	onTooLarge func(reason string, wasSent bool)
+}
+
+// sendLarge sends a message that exceeds the default limit, unless the receiver is known to reject
+// it.
+func (w *window) sendLarge(d delivery, t *Tracked, size int) {
+	l := &w.limit
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	w.testSuspects()
+	if !w.rejects(size) && w.makeRoom(t, size) {
+		w.testSuspects() // an earlier message may have broken the connection meanwhile
+	}
+	if w.rejects(size) {
+		t.OnTooLarge(w.describeExcess(size), false)
+	} else if sentAt := time.Now(); w.sendPaced(d, t, size) {
+		l.suspects = append(l.suspects, suspect{size, sentAt, t.OnTooLarge})
+	}
+}
+
+// onLoss records that remoting has lost its connection, or has failed to connect.
+func (w *window) onLoss() {
+	w.lostAt.Store(new(time.Now()))
+	go func() {
+		w.limit.mu.Lock()
+		defer w.limit.mu.Unlock()
+		w.testSuspects()
+	}()
+}
+
+// rejects reports whether the receiver is known to reject a size. The caller holds limit.mu.
+func (w *window) rejects(size int) bool {
+	l := &w.limit
+	return size >= l.rejectedBytes && time.Since(l.testedAt) < verdictTime &&
+		!w.isLostSince(l.testedAt)
+}
+
+func (w *window) describeExcess(size int) string {
+	return fmt.Sprintf("about %d bytes do not fit into a frame of Proto.Actor's remoting at %s: %s",
+		size, w.address, FrameAdvice)
+}
+
+// testSuspects finds out whether large messages have broken the connection, and reports that to
+// their senders. The caller holds limit.mu.
+func (w *window) testSuspects() {
+	l := &w.limit
+	l.suspects = slices.DeleteFunc(l.suspects, func(s suspect) bool {
+		return time.Since(s.sentAt) > suspicionTime
+	})
+	if len(l.suspects) == 0 || !w.isLostSince(l.suspects[0].sentAt) {
+		return
+	}
+	suspects, largest := l.suspects, 0
+	l.suspects = nil
+	for _, s := range suspects {
+		largest = max(largest, s.bytes)
+	}
+	// Most receivers have the default limit, and then one verdict covers all sizes.
+	for _, size := range []int{RemotingFrameBytesMax, largest} {
+		if !w.awaitStable() {
+			return
+		}
+		if w.breaks(size) && w.awaitStable() {
+			l.rejectedBytes, l.testedAt = size, time.Now()
+			break
+		}
+	}
+	for _, s := range suspects {
+		if w.rejects(s.bytes) {
+			s.onTooLarge(w.describeExcess(s.bytes), true)
+		}
+	}
+}
+
+// awaitStable reports whether remoting gets a connection that lasts.
+func (w *window) awaitStable() bool {
+	for began := time.Now(); time.Since(began) < stableWaitMax; {
+		var encodedAt atomic.Pointer[time.Time]
+		sentAt := time.Now()
+		SendMarker(w.system, w.address, func() { encodedAt.CompareAndSwap(nil, new(time.Now())) })
+		isStable := func() bool {
+			at := encodedAt.Load()
+			return at != nil && time.Since(*at) >= stableTime
+		}
+		poll(stableWaitMax-time.Since(began), func() bool {
+			return w.isLostSince(sentAt) || isStable()
+		})
+		if isStable() && !w.isLostSince(sentAt) {
+			return true
+		}
+	}
+	return false
+}
+
+// breaks reports whether a frame of some size ends the connection.
+func (w *window) breaks(size int) bool {
+	to := actor.NewPID(w.address, ignoringProcess)
+	padding := &actor.Unwatch{Watcher: to}
+	unknownField := protowire.AppendTag(nil, protowire.MaxValidNumber, protowire.BytesType)
+	padding.ProtoReflect().SetUnknown(protowire.AppendBytes(unknownField, make([]byte, size)))
+	process, _ := w.system.ProcessRegistry.Get(to)
+	sentAt := time.Now()
+	w.sendPaced(delivery{to, process, &marker{padding, func() {}}}, nil, size)
+	isLost := func() bool { return w.isLostSince(sentAt) }
+	poll(breakTime, isLost)
+	return isLost()
+}
+
+// poll waits until a condition holds, or until the timeout.
+func poll(timeout time.Duration, holds func() bool) {
+	for began := time.Now(); !holds() && time.Since(began) < timeout; {
+		time.Sleep(10 * time.Millisecond)
+	}
+}
