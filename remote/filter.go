@@ -136,6 +136,9 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 	case f.running.gateway != nil:
 		return fmt.Errorf("%s for %.100q: this port only takes requests to members", name,
 			target.Id)
+	case target.Id == transportName && f.running.cfg.TLS != nil && f.identity.System == "":
+		return errors.New("the messages of package remoting speak for a member, so their sender " +
+			"needs a member's certificate")
 	case !isInternal(target.Id), target.Id == "activator" && name.Parent() == "remote":
 		return nil
 	case f.running.cfg.Insecure && clientNames.MatchString(target.Id) &&
@@ -146,6 +149,9 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 			name, target.Id)
 	}
 }
+
+// transportName is the process of package remoting, which receives the messages between members.
+const transportName = "raft-transport"
 
 var errMalformedEnvelope = errors.New("malformed envelope")
 

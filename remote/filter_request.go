@@ -37,7 +37,8 @@ func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageE
 	}
 	err = f.running.transport.Check(f.identity, target.Id, request)
 	if link.NeedsMember(request) {
-		err = fmt.Errorf("%s is not accepted from Proto.Actor's remoting: use a Client", name)
+		err = fmt.Errorf("%s is not accepted from Proto.Actor's remoting: call "+
+			"raftremote.Start at the sender, and use a Client", name)
 	}
 	if sender != nil && !hasAddress(sender) {
 		sender, e.Sender = nil, 0
