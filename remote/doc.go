@@ -23,8 +23,8 @@
 //
 // TLS is mutual. A certificate names its owner with a URI: raft://CLUSTER/SYSTEM for a system with
 // members, raft://CLUSTER for a client. A group records the system of each voter, and no other
-// system can speak for that member. [Config].Authorize decides about each request from another
-// system; by default, clients can use a group, and only members' systems can administer it. When
+// system can speak for that member. [Config].Authorize decides about each request to the members'
+// port; by default, clients can use a group, and only members' systems can administer it. When
 // the certificate files change, new connections use the new ones. Package certs creates
 // a CA and certificates.
 //
@@ -37,6 +37,11 @@
 // Members do not need Proto.Actor's remoting. An application can have both, each with its own port,
 // or on one port: see [New]. Systems that only have remoting then reach the members on either port.
 // Package remoting is a different transport, whose members talk through remoting itself.
+//
+// At the members' port, shared or not, remoting can use a group, but never administer it. A port
+// that remoting has for itself knows neither [Config].TLS nor Authorize: each sender that reaches
+// it can administer the groups, read their snapshots, and stop their members. Share the port, or
+// give remoting mutual TLS with a CA that certifies only trusted processes.
 //
 // Remoting changes the system's address at its start without a lock, which the race detector
 // reports if actors are already running. Without remoting, the first raftactor.Open with a port
@@ -65,8 +70,10 @@
 //     the sender needs a certificate for its host (docs/operating/tls.md).
 //   - Remoting puts up to 1,000 waiting messages into one frame, and a frame above the receiver's
 //     limit breaks the connection. All requests in flight must therefore fit into 32 MiB on a
-//     shared port, and into 4 MiB elsewhere. grpc.MaxRecvMsgSize in the receiver's
-//     remote.WithServerOptions raises the limit.
+//     port of this package or with remoting.Prepare, and into 4 MiB elsewhere. To raise the limit,
+//     append grpc.MaxRecvMsgSize to the ServerOptions of the receiver's remote.Config. A result
+//     above the sender's limit breaks the connection for replies, and is then replaced by a
+//     Rejected with TOO_LARGE.
 //
 // On a shared port, a member applies a request only once it has a connection back to the sender.
 // After 3 s without one, it drops the request, and logs "message dropped" with the remedy. If the
