@@ -52,7 +52,7 @@ func (sizer) Snapshot() (raft.View, error) {
 // A served is a group, and a client on a host without a member.
 type served struct {
 	*testing.T
-	hosts   []*host // the client's is the last
+	hosts   []*host // those of the members, that of the client, and an idle one
 	members []*actor.PID
 	client  *raft.Client
 	// breaks counts the frames that a host has rejected for their size.
@@ -66,7 +66,7 @@ func frameLimit(bytes int) remote.ConfigOption {
 // startServed starts a group whose hosts have gRPC's default frame, unless an option changes it.
 func startServed(t *testing.T, size int, options ...remote.ConfigOption) *served {
 	s := &served{T: t}
-	s.hosts = startHosts(t, size+1, append(options, s.countBreaks)...)
+	s.hosts = startHosts(t, size+2, append(options, s.countBreaks)...)
 	var members []raft.Member
 	for k, h := range s.hosts[:size] {
 		members = append(members, raft.Member{ID: raft.ID(k + 1), Address: h.system.Address()})
@@ -111,7 +111,8 @@ func (s *served) newClient(h *host) *raft.Client {
 	return client
 }
 
-// relay gives the client's host the link, which then passes the requests on to remoting.
+// relay moves the client to a host with the link, which passes the requests on to remoting. The
+// link must start before the host's first message.
 func (s *served) relay() {
 	h := s.hosts[len(s.hosts)-1]
 	conns, err := raftremote.Start(h.system,
@@ -208,12 +209,13 @@ func TestABurstKeepsItsOrderWhileItsMemberStops(t *testing.T) {
 	var all sync.WaitGroup
 	for k := range indices {
 		all.Add(1)
-		check(t, s.client.ProposeAsync(s.patient(), sized(50_000, 0), func(r raft.Result, err error) {
+		done := func(r raft.Result, err error) {
 			defer all.Done()
 			if indices[k] = r.Index; err != nil {
 				t.Errorf("command %d: %v", k, err)
 			}
-		}))
+		}
+		check(t, s.client.ProposeAsync(s.patient(), sized(50_000, 0), done))
 	}
 	s.hosts[0].system.Root.Stop(actor.NewPID(s.members[0].Address, s.members[0].Id))
 	all.Wait()

@@ -103,7 +103,8 @@ func expectAdministration(t *testing.T, s *actor.ActorSystem, address string, is
 	} {
 		reply, err := s.Root.RequestFuture(member, request, patience).Result()
 		check(t, err)
-		if rejected, _ := reply.(*raft.Rejected); isAllowed == (rejected.GetCode() == raft.Code_DENIED) {
+		rejected, _ := reply.(*raft.Rejected)
+		if isAllowed == (rejected.GetCode() == raft.Code_DENIED) {
 			t.Errorf("%T: got %v, want it allowed: %t", request, reply, isAllowed)
 		}
 	}
@@ -221,7 +222,9 @@ func TestTheTransportOnASharedPortNeedsAMembersCertificate(t *testing.T) {
 				certificate = c.member
 			}
 			peer := startSecureRemoting(t, certificate)
-			members := []raft.Member{{ID: 1, Address: r.Address()}, {ID: 2, Address: peer.Address()}}
+			members := []raft.Member{
+				{ID: 1, Address: r.Address()}, {ID: 2, Address: peer.Address()},
+			}
 			client := raft.NewClient(s, spawnCounter(t, s, transportOver(t, s), 1, members...))
 			defer client.Close()
 			spawnCounter(t, peer, transportOver(t, peer), 2, members...)
