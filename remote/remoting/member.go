@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -28,14 +29,20 @@ type member struct {
 	configured node.Configuration // guarded by mu
 	// senders has the address of each member's last envelope. Guarded by mu.
 	senders map[node.ID]string
+	// leader has the ID and the address of the last heartbeat's sender. Guarded by mu.
+	leader node.Member
 }
+
+// AdvertisedAddress returns the address of this system. The raft actor asks its group to record it,
+// if the configuration lists a different one, or none as after a restore.
+func (m *member) AdvertisedAddress() string { return m.t.self.Address }
 
 // Send implements [node.Link].
 func (m *member) Send(to node.ID, address string, e *node.PeerEnvelope) {
 	e.Group, e.From, e.To = m.group, m.id, to
-	if address == "" {
-		address = m.addresses()[to]
-	}
+	m.mu.Lock()
+	address = m.route(to, address)
+	m.mu.Unlock()
 	if address == m.t.self.Address {
 		e.FromAddress = address
 		if other := m.t.member(m.group, to); other != nil && other.deliver(e) {
@@ -47,6 +54,17 @@ func (m *member) Send(to node.ID, address string, e *node.PeerEnvelope) {
 	}
 	dropAll(e.Forwards)
 	m.reportUnreachable(to)
+}
+
+// route returns the address for the messages to a member. The caller holds mu.
+//
+// A member that catches up may list a former address of its leader. It gets the entry with the new
+// address only if its replies arrive, so they go to the address of the leader's heartbeats.
+func (m *member) route(to node.ID, listed string) string {
+	if to == m.leader.ID {
+		return m.leader.Address
+	}
+	return cmp.Or(listed, m.senders[to])
 }
 
 // sendParts queues each part of an envelope as a record of its own, in the lane that suits it.
@@ -107,17 +125,25 @@ func isCommitNotice(message node.Message) bool {
 func (m *member) Configure(c node.Configuration) {
 	m.mu.Lock()
 	before, _ := m.configured.Member(m.id)
+	leaderBefore, _ := m.configured.Member(m.leader.ID)
+	if leader, _ := c.Member(m.leader.ID); leader != leaderBefore {
+		m.leader = node.Member{} // it may have moved since its last heartbeat
+	}
 	m.configured = c
 	m.mu.Unlock()
+	// A lone voter needs no other member to record its address.
+	isAlone := c.IsVoter(m.id) && c.VoterCount() == 1
 	for _, listed := range c.Members {
 		if listed.ID != m.id {
 			m.t.peer(listed.Address) // connect before an election needs it
-		} else if listed.Address != m.t.self.Address && listed.Address != before.Address {
+		} else if listed.Address != m.t.self.Address && listed.Address != before.Address &&
+			!isAlone {
 			// The application's logger may block, and the raft actor must not.
 			go m.t.system.Logger().Error("other members cannot reach this one, because remoting "+
 				"advertises a different address: pass the member's address to "+
-				"remote.WithAdvertisedHost; if that address was mistyped, and the group has never "+
-				"worked, start all founders again with empty stores",
+				"remote.WithAdvertisedHost, or the advertised one to Client.ReplaceMember at "+
+				"another member; if the address was mistyped, and the group has never worked, "+
+				"start all founders again with empty stores",
 				"group", m.group, "member", uint64(m.id),
 				"address", listed.Address, "advertised", m.t.self.Address)
 		}
@@ -147,7 +173,7 @@ func (m *member) addresses() map[node.ID]string {
 	defer m.mu.Unlock()
 	all := maps.Clone(m.senders)
 	for _, listed := range m.configured.Members {
-		all[listed.ID] = listed.Address
+		all[listed.ID] = m.route(listed.ID, listed.Address)
 	}
 	delete(all, m.id)
 	return all
@@ -178,8 +204,24 @@ func (m *member) deliver(e *node.PeerEnvelope) bool {
 		clear(m.senders) // each sender's next envelope restores its address
 	}
 	m.senders[e.From] = e.FromAddress
+	if m.hasLeadersHeartbeat(e) {
+		m.leader = node.Member{ID: e.From, Address: e.FromAddress}
+	}
 	m.mu.Unlock()
 	return m.call(func(inbox node.Receiver) { inbox.Deliver(e) })
+}
+
+// hasLeadersHeartbeat reports whether an envelope contains a heartbeat, unless the configuration
+// lists a different storage for its sender: the leader of an old group may have the same ID. The
+// caller holds mu.
+func (m *member) hasLeadersHeartbeat(e *node.PeerEnvelope) bool {
+	for _, message := range e.Messages {
+		if heartbeat, ok := message.(*node.Heartbeat); ok {
+			listed, isListed := m.configured.Member(e.From)
+			return !isListed || listed.Incarnation == heartbeat.FromIncarnation
+		}
+	}
+	return false
 }
 
 func (m *member) reportUnreachable(id node.ID) {

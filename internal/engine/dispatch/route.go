@@ -74,6 +74,9 @@ func (d *Dispatcher) dispatch(c *request.Request) {
 		d.handover.hold(c)
 	case d.pages.isPageRequest(c):
 		d.pages.serve(c)
+	case c.Kind == request.Change:
+		d.recordAddressBefore(c)
+		d.executor.execute(c)
 	default:
 		d.executor.execute(c)
 	}

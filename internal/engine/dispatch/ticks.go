@@ -54,14 +54,32 @@ func (d *Dispatcher) LeaderWaitEnd() int64 { return d.waiting.leaderWaitEnd }
 // configuration lists a different address than the transport uses. It returns nil if no change is
 // needed, or if there is no leader.
 func (d *Dispatcher) addressChange() *request.Request {
-	transport := d.member.TransportHooks.Addressed
-	if transport == nil || !d.member.IsIn(d.member.Node.Configuration()) ||
-		d.member.Node.Leader() == node.None ||
-		d.addresses.AddressOf(d.member.Config.ID) == transport.Address() {
+	address, isUnlisted := d.addresses.UnlistedAddress()
+	if !isUnlisted || !d.member.IsIn(d.member.Node.Configuration()) ||
+		d.member.Node.Leader() == node.None {
 		return nil
 	}
 	return &request.Request{Kind: request.Change, Change: &node.AddMember{
-		ID: d.member.Config.ID, Address: transport.Address(),
-		Incarnation: d.member.Node.Status().Incarnation,
+		ID: d.member.Config.ID, Address: address, Incarnation: d.member.Node.Status().Incarnation,
 	}}
+}
+
+// recordAddressBefore makes a leader record its own address before a request lets the group grow.
+// The request then gets CHANGE_IN_PROGRESS, and its client repeats it. Otherwise a new voter could
+// lead before the next tick, and never reach this member. Only members with an addressed transport
+// search for such a leader.
+func (d *Dispatcher) recordAddressBefore(c *request.Request) {
+	isGrowth := false
+	switch change := c.Change.(type) {
+	case *node.AddMember:
+		isGrowth = change.ID != d.member.Config.ID
+	case *node.Promote:
+		isGrowth = true
+	}
+	if !isGrowth || d.member.TransportHooks.Addressed != nil {
+		return
+	}
+	if own := d.addressChange(); own != nil {
+		d.handleRequest(own)
+	}
 }

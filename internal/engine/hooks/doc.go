@@ -7,6 +7,7 @@
 //	state machine   [Machine], through a [Provider]  internal/value; partitions of durable grains
 //	store           [SharedStorage], [MemoryStorage] persist; internal/engine/memory
 //	link            [Network], [Link], [Receiver]    remote; the raft actor is the Receiver
+//	other links     [Advertiser]                     remote/remoting, which does not import it
 //	test kit        [Kit]                            internal/harness/fatetest
 //
 // Package keeper has the contract with the layer above a raft actor. Package host uses a store on

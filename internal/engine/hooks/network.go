@@ -45,6 +45,13 @@ type Link interface {
 	RecordFailure(reason error)
 }
 
+// An Advertiser is a [node.Link] that knows its member's address, although its transport cannot
+// keep the promises of a [node.AddressedTransport]. Package remoting implements it.
+type Advertiser interface {
+	// AdvertisedAddress returns the address at which other members reach this one.
+	AdvertisedAddress() string
+}
+
 // A Receiver is the [node.Receiver] of a raft actor, as a [Network] uses it. Any goroutine may call
 // its methods. They do not block.
 type Receiver interface {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
@@ -153,9 +154,23 @@ func (b *AddressBook) ConfigureLink() {
 	b.linked = c.Members
 	b.Link.Configure(c)
 	b.UpdateConnectivity()
-	transport := b.TransportHooks.Addressed
-	own, isMember := c.Member(b.Config.ID)
-	b.hasMoved = transport != nil && isMember && own.Address != transport.Address()
+	_, isMember := c.Member(b.Config.ID)
+	_, isUnlisted := b.UnlistedAddress()
+	b.hasMoved = isMember && isUnlisted
+}
+
+// UnlistedAddress returns the address at which this member runs. It reports whether the transport
+// knows that address, and the newest configuration lists a different one, or none.
+func (b *AddressBook) UnlistedAddress() (address string, isUnlisted bool) {
+	if transport := b.TransportHooks.Addressed; transport != nil {
+		address = transport.Address()
+	} else if link, ok := hooks.As[hooks.Advertiser](b.Link); ok {
+		address = link.AdvertisedAddress()
+	} else {
+		return "", false
+	}
+	own, _ := b.Node.Configuration().Member(b.Config.ID)
+	return address, own.Address != address
 }
 
 // UpdateConnectivity asks the link which peers are disconnected, and which peers are listening.
