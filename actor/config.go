@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -17,7 +18,8 @@ type Config struct {
 	// ID is the member's ID, from 1 up. Required.
 	ID ID
 	// Members are the founders, the initial voters that bootstrap the group. List the same IDs on
-	// each founder and at every start. The addresses may change, except with package remoting.
+	// each founder and at every start. The addresses may change. With package remoting, that needs
+	// [Client.ReplaceMember].
 	//
 	// A member that joins an existing group sets no Members, and waits until the leader adds it
 	// with [ChangeMembers]. A member that has data does not need them either. If they are set and
@@ -149,7 +151,8 @@ type Limits struct {
 type Member struct {
 	ID ID
 	// Address is the member's address for the transport. For raftremote, it is the HOST:PORT that
-	// the member's system advertises. The memory transport needs none.
+	// the member's system advertises. The memory transport needs none. Spaces around an address are
+	// ignored, here and in membership changes.
 	Address string
 }
 
@@ -161,7 +164,7 @@ func (c Config) Validate() error {
 func (c Config) internal() config.Config {
 	members := make([]node.Member, 0, len(c.Members))
 	for _, m := range c.Members {
-		members = append(members, node.Member{ID: m.ID, Address: m.Address})
+		members = append(members, node.Member{ID: m.ID, Address: strings.TrimSpace(m.Address)})
 	}
 	return config.Config{
 		Group: c.Group, ID: c.ID, Members: members, Contacts: c.Contacts, Version: c.Version,

@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // checkChange returns the reason why no membership change can begin now, or nil.
@@ -74,7 +75,7 @@ func membershipError(id ID, format string, args ...any) error {
 // even this change.
 func (n *Node) addMember(c Configuration, e *AddMember, call *RollCall) (Configuration, error) {
 	for _, m := range c.Members {
-		if m.ID != e.ID && m.Address == e.Address && e.Address != "" {
+		if m.ID != e.ID && isSameAddress(m.Address, e.Address) && e.Address != "" {
 			return c, membershipError(e.ID, "member %d has the address %s", m.ID, e.Address)
 		}
 	}
@@ -96,7 +97,7 @@ func (n *Node) addMember(c Configuration, e *AddMember, call *RollCall) (Configu
 		case e.Incarnation != 0 && !isSame:
 			return c, membershipError(e.ID, "already a member, with incarnation %x; remove it "+
 				"first", uint64(known))
-		case m.Address != e.Address && !isSame:
+		case !isSameAddress(m.Address, e.Address) && !isSame:
 			return c, membershipError(e.ID, "already a member, with address %q", m.Address)
 		}
 		m.Address = e.Address // it may have moved
@@ -116,6 +117,9 @@ func (n *Node) addMember(c Configuration, e *AddMember, call *RollCall) (Configu
 	}
 	return c, nil
 }
+
+// isSameAddress ignores spaces around the addresses, which release 0.9 has stored.
+func isSameAddress(a, b string) bool { return strings.TrimSpace(a) == strings.TrimSpace(b) }
 
 // isRunning reports whether a member is this leader, or may have sent a message within the last
 // election timeout.

@@ -192,6 +192,13 @@ func TestTwoMembersDoNotShareAnAddress(t *testing.T) {
 	wantSome(t, s.does(&AddMember{ID: 4, Address: "d:1"}), "accepted")
 }
 
+func TestSpacesAroundAStoredAddressDoNotCount(t *testing.T) {
+	stored := founders(1, 2).with(Member{ID: 3, Suffrage: Learner, Address: " c:1"})
+	s := start(t, given{members: stored}).leads()
+	wantSome(t, s.does(&AddMember{ID: 4, Address: "c:1"}), "rejected")
+	wantSome(t, s.does(&AddMember{ID: 3, Address: "c:1"}), "accepted")
+}
+
 func TestLearnersDoNotCount(t *testing.T) {
 	s := withLearner(t)
 	s.proposes("a")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -34,8 +35,9 @@ func TraceOf(own persist.MemberInfo, contacts ...string) Trace {
 		t.ID = raftstatus.PublicGroupID(c.Group)
 	}
 	for _, m := range c.Members {
-		if m.ID != own.ID && m.Address != "" && !slices.Contains(t.Addresses, m.Address) {
-			t.Addresses = append(t.Addresses, m.Address)
+		address := strings.TrimSpace(m.Address)
+		if m.ID != own.ID && address != "" && !slices.Contains(t.Addresses, address) {
+			t.Addresses = append(t.Addresses, address)
 		}
 	}
 	return t

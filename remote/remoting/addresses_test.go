@@ -98,6 +98,9 @@ func TestAStoredLearnerThatCouldNotReplyBecomesAVoter(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	for name, spell := range map[string]func(first, learner string) (string, string){
 		"no address": func(_, learner string) (string, string) { return "", learner },
+		"spaces": func(first, learner string) (string, string) {
+			return " " + first, " " + learner
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if !proctest.IsAlone(t) {

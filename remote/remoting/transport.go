@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -58,12 +59,13 @@ func New(system *actor.ActorSystem, r *remote.Remote) (*Transport, error) {
 		return nil, errors.New("remoting: starting the transport: the actor system has no " +
 			"remoting: call remote.NewRemote and Start first")
 	}
-	if !isDialable(system.Address()) {
+	address := strings.TrimSpace(system.Address())
+	if !isDialable(address) {
 		return nil, fmt.Errorf("remoting: starting the transport: other hosts cannot dial the "+
 			"system's address %q: pass a HOST:PORT to remote.WithAdvertisedHost", system.Address())
 	}
 	t := &Transport{
-		system: system, remote: r, self: system.NewLocalPID(processName),
+		system: system, remote: r, self: actor.NewPID(address, processName),
 		members: map[memberKey]*member{}, peers: map[string]*peer{},
 	}
 	t.running, t.cancel = context.WithCancel(context.Background())
@@ -73,7 +75,23 @@ func New(system *actor.ActorSystem, r *remote.Remote) (*Transport, error) {
 		return nil, fmt.Errorf("remoting: starting the transport: the system at %s already has "+
 			"one: use it for all members, or stop it first", system.Address())
 	}
+	if address != system.Address() {
+		addAlias(system.ProcessRegistry, address)
+	}
 	return t, nil
+}
+
+// addAlias makes an address local. A program that splits "a:1, b:2" at its commas advertises an
+// address with a space, which no peer can dial. Peers omit the space, and without the alias,
+// remoting would forward their packets to itself.
+func addAlias(registry *actor.ProcessRegistryValue, alias string) {
+	resolve := registry.RemoteHandlers[0] // remoting's resolver claims all addresses
+	registry.RemoteHandlers[0] = func(pid *actor.PID) (actor.Process, bool) {
+		if pid.Address == alias {
+			return registry.GetLocal(pid.Id)
+		}
+		return resolve(pid)
+	}
 }
 
 // Stop ends the transport, and leaves remoting running. Stop the members first: Stop waits until

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/engine/request"
@@ -16,7 +17,7 @@ import (
 
 // AddMember implements raft.Client.AddMember.
 func (c *Client) AddMember(ctx context.Context, id node.ID, address string) error {
-	return c.change(ctx, request.Change, &node.AddMember{ID: id, Address: address})
+	return c.AddIncarnation(ctx, id, address, 0)
 }
 
 // AddIncarnation implements raft.Client.AddIncarnation.
@@ -24,7 +25,7 @@ func (c *Client) AddIncarnation(
 	ctx context.Context, id node.ID, address string, incarnation uint64,
 ) error {
 	return c.change(ctx, request.Change, &node.AddMember{
-		ID: id, Address: address, Incarnation: node.Incarnation(incarnation),
+		ID: id, Address: strings.TrimSpace(address), Incarnation: node.Incarnation(incarnation),
 	})
 }
 
@@ -33,7 +34,8 @@ func (c *Client) ReplaceMember(
 	ctx context.Context, id node.ID, address string, incarnation uint64,
 ) error {
 	return c.change(ctx, request.Change, &node.AddMember{
-		ID: id, Address: address, Incarnation: node.Incarnation(incarnation), Replace: true,
+		ID: id, Address: strings.TrimSpace(address), Incarnation: node.Incarnation(incarnation),
+		Replace: true,
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/raftactor/internal/engine/apply"
@@ -89,7 +90,7 @@ func (c Config) CheckFounderAddresses() error {
 		return nil
 	}
 	var faults []error
-	address := transport.Address()
+	address := strings.TrimSpace(transport.Address())
 	for i, m := range c.Members {
 		for _, other := range c.Members[:i] {
 			if m.Address == other.Address {

@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -173,8 +174,8 @@ func (p *publishedStatus) ownStatus() *raftpb.Status {
 // peers: a follower hears from no member but the leader. The caller holds mu.
 func (p *publishedStatus) memberInfo(m node.Member) *raftpb.MemberInfo {
 	info := &raftpb.MemberInfo{
-		Id: uint64(m.ID), Voter: m.Suffrage == node.Voter, Address: stats.WireText(m.Address),
-		Incarnation: uint64(m.Incarnation),
+		Id: uint64(m.ID), Voter: m.Suffrage == node.Voter, Incarnation: uint64(m.Incarnation),
+		Address: stats.WireText(strings.TrimSpace(m.Address)),
 	}
 	if m.ID == p.Config.ID || m.ID == p.nodeStatus.Leader {
 		info.Contact = raftpb.MemberInfo_REACHABLE

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -231,8 +232,9 @@ func membershipEvent(m *raftpb.ChangeMembers) (node.Event, *raftpb.Rejected) {
 	switch m.Change {
 	case raftpb.ChangeMembers_ADD, raftpb.ChangeMembers_REPLACE:
 		return &node.AddMember{
-			ID: id, Address: m.Address, Incarnation: node.Incarnation(m.Incarnation),
-			Replace: m.Change == raftpb.ChangeMembers_REPLACE,
+			ID: id, Address: strings.TrimSpace(m.Address),
+			Incarnation: node.Incarnation(m.Incarnation),
+			Replace:     m.Change == raftpb.ChangeMembers_REPLACE,
 		}, nil
 	case raftpb.ChangeMembers_PROMOTE:
 		return &node.Promote{ID: id, VotersMax: int(m.VotersMax)}, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -90,7 +91,8 @@ func (b *AddressBook) AddressOf(id node.ID) string {
 	if !ok && b.Node.Role() == node.Leader {
 		m, _ = node.Configuration{Members: b.removed}.Member(id)
 	}
-	return cmp.Or(b.moved[loggedAddress{ID: id, Address: m.Address}], m.Address)
+	// Release 0.9 has stored addresses with spaces around them.
+	return cmp.Or(b.moved[loggedAddress{ID: id, Address: m.Address}], strings.TrimSpace(m.Address))
 }
 
 // SetReachable records that a message from peer has arrived.
@@ -169,6 +171,7 @@ func (b *AddressBook) UnlistedAddress() (address string, isUnlisted bool) {
 	} else {
 		return "", false
 	}
+	address = strings.TrimSpace(address)
 	own, _ := b.Node.Configuration().Member(b.Config.ID)
 	return address, own.Address != address
 }
