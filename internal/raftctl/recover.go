@@ -31,7 +31,8 @@ func (*recoverCommand) Help() string {
 		"command bootstraps a new group with one member: the surviving one with the newest log. " +
 		"The other groups in the directories stay as they are. --all does so for each group " +
 		"without a quorum in the directories. The command first asks the other members, and " +
-		"leaves a group alone that still works. If they use TLS, it needs --tls for that.\n\n" +
+		"leaves a group alone that still works. If they use TLS, it needs --tls for that. It " +
+		"cannot check a group over Proto.Actor's remoting.\n\n" +
 		"With --into, the directories may be corrupted, or the former files of a repair. The " +
 		"command only reads them, and combines their intact snapshots and entries. NEW-DIR may " +
 		"be a new volume with lost+found, or may hold other groups. If root runs the command, " +
@@ -152,6 +153,7 @@ func (c *recoverCommand) recoverInPlace(
 		out.line("The directories have %s, which this command does not recover: %s. To recover "+
 			"all groups, use --all.", count(len(others), "other group"), firstNames(others))
 	}
+	out.describeUncheckedGroups()
 	if c.Yes && plan.hasMajority() && !c.Force {
 		return errors.New("a quorum survived: use --force to bootstrap a new group all the same")
 	}
@@ -162,8 +164,8 @@ func (c *recoverCommand) recoverInPlace(
 	for _, other := range deleted {
 		out.line("The old member %d is deleted from %s.", other.ID, other.Dir)
 	}
-	out.line("Member %d is the only member of the new group.\n\nNext steps:\n"+
-		"1. Start member %d as before.", newest.ID, newest.ID)
+	out.line("Member %d is the only member of the new group.\n\n"+nextSteps+
+		"\n1. Start member %d as before.", newest.ID, newest.ID)
 	out.describeJoining(newest.ID, newest.Configuration)
 	return nil
 }
@@ -253,4 +255,5 @@ func (p *printer) describeJoining(first node.ID, old node.Configuration) {
 		"group. Start member %[1]d first.\n"+
 		"A member of the old group that comes back cannot join the new one. When they meet, "+
 		"it stops serving, and reports SUPERSEDED and GROUP_CONFLICT.", first, last+1)
+	p.describeSpawning(fmt.Sprint("member ", first))
 }

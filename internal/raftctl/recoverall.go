@@ -43,6 +43,7 @@ func (c *recoverCommand) recoverAll(
 		out.line("Nothing has been changed.")
 		return checkFailures(failures)
 	}
+	out.describeUncheckedGroups()
 	deleted, err := c.executeIfConfirmed(out, plans, unlock)
 	if err != nil {
 		return err
@@ -128,8 +129,8 @@ func (c *recoverCommand) planAll(
 
 // describeRecovered prints the next steps after the recovery of all groups.
 func (c *recoverCommand) describeRecovered(out *printer, groups, deleted int) {
-	out.line("Recovered: %s. Old members deleted: %d.\n\nNext steps:\n1. Start the processes of "+
-		"these directories.", count(groups, "group"), deleted)
+	out.line("Recovered: %s. Old members deleted: %d.\n\n"+nextSteps+"\n1. Start the processes "+
+		"of these directories.", count(groups, "group"), deleted)
 	if len(c.Dirs) > 1 {
 		out.line("   Each group is now in only one of them. First add the others' addresses to " +
 			"the Options.Join of each, unless its Options.Founders has them. Without Founders, " +

@@ -94,4 +94,5 @@ func (c *repairCommand) describeNextSteps(out *printer, aside string) {
 		"Otherwise, stop all members, and salvage the group from the files of all of them: "+
 		"raftctl recover %[1]s OTHER-DIR... --group G --into NEW-DIR\n"+
 		"To bootstrap the group without its data, delete %[2]s.", aside, marker)
+	out.describeRespawning()
 }

@@ -53,8 +53,8 @@ func (c *restoreCommand) restore(out *printer) error {
 	if err := rescue.Restore(c.Dir, c.ID, backup); err != nil {
 		return err
 	}
-	out.line("The group %q is restored as of index %d, with member %d in %s.\n\nNext steps:\n"+
-		"1. Start member %d on this directory, with its usual options.",
+	out.line("The group %q is restored as of index %d, with member %d in %s.\n\n"+nextSteps+
+		"\n1. Start member %d on this directory, with its usual options.",
 		backup.Group, backup.Meta.Index, c.ID, c.Dir, c.ID)
 	out.describeJoining(c.ID, backup.Meta.Configuration)
 	return nil

@@ -32,7 +32,7 @@ func (c *restoreCommand) restoreAll(out *printer) error {
 		out.line("A group that was left out is empty when the program opens it. If you have "+
 			"another backup of it, add that first: raftctl restore FILE %s --id %d", c.Dir, c.ID)
 	}
-	out.line("\nNext steps:\n1. Start the process on this directory, with its usual options.")
+	out.line("\n" + nextSteps + "\n1. Start the process on this directory, with its usual options.")
 	out.describeJoiningAll()
 	return nil
 }
@@ -44,4 +44,5 @@ func (p *printer) describeJoiningAll() {
 		"otherwise founders may bootstrap empty groups.\n" +
 		"A member of an old group that comes back cannot join the new one. When they meet, it " +
 		"stops serving, and reports SUPERSEDED and GROUP_CONFLICT.")
+	p.describeSpawning("the only member of each new group")
 }

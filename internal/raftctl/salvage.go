@@ -27,6 +27,9 @@ func (c *recoverCommand) salvage(out *printer, known inventory) error {
 		return err
 	}
 	logs, failure := describe(out, &all, known)
+	if len(logs) > 0 {
+		out.describeUncheckedGroups()
+	}
 	switch {
 	case len(logs) == 0:
 	case !c.Yes:
@@ -77,8 +80,8 @@ func (c *recoverCommand) describeSalvage(
 func (c *recoverCommand) concludeSalvage(out *printer, all *rescue.Salvages, _ int) {
 	survivors := all.Survivors(c.Group)
 	id := rescue.FirstID(survivors)
-	out.line("\nMember %d in %s is the only member of the new group.\n\nNext steps:\n1. Start "+
-		"member %[1]d on this directory, with its usual options.", id, c.Into)
+	out.line("\nMember %d in %s is the only member of the new group.\n\n"+nextSteps+
+		"\n1. Start member %[1]d on this directory, with its usual options.", id, c.Into)
 	var old node.Configuration
 	for _, v := range survivors {
 		old.Members = append(old.Members, v.Configuration.Members...)
