@@ -54,7 +54,8 @@ func newCluster(
 	if err != nil {
 		return nil, nil, err
 	}
-	config := cluster.Configure("bank", nil, nil, remote.Configure("127.0.0.1", 0, remoting.Prepare),
+	remoteConfig := remote.Configure("127.0.0.1", 0, remoting.Prepare)
+	config := cluster.Configure("bank", nil, nil, remoteConfig,
 		cluster.WithKinds(kinds...), provider.Configure)
 	return cluster.New(system, config), provider, nil
 }

@@ -154,7 +154,7 @@ func TestAMemberRepliesToTheAddressOfItsLeader(t *testing.T) {
 	if !proctest.IsAlone(t) {
 		return
 	}
-	hosts := startHosts(t, 3)
+	hosts := startHosts(t, 3, remoting.Prepare)
 	follower, leader := newStub(t, hosts[0], 1), newStub(t, hosts[1], 2)
 	former := newStub(t, hosts[2], 2)
 	list := func(s *stub, incarnation node.Incarnation) {

@@ -40,7 +40,8 @@
 // election can begin at once (connect.go).
 //
 // The transport is no [node.AddressedTransport]. Its members would otherwise pause their
-// heartbeats, and search for moved members through remoting, without the probe.
+// heartbeats, and search for moved members through remoting, without the probe. Its links report
+// their address to the raft actor instead, which records it in the configuration (member.go).
 //
 // # Known gaps
 //

@@ -23,17 +23,19 @@ import (
 )
 
 // eachPair runs a test for each sender and receiver, in a process of its own.
-func eachPair(t *testing.T, pairs map[string][2]setup, test func(t *testing.T, a, b *site)) {
+func eachPair(t *testing.T, pairs map[string][2]setup, test func(t *testing.T, a, b *distantHost)) {
 	t.Parallel()
 	for name, pair := range pairs {
 		t.Run(name, func(t *testing.T) {
 			if proctest.IsAlone(t) {
-				sites := startSites(t, 0, pair[:]...)
-				test(t, sites[0], sites[1])
+				hosts := startDistantHosts(t, 0, pair[:]...)
+				test(t, hosts[0], hosts[1])
 			}
 		})
 	}
 }
+
+var preparedPair = map[string][2]setup{"prepared": {prepared, prepared}}
 
 // mendedPairs have a sender that reconnects once, and leaks nothing.
 var mendedPairs = map[string][2]setup{
@@ -45,7 +47,7 @@ var mendedPairs = map[string][2]setup{
 
 func TestALossCostsOneReconnect(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	eachPair(t, mendedPairs, func(t *testing.T, a, b *site) {
+	eachPair(t, mendedPairs, func(t *testing.T, a, b *distantHost) {
 		a.reach(t, b)
 		// The second report comes while remoting connects, so two writers then have a stream.
 		a.reportLoss(b)
@@ -66,7 +68,7 @@ func (poison) ProtoReflect() protoreflect.Message { panic("poison") }
 
 func TestRemotingReconnectsAfterItsWriterHasFailed(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	eachPair(t, map[string][2]setup{"prepared": {prepared, prepared}}, func(t *testing.T, a, b *site) {
+	eachPair(t, preparedPair, func(t *testing.T, a, b *distantHost) {
 		for name, fail := range map[string]func(){
 			"a panic":            func() { a.send(b, poison{}) },
 			"an oversized frame": func() { a.send(b, wrapperspb.Bytes(make([]byte, 33<<20))) },
@@ -90,14 +92,15 @@ func TestSystemsThatShareAConfigurationEachNoticeALoss(t *testing.T) {
 		return
 	}
 	var shared []grpc.DialOption
-	first := func(*testing.T, *site, string) []remote.ConfigOption {
-		return []remote.ConfigOption{remoting.Prepare, func(c *remote.Config) { shared = c.DialOptions }}
+	first := func(*testing.T, *distantHost, string) []remote.ConfigOption {
+		share := func(config *remote.Config) { shared = config.DialOptions }
+		return []remote.ConfigOption{remoting.Prepare, share}
 	}
-	second := func(*testing.T, *site, string) []remote.ConfigOption {
+	second := func(*testing.T, *distantHost, string) []remote.ConfigOption {
 		return []remote.ConfigOption{remote.WithDialOptions(shared...)}
 	}
-	sites := startSites(t, 0, first, second, prepared)
-	a, twin, b := sites[0], sites[1], sites[2]
+	hosts := startDistantHosts(t, 0, first, second, prepared)
+	a, twin, b := hosts[0], hosts[1], hosts[2]
 	a.reach(t, b)
 	twin.reach(t, b)
 	a.send(b, poison{})
@@ -107,7 +110,7 @@ func TestSystemsThatShareAConfigurationEachNoticeALoss(t *testing.T) {
 func TestAShutdownIsReportedOnce(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t) // Proto.Actor's graceful shutdown has data races
-	eachPair(t, map[string][2]setup{"prepared": {prepared, prepared}}, func(t *testing.T, a, b *site) {
+	eachPair(t, preparedPair, func(t *testing.T, a, b *distantHost) {
 		a.reach(t, b)
 		b.remote.Shutdown(true)
 		awaitCall(t, "a loss", &a.losses)
@@ -131,7 +134,7 @@ func awaitNoConnection(t *testing.T) {
 
 func TestALatePeerGetsAllMessagesAndADeadOneLeaksNothing(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	eachPair(t, mendedPairs, func(t *testing.T, a, b *site) {
+	eachPair(t, mendedPairs, func(t *testing.T, a, b *distantHost) {
 		b.at.Down()
 		count := a.sendFor(b, 2500*time.Millisecond)
 		b.at.Up()
@@ -146,13 +149,14 @@ func TestALatePeerGetsAllMessagesAndADeadOneLeaksNothing(t *testing.T) {
 
 func TestAServerThatRejectsStreamsLeaksNothing(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	rejecting := func(*testing.T, *site, string) []remote.ConfigOption {
+	rejecting := func(*testing.T, *distantHost, string) []remote.ConfigOption {
 		reject := func(any, grpc.ServerStream, *grpc.StreamServerInfo, grpc.StreamHandler) error {
 			return net.ErrClosed
 		}
 		return []remote.ConfigOption{remote.WithServerOptions(grpc.StreamInterceptor(reject))}
 	}
-	eachPair(t, map[string][2]setup{"a proxy": {prepared, rejecting}}, func(t *testing.T, a, b *site) {
+	pairs := map[string][2]setup{"a proxy": {prepared, rejecting}}
+	eachPair(t, pairs, func(t *testing.T, a, b *distantHost) {
 		a.send(b, wrapperspb.Bytes(nil))
 		awaitCall(t, "the end of the attempts", &a.losses)
 		awaitNoConnection(t)
@@ -167,7 +171,7 @@ func TestAReplacedHostIsReached(t *testing.T) {
 		"an unprepared peer":          {prepared, unprepared},
 		"a shared port, then Prepare": {sharedPortThenPrepare, sharedPortThenPrepare},
 		"Prepare, then a shared port": {prepareThenSharedPort, prepareThenSharedPort},
-	}, func(t *testing.T, a, b *site) {
+	}, func(t *testing.T, a, b *distantHost) {
 		a.reach(t, b)
 		b.at.Cut()
 		a.send(b, wrapperspb.Bytes(nil))
@@ -197,8 +201,8 @@ func TestACutBelowTheLimitLosesNothing(t *testing.T) {
 			if !proctest.IsAlone(t) {
 				return
 			}
-			sites := startSites(t, 0, test.setup, test.setup)
-			a, b := sites[0], sites[1]
+			hosts := startDistantHosts(t, 0, test.setup, test.setup)
+			a, b := hosts[0], hosts[1]
 			count := a.sendFor(b, 100*time.Millisecond)
 			b.awaitReceived(t, count)
 			b.at.Cut()
@@ -218,13 +222,14 @@ func TestMembersConnectWhileTheFirstNameServerIsDown(t *testing.T) {
 	if !proctest.IsAlone(t) {
 		return
 	}
-	sites := startSites(t, 5500*time.Millisecond, preparedWithTLS, preparedWithTLS)
-	a, b := newStub(t, sites[0].host, 1), newStub(t, sites[1].host, 2)
-	sites[0].send(sites[1], wrapperspb.Bytes(nil))
-	sites[1].send(sites[0], wrapperspb.Bytes(nil))
+	hosts := startDistantHosts(t, 5500*time.Millisecond, preparedWithTLS, preparedWithTLS)
+	a, b := newStub(t, hosts[0].host, 1), newStub(t, hosts[1].host, 2)
+	hosts[0].send(hosts[1], wrapperspb.Bytes(nil))
+	hosts[1].send(hosts[0], wrapperspb.Bytes(nil))
 	a.reach(t, b)
-	for _, s := range sites {
-		if log := s.log.String(); strings.Contains(log, "failed") || strings.Contains(log, "lookup") {
+	for _, s := range hosts {
+		log := s.log.String()
+		if strings.Contains(log, "failed") || strings.Contains(log, "lookup") {
 			t.Errorf("a dial of %s has failed", s.at.Name)
 		}
 	}
@@ -250,9 +255,9 @@ func TestTheProgramsOwnSettingsPrevail(t *testing.T) {
 	if got := remote.Configure("", 0, own...); got.EndpointWriterQueueSize != 7 {
 		t.Errorf("got a queue of %d messages, want 7", got.EndpointWriterQueueSize)
 	}
-	sites := startSites(t, 0, func(*testing.T, *site, string) []remote.ConfigOption { return own },
-		prepared)
-	a, b := sites[0], sites[1]
+	withOwn := func(*testing.T, *distantHost, string) []remote.ConfigOption { return own }
+	hosts := startDistantHosts(t, 0, withOwn, prepared)
+	a, b := hosts[0], hosts[1]
 	a.send(b, wrapperspb.Bytes(make([]byte, 31<<20)))
 	b.awaitReceived(t, 1)
 	b.send(a, wrapperspb.Bytes(make([]byte, 2<<20)))
@@ -267,10 +272,12 @@ func TestADifferentSpellingOfTheAddressIsDelivered(t *testing.T) {
 		return
 	}
 	network := hosttest.NewNetwork(t, 2, 0)
-	a, b := newSite(t, network.Hosts[0]), newSite(t, network.Hosts[1])
-	a.start(t, configAt(a.port.Listen, remoting.Prepare, remote.WithAdvertisedHost(a.port.Listen)))
-	b.start(t, configAt(b.port.Listen, remoting.Prepare))
-	for _, to := range []*site{a, b} {
+	a, b := newDistantHost(t, network.Hosts[0]), newDistantHost(t, network.Hosts[1])
+	advertised := remote.WithAdvertisedHost(a.port.Listen)
+	release := a.start(t, configAt(a.port.Listen, advertised, remoting.Prepare))
+	b.start(t, configAt(b.port.Listen, remoting.Prepare))()
+	release()
+	for _, to := range []*distantHost{a, b} {
 		address := strings.Replace(to.port.Listen, "127.0.0.1", "localhost", 1)
 		a.system.Root.Send(actor.NewPID(address, "sink"), wrapperspb.Bytes(nil))
 		to.awaitReceived(t, 1)
@@ -279,7 +286,7 @@ func TestADifferentSpellingOfTheAddressIsDelivered(t *testing.T) {
 
 func TestMembersReachAHostThatReplacesALostOne(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	eachPair(t, map[string][2]setup{"prepared": {prepared, prepared}}, func(t *testing.T, x, y *site) {
+	eachPair(t, preparedPair, func(t *testing.T, x, y *distantHost) {
 		a, b := newStub(t, x.host, 1), newStub(t, y.host, 2)
 		a.reach(t, b)
 		check(t, b.transport.Stop(t.Context()))

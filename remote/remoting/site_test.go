@@ -33,7 +33,7 @@ type site struct {
 
 // newSites returns sites with the IDs from 1 up.
 func newSites(t *testing.T, count int) (sites []*site) {
-	for k, h := range startHosts(t, count) {
+	for k, h := range startHosts(t, count, remoting.Prepare) {
 		sites = append(sites, newSite(t, h, raft.ID(k+1)))
 	}
 	return sites

@@ -139,7 +139,7 @@ func TestRestartsKillsAndReplacedHosts(t *testing.T) {
 				for n := range restarts {
 					f.restart(n%hostCount, upTo(3*time.Second))
 				}
-				for n := range kills { // the first host sees them all, so it would collect their leaks
+				for n := range kills { // the first host would collect the leaks of all
 					f.kill(1+n%(hostCount-1), 2*time.Second+upTo(4*time.Second))
 				}
 				for _, k := range replaced {

@@ -125,7 +125,7 @@ func (f *fleet) awaitServed(since time.Time) {
 }
 
 // awaitCalm waits until all processes serve, all earlier calls have ended, and remoting has had
-// time for late reconnects. It tries again after two seconds.
+// time for late reconnects. Its writers retry every two seconds.
 func (f *fleet) awaitCalm() {
 	f.t.Helper()
 	f.awaitServed(time.Now())
@@ -133,7 +133,7 @@ func (f *fleet) awaitCalm() {
 	now := time.Now()
 	f.awaitServed(now)
 	for _, p := range f.current {
-		f.await("the end of the calls", func() bool { return p.report.Load().OldestCall.After(now) })
+		f.await("the calls' end", func() bool { return p.report.Load().OldestCall.After(now) })
 	}
 }
 

@@ -44,7 +44,8 @@ type Port struct{ Listen, Advertised string }
 func NewNetwork(t testing.TB, hosts int, roundTrip time.Duration) *Network {
 	n := &Network{t: t, roundTrip: roundTrip, relays: map[*relay]struct{}{}}
 	for k := range hosts {
-		n.Hosts = append(n.Hosts, &Host{Name: fmt.Sprintf("host%d.test", k+1), network: n, index: k})
+		name := fmt.Sprintf("host%d.test", k+1)
+		n.Hosts = append(n.Hosts, &Host{Name: name, network: n, index: k})
 	}
 	for _, h := range n.Hosts {
 		h.nameServer = startNameServer(h)
@@ -72,7 +73,8 @@ func (n *Network) close() {
 func (n *Network) route(from, to *Host) netip.Addr {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return netip.AddrFrom4([4]byte{127, byte(1 + from.index), byte(to.index), byte(1 + to.generation)})
+	ip := [4]byte{127, byte(1 + from.index), byte(to.index), byte(1 + to.generation)}
+	return netip.AddrFrom4(ip)
 }
 
 func (n *Network) check(err error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -64,10 +65,12 @@ func Prepare(config *remote.Config) {
 		return
 	}
 	Mend(config)
+	config.AdvertisedHost = strings.TrimSpace(config.AdvertisedHost) // as in a list "a:1, b:2"
+	pings := keepalive.ClientParameters{Time: pingInterval, Timeout: silenceMax}
 	config.DialOptions = append([]grpc.DialOption{
 		prepared{},
 		grpc.WithContextDialer(Dial),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingInterval, Timeout: silenceMax}),
+		grpc.WithKeepaliveParams(pings),
 	}, config.DialOptions...)
 	config.ServerOptions = append([]grpc.ServerOption{
 		grpc.MaxRecvMsgSize(FrameBytesMax),

@@ -162,7 +162,7 @@ func (s *stream) end(cause error) error {
 		return cause
 	}
 	time.Sleep(successorWait)
-	// The replacement may be older, because a stopped writer first finishes its attempts to connect.
+	// The replacement may be older, because a stopped writer first finishes its attempts.
 	if others, _ := s.all.remove(s); slices.ContainsFunc(others, s.isReplacedBy) {
 		return io.EOF
 	}

@@ -2,6 +2,7 @@ package remoting_test
 
 import (
 	"context"
+	"crypto/tls"
 	"log/slog"
 	"net"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
+	"golang.org/x/net/http2"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -20,33 +22,36 @@ import (
 	"example.com/raftactor/remote/remoting"
 )
 
-// A site is an actor system on a host of a network. Its actor "sink" counts its messages.
-type site struct {
+// A distantHost is an actor system on a host of a network. Its actor "sink" counts its messages.
+type distantHost struct {
 	*host
 	at   *hosttest.Host
 	port hosttest.Port
+	// greeting is the beginning of a handshake, which the server answers.
+	greeting []byte
 
 	received, connects, losses atomic.Int64
 }
 
 // A setup returns the options of remoting, as a guide shows them.
-type setup func(t *testing.T, s *site, certDir string) []remote.ConfigOption
+type setup func(t *testing.T, s *distantHost, certDir string) []remote.ConfigOption
 
-func prepared(*testing.T, *site, string) []remote.ConfigOption {
+func prepared(*testing.T, *distantHost, string) []remote.ConfigOption {
 	return []remote.ConfigOption{remoting.Prepare}
 }
 
 // unprepared is a program that has only Proto.Actor's defaults.
-func unprepared(*testing.T, *site, string) []remote.ConfigOption { return nil }
+func unprepared(*testing.T, *distantHost, string) []remote.ConfigOption { return nil }
 
-func preparedWithTLS(t *testing.T, _ *site, certDir string) []remote.ConfigOption {
+func preparedWithTLS(t *testing.T, s *distantHost, certDir string) []remote.ConfigOption {
+	s.greeting = clientHello(t)
 	file := func(name string) string { return filepath.Join(certDir, name) }
 	return []remote.ConfigOption{func(config *remote.Config) {
 		check(t, requireTLS(config, file("host.crt"), file("host.key"), file("ca.crt")))
 	}, remoting.Prepare}
 }
 
-func sharedPort(t *testing.T, s *site, _ string) []remote.ConfigOption {
+func sharedPort(t *testing.T, s *distantHost, _ string) []remote.ConfigOption {
 	conns, err := raftremote.New(
 		raftremote.Config{Listen: s.port.Listen, Advertise: s.port.Advertised, Insecure: true})
 	check(t, err)
@@ -55,17 +60,19 @@ func sharedPort(t *testing.T, s *site, _ string) []remote.ConfigOption {
 	return conns.Options()
 }
 
-func sharedPortThenPrepare(t *testing.T, s *site, _ string) []remote.ConfigOption {
+func sharedPortThenPrepare(t *testing.T, s *distantHost, _ string) []remote.ConfigOption {
 	return append(sharedPort(t, s, ""), remoting.Prepare)
 }
 
-func prepareThenSharedPort(t *testing.T, s *site, _ string) []remote.ConfigOption {
+func prepareThenSharedPort(t *testing.T, s *distantHost, _ string) []remote.ConfigOption {
 	return append(prepared(t, s, ""), sharedPort(t, s, "")...)
 }
 
-// startSites starts a site for each setup, 30 ms apart. Like startHosts, it must be the only user
-// of gRPC in its process. All sites share the name server of the first one.
-func startSites(t *testing.T, lookupDelay time.Duration, setups ...setup) (sites []*site) {
+// startDistantHosts starts a host for each setup, 30 ms apart. Like startHosts, it must be the
+// only user of gRPC in its process. All hosts share the name server of the first one.
+func startDistantHosts(
+	t *testing.T, lookupDelay time.Duration, setups ...setup,
+) (hosts []*distantHost) {
 	network := hosttest.NewNetwork(t, len(setups), 30*time.Millisecond)
 	hosttest.UseNameServer(network.Hosts[0].NameServer(), lookupDelay)
 	authority, err := certs.NewAuthority()
@@ -77,16 +84,17 @@ func startSites(t *testing.T, lookupDelay time.Duration, setups ...setup) (sites
 	check(t, authority.WriteFiles(certDir, "host", "raft://test/host", names...))
 
 	for k, at := range network.Hosts {
-		s := newSite(t, at)
+		s := newDistantHost(t, at)
 		options := append(setups[k](t, s, certDir), remote.WithAdvertisedHost(s.port.Advertised))
-		s.start(t, configAt(s.port.Listen, options...))
-		sites = append(sites, s)
+		defer s.start(t, configAt(s.port.Listen, options...))()
+		hosts = append(hosts, s)
 	}
-	return sites
+	return hosts
 }
 
-func newSite(t *testing.T, at *hosttest.Host) *site {
-	s := &site{host: new(host), at: at, port: at.NewPort()}
+func newDistantHost(t *testing.T, at *hosttest.Host) *distantHost {
+	s := &distantHost{host: new(host), at: at, port: at.NewPort()}
+	s.greeting = []byte(http2.ClientPreface)
 	logger := slog.New(slog.NewTextHandler(&s.log, nil))
 	s.system = actor.NewActorSystem(
 		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return logger }))
@@ -101,7 +109,8 @@ func newSite(t *testing.T, at *hosttest.Host) *site {
 	return s
 }
 
-func (s *site) start(t *testing.T, config *remote.Config) {
+// start keeps the server idle until release, so that further hosts can start without a data race.
+func (s *distantHost) start(t *testing.T, config *remote.Config) (release func()) {
 	s.remote = remote.NewRemote(s.system, config)
 	s.remote.Start()
 	s.at.Up()
@@ -110,29 +119,42 @@ func (s *site) start(t *testing.T, config *remote.Config) {
 			t.Logf("%s:\n%s", s.at.Name, &s.log)
 		}
 	})
-	// The server rejects this client, after it has read gRPC's logger for the last time.
-	conn, err := net.Dial("tcp", s.port.Listen)
-	check(t, err)
-	defer conn.Close()
-	_, err = conn.Write([]byte("GET / HTTP/1.1\r\nHost: test\r\n\r\n"))
-	check(t, err)
-	for err == nil {
-		_, err = conn.Read(make([]byte, 1024))
-	}
-	_, err = s.system.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
+	_, err := s.system.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*wrapperspb.BytesValue); ok {
 			s.received.Add(1)
 		}
 	}), "sink")
 	check(t, err)
+
+	conn, err := net.Dial("tcp", s.port.Listen)
+	check(t, err)
+	_, err = conn.Write(s.greeting)
+	check(t, err)
+	_, err = conn.Read(make([]byte, 1)) // the server now waits for this client
+	check(t, err)
+	return func() {
+		_, _ = conn.Write([]byte{0}) // the race detector sees a write, but not a close
+		conn.Close()
+	}
 }
 
-func (s *site) sink() *actor.PID { return actor.NewPID(s.port.Advertised, "sink") }
+// clientHello returns the first message of a TLS client.
+func clientHello(t *testing.T) []byte {
+	client, server := net.Pipe()
+	defer server.Close()
+	go tls.Client(client, &tls.Config{ServerName: "test"}).Handshake()
+	hello := make([]byte, 16<<10)
+	n, err := server.Read(hello)
+	check(t, err)
+	return hello[:n]
+}
 
-func (s *site) send(to *site, message proto.Message) { s.system.Root.Send(to.sink(), message) }
+func (s *distantHost) sink() *actor.PID { return actor.NewPID(s.port.Advertised, "sink") }
+
+func (s *distantHost) send(to *distantHost, m proto.Message) { s.system.Root.Send(to.sink(), m) }
 
 // sendFor sends a message every 10 ms, and returns their number.
-func (s *site) sendFor(to *site, d time.Duration) (count int64) {
+func (s *distantHost) sendFor(to *distantHost, d time.Duration) (count int64) {
 	for began := time.Now(); time.Since(began) < d; time.Sleep(10 * time.Millisecond) {
 		s.send(to, wrapperspb.Bytes(nil))
 		count++
@@ -141,7 +163,7 @@ func (s *site) sendFor(to *site, d time.Duration) (count int64) {
 }
 
 // reach sends messages until one arrives.
-func (s *site) reach(t *testing.T, to *site) {
+func (s *distantHost) reach(t *testing.T, to *distantHost) {
 	t.Helper()
 	before := to.received.Load()
 	eventually(t, "a message to "+to.at.Name, func() bool {
@@ -150,12 +172,12 @@ func (s *site) reach(t *testing.T, to *site) {
 	})
 }
 
-func (s *site) awaitReceived(t *testing.T, want int64) {
+func (s *distantHost) awaitReceived(t *testing.T, want int64) {
 	t.Helper()
 	eventually(t, "all messages", func() bool { return s.received.Load() >= want })
 }
 
 // reportLoss publishes the event with which Proto.Cluster drops a former process at an address.
-func (s *site) reportLoss(of *site) {
+func (s *distantHost) reportLoss(of *distantHost) {
 	s.system.EventStream.Publish(&remote.EndpointTerminatedEvent{Address: of.port.Advertised})
 }
