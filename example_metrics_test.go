@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/sdk/metric"
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 
@@ -19,6 +20,7 @@ func Example_metrics() {
 	}
 	ctx, reader := context.Background(), metric.NewManualReader() // or an exporter's reader
 	provider := metric.NewMeterProvider(metric.WithReader(reader))
+	otel.SetMeterProvider(provider) // otherwise protoactor-go of 2024 frees no stopped actor
 	system := actor.NewActorSystem(actor.WithMetricProviders(provider))
 	counter, err := raftactor.Open(system, "counter", raftactor.Options{}, add)
 	if err != nil {
@@ -28,15 +30,18 @@ func Example_metrics() {
 	if _, err := counter.Propose(ctx, 5); err != nil {
 		panic(err)
 	}
-	var all metricdata.ResourceMetrics
-	for len(all.ScopeMetrics) == 0 { // the instruments appear soon after the start
+	for { // the instruments appear soon after the start
+		var all metricdata.ResourceMetrics
 		if err := reader.Collect(ctx, &all); err != nil {
 			panic(err)
 		}
-	}
-	for _, m := range all.ScopeMetrics[0].Metrics {
-		if m.Name == "raftactor.role" {
-			fmt.Println(m.Name, m.Data.(metricdata.Gauge[int64]).DataPoints[0].Value)
+		for _, scope := range all.ScopeMetrics {
+			for _, m := range scope.Metrics {
+				if m.Name == "raftactor.role" {
+					fmt.Println(m.Name, m.Data.(metricdata.Gauge[int64]).DataPoints[0].Value)
+					return
+				}
+			}
 		}
 	}
 	// Output: raftactor.role 3

@@ -12,6 +12,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/registry"
+	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/member"
@@ -204,6 +205,7 @@ func (p *program) connect(
 	if err != nil {
 		return untypedValue{}, fmt.Errorf("raftactor: connecting to %q: %w", name, err)
 	}
+	stats.WarnOfLeak(o.Logger, system)
 	versions := &versionCheck{own: o.Version}
 	g := group.Connect(system, group.Config{
 		Name: name, Contacts: host.SplitList(members), Version: o.Version, Logger: o.Logger,

@@ -56,8 +56,9 @@
 //
 // [GetStatus] returns a member's view of the group, and [Health] returns its problems, for probes.
 // Both work even while the member's actor hangs. Metrics use OpenTelemetry and the actor system's
-// meter provider. Logs use hclog (see also [NewSlogHandler]). Neither a logger nor an event handler
-// can block a member. See docs/operating/monitoring.md and docs/reference/metrics.md.
+// meter provider. Also pass that provider to otel.SetMeterProvider, or protoactor-go of 2024 frees
+// no stopped actor. Logs use hclog (see also [NewSlogHandler]). Neither a logger nor an event
+// handler can block a member. See docs/operating/monitoring.md and docs/reference/metrics.md.
 //
 // # Where to start
 //

@@ -12,6 +12,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
+	"go.opentelemetry.io/otel"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 
@@ -48,8 +49,10 @@ func ExampleNewSlogHandler() {
 // Metrics go to the meter provider of the actor system.
 func ExampleSpawn_metrics() {
 	reader := sdkmetric.NewManualReader()
+	provider := sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader))
+	otel.SetMeterProvider(provider) // otherwise protoactor-go of 2024 frees no stopped actor
 	system := actor.NewActorSystem(
-		actor.WithMetricProviders(sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader))),
+		actor.WithMetricProviders(provider),
 		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }),
 	)
 	collect := func() (all []metricdata.Metrics) {

@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/spawn"
+	"example.com/raftactor/internal/engine/stats"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 )
@@ -57,6 +58,7 @@ func init() { spawn.RaftActor = spawnRaftActor }
 func spawnRaftActor(
 	parent actor.SpawnerContext, cfg config.Config, newMachine func() machine.Machine,
 ) (pid *actor.PID, err error) {
+	stats.WarnOfLeak(cfg.Logger, parent.ActorSystem())
 	ctx, cancel := context.WithTimeout(context.Background(), cfg.WithDefaults().RequestTimeout)
 	defer cancel()
 	for range async.Attempts(ctx, respawnBackoffMin, respawnBackoffMax) {

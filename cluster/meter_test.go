@@ -6,6 +6,7 @@ import (
 	"os"
 	"reflect"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,6 +16,8 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/metric"
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 
+	"example.com/raftactor"
+	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -127,5 +130,34 @@ func TestProtoClusterHasItsOwnMetrics(t *testing.T) {
 			}
 		}
 		return nil
+	})
+}
+
+// Other tests may set the global provider, so this one runs alone.
+func TestMembersAndClientsWarnOfTheLeakOfMetrics(t *testing.T) {
+	if _, ok := reflect.TypeFor[actor.Config]().FieldByName("MetricsEnabled"); ok {
+		t.Skip("this version of Proto.Actor has no leak")
+	}
+	if !proctest.IsAlone(t) {
+		return
+	}
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		var warnings atomic.Int64
+		w.OnLogRecord(func(record string) {
+			if strings.Contains(record, "otel.SetMeterProvider") {
+				warnings.Add(1)
+			}
+		})
+		member := founders(t, 1, 0)[0]
+		client := Options{Raft: raftactor.Options{Join: addressOf(member), Insecure: true}}
+		for k, o := range []Options{member, client} {
+			p := w.Process()
+			p.Restart(actor.WithMetricProviders(sdk.NewMeterProvider()))
+			configureIn(t, p.System, o).startSimulated(t, k == 0)
+			time.Sleep(10 * time.Second)
+			if got := warnings.Swap(0); got != 1 {
+				t.Errorf("process %d: got %d warnings, want 1", k, got)
+			}
+		}
 	})
 }

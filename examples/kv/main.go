@@ -40,6 +40,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/exporters/prometheus"
 	"go.opentelemetry.io/otel/sdk/metric"
 
@@ -77,6 +78,7 @@ func run(ctx context.Context, address string) error {
 		return err
 	}
 	meters := metric.NewMeterProvider(metric.WithReader(exporter))
+	otel.SetMeterProvider(meters) // otherwise protoactor-go of 2024 frees no stopped actor
 	system := actor.NewActorSystem(actor.WithMetricProviders(meters), actor.WithLoggerFactory(
 		func(*actor.ActorSystem) *slog.Logger { return slog.Default() }))
 	routes, err := open(ctx, system, options)

@@ -19,8 +19,8 @@
 // # Spawning
 //
 // With a meter provider, older versions of Proto.Actor register a callback for each actor and never
-// remove it, which keeps the actor in memory for ever. The actors of this module are therefore
-// spawned without the meter provider ([Spawn]).
+// remove it. Unless a global provider is set, that keeps the actor in memory for ever. The actors
+// of this module are therefore spawned without the meter provider ([Spawn]).
 //
 // # Known gaps
 //

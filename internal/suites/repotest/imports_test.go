@@ -74,7 +74,7 @@ var imports = map[string]string{
 	"internal/engine/session": "node leaves",
 	"internal/engine/share":   "raftpb leaves",
 	"internal/engine/spawn":   "internal/engine/config actor/machine protoactor",
-	"internal/engine/stats":   "raftpb node leaves protoactor otel",
+	"internal/engine/stats":   "raftpb node leaves protoactor hclog otel",
 	"internal/engine/subscribe": "internal/engine/process internal/engine/reject " +
 		"internal/engine/session internal/engine/stats actor/machine raftpb node leaves " +
 		"protoactor protobuf",

@@ -1,0 +1,53 @@
+package stats
+
+import (
+	"reflect"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+	"go.opentelemetry.io/otel"
+
+	"example.com/raftactor/internal/platform/logging"
+	"example.com/raftactor/internal/platform/persystem"
+)
+
+// placeholderPackage has the meters that OpenTelemetry returns until a global provider is set.
+const placeholderPackage = "go.opentelemetry.io/otel/internal/global"
+
+// leakingMetrics is [actor.Metrics] in the versions of Proto.Actor that register a callback for
+// each actor. Later versions have neither the callback nor the second method.
+type leakingMetrics interface {
+	Enabled() bool
+	PrepareMailboxLengthGauge()
+}
+
+var hasWarnedOfLeak = persystem.NewSlot[atomic.Bool](nil)
+
+// WarnOfLeak logs a warning if an actor system keeps its stopped actors in memory, once for each
+// system. It does not block. A nil logger means the system's.
+//
+// If the system has a meter provider, protoactor-go of 2024 registers a callback for each actor at
+// the global provider, and never removes it. The callback names no instrument, so the SDK drops it.
+// But while no global provider is set, OpenTelemetry's placeholder keeps each callback, and with it
+// the actor. The global provider belongs to the program, so the library does not set it.
+func WarnOfLeak(logger hclog.Logger, system *actor.ActorSystem) {
+	if keepsStoppedActors(system) && !hasWarnedOfLeak.Of(system).Swap(true) {
+		logging.NewQueue(logger, system).Warn("memory leak: this version of protoactor-go frees " +
+			"no stopped actor or grain while only the actor system has a meter provider: also " +
+			"pass the provider to otel.SetMeterProvider, before you create the actor system")
+	}
+}
+
+func keepsStoppedActors(system *actor.ActorSystem) bool {
+	if system.Config.MetricsProvider == nil {
+		return false
+	}
+	extension, ok := system.Extensions.Get(new(actor.Metrics).ExtensionID()).(leakingMetrics)
+	if !ok || !extension.Enabled() {
+		return false
+	}
+	// OpenTelemetry has no function that reports whether a global provider is set.
+	meter := reflect.TypeOf(otel.Meter("protoactor"))
+	return meter.Kind() == reflect.Pointer && meter.Elem().PkgPath() == placeholderPackage
+}
