@@ -194,7 +194,19 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 }
 
 // releases lists each release with the IDs of the members that run it.
-func releases(g *verdict.Group) string { return listByMembers(g, raftstatus.ReleaseOf) }
+func releases(g *verdict.Group) string {
+	return listByMembers(g, raftstatus.ReleaseOf, compareReleases)
+}
+
+// compareReleases orders releases by their numbers, so that 0.10 follows 0.9.
+func compareReleases(a, b string) int {
+	numbers := func(release string) []int {
+		var major, minor int
+		_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor) // other texts come first
+		return []int{major, minor}
+	}
+	return cmp.Or(slices.Compare(numbers(a), numbers(b)), strings.Compare(a, b))
+}
 
 // listenAddresses lists the bound addresses that differ from those which the members advertise.
 func listenAddresses(g *verdict.Group) string {
@@ -203,11 +215,13 @@ func listenAddresses(g *verdict.Group) string {
 			return ""
 		}
 		return s.ListenAddress
-	})
+	}, strings.Compare)
 }
 
 // listByMembers lists each text that is not empty, with the IDs of the members that have it.
-func listByMembers(g *verdict.Group, textOf func(*raft.Status) string) string {
+func listByMembers(
+	g *verdict.Group, textOf func(*raft.Status) string, compare func(a, b string) int,
+) string {
 	members := map[string][]string{}
 	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
 		if text := textOf(g.Answers[id]); text != "" {
@@ -215,7 +229,7 @@ func listByMembers(g *verdict.Group, textOf func(*raft.Status) string) string {
 		}
 	}
 	var all []string
-	for _, text := range slices.Sorted(maps.Keys(members)) {
+	for _, text := range slices.SortedFunc(maps.Keys(members), compare) {
 		all = append(all, fmt.Sprintf("%s (%s)", text, strings.Join(members[text], ", ")))
 	}
 	return strings.Join(all, ", ")
