@@ -4,16 +4,16 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/descriptors"
+	"example.com/raftactor/internal/platform/synced"
 )
 
 // The notes of a process are small files beside its store, for what its log cannot tell it after a
-// restart. They need no sync, because the loss of one only makes the process more cautious or less
-// informed. Without a directory, nothing is kept.
+// restart. They survive a power cut, except for a new stopNote. Without a directory, nothing is
+// kept.
 type notes struct {
 	// prefix begins the paths, or is "".
 	prefix string
@@ -50,7 +50,11 @@ func (n notes) write(which note, text string) {
 	if n.prefix == "" {
 		return
 	}
-	if err := descriptors.WriteFile(n.prefix+string(which), []byte(text), 0o600); err != nil {
+	writeFile := synced.WriteFile
+	if which == stopNote { // a stop must not wait for the disk, and a lost note means more caution
+		writeFile = descriptors.WriteFile
+	}
+	if err := writeFile(n.prefix+string(which), []byte(text), 0o600); err != nil {
 		n.logger.Warn("the next start will lack a note", "error", err)
 	}
 }
@@ -66,5 +70,5 @@ func (n notes) read(which note) string {
 
 // take removes a note, and reports whether it was there.
 func (n notes) take(which note) bool {
-	return n.prefix != "" && os.Remove(n.prefix+string(which)) == nil
+	return n.prefix != "" && synced.Remove(n.prefix+string(which)) == nil
 }

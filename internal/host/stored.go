@@ -137,6 +137,24 @@ func (h *Host) NewSuccessor(group string) node.ID {
 	return node.None
 }
 
+// JoinedMember returns the directory's only member of a group that has joined, or zero. A member
+// that was founded, restored or imported has founders.
+func (h *Host) JoinedMember(group string) node.ID {
+	if h.own == nil {
+		return node.None
+	}
+	var joined []node.ID
+	for _, id := range h.own.MembersOf(group) {
+		if s := h.Stored(group, id); s.LastIndex > 0 && len(s.Founders) == 0 {
+			joined = append(joined, id)
+		}
+	}
+	if len(joined) != 1 {
+		return node.None
+	}
+	return joined[0]
+}
+
 // OtherMember returns another member of a group whose data is in the directory, or zero. A store of
 // the program may serve several members.
 func (h *Host) OtherMember(group string, id node.ID) node.ID {

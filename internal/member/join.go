@@ -15,6 +15,8 @@ import (
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/descriptors"
+	"example.com/raftactor/internal/platform/synced"
+	"example.com/raftactor/node"
 )
 
 const (
@@ -29,12 +31,19 @@ const (
 
 // join adds this member to its group, and returns its ID. A member with a directory keeps its ID.
 func (m *Member) join(cfg Config) (raft.ID, error) {
-	// A crash may leave the file empty. Then the group knows the ID by the address.
 	text, err := descriptors.ReadFile(m.idFile)
 	if descriptors.AreLacking(err) {
 		return 0, err
 	}
-	if len(text) > 0 {
+	// A crash may leave the file empty, or with zeros. If the store does not know the ID either,
+	// the group knows it by the address.
+	isBlank := strings.Trim(string(text), "\x00") == ""
+	if isBlank && err == nil && cfg.ID == 0 {
+		if id := m.host.JoinedMember(m.Name()); id != node.None {
+			return id, m.keepID(id)
+		}
+	}
+	if !isBlank {
 		number, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
 		if err != nil {
 			return 0, fmt.Errorf("%s contains %q, want the number of this member", m.idFile, text)
@@ -76,12 +85,13 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 	return id, m.keepID(id)
 }
 
-// keepID records that the member has its ID, so that a restart does not undo a removal.
+// keepID records that the member has its ID, so that a restart does not undo a removal. The member
+// finds its log by this file, so the file is durable before the log begins.
 func (m *Member) keepID(id raft.ID) error {
 	if m.idFile == "" || containsID(m.idFile, id) {
 		return nil
 	}
-	return descriptors.WriteFile(m.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
+	return synced.WriteFile(m.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
 }
 
 func containsID(file string, id raft.ID) bool {

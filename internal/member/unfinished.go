@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/descriptors"
+	"example.com/raftactor/internal/platform/synced"
 )
 
 // An unfinishedDeletion remembers that this member, as the leader, has removed others in order to
@@ -63,8 +64,8 @@ func (d *unfinishedDeletion) save(own *raft.Status) {
 		_ = os.Remove(d.file) // otherwise the next start does
 		return
 	}
-	text, _ := json.Marshal(note)                  // it has only plain fields
-	_ = descriptors.WriteFile(d.file, text, 0o600) // otherwise the report ends with the process
+	text, _ := json.Marshal(note)             // it has only plain fields
+	_ = synced.WriteFile(d.file, text, 0o600) // otherwise the report ends with the process
 }
 
 // problem returns nil unless the group is as small as the deletion has left it.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/platform/synced"
 	"example.com/raftactor/persist"
 )
 
@@ -116,7 +117,7 @@ func (c *cleanCommand) delete(out *printer, leftovers, paths []string, names str
 		return nil
 	}
 	for _, path := range paths {
-		if err := os.Remove(path); err != nil {
+		if err := synced.Remove(path); err != nil {
 			return err
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
-	"example.com/raftactor/internal/platform/osfile"
+	"example.com/raftactor/internal/platform/synced"
 	"example.com/raftactor/persist"
 )
 
@@ -259,7 +259,7 @@ func createFile(
 		return err
 	}
 	written.Close()
-	return rename(file.Name(), name)
+	return synced.Rename(file.Name(), name)
 }
 
 // explainMissingParent replaces an error that names only a temporary file beside name.
@@ -269,13 +269,4 @@ func explainMissingParent(name string, err error) error {
 	}
 	return fmt.Errorf("writing %s: %s does not exist: create that directory first", name,
 		filepath.Dir(name))
-}
-
-// rename renames a file or a directory durably.
-func rename(from, to string) error {
-	if err := osfile.Rename(from, to); err != nil {
-		return err
-	}
-	_ = osfile.SyncDir(filepath.Dir(to)) // not every file system can sync a directory
-	return nil
 }

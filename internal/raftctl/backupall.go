@@ -14,6 +14,7 @@ import (
 	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/platform/synced"
 )
 
 // incompleteInfix and a number follow the name of a directory until it has all backups.
@@ -50,7 +51,7 @@ func (c *backupCommand) backUpAll(out *printer, p *processes, name string) error
 	if err := pending.fill(ctx, out, p); err != nil {
 		return err
 	}
-	if err := rename(pending.dir, name); err != nil {
+	if err := synced.Rename(pending.dir, name); err != nil {
 		return err
 	}
 	c.printBackups(out, name, pending)

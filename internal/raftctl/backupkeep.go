@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/host/rescue"
-	"example.com/raftactor/internal/platform/osfile"
+	"example.com/raftactor/internal/platform/synced"
 	"example.com/raftactor/node"
 )
 
@@ -21,7 +21,7 @@ const backupTimeLayout = "2006-01-02T150405Z"
 // --keep, except the last one of a replaced group. A failed backup displaces only other failed
 // ones.
 func (c *backupCommand) backUpInTurn(out *printer, p *processes) error {
-	if err := os.MkdirAll(c.File, 0o700); err != nil {
+	if err := synced.MkdirAll(c.File, 0o700); err != nil {
 		return err
 	}
 	name := time.Now().UTC().Format(backupTimeLayout)
@@ -120,7 +120,7 @@ func earlierBackups(dir, own string) (complete, incomplete []string, err error) 
 // removeBackup first takes the name from a backup, so that an interruption leaves no part under it.
 func removeBackup(path string) error {
 	if !strings.Contains(filepath.Base(path), incompleteInfix) {
-		if err := osfile.Rename(path, path+incompleteInfix+"0"); err != nil {
+		if err := synced.Rename(path, path+incompleteInfix+"0"); err != nil {
 			return err
 		}
 		path += incompleteInfix + "0"

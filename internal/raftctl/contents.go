@@ -17,6 +17,7 @@ import (
 	"example.com/raftactor/internal/host/groupfile"
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/osfile"
+	"example.com/raftactor/internal/platform/synced"
 	"example.com/raftactor/node"
 )
 
@@ -87,7 +88,7 @@ func (c *contents) write(dir string) error {
 	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return err
 	}
-	return rename(file.Name(), name)
+	return synced.Rename(file.Name(), name)
 }
 
 // readContents returns the list in a directory, or nil if there is none.

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
+	"example.com/raftactor/internal/platform/synced"
 	"example.com/raftactor/remote/internal/pemfile"
 )
 
@@ -43,5 +43,5 @@ func (a *Authority) addTo(bundleFile string) error {
 			return nil
 		}
 	}
-	return os.WriteFile(bundleFile, append(a.PEM(), bundle...), 0o600)
+	return synced.WriteFile(bundleFile, append(a.PEM(), bundle...), 0o600)
 }

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/platform/osfile"
+	"example.com/raftactor/internal/platform/synced"
 )
 
 const (
@@ -87,13 +88,13 @@ func OpenAuthority(dir string) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(filepath.Dir(keyFile), 0o700); err != nil {
+	if err := synced.MkdirAll(filepath.Dir(keyFile), 0o700); err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(keyFile, encode("PRIVATE KEY", key), 0o600); err != nil {
+	if err := synced.WriteFile(keyFile, encode("PRIVATE KEY", key), 0o600); err != nil {
 		return nil, err
 	}
-	return a, os.WriteFile(filepath.Join(dir, "ca.crt"), a.PEM(), 0o600)
+	return a, synced.WriteFile(filepath.Join(dir, "ca.crt"), a.PEM(), 0o600)
 }
 
 // PEM returns the authority's certificate.
@@ -152,18 +153,16 @@ func (a *Authority) WriteFiles(dir, name, identity string, hosts ...string) erro
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := synced.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	if err := a.addTo(filepath.Join(dir, "ca.crt")); err != nil {
 		return err
 	}
-	for file, text := range map[string][]byte{name + ".crt": certificate, name + ".key": key} {
-		if err := os.WriteFile(filepath.Join(dir, file), text, 0o600); err != nil {
-			return err
-		}
+	if err := synced.WriteFile(filepath.Join(dir, name+".crt"), certificate, 0o600); err != nil {
+		return err
 	}
-	return nil
+	return synced.WriteFile(filepath.Join(dir, name+".key"), key, 0o600)
 }
 
 func template(name string, validity time.Duration) (*x509.Certificate, error) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.com/raftactor/internal/platform/descriptors"
+	"example.com/raftactor/internal/platform/synced"
 )
 
 const idSuffix = ".member"
@@ -40,6 +41,7 @@ func RemoveID(dir, group string) error {
 		if err := os.RemoveAll(file); err != nil {
 			return err
 		}
+		synced.Dir(dir) // the next member of this name must not take the ID
 	}
 	return nil
 }

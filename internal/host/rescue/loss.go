@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"example.com/raftactor/internal/host/tombstone"
+	"example.com/raftactor/internal/platform/synced"
 	"example.com/raftactor/persist"
 )
 
@@ -108,11 +109,11 @@ func Resolve(dir string, v Survivor) error {
 // EndRepair removes the marker of a repair. Its [FormerFiles] stay.
 func EndRepair(dir string) error {
 	for _, former := range Copies(dir) {
-		if err := os.WriteFile(filepath.Join(former, rejoinedFile), nil, 0o600); err != nil {
+		if err := synced.WriteFile(filepath.Join(former, rejoinedFile), nil, 0o600); err != nil {
 			return err
 		}
 	}
-	return os.Remove(filepath.Join(dir, persist.RepairedFile))
+	return synced.Remove(filepath.Join(dir, persist.RepairedFile))
 }
 
 func resolvedLine(v Survivor) string {

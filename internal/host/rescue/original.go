@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"example.com/raftactor/internal/platform/synced"
 )
 
 // A recovery must not take its directory from the member of a working group, but a drill may
@@ -17,7 +19,7 @@ const inodePrefix = "inode "
 func MarkOriginal(dir string) {
 	lock := filepath.Join(dir, "LOCK")
 	if text, err := os.ReadFile(lock); err == nil && string(text) != markOf(lock) {
-		_ = os.WriteFile(lock, []byte(markOf(lock)), 0o600) // an empty one is no copy either
+		_ = synced.WriteFile(lock, []byte(markOf(lock)), 0o600) // an empty one is no copy either
 	}
 }
 

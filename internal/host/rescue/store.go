@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/platform/synced"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -145,6 +146,7 @@ func withNewStore(dir string, change func() error) error {
 		}
 	}
 	if marker := filepath.Join(dir, unfinishedFile); !slices.Contains(before, marker) {
+		synced.Dir(dir)
 		_ = os.Remove(marker) // after the members
 	}
 	if errors.Is(missing, os.ErrNotExist) {

@@ -15,6 +15,7 @@ import (
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/internal/platform/locks"
 	"example.com/raftactor/internal/platform/osfile"
+	"example.com/raftactor/internal/platform/synced"
 	"example.com/raftactor/node"
 )
 
@@ -105,6 +106,9 @@ func Write(dir, name string, list List) error {
 	}
 	if err != nil {
 		return err
+	}
+	if _, err := os.Lstat(fallback); err == nil {
+		defer synced.Dir(filepath.Dir(fallback))
 	}
 	return os.RemoveAll(fallback)
 }

@@ -1,0 +1,148 @@
+package raftctl
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"example.com/raftactor"
+	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/host/groupfile"
+	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/host/tombstone"
+	"example.com/raftactor/persist"
+)
+
+// The simulation cuts the power only for the store, so these tests read the system calls.
+
+// tracedVariable has the directory of a test that runs under strace.
+const tracedVariable = "RAFTCTL_TEST_TRACED"
+
+func createFiles(t *testing.T, dir, text string, names ...string) {
+	for _, name := range names {
+		must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+}
+
+var syncedChanges = map[string]struct {
+	change func(t *testing.T, dir string)
+	// want has calls with their paths, in order. Other calls may come between them.
+	want string
+}{
+	"join": {
+		func(t *testing.T, dir string) {
+			first := openList(t, raftactor.Options{Address: freeAddress(t)})
+			propose(t, first, "a")
+			openList(t, raftactor.Options{
+				Address: freeAddress(t), Join: first.PID().Address, Dir: dir,
+			})
+		},
+		"write /list.member, fsync /list.member, fsync /",
+	},
+	"first-use": {
+		func(t *testing.T, dir string) {
+			openList(t, raftactor.Options{Address: freeAddress(t), Dir: dir})
+		},
+		"write /LOCK, fsync /LOCK",
+	},
+	"erase": {
+		func(t *testing.T, dir string) {
+			createFiles(t, dir, "101\n", "list.member")
+			must(t, groupfile.RemoveID(dir, "list"))
+		},
+		"unlinkat /list.member, fsync /",
+	},
+	"tombstone": {
+		func(t *testing.T, dir string) {
+			createFiles(t, dir, "", "raftactor-deleted/"+groupfile.Unique("list"))
+			must(t, tombstone.Write(dir, "list", tombstone.List{{Group: 1}}))
+		},
+		"fsync /deleted, unlinkat /raftactor-deleted/" + groupfile.Unique("list") +
+			", fsync /raftactor-deleted",
+	},
+	"end-of-repair": {
+		func(t *testing.T, dir string) {
+			createFiles(t, dir, "", persist.RepairedFile, "old-1/0000000000000001.wal")
+			must(t, rescue.EndRepair(dir))
+		},
+		"fsync /old-1/rejoined, fsync /old-1, unlinkat /repaired, fsync /",
+	},
+	"clean": {
+		func(t *testing.T, dir string) {
+			createFiles(t, dir, "", persist.RepairedFile, "old-1/0000000000000001.wal")
+			mustCtl(t, "wal", "clean", dir, "--force", "--yes")
+		},
+		"unlinkat /old-1, fsync /, unlinkat /repaired, fsync /",
+	},
+	"certs": {
+		func(t *testing.T, dir string) { mustCtl(t, "certs", dir+"/new", "db1") },
+		"mkdirat /new/authority, fsync /new, fsync /, fsync /new/authority/ca.key, " +
+			"fsync /new/authority, fsync /new/ca.crt, fsync /new/db1.crt, fsync /new/db1.key, " +
+			"fsync /new",
+	},
+	"backups-in-turn": {
+		func(t *testing.T, dir string) {
+			v := openList(t, raftactor.Options{Address: freeAddress(t)})
+			propose(t, v, "a")
+			args := []string{
+				"backup", "--all", "--keep=1", "--insecure", "--at", v.PID().Address, dir + "/new",
+			}
+			mustCtl(t, args...)
+			made, err := filepath.Glob(dir + "/new/*")
+			must(t, err)
+			must(t, os.Rename(made[0], dir+"/new/2000-01-01T000000Z"))
+			mustCtl(t, args...)
+		},
+		"mkdirat /new, fsync /, renameat /new/2000-01-01T000000Z, fsync /new",
+	},
+}
+
+func TestFilesOutsideTheStoreAreSyncedWithTheirDirectories(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	for name, c := range syncedChanges {
+		t.Run(name, func(t *testing.T) {
+			if dir := os.Getenv(tracedVariable); dir != "" {
+				c.change(t, dir)
+				return
+			}
+			calls, missing := traceCalls(t), strings.Split(c.want, ", ")
+			for _, call := range calls {
+				if len(missing) > 0 && call == missing[0] {
+					missing = missing[1:]
+				}
+			}
+			if len(missing) > 0 {
+				t.Errorf("got no %q in\n%s\nwant %s", missing[0], strings.Join(calls, "\n"), c.want)
+			}
+		})
+	}
+}
+
+// traceCalls runs a test again under strace, and returns its changes and syncs in a new directory.
+func traceCalls(t *testing.T) (calls []string) {
+	if out, err := exec.Command("strace", "true").CombinedOutput(); err != nil {
+		t.Skipf("strace does not work: %v: %.200s", err, out)
+	}
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	must(t, err)
+	log := filepath.Join(t.TempDir(), "trace")
+	cmd := exec.Command("strace", "-f", "-y", "-o", log,
+		"-e", "trace=/^(write|fsync|unlinkat|mkdirat|renameat2?)$",
+		os.Args[0], "-test.run=^"+strings.ReplaceAll(t.Name(), "/", "$/^")+"$")
+	cmd.Env = append(os.Environ(), tracedVariable+"="+dir)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("under strace: %v\n%s", err, out)
+	}
+	trace, err := os.ReadFile(log)
+	must(t, err)
+	call := regexp.MustCompile(`(?m)^\d+ +([a-z]+)2?\(.*?` + regexp.QuoteMeta(dir) + `/?([^">]*)`)
+	for _, match := range call.FindAllStringSubmatch(string(trace), -1) {
+		calls = append(calls, fmt.Sprintf("%s /%s", match[1], match[2]))
+	}
+	return calls
+}
