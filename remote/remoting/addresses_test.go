@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
+	"example.com/raftactor/remote/remoting"
 )
 
 // backUp returns the name of a new backup.
