@@ -4,5 +4,6 @@
 //
 //	go test ./internal/networktest -every -v -timeout 0
 //
-// Without -every, it runs a short form.
+// That form has the default timeouts, so it needs a machine that does little else. Without -every,
+// it runs a short form with longer timeouts.
 package networktest

@@ -3,7 +3,6 @@ package networktest
 import (
 	"flag"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -88,31 +87,21 @@ func (f *fleet) replace(k int, downtime time.Duration) {
 	}
 }
 
-// goroutines returns the lowest count of a host's process within a second.
-func (f *fleet) goroutines(k int) int {
-	lowest := math.MaxInt
-	for range 10 {
-		lowest = min(lowest, f.current[k].report.Load().Goroutines)
-		time.Sleep(100 * time.Millisecond)
-	}
-	return lowest
-}
-
 // watchGoroutines returns a function that waits until each host is back at its present level.
 func (f *fleet) watchGoroutines() (awaitLevel func()) {
-	// A new leader has a few more. One leaked connection has five, and a kill leaked several.
-	const slack = 8
-	var levels [hostCount]int
+	const slack = 16 // for a different number of leaderships; gRPC gets none
+	goroutines := func(k int) service.Goroutines { return f.current[k].report.Load().Goroutines }
+	var levels [hostCount]service.Goroutines
 	for k := range levels {
-		levels[k] = f.goroutines(k)
+		levels[k] = goroutines(k)
 	}
 	return func() {
 		for k, level := range levels {
-			var got int
-			defer func() { f.t.Logf("host %d has %d goroutines, and had %d", k+1, got, level) }()
+			var got service.Goroutines
+			defer func() { f.t.Logf("goroutines of host %d: %+v, at first %+v", k+1, got, level) }()
 			f.await(fmt.Sprintf("the goroutines of host %d at their level", k+1), func() bool {
-				got = f.goroutines(k)
-				return got <= level+slack
+				got = goroutines(k)
+				return got.OfGRPC <= level.OfGRPC && got.All <= level.All+slack
 			})
 		}
 	}

@@ -28,7 +28,9 @@ func TestMain(m *testing.M) {
 		service.Run(s.Settings)
 		return
 	}
-	_ = flag.Set("test.parallel", "4") // the tests mostly wait; the command line prevails
+	if flag.Parse(); !*every {
+		_ = flag.Set("test.parallel", "4") // the tests mostly wait
+	}
 	m.Run()
 }
 
@@ -55,8 +57,8 @@ type process struct {
 func newFleet(t *testing.T, program service.Program, hosts int, roundTrip time.Duration) *fleet {
 	f := &fleet{
 		t: t, network: hosttest.NewNetwork(t, hosts, roundTrip), dir: t.TempDir(),
-		settings: service.Settings{Program: program}, executables: map[int]string{},
-		current: make([]*process, hosts),
+		settings:    service.Settings{Program: program, IsPatient: !*every},
+		executables: map[int]string{}, current: make([]*process, hosts),
 	}
 	for _, h := range f.network.Hosts {
 		f.settings.Remoting = append(f.settings.Remoting, service.Port(h.NewPort()))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
@@ -34,14 +35,21 @@ func startGrains(system *actor.ActorSystem, config *remote.Config, s Settings) *
 	if s.isMember() {
 		options.ID, options.Dir, options.Listen = uint64(s.Index+1), s.Dir, s.Links[s.Index].Listen
 	}
-	g := &grains{isMember: s.isMember()}
-	g.provider = must(raftcluster.New(raftcluster.Options{Raft: options, Durable: kinds[1:]}))
+	clusterOptions := raftcluster.Options{Raft: options, Durable: kinds[1:]}
+	if s.IsPatient {
+		clusterOptions.Lease, clusterOptions.Partitions = 8*time.Second, 3
+	}
+	g := &grains{isMember: s.isMember(), provider: must(raftcluster.New(clusterOptions))}
 	kind := func(name string, isDurable bool) *cluster.Kind {
 		return cluster.NewKind(name,
 			actor.PropsFromProducer(func() actor.Actor { return &grain{isDurable: isDurable} }))
 	}
-	g.cluster = cluster.New(system, cluster.Configure("shop", nil, nil, config,
-		cluster.WithKinds(kind(kinds[0], false), kind(kinds[1], true)), g.provider.Configure))
+	clusterConfig := cluster.Configure("shop", nil, nil, config,
+		cluster.WithKinds(kind(kinds[0], false), kind(kinds[1], true)), g.provider.Configure)
+	if s.IsPatient {
+		clusterConfig.RequestTimeoutTime = 20 * time.Second
+	}
+	g.cluster = cluster.New(system, clusterConfig)
 	if g.isMember {
 		g.cluster.StartMember()
 	} else {

@@ -2,9 +2,11 @@ package service
 
 import (
 	"encoding/json"
+	"fmt"
 	"log"
 	"os"
-	"runtime"
+	"runtime/pprof"
+	"strings"
 	"sync"
 	"time"
 
@@ -18,9 +20,12 @@ type Report struct {
 	LastFailure         string
 	// OldestCall is the start of the oldest call without a result, or else the present time.
 	OldestCall time.Time
-	Goroutines int
+	Goroutines Goroutines
 	Peers      map[string]Peer // by the address of remoting
 }
+
+// Goroutines counts those of a process, without its calls.
+type Goroutines struct{ All, OfGRPC int }
 
 // A Peer has the counts for another process.
 type Peer struct {
@@ -78,15 +83,38 @@ func (r *reporter) count(number int, call func() error) {
 }
 
 func (r *reporter) run() {
-	for range time.Tick(100 * time.Millisecond) {
-		r.write()
+	for {
+		r.countGoroutines()
+		for range 5 {
+			r.write()
+			time.Sleep(100 * time.Millisecond)
+		}
 	}
+}
+
+func (r *reporter) countGoroutines() {
+	var profile strings.Builder
+	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // a Builder has no errors
+	_, stacks, _ := strings.Cut(profile.String(), "\n")
+	var sum Goroutines
+	for stack := range strings.SplitSeq(stacks, "\n\n") {
+		var count int
+		if _, err := fmt.Sscan(stack, &count); err != nil || strings.Contains(stack, ".load.func") {
+			continue
+		}
+		if sum.All += count; strings.Contains(stack, "google.golang.org/grpc") {
+			sum.OfGRPC += count
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.report.Goroutines = sum
 }
 
 func (r *reporter) write() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.report.Goroutines, r.report.OldestCall = runtime.NumGoroutine()-len(r.calls), time.Now()
+	r.report.OldestCall = time.Now()
 	for _, began := range r.calls {
 		if began.Before(r.report.OldestCall) {
 			r.report.OldestCall = began

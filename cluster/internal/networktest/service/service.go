@@ -51,6 +51,8 @@ type Settings struct {
 	// CertDir has the files ca.crt, host.crt and host.key for remoting. Empty means no TLS.
 	CertDir    string
 	Unprepared bool
+	// IsPatient gives the cluster long timeouts and few partitions, for a busy machine.
+	IsPatient bool
 }
 
 func (s Settings) isMember() bool { return s.Index < MemberCount }
