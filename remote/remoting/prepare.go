@@ -22,11 +22,11 @@ import (
 // remote.WithServerOptions replace all earlier options. Your own settings still prevail.
 //
 // The time limits have a price. A network that is cut for about 8 s ends a connection: its waiting
-// messages are lost, and watchers get Terminated. So does a peer that reads nothing for 10 s while
-// its buffers are full.
+// messages are lost, and watchers get Terminated. A peer that reads nothing for 10 s while its
+// buffers are full has the same effect.
 //
-// The 10 s need Linux, and a direct connection that no dialer of yours wraps. Otherwise remoting
-// notices a lost host after six minutes, unless you pass grpc.WithKeepaliveParams. Peers with
+// The 10 s need Linux, a direct connection, and Prepare's dialer. Otherwise remoting may take six
+// minutes to notice a lost host, unless you pass grpc.WithKeepaliveParams. Peers with
 // Prepare accept a ping every 10 s. Prepare's dialer ignores HTTPS_PROXY, and
 // grpc.WithContextDialer(nil) restores the default.
 func Prepare(config *remote.Config) { protoremote.Prepare(config) }

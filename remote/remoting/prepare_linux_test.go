@@ -61,6 +61,20 @@ func TestALossCostsOneReconnect(t *testing.T) {
 	})
 }
 
+// A report would stop the successor, which would drop its messages.
+func TestALossIsNotReportedAgainWhileTheSuccessorRetries(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	eachPair(t, preparedPair, func(t *testing.T, a, b *distantHost) {
+		a.send(b, wrapperspb.Bytes(nil))
+		b.awaitReceived(t, 1)
+		b.at.Down()
+		a.reportLoss(b)
+		count := a.sendFor(b, time.Second)
+		b.at.Up()
+		b.awaitReceived(t, 1+count)
+	})
+}
+
 // A poison is a message at which remoting's writer panics.
 type poison struct{}
 
@@ -184,6 +198,20 @@ func TestAReplacedHostIsReached(t *testing.T) {
 		if got := time.Since(replaced); got > 20*time.Second {
 			t.Errorf("the new host is reached after %v, want at most 20 s", got)
 		}
+	})
+}
+
+// The host has acknowledged all bytes, but has not read them. So gRPC's window is full, and nothing
+// waits for an acknowledgement.
+func TestABusyHostThatVanishesIsGivenUp(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	eachPair(t, preparedPair, func(t *testing.T, a, b *distantHost) {
+		a.reach(t, b)
+		time.AfterFunc(50*time.Millisecond, func() {
+			a.send(b, wrapperspb.Bytes(make([]byte, 1<<20)))
+		})
+		b.at.Cut() // it first stalls for a moment
+		awaitCall(t, "the end of the connection", &a.losses)
 	})
 }
 

@@ -28,6 +28,8 @@
 //     rejected. A program that keeps sending such messages causes that again each minute.
 //   - After any loss of a connection that has just carried a message above 4 MiB, the test delays
 //     further large messages, and those behind them, by about 3 s.
+//   - If a further loss coincides with that test, messages above 4 MiB are rejected for a minute,
+//     although the receiver accepts them.
 //   - The pacing assumes that the receiver has not lowered gRPC's limit.
 //   - If a receiver is frozen for over a minute, the messages that wait for it may exceed a frame.
 package async

@@ -19,9 +19,12 @@ const (
 	// FrameBytesMax limits a received frame. It fits a batch of 1,000 messages of 32 KiB.
 	FrameBytesMax = 32 << 20
 
-	// silenceMax limits the wait for the answer to a ping. On Linux, gRPC also makes it the limit
-	// for TCP's acknowledgements, so any message discovers a lost host.
+	// silenceMax is the time after which a host counts as lost. It limits the wait for the answer to
+	// a ping, and on Linux, gRPC also makes it the limit for TCP's acknowledgements.
 	silenceMax = 10 * time.Second
+	// TCP probes a connection on which nothing awaits an acknowledgement. That includes a busy
+	// connection, if the peer has stopped reading and gRPC's window is full.
+	probeDelay, probeInterval = 2 * time.Second, time.Second
 	// pingInterval suits a peer with gRPC's defaults, which closes a connection that pings more
 	// than once in five minutes.
 	pingInterval = 6 * time.Minute
@@ -90,9 +93,9 @@ func IsPrepared(config *remote.Config) bool {
 // Dial connects to HOST:PORT, and gives up on a silent host after connectTimeout. It returns a
 // *net.TCPConn, because gRPC sets silenceMax on no other type.
 func Dial(ctx context.Context, address string) (net.Conn, error) {
-	dialer := &net.Dialer{
-		Timeout:   connectTimeout,
-		KeepAlive: -1, // with silenceMax, one lost probe would end an idle connection
-	}
+	dialer := &net.Dialer{Timeout: connectTimeout, KeepAliveConfig: net.KeepAliveConfig{
+		Enable: true, Idle: probeDelay, Interval: probeInterval,
+		Count: int((silenceMax - probeDelay) / probeInterval),
+	}}
 	return tcpdial.Dial(ctx, dialer, net.DefaultResolver, address)
 }

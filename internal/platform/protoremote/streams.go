@@ -147,8 +147,9 @@ func (s *stream) finishHandshake(isConnected bool) {
 	s.isConnected = isConnected
 	close(s.handshakeDone)
 	if !isConnected {
-		s.all.remove(s)
 		_ = s.conn.Close() // it fails only if it is closed
+		// It stays listed as the successor of a closed stream. Its writer sleeps for two seconds.
+		time.AfterFunc(2*successorWait, func() { s.all.remove(s) })
 	}
 }
 
@@ -163,7 +164,9 @@ func (s *stream) end(cause error) error {
 	}
 	time.Sleep(successorWait)
 	// The replacement may be older, because a stopped writer first finishes its attempts.
-	if others, _ := s.all.remove(s); slices.ContainsFunc(others, s.isReplacedBy) {
+	// A writer whose attempt has failed tries again, or reports the loss itself.
+	takesOver := func(other *stream) bool { return s.isReplacedBy(other) || !other.isConnected }
+	if others, _ := s.all.remove(s); slices.ContainsFunc(others, takesOver) {
 		return io.EOF
 	}
 	return net.ErrClosed // the cause may be io.EOF

@@ -1,6 +1,9 @@
 package protoremote
 
 import (
+	"net"
+	"strings"
+
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/grpc"
@@ -19,17 +22,25 @@ func deliverByName(config *remote.Config) grpc.StreamServerInterceptor {
 	return func(
 		server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler,
 	) error {
-		address := config.AdvertisedHost
-		if p, ok := peer.FromContext(stream.Context()); ok && address == "" && p.LocalAddr != nil {
-			address = p.LocalAddr.String()
-		}
-		return next(server, inboundStream{stream, address})
+		p, _ := peer.FromContext(stream.Context()) // each stream of a server has one
+		return next(server, inboundStream{stream, systemAddress(config, p.LocalAddr)})
 	}
+}
+
+// systemAddress returns the address of the system that has accepted a connection at an address. It
+// returns "" for a system that advertises all its interfaces, because no sender spells it that way.
+func systemAddress(config *remote.Config, local net.Addr) string {
+	isWildcard := config.Host == "" || net.ParseIP(strings.Trim(config.Host, "[]")).IsUnspecified()
+	if config.AdvertisedHost != "" || isWildcard {
+		return config.AdvertisedHost
+	}
+	return local.String()
 }
 
 type inboundStream struct {
 	grpc.ServerStream
-	address string // of the receiving system
+	// address is the receiving system's. Targets keep it, because middleware may compare it.
+	address string
 }
 
 // RecvMsg implements [grpc.ServerStream].
