@@ -309,6 +309,19 @@ func TestADifferentSpellingOfTheAddressIsDelivered(t *testing.T) {
 		address := strings.Replace(to.port.Listen, "127.0.0.1", "localhost", 1)
 		a.system.Root.Send(actor.NewPID(address, "sink"), wrapperspb.Bytes(nil))
 		to.awaitReceived(t, 1)
+
+		missing, ended := actor.NewPID(address, "missing"), make(chan *actor.PID, 1)
+		a.system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			switch m := ctx.Message().(type) {
+			case *actor.Started:
+				ctx.Watch(missing)
+			case *actor.Terminated:
+				ended <- m.Who
+			}
+		}))
+		if got := <-ended; !got.Equal(missing) {
+			t.Errorf("got the end of %v, want %v", got, missing)
+		}
 	}
 }
 

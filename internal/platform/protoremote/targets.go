@@ -27,14 +27,17 @@ func deliverByName(config *remote.Config) grpc.StreamServerInterceptor {
 	}
 }
 
-// systemAddress returns the address of the system that has accepted a connection at an address. It
-// returns "" for a system that advertises all its interfaces, because no sender spells it that way.
+// systemAddress returns the address of the system that has accepted a connection at an address.
 func systemAddress(config *remote.Config, local net.Addr) string {
-	isWildcard := config.Host == "" || net.ParseIP(strings.Trim(config.Host, "[]")).IsUnspecified()
-	if config.AdvertisedHost != "" || isWildcard {
+	switch {
+	case config.AdvertisedHost != "":
 		return config.AdvertisedHost
+	case config.Host == "" || net.ParseIP(strings.Trim(config.Host, "[]")).IsUnspecified():
+		_, port, _ := net.SplitHostPort(local.String())
+		return net.JoinHostPort("::", port) // the address of a listener on all interfaces
+	default:
+		return local.String()
 	}
-	return local.String()
 }
 
 type inboundStream struct {
@@ -48,12 +51,24 @@ func (s inboundStream) RecvMsg(message any) error {
 	if err := s.ServerStream.RecvMsg(message); err != nil {
 		return err
 	}
-	m, _ := message.(*remote.RemoteMessage)
-	targets, _ := any(m.GetMessageBatch().GetTargets()).([]*actor.PID) // names in later versions
-	for _, target := range targets {
-		if target.Address != s.address {
-			target.Address = localAddress
-		}
+	if m, _ := message.(*remote.RemoteMessage); m.GetMessageBatch() != nil {
+		s.redirect(m.GetMessageBatch())
 	}
 	return nil
+}
+
+// redirect gives each message to a different address a local target. A Watch keeps its target:
+// remoting delivers it by name, and the Terminated of a missing actor repeats that target.
+func (s inboundStream) redirect(batch *remote.MessageBatch) {
+	targets, hasAddresses := any(&batch.Targets).(*[]*actor.PID) // later versions have names
+	if !hasAddresses {
+		return
+	}
+	for _, e := range batch.Envelopes {
+		target := (*targets)[e.Target]
+		if target.Address != s.address && batch.TypeNames[e.TypeId] != "actor.Watch" {
+			e.Target = int32(len(*targets))
+			*targets = append(*targets, actor.NewPID(localAddress, target.Id))
+		}
+	}
 }

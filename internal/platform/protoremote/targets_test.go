@@ -14,9 +14,9 @@ func TestOnlyTheSystemsOwnAddressIsKept(t *testing.T) {
 		"an IP address":      {"127.0.0.1", "", "127.0.0.1:7001"},
 		"a name":             {"localhost", "", "127.0.0.1:7001"},
 		"an advertised name": {"0.0.0.0", "db1:7001", "db1:7001"},
-		"all interfaces":     {"0.0.0.0", "", ""},
-		"all of IPv6":        {"[::]", "", ""},
-		"no host":            {"", "", ""},
+		"all interfaces":     {"0.0.0.0", "", "[::]:7001"},
+		"all of IPv6":        {"[::]", "", "[::]:7001"},
+		"no host":            {"", "", "[::]:7001"},
 	} {
 		config := remote.Configure(test.host, 7001, remote.WithAdvertisedHost(test.advertised))
 		if got := systemAddress(config, local); got != test.want {
