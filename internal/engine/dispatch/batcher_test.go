@@ -16,6 +16,8 @@ type batchModel struct {
 	// random, with the mean time spacing between them, unless that is zero.
 	callers           int
 	pauseMax, spacing time.Duration
+	// singles is the number of commands that arrive one after the other, before the random ones.
+	singles int
 }
 
 type modelCommand struct {
@@ -25,6 +27,12 @@ type modelCommand struct {
 
 // run returns the median and the p99 of the latencies in five seconds.
 func (m batchModel) run(mayLinger bool) (median, p99 time.Duration) {
+	latencies := m.latencies(mayLinger, 5*time.Second)
+	return latencies[len(latencies)/2], latencies[len(latencies)*99/100]
+}
+
+// latencies returns those of all commands within a duration, sorted.
+func (m batchModel) latencies(mayLinger bool, duration time.Duration) []time.Duration {
 	const step = 10 * time.Microsecond
 	var b batcher
 	var held, inflight []modelCommand
@@ -38,7 +46,7 @@ func (m batchModel) run(mayLinger bool) (median, p99 time.Duration) {
 	for range m.callers {
 		returning[pause()]++
 	}
-	for now := step; now < 5*time.Second; now += step {
+	for now := step; now < duration; now += step {
 		for ; len(inflight) > 0 && inflight[0].commit <= now; inflight = inflight[1:] {
 			commit++
 			latencies = append(latencies, now-inflight[0].arrival)
@@ -52,7 +60,11 @@ func (m batchModel) run(mayLinger bool) (median, p99 time.Duration) {
 		delete(returning, now)
 		for m.spacing > 0 && nextArrival <= now {
 			held = append(held, modelCommand{arrival: now})
-			nextArrival += time.Duration(random.ExpFloat64() * float64(m.spacing))
+			if m.singles--; m.singles >= 0 {
+				nextArrival += 2 * (m.writeTime + m.roundTrip)
+			} else {
+				nextArrival += time.Duration(random.ExpFloat64() * float64(m.spacing))
+			}
 		}
 		state := func() pipeline {
 			last := commit + node.Index(len(inflight))
@@ -73,7 +85,7 @@ func (m batchModel) run(mayLinger bool) (median, p99 time.Duration) {
 		}
 	}
 	slices.Sort(latencies)
-	return latencies[len(latencies)/2], latencies[len(latencies)*99/100]
+	return latencies
 }
 
 func TestLingeringMakesNoLoadSlower(t *testing.T) {
@@ -95,6 +107,20 @@ func TestLingeringMakesNoLoadSlower(t *testing.T) {
 			if median > medianBefore*105/100 || p99 > p99Before*105/100 {
 				t.Errorf("%s, %v: got %v and %v, want at most 5 %% more than %v and %v", name,
 					m.roundTrip, median, p99, medianBefore, p99Before)
+			}
+		}
+	}
+}
+
+// A trial takes its first deadline from the rate before the rise.
+func TestARiseInLoadIsNotHeldBack(t *testing.T) {
+	m := batchModel{roundTrip: time.Millisecond, writeTime: time.Millisecond}
+	single := m.roundTrip + m.writeTime
+	for _, m.spacing = range []time.Duration{single / 4, single / 6, single / 12, single / 30} {
+		for m.singles = range 2 * sampleRounds {
+			if got := slices.Max(m.latencies(true, 300*time.Millisecond)); got > 5*single {
+				t.Errorf("every %v after %d single commands: one took %v, want at most %v",
+					m.spacing, m.singles, got, 5*single)
 			}
 		}
 	}
