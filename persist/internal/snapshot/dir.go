@@ -36,8 +36,9 @@ type Dir struct {
 	TakeRoom func(bytes int64) bool
 	// Random returns random numbers for salts and names.
 	Random func() uint64
-	// syncBytes is syncBytesMax, or less in a test.
+	// syncBytes is pieceBytes, or less in a test.
 	syncBytes int64
+	budget    *ioBudget
 }
 
 // Owner identifies the member of a snapshot. Key is its first incarnation.
@@ -51,7 +52,7 @@ type Owner struct {
 func NewDir(fs vfs.FS, dir string, storeID uint64, onFailure func(error)) *Dir {
 	return &Dir{
 		fs: fs, dir: dir, storeID: storeID, onFailure: onFailure, Random: rand.Uint64,
-		syncBytes: syncBytesMax,
+		syncBytes: pieceBytes, budget: newIOBudget(),
 	}
 }
 

@@ -62,7 +62,7 @@ func BenchmarkReadBack(b *testing.B) {
 				file, err := d.fs.Open(filepath.Join(d.dir, handle.(string)))
 				mustDo(b, err)
 				start = time.Now()
-				mustDo(b, readBack(file))
+				mustDo(b, d.readBack(file))
 				reading += time.Since(start)
 				mustDo(b, errors.Join(file.Close(), d.Remove(handle.(string))))
 			}

@@ -132,8 +132,15 @@ func (r *reader) readChunk(number int64) error {
 // verify reads all of the state, and returns the first error. A compressed state must also
 // decompress.
 func (r *reader) verify() error {
-	if err := r.verifyChunks(); err != nil || !r.header.IsCompressed {
+	if err := r.verifyChunks(0, r.size); err != nil {
 		return err
+	}
+	return r.verifyCompression()
+}
+
+func (r *reader) verifyCompression() error {
+	if !r.header.IsCompressed {
+		return nil
 	}
 	plain, err := compress.Plain(r)
 	if err == nil {
@@ -145,10 +152,11 @@ func (r *reader) verify() error {
 	return err
 }
 
-func (r *reader) verifyChunks() error {
+// verifyChunks reads the chunks between two offsets of the state.
+func (r *reader) verifyChunks(from, to int64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for number := range chunksOf(r.size) {
+	for number := from / ChunkBytes; number < chunksOf(to); number++ {
 		if err := r.readChunk(number); err != nil {
 			return r.describe(err)
 		}

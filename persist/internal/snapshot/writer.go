@@ -13,11 +13,6 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// syncBytesMax is the amount of unsynced data. A sync of the log waits for it: with 8 MiB, the 99th
-// percentile of proposals was 18 ms while 1 GB was written, with 1 MiB 6 ms, and 2 ms without a
-// snapshot.
-const syncBytesMax = 1 << 20
-
 var errEnded = errors.New("persist: the snapshot has been committed or aborted")
 
 // A writer writes a snapshot to a temporary file, which gets its name when it is durable and has
@@ -111,9 +106,13 @@ func (w *writer) flush() {
 	w.write(w.chunk)
 	w.size, w.chunk = w.size+int64(len(state)), w.chunk[:checksumBytes]
 	if w.offset-w.synced >= w.dir.syncBytes {
-		w.do("syncing", w.file.Sync)
-		w.synced = w.offset
+		w.sync()
 	}
+}
+
+func (w *writer) sync() {
+	w.do("syncing", func() error { return w.dir.budget.run(w.offset-w.synced, w.file.Sync) })
+	w.synced = w.offset
 }
 
 // markCompressed replaces the header, which was written before the form of the state was known.
@@ -140,8 +139,8 @@ func (w *writer) Write(p []byte) (int, error) {
 func (w *writer) Commit() (any, error) {
 	w.flush()
 	w.write(appendFooter(nil, w.header.Salt, w.size))
-	w.do("syncing", w.file.Sync)
-	w.do("reading back", func() error { return readBack(w.file) })
+	w.sync()
+	w.do("reading back", func() error { return w.dir.readBack(w.file) })
 	w.do("closing", w.file.Close)
 	// After a crash the file has one of its names. The next store deletes it if no record refers to
 	// it.
@@ -165,11 +164,19 @@ func (w *writer) Commit() (any, error) {
 
 // readBack checks all checksums of a synced file, which is about to replace the log. Its error is
 // no DamageError, whose remedy is a repair: the store itself is intact.
-func readBack(file vfs.File) error {
+func (d *Dir) readBack(file vfs.File) error {
 	vfs.DropCache(file)
-	r, err := newReader(file)
+	var r *reader
+	err := d.budget.run(0, func() (err error) {
+		r, err = newReader(file)
+		return err
+	})
+	for from := int64(0); err == nil && from < r.size; from += pieceBytes {
+		to := min(from+pieceBytes, r.size)
+		err = d.budget.run(to-from, func() error { return r.verifyChunks(from, to) })
+	}
 	if err == nil {
-		err = r.verify()
+		err = r.verifyCompression() // from the cache
 	}
 	if damage, ok := errors.AsType[*format.DamageError](err); ok {
 		err = fmt.Errorf("it is not as it was written, at offset %d: %s",

@@ -1,0 +1,106 @@
+package snapshot
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"example.com/raftactor/internal/harness/bubbletest"
+	"example.com/raftactor/persist/internal/simfs"
+	"example.com/raftactor/persist/internal/vfs"
+)
+
+// A slowVolume takes time for each sync and read, and records the most that were in flight.
+type slowVolume struct {
+	vfs.FS
+	mu             sync.Mutex
+	inflight, most volumeLoad // guarded by mu
+}
+
+type volumeLoad struct{ operations, bytes int }
+
+func (v *slowVolume) serve(bytes int) {
+	add := func(sign int) {
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		v.inflight = volumeLoad{v.inflight.operations + sign, v.inflight.bytes + sign*bytes}
+		v.most.operations = max(v.most.operations, v.inflight.operations)
+		v.most.bytes = max(v.most.bytes, v.inflight.bytes)
+	}
+	add(1)
+	time.Sleep(3 * time.Millisecond)
+	add(-1)
+}
+
+func (v *slowVolume) Create(name string) (vfs.File, error) {
+	file, err := v.FS.Create(name)
+	return &slowFile{File: file, volume: v}, err
+}
+
+type slowFile struct {
+	vfs.File
+	volume   *slowVolume
+	unsynced int
+}
+
+func (f *slowFile) WriteAt(p []byte, off int64) (int, error) {
+	f.unsynced += len(p)
+	return f.File.WriteAt(p, off)
+}
+
+func (f *slowFile) Sync() error {
+	f.volume.serve(f.unsynced)
+	f.unsynced = 0
+	return f.File.Sync()
+}
+
+func (f *slowFile) ReadAt(p []byte, off int64) (int, error) {
+	f.volume.serve(len(p))
+	return f.File.ReadAt(p, off)
+}
+
+func newSlowDir(t *testing.T) (*Dir, *slowVolume) {
+	volume := &slowVolume{FS: simfs.New()}
+	d := NewDir(volume, "/snapshots", 99, nil)
+	mustDo(t, d.Init())
+	return d, volume
+}
+
+func TestManySnapshotsLoadTheVolumeLikeOne(t *testing.T) {
+	for _, size := range []int{4 << 10, 300 << 10, 2500 << 10} {
+		bubbletest.Run(t, func(t *testing.T) {
+			d, volume := newSlowDir(t)
+			var members sync.WaitGroup
+			for range 12 {
+				members.Go(func() {
+					if _, err := writeSnapshot(d, size); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			members.Wait()
+			if got := volume.most; got.operations > operationsMax || got.bytes > pieceBytes+ChunkBytes {
+				t.Errorf("snapshots of %d bytes: got %+v in flight", size, got)
+			}
+			if got := volume.most.operations; size < shareBytes && got != operationsMax {
+				t.Errorf("got %d small pieces in flight, want %d", got, operationsMax)
+			}
+		})
+	}
+}
+
+// A state machine or a transfer may hang between any two writes.
+func TestAnUnfinishedSnapshotHoldsUpNoOther(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		d, _ := newSlowDir(t)
+		for range operationsMax {
+			w, err := d.Create(snapshotOwner1, snapshotMeta(4))
+			mustDo(t, err)
+			defer w.Abort()
+			_, err = w.Write(someState(pieceBytes + ChunkBytes))
+			mustDo(t, err)
+		}
+		_, err := writeSnapshot(d, 2*pieceBytes)
+		mustDo(t, err)
+	})
+}
