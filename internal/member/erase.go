@@ -116,7 +116,7 @@ func (m *Member) endErasure(e *erasure, err error) {
 		if t := m.host.TransportHooks.Network; t != nil {
 			t.ForgetFailure(m.Name())
 		}
-		m.Logger().Warn("the group was deleted: this member has stopped, and deletes its data")
+		m.Logger().Info("the group was deleted: this member has stopped, and deletes its data")
 	}
 	m.shared.mu.Lock()
 	defer m.shared.mu.Unlock()

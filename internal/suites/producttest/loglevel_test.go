@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -41,6 +42,24 @@ func TestAPlannedStopAndALateFounderLogNoWarning(t *testing.T) {
 	})
 }
 
+// A deletion first removes the members, which cannot tell that from an operator's removal.
+func TestADeletionLogsNoWarning(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		warnings, processes := countWarnings(w, ""), w.Processes(3)
+		for _, p := range processes {
+			p.SetLink(simtest.Link{Delay: time.Millisecond})
+			p.Disk.SetSyncTime(3 * time.Millisecond)
+		}
+		values := openSum(t, processes...)
+		add(t, values[0], 1)
+		must(t, values[0].Delete(patient(t)))
+		time.Sleep(time.Minute)
+		if got := warnings.Load(); got > 0 {
+			t.Errorf("got %d warnings, want none", got)
+		}
+	})
+}
+
 func TestAnAbsenceThatLastsOrRecursIsAWarning(t *testing.T) {
 	const unreachable = "peer is unreachable"
 	for name, c := range map[string]struct {
@@ -63,6 +82,12 @@ func TestAnAbsenceThatLastsOrRecursIsAWarning(t *testing.T) {
 				v = reopenSums(t, all[2])[0]
 				time.Sleep(time.Second)
 			}
+		}},
+		"a removed member keeps running": {"stop it", func(t *testing.T, all []*simtest.Process) {
+			client := raft.NewClient(all[0].System, openSum(t, all...)[0].PID())
+			defer client.Close()
+			must(t, client.RemoveMember(patient(t), 3))
+			time.Sleep(35 * time.Second)
 		}},
 		"a host falls silent": {unreachable, func(t *testing.T, all []*simtest.Process) {
 			openSum(t, all...)

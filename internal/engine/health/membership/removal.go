@@ -2,6 +2,7 @@ package membership
 
 import (
 	"slices"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -37,6 +38,8 @@ type removalDetector struct {
 	wasIncarnationListed bool
 	// isRemoved is true if event.Removed has been published, and the member was not added again.
 	isRemoved bool
+	// warningDue is the value of Clock at which the removal becomes a warning, or zero.
+	warningDue int64
 	// hasJoined is true if the group had added this member before the removal, even if no entry has
 	// reached the member's log.
 	hasJoined bool
@@ -54,6 +57,12 @@ type removalDetector struct {
 	term      node.Term
 	lastIndex node.Index
 }
+
+const removalAdvice = "the group has removed this member: stop it, or add it again"
+
+// removalDelayMax is the time within which a removed member usually ends. The deletion of a group
+// begins with removals, which a member cannot tell from those of an operator.
+const removalDelayMax = 30 * time.Second
 
 // A PeerStatus delivers a peer's reply to GetStatus to the raft actor, which passes it to
 // [Tracker.OnPeerStatus].
@@ -82,7 +91,7 @@ func (d *removalDetector) updateMembership(committed node.Index) {
 	known := d.catchUp.Target()
 	switch {
 	case d.IsIn(d.Node.Configuration()):
-		d.isMember, d.isRemoved = true, false
+		d.isMember, d.isRemoved, d.warningDue = true, false, 0
 		d.wasIncarnationListed = d.wasIncarnationListed || m.Incarnation != 0
 		d.Problems.Resolve(raftpb.Problem_REMOVED)
 	case !ok && committed != 0 && d.isMember &&
@@ -98,7 +107,7 @@ func (d *removalDetector) reportRemoval(by node.ID) {
 		return
 	}
 	d.isRemoved = true
-	detail := "the group has removed this member: stop it, or add it again"
+	detail := removalAdvice
 	isEmptyFounder := d.Node.Status().LastIndex <= 1 && !d.hasJoined
 	if isEmptyFounder {
 		detail = "the group exists without this member, and its founders cannot change: to add " +
@@ -110,11 +119,22 @@ func (d *removalDetector) reportRemoval(by node.ID) {
 	case isEmptyFounder && d.Keeper != nil && d.Keeper.MayJoin():
 		// The member will join automatically. This case is normal after a restore from a backup.
 		d.Logger.Debug("removed: "+detail, "by", uint64(by))
+	case !isEmptyFounder && d.Keeper != nil: // only such a member can be deleted
+		d.Logger.Info("the group has removed this member", "by", uint64(by))
+		d.warningDue = d.Clock + d.Ticks(removalDelayMax)
 	default:
 		d.Logger.Warn("removed: "+detail, "by", uint64(by))
 	}
 	d.Problems.Report(raftpb.Problem_REMOVED, 0, "%s", detail)
 	d.Publish(&event.Removed{Group: d.Config.Group, Member: d.Config.ID})
+}
+
+// warnIfStillRunning logs a removal as a warning when that is due.
+func (d *removalDetector) warnIfStillRunning() {
+	if d.warningDue != 0 && d.Clock >= d.warningDue {
+		d.warningDue = 0
+		d.Logger.Warn("removed: " + removalAdvice)
+	}
 }
 
 // probeRemoval lets a member without a leader find out whether it was removed. It requests the

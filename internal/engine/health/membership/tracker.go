@@ -97,6 +97,7 @@ func (t *Tracker) OnAction(a node.Action) {
 // that the bootstrap still waits for. elapsed counts ticks of Member.ActiveClock.
 func (t *Tracker) Tick(elapsed int64) {
 	t.removal.probeRemoval(elapsed)
+	t.removal.warnIfStillRunning()
 	t.faults.tick()
 	t.founding.tick()
 }
