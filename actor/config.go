@@ -130,7 +130,8 @@ type Limits struct {
 	//
 	// The default is 65,536, or one entry for each 256 bytes of the last snapshot if that is more.
 	// A large state is thus saved less often, but its member replays more entries at a start. All
-	// rules count the size of a snapshot before compression.
+	// rules count the size of a snapshot before compression. Whatever this limit is, a store of
+	// package persist asks for a snapshot when its log reaches SegmentsMax, by default at 1 GiB.
 	//
 	// While commands arrive, the snapshot's writer pauses for two thirds of the time, to leave them
 	// the CPU. It does not pause if a backup or a request waits for the snapshot.
