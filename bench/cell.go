@@ -116,6 +116,7 @@ type job struct {
 	WarmUp, Duration  time.Duration
 	Settle, TurnLimit time.Duration // of the workload groups
 	SkipsIdle         bool          // of the workload groups
+	Seed              uint64        // of a fixed load; the contenders of a round share it
 	IsSlice           bool          // the replicas stay for further jobs
 	Dir               string        // an empty directory for durable stores
 	Program           string        // the result of the contender's build
@@ -141,6 +142,8 @@ type measurement struct {
 	Allocations float64 `json:"allocations_per_request"`
 	AllocBytes  float64 `json:"alloc_bytes_per_request"`
 	PeakBytes   float64 `json:"peak_bytes"`
+	// HasRandomArrivals is set for a fixed load. In a report without it, the intervals were even.
+	HasRandomArrivals bool `json:"random_arrivals,omitempty"`
 	// Then has the results of the job's further loads, until the driver has filed them.
 	Then []measurement `json:"then,omitempty"`
 	// The workload snapshots adds the number of the leader's snapshots, and describes the last one.

@@ -222,6 +222,7 @@ func (d *driver) turn(ctx context.Context, shared []*series) error {
 		Cell: first.Cell, Contender: first.Contender, Program: d.programs[first.Contender],
 		FirstWarmUp: d.firstWarmUp, WarmUp: first.Cell.warmUp(d.warmUp),
 		Duration: first.Cell.duration(d.duration), SkipsIdle: len(first.Rounds) > 0,
+		Seed:   uint64(len(first.Rounds)),
 		Settle: d.settle, TurnLimit: d.turnLimit, Dir: filepath.Join(d.base, "turn"), Profiles: d.profiles,
 	}
 	for _, s := range shared[1:] {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"golang.org/x/sync/errgroup"
+
+	"example.com/raftactor/bench/internal/arrival"
 )
 
 // The phases of a load: only what ends while it is measured counts.
@@ -31,12 +33,11 @@ type load struct {
 	workers      []*worker
 	phase        atomic.Int32
 
-	// perSecond is the rate of a fixed load, whose requests are due at even intervals, however slow
-	// the replies are. With 0, a worker's request is due when its last one has been answered.
-	perSecond int
+	// arrivals has the times at which the requests of a fixed load are due, however slow the replies
+	// are. With nil, a worker's request is due when its last one has been answered.
+	arrivals *arrival.Schedule
 	// A fixed load begins at start, and measures the requests that are due between from and until.
 	start, from, until time.Time
-	taken              atomic.Int64 // the number of its requests that have a worker
 }
 
 // A loadRunner is a target that does the work of all workers itself, until the load is over.
@@ -131,11 +132,10 @@ func (w *worker) run(ctx context.Context, l *load) (err error) {
 
 // begin waits until the worker's next request is due, and reports whether there is one.
 func (w *worker) begin(l *load) bool {
-	if l.perSecond == 0 {
+	if l.arrivals == nil {
 		return l.phase.Load() != phaseOver
 	}
-	interval := time.Second / time.Duration(l.perSecond)
-	w.due = l.start.Add(time.Duration(l.taken.Add(1)) * interval)
+	w.due = l.start.Add(l.arrivals.Next())
 	if w.due.After(l.until) {
 		return false
 	}
@@ -149,7 +149,7 @@ func (w *worker) finish(l *load) {
 		w.acknowledged++
 	}
 	isMeasured := l.phase.Load() == phaseMeasure
-	if l.perSecond > 0 { // the slowest requests may end after that phase
+	if l.arrivals != nil { // the slowest requests may end after that phase
 		isMeasured = w.due.After(l.from)
 	}
 	now := time.Now()

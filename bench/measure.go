@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"example.com/raftactor/bench/internal/arrival"
 )
 
 // busy measures the loads of a job.
@@ -21,7 +23,9 @@ func (d *deployment) busy(ctx context.Context, j job, reads bool) (m measurement
 	var results []measurement
 	for i, outstanding := range j.loads() {
 		l := newLoad(d.leader, reads, j.Cell.PayloadBytes, outstanding)
-		l.perSecond = j.Cell.PerSecond
+		if j.Cell.PerSecond > 0 {
+			l.arrivals = arrival.NewSchedule(j.Cell.PerSecond, j.Seed)
+		}
 		for k, earlier := range d.proposers[:min(len(d.proposers), outstanding)] {
 			l.workers[k].acknowledged = earlier.acknowledged
 		}
@@ -65,7 +69,9 @@ func (d *deployment) measure(
 	if err != nil {
 		return m, err
 	}
-	return summarize(l.latencies(), took, before, after), nil
+	m = summarize(l.latencies(), took, before, after)
+	m.HasRandomArrivals = l.arrivals != nil
+	return m, nil
 }
 
 func summarize(

@@ -126,6 +126,9 @@ func notes(r report) (all []string) {
 		case isApart(s):
 			add(apartNote)
 		}
+		if len(s.Rounds) > 0 && s.Rounds[0].HasRandomArrivals {
+			add("The requests of a fixed load arrive at random times.")
+		}
 	}
 	return all
 }
