@@ -24,6 +24,7 @@ type chart struct {
 	Cores, PayloadBytes int
 	Libraries           []library
 	Panels              []panel
+	Model               *modelInfo
 }
 
 // A library is a row of the chart.
@@ -80,6 +81,7 @@ func newChart(r report) (chart, error) {
 		return chart{}, errNoChart
 	}
 	c := chart{Cores: r.Machine.Cores, PayloadBytes: math.MaxInt, Libraries: chartLibraries}
+	c.Model = r.Model
 	for _, s := range all {
 		c.PayloadBytes = min(c.PayloadBytes, s.Cell.PayloadBytes)
 	}

@@ -7,6 +7,8 @@ import (
 	"os"
 	"runtime"
 	"strings"
+
+	"example.com/raftactor/bench/internal/cloud"
 )
 
 // errNoDisk is what durable workloads get where nothing is durable.
@@ -14,7 +16,10 @@ var errNoDisk = errors.New("nothing is durable there: name a directory on a disk
 
 // makeBase makes the directory below which all stores are. On a file system in
 // memory it warns, or fails unless the user has chosen that one.
-func makeBase(o options, stderr io.Writer) (string, error) {
+func makeBase(o options, host *cloud.Host, stderr io.Writer) (string, error) {
+	if host != nil { // the stores get volumes of their own
+		return os.MkdirTemp(host.Dir(), "bench-")
+	}
 	durable := false
 	for _, name := range o.workloads {
 		durable = durable || workloadNamed(name).kind != inMemory

@@ -17,5 +17,6 @@
 //   - groups.go, groups_host.go: a turn with many groups
 //   - state.go, kv.go, program.go: turns of contenders that are programs of their own
 //   - driver.go: the order of the turns
+//   - model.go, internal/cloud: the model of cloud hardware
 //   - stats.go, metrics.go, table.go, sheet.go, markdown.go, chart.go: the report
 package main

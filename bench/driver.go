@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"example.com/raftactor/bench/internal/cloud"
 )
 
 // An outcome is how a turn has ended: in the words of its process.
@@ -49,6 +51,8 @@ func beTurn() error {
 type runner struct {
 	*pipe
 	log tail
+	// unmount removes the volumes of a runner of slices, after close.
+	unmount func() error
 }
 
 func startRunner() (r *runner, err error) {
@@ -112,25 +116,32 @@ type series struct {
 // A driver has all contenders take their turns.
 type driver struct {
 	options
-	base     string    // the directory for all stores
-	progress io.Writer // gets a line for each turn
+	host     *cloud.Host // nil on real hardware
+	base     string      // the directory for all stores
+	progress io.Writer   // gets a line for each turn
 	series   []*series
 	programs map[string]string   // by contender
 	runners  map[turnKey]*runner // of slices
 }
 
-// run fills the table. It returns the errors of the whole run. The errors of a contender are in its
-// series.
-func (d *driver) run(ctx context.Context) error {
-	for _, c := range d.cells() {
+// newSeries returns an empty series for each contender in each cell.
+func (o options) newSeries() (all []*series) {
+	for _, c := range o.cells() {
 		for _, who := range contenders() {
-			if slices.Contains(d.contenders, who.name) && who.can(workloadNamed(c.Workload)) {
-				s := &series{Cell: c, Contender: who.name, IsSliced: d.isSliced(c)}
-				s.IsBaseline = who.name == d.baseline
-				d.series = append(d.series, s)
+			if slices.Contains(o.contenders, who.name) && who.can(workloadNamed(c.Workload)) {
+				s := &series{Cell: c, Contender: who.name, IsSliced: o.isSliced(c)}
+				s.IsBaseline = who.name == o.baseline
+				all = append(all, s)
 			}
 		}
 	}
+	return all
+}
+
+// run fills the table. It returns the errors of the whole run. The errors of a contender are in its
+// series.
+func (d *driver) run(ctx context.Context) error {
+	d.series = d.newSeries()
 	d.build(ctx)
 	d.runners = map[turnKey]*runner{}
 	defer d.closeRunners()
@@ -242,7 +253,7 @@ func (d *driver) runJob(ctx context.Context, j job, isSlice bool) (outcome, erro
 	if err := os.Mkdir(j.Dir, 0o700); err != nil {
 		return outcome{}, err
 	}
-	run := runTurn
+	run := d.runTurnOnVolumes
 	if isSlice {
 		run = d.runSlice
 	}
@@ -309,6 +320,7 @@ type report struct {
 	Command string
 	Commit  string `json:",omitempty"`
 	Machine machineInfo
+	Model   *modelInfo `json:",omitempty"` // nil on real hardware
 	Series  []*series
 }
 

@@ -85,7 +85,7 @@ func failOver(ctx context.Context, c contender, j job, p plan) (m measurement, e
 	if err := check(checking, look, client.workers); err != nil {
 		return m, fmt.Errorf("the two replicas that are left: %w", err)
 	}
-	m.SyncMicros, err = measureSyncs(j.Dir)
+	m.SyncMicros, err = measureSyncs(p.members[0].dir) // the disk of the ended leader
 	return m, err
 }
 

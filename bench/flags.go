@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"example.com/raftactor/bench/internal/cloud"
 )
 
 // options are what the flags say.
@@ -33,6 +35,8 @@ type options struct {
 	show                  string
 	quick, slices         bool
 	profiles              profiles
+	isOnModel             bool
+	model                 cloud.Model
 }
 
 // parse reads the flags. An error names the allowed values.
@@ -42,6 +46,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	set.SetOutput(stderr)
 	o.defineRunFlags(set)
 	o.defineOutputFlags(set)
+	o.model.DefineFlags(set)
 	if err := set.Parse(args); err != nil {
 		return o, err
 	}
@@ -59,7 +64,13 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		return o, err
 	}
 	o.setWorkloadDefaults(given)
-	return o, o.validate()
+	if o.isOnModel = given["volume"] || given["rtt"]; !o.isOnModel {
+		return o, o.validate()
+	}
+	if !given["workloads"] || set.Lookup("workloads").Value.String() == "all" {
+		o.workloads = namesOnModel(o.workloads)
+	}
+	return o, cmp.Or(o.validate(), o.validateModel())
 }
 
 // defineRunFlags defines the flags that choose the measurements. readLists reads those with lists.

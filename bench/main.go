@@ -11,6 +11,8 @@ import (
 	"runtime/debug"
 	"strings"
 	"syscall"
+
+	"example.com/raftactor/bench/internal/cloud"
 )
 
 // Exit codes.
@@ -30,6 +32,9 @@ func main() {
 // beProcess does what this process was started for by another one of this
 // program, if it was.
 func beProcess() (code int, is bool) {
+	if cloud.IsChild() {
+		return run(os.Args[1:], os.Stdout, os.Stderr), true
+	}
 	part := map[string]func() error{
 		turnProcess: beTurn, replicaProcess: beReplica, hostProcess: beHost,
 	}[os.Getenv(roleEnv)]
@@ -54,14 +59,22 @@ func run(args []string, stdout, stderr io.Writer) int {
 	case err != nil:
 		fmt.Fprintln(stderr, "bench:", err)
 		return exitUsage
+	case o.isOnModel:
+		return runOnModel(o, args, stdout, stderr)
 	}
+	return runHere(o, nil, args, stdout, stderr)
+}
+
+// runHere does the work in this process. host is nil on real hardware.
+func runHere(o options, host *cloud.Host, args []string, stdout, stderr io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second signal ends the program at once
 	defer stop()
+	var err error
 	if o.show != "" {
 		err = showAgain(o, stdout)
 	} else {
-		err = bench(ctx, o, args, stdout, stderr)
+		err = bench(ctx, o, host, args, stdout, stderr)
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, "bench:", err)
@@ -72,14 +85,23 @@ func run(args []string, stdout, stderr io.Writer) int {
 
 // bench fills the table and shows it, also as much as there is of it when it
 // was interrupted.
-func bench(ctx context.Context, o options, args []string, stdout, stderr io.Writer) (err error) {
-	base, err := makeBase(o, stderr)
+func bench(
+	ctx context.Context, o options, host *cloud.Host, args []string, stdout, stderr io.Writer,
+) error {
+	model, err := calibrate(host, stderr)
+	if err != nil {
+		return err
+	}
+	base, err := makeBase(o, host, stderr)
 	if err != nil {
 		return err
 	}
 	r := report{Command: strings.Join(append([]string{"go run ."}, args...), " "), Machine: describeMachine(base)}
-	r.Commit = builtCommit()
-	d := &driver{options: o, base: base, progress: stderr}
+	r.Commit, r.Model = builtCommit(), model
+	if model != nil {
+		r.Machine.FileSystem = "ext4 on modelled volumes"
+	}
+	d := &driver{options: o, host: host, base: base, progress: stderr}
 	interrupted := errors.Join(d.run(ctx), os.RemoveAll(base)) // before something is said that may have no reader
 	r.Series = d.series
 	err = show(o, r, stdout)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"os"
 )
 
@@ -51,16 +52,21 @@ func (d *driver) runSlice(ctx context.Context, j job) (o outcome, err error) {
 		if j.Dir, err = os.MkdirTemp(d.base, "slices"); err != nil {
 			return o, err
 		}
-		r, err := startRunner()
+		unmount, err := d.mountVolumes(j.Dir)
 		if err != nil {
 			return o, err
 		}
-		d.runners[key] = r
+		r, err := startRunner()
+		if err != nil {
+			return o, errors.Join(err, unmount())
+		}
+		r.unmount, d.runners[key] = unmount, r
 	}
 	j.IsSlice = true
 	r := d.runners[key]
 	if o, err = r.run(ctx, j); o.IsTimeout { // the next slice starts new replicas
 		_ = r.close() // the timeout is the error of this slice
+		err = errors.Join(err, r.unmount())
 		delete(d.runners, key)
 	}
 	return r.explain(o, err)
@@ -69,6 +75,7 @@ func (d *driver) runSlice(ctx context.Context, j job) (o outcome, err error) {
 // closeRunners ends the processes of all slices.
 func (d *driver) closeRunners() {
 	for _, r := range d.runners {
-		_ = r.close() // the series have the errors of their slices
+		_ = r.close()   // the series have the errors of their slices
+		_ = r.unmount() // a volume that stays makes the removal of the base fail
 	}
 }

@@ -59,6 +59,9 @@ func withLibrary(figure string, peer *series) string {
 
 // writeSummary replaces those rows of a page's table for which a report has figures.
 func writeSummary(name string, r report) error {
+	if r.Model != nil {
+		return errModelSummary
+	}
 	page, err := os.ReadFile(name)
 	if err != nil {
 		return err

@@ -19,6 +19,9 @@ func render(w io.Writer, r report) {
 func renderMarkdown(w io.Writer, r report) { renderReport(w, r, loadMetrics) }
 
 func renderReport(w io.Writer, r report, ofLoads []metric) {
+	if r.Model != nil {
+		fmt.Fprintf(w, "%s\n\n", r.Model.heading())
+	}
 	for _, all := range groupBy(good(r), func(s *series) string { return s.Cell.Workload }) {
 		load := workloadNamed(all[0].Cell.Workload)
 		if load.rows != nil {
@@ -111,6 +114,9 @@ func notes(r report) (all []string) {
 	}
 	if measured := good(r); len(measured) > 0 {
 		add("%s", roundsNote(measured))
+	}
+	if r.Model != nil {
+		add("%s", r.Model.note())
 	}
 	for _, s := range r.Series {
 		switch reason, _, _ := strings.Cut(s.Error, "\n"); {

@@ -81,7 +81,7 @@ func newPlan(k kind, j job, log io.Writer) (plan, error) {
 	for number := uint64(1); number <= replicaCount; number++ {
 		e := endpoint{number: number}
 		if k != inMemory {
-			e.dir = filepath.Join(j.Dir, fmt.Sprint("replica-", number))
+			e.dir = replicaDir(j.Dir, number)
 			if err := os.MkdirAll(e.dir, 0o700); err != nil {
 				return p, err
 			}
@@ -99,6 +99,11 @@ func newPlan(k kind, j job, log io.Writer) (plan, error) {
 		p.members[i].address = address
 	}
 	return p, err
+}
+
+// replicaDir returns the directory of a replica's store, below the directory of a job.
+func replicaDir(dir string, number uint64) string {
+	return filepath.Join(dir, fmt.Sprint("replica-", number))
 }
 
 // freeAddresses returns different addresses on loopback that are free now.

@@ -1,0 +1,133 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"example.com/raftactor/bench/internal/cloud"
+)
+
+// With -volume or -rtt, bench runs on a model of cloud hardware. The contenders do not know: the
+// driver mounts a new volume on the directory of each replica, and loopback has the delay.
+
+// A modelInfo describes the model on which a report was measured.
+type modelInfo struct {
+	// Assumptions is stored as text, so that -show repeats those of the run.
+	Assumptions string
+	Model       cloud.Model
+	Calibration cloud.Calibration
+}
+
+// heading precedes the tables.
+func (m *modelInfo) heading() string {
+	return fmt.Sprintf("On a model of cloud hardware, with %s volumes and a round trip of %v:",
+		m.Model.Volume.Name, m.Model.RoundTrip)
+}
+
+// note follows the tables.
+func (m *modelInfo) note() string { return m.Assumptions + " " + m.Calibration.String() }
+
+var errModelSummary = errors.New("-summary has no column for figures from a model: use -markdown")
+
+// fitsModel reports whether the replicas of a workload use TCP and the directories of a plan.
+func (w workload) fitsModel() bool {
+	return slices.Contains([]kind{inProcess, inProcesses, inSnapshots, inFailover, inGroups}, w.kind)
+}
+
+// namesOnModel returns those of the workloads that fit the model.
+func namesOnModel(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return !workloadNamed(name).fitsModel()
+	})
+}
+
+// validateModel checks the flags of a run on the model.
+func (o options) validateModel() error {
+	switch {
+	case o.show != "":
+		return errors.New("-show measures nothing: leave out -volume and -rtt")
+	case o.dir != "":
+		return fmt.Errorf("-dir is %q, but the model has its own volumes: leave it out", o.dir)
+	case o.summary != "":
+		return errModelSummary
+	case o.volumes() > cloud.VolumesMax:
+		return fmt.Errorf("-slices needs %d volumes, and the model has at most %d: name fewer "+
+			"with -contenders or -payload", o.volumes(), cloud.VolumesMax)
+	}
+	for _, name := range o.workloads {
+		if !workloadNamed(name).fitsModel() {
+			return fmt.Errorf("-workloads has %q in it; with -volume or -rtt, allowed are %s",
+				name, strings.Join(namesOnModel(workloadNames()), ", "))
+		}
+	}
+	return nil
+}
+
+// volumes returns the number of volumes for one turn, and for the replicas that slices keep.
+func (o options) volumes() int {
+	kept := map[turnKey]bool{}
+	for _, s := range o.newSeries() {
+		if s.IsSliced {
+			kept[turnKeyOf(s.Cell, s.Contender)] = true
+		}
+	}
+	return replicaCount * (1 + len(kept))
+}
+
+// runOnModel runs this program again on the model, and returns its exit code.
+func runOnModel(o options, args []string, stdout, stderr io.Writer) int {
+	config := cloud.Config{
+		Model: o.model, Volumes: o.volumes(), Args: args, Stdout: stdout, Stderr: stderr,
+	}
+	code, err := cloud.Run(config, func(host *cloud.Host) int {
+		return runHere(o, host, args, stdout, stderr)
+	})
+	if err != nil {
+		fmt.Fprintln(stderr, "bench:", err)
+		return exitFailed
+	}
+	return code
+}
+
+// calibrate describes the model. Without a host, it returns nil.
+func calibrate(host *cloud.Host, progress io.Writer) (*modelInfo, error) {
+	if host == nil {
+		return nil, nil
+	}
+	calibration, err := host.Calibrate()
+	if err != nil {
+		return nil, err
+	}
+	fmt.Fprintln(progress, calibration)
+	return &modelInfo{host.Model().Assumptions(), host.Model(), calibration}, nil
+}
+
+// mountVolumes gives each replica below dir a new volume. Without a model, it does nothing.
+func (d *driver) mountVolumes(dir string) (unmount func() error, err error) {
+	if d.host == nil {
+		return func() error { return nil }, nil
+	}
+	var dirs []string
+	for number := uint64(1); number <= replicaCount; number++ {
+		dirs = append(dirs, replicaDir(dir, number))
+	}
+	volumes, err := d.host.Mount(dirs...)
+	if err != nil {
+		return nil, err
+	}
+	return volumes.Unmount, nil
+}
+
+// runTurnOnVolumes is runTurn, with new volumes if there is a model.
+func (d *driver) runTurnOnVolumes(ctx context.Context, j job) (outcome, error) {
+	unmount, err := d.mountVolumes(j.Dir)
+	if err != nil {
+		return outcome{}, err
+	}
+	o, err := runTurn(ctx, j)
+	return o, errors.Join(err, unmount())
+}
