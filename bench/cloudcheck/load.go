@@ -1,0 +1,101 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/bench/internal/arrival"
+)
+
+// The light load takes a tenth of the operations of the slow volume.
+const (
+	commandsPerSecond = 50
+	commandBytes      = 6000
+)
+
+// callTime bounds a call.
+const callTime = 30 * time.Second
+
+// A load sends commands to random groups at random times, however slow the replies are.
+type load struct {
+	start   time.Time
+	cancel  context.CancelFunc // ends the arrivals, but not their calls
+	running sync.WaitGroup
+
+	mu        sync.Mutex
+	latencies []time.Duration // from the time at which a command was due; guarded by mu
+}
+
+// A loadSummary describes a load that has ended.
+type loadSummary struct {
+	commands              int
+	took, median, longest time.Duration
+}
+
+// startLoad starts the light load. The cluster's witness receives the errors of its calls.
+func startLoad(ctx context.Context, c *cluster) *load {
+	arriving, cancel := context.WithCancel(ctx)
+	l := &load{start: time.Now(), cancel: cancel}
+	schedule := arrival.NewSchedule(commandsPerSecond, rand.Uint64())
+	command := make([]byte, commandBytes)
+	l.running.Go(func() {
+		for {
+			due := l.start.Add(schedule.Next())
+			if pause(arriving, time.Until(due)) != nil {
+				return
+			}
+			l.running.Go(func() {
+				if err := propose(ctx, c.clients[rand.N(len(c.clients))], command); err != nil {
+					c.witness.onFailedCall(err)
+				}
+				l.record(time.Since(due))
+			})
+		}
+	})
+	return l
+}
+
+func (l *load) record(latency time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.latencies = append(l.latencies, latency)
+}
+
+// stop ends the load, and waits for its calls.
+func (l *load) stop() loadSummary {
+	l.cancel()
+	l.running.Wait()
+	s := loadSummary{commands: len(l.latencies), took: time.Since(l.start)}
+	if s.commands > 0 {
+		slices.Sort(l.latencies)
+		s.median, s.longest = l.latencies[s.commands/2], l.latencies[s.commands-1]
+	}
+	return s
+}
+
+func (s loadSummary) String() string {
+	const precision = 100 * time.Microsecond
+	return fmt.Sprintf("%d commands in %v; median %v, longest command %v", s.commands,
+		s.took.Round(time.Second), s.median.Round(precision), s.longest.Round(precision))
+}
+
+func propose(ctx context.Context, client *raft.Client, command []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, callTime)
+	defer cancel()
+	_, err := client.Propose(ctx, command)
+	return err
+}
+
+// pause waits, and returns the error of the context if that ends first.
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}

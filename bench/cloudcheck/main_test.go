@@ -1,0 +1,27 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"example.com/raftactor/bench/internal/cloud"
+)
+
+func TestMain(m *testing.M) {
+	if cloud.IsChild() {
+		main()
+	}
+	os.Exit(m.Run())
+}
+
+func TestAllScenariosPassWithSmallClusters(t *testing.T) {
+	if err := cloud.Check(); err != nil {
+		t.Skip(err)
+	}
+	var out strings.Builder
+	code := run([]string{"-quick"}, &out, t.Output())
+	if code != exitOK || strings.Count(out.String(), "longest command") != len(scenarios) {
+		t.Errorf("got the exit code %d and\n%s\nwant a result for each scenario", code, &out)
+	}
+}
