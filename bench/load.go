@@ -33,8 +33,8 @@ type load struct {
 	workers      []*worker
 	phase        atomic.Int32
 
-	// arrivals has the times at which the requests of a fixed load are due, however slow the replies
-	// are. With nil, a worker's request is due when its last one has been answered.
+	// arrivals has the times at which the requests of a fixed load are due, however slow the
+	// replies are. With nil, a worker's request is due when its last one has been answered.
 	arrivals *arrival.Schedule
 	// A fixed load begins at start, and measures the requests that are due between from and until.
 	start, from, until time.Time

@@ -35,7 +35,8 @@ var errModelSummary = errors.New("-summary has no column for figures from a mode
 
 // fitsModel reports whether the replicas of a workload use TCP and the directories of a plan.
 func (w workload) fitsModel() bool {
-	return slices.Contains([]kind{inProcess, inProcesses, inSnapshots, inFailover, inGroups}, w.kind)
+	kinds := []kind{inProcess, inProcesses, inSnapshots, inFailover, inGroups}
+	return slices.Contains(kinds, w.kind)
 }
 
 // namesOnModel returns those of the workloads that fit the model.

@@ -61,7 +61,8 @@ func TestEachFormOfAReportNamesTheModel(t *testing.T) {
 		run([]string{"-show", file, flag, name}, &table, t.Output())
 		written, _ := os.ReadFile(name)
 		for _, got := range []string{table.String(), string(written)} {
-			if !strings.Contains(got, "a model of cloud hardware") || !strings.Contains(got, "IOPS") {
+			if !strings.Contains(got, "a model of cloud hardware") ||
+				!strings.Contains(got, "IOPS") {
 				t.Errorf("%s: got\n%s\nwant the model and its volume", flag, got)
 			}
 		}

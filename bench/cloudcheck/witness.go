@@ -121,5 +121,6 @@ func (f *findings) err(kind string) error {
 	if f.count == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s: %d, beginning with\n  %s", kind, f.count, strings.Join(f.examples, "\n  "))
+	examples := strings.Join(f.examples, "\n  ")
+	return fmt.Errorf("%s: %d, beginning with\n  %s", kind, f.count, examples)
 }

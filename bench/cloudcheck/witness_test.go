@@ -12,7 +12,7 @@ import (
 func TestEachKindOfFindingFailsAScenario(t *testing.T) {
 	for want, cause := range map[string]func(*witness){
 		"failed calls: 1":         func(w *witness) { w.onFailedCall(errors.New("timed out")) },
-		"warnings: 1":             func(w *witness) { w.logger.Named("store").Warn("disk stalled") },
+		"warnings: 1":             func(w *witness) { w.logger.Named("raft").Warn("disk stalled") },
 		"LeaderChanged events: 1": func(w *witness) { w.onEvent(&raft.LeaderChanged{Leader: 2}) },
 	} {
 		bubbletest.Run(t, func(t *testing.T) {

@@ -36,7 +36,7 @@ func main() {
 		set.PrintDefaults()
 	}
 	c.Model.DefineFlags(set)
-	set.IntVar(&c.Volumes, "volumes", 3, "the `number` of volumes: $VOLUMES/1, $VOLUMES/2 and so on")
+	set.IntVar(&c.Volumes, "volumes", 3, "the `number` of volumes: $VOLUMES/1 and so on")
 	_ = set.Parse(c.Args) // exits after an error
 	os.Exit(report(cloud.Run(c, func(host *cloud.Host) int {
 		return report(runOn(host, c.Volumes, set.Args()))

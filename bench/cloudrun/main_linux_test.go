@@ -141,6 +141,7 @@ func TestNothingRemainsAfterAnyEnd(t *testing.T) {
 		"Ctrl-C":  {"", send(syscall.SIGINT), 130, ""},
 		"SIGTERM": {"", send(syscall.SIGTERM), 143, ""},
 		"SIGHUP":  {"", send(syscall.SIGHUP), 143, ""},
+		"SIGQUIT": {"", send(syscall.SIGQUIT), 2, "goroutine"},
 		"two ignored signals": {
 			"trap '' INT TERM", send(syscall.SIGINT, syscall.SIGTERM), 1, "signal: killed",
 		},

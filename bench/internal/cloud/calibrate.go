@@ -75,7 +75,12 @@ func measureRoundTrip() (time.Duration, error) {
 		_, err := io.ReadFull(to, []byte{0})
 		return err
 	}
-	return medianTime(func() error { return errors.Join(send(client, server), send(server, client)) })
+	return medianTime(func() error {
+		if err := send(client, server); err != nil {
+			return err
+		}
+		return send(server, client)
+	})
 }
 
 func measureWrite(dir string) (time.Duration, error) {

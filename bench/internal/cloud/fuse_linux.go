@@ -124,7 +124,9 @@ func (f *volumeFiles) Lookup(
 }
 
 // GetAttr implements [fuse.RawFileSystem].
-func (f *volumeFiles) GetAttr(_ <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOut) fuse.Status {
+func (f *volumeFiles) GetAttr(
+	_ <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOut,
+) fuse.Status {
 	out.Attr = attributesOf(in.NodeId)
 	out.SetTimeout(attributesValidity)
 	return fuse.OK
@@ -161,7 +163,9 @@ func (f *volumeFiles) Read(
 }
 
 // Write implements [fuse.RawFileSystem].
-func (f *volumeFiles) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (uint32, fuse.Status) {
+func (f *volumeFiles) Write(
+	_ <-chan struct{}, in *fuse.WriteIn, data []byte,
+) (uint32, fuse.Status) {
 	volume := f.volumes[in.Fh]
 	if !volume.memory.contains(in.Offset, len(data)) {
 		return 0, fuse.EINVAL

@@ -25,7 +25,8 @@ func enterNetwork(isDelayed bool) (*os.File, error) {
 	}
 	if err := configureNetwork(isDelayed); err != nil {
 		tun.Close()
-		return nil, fmt.Errorf("configuring the network: %w", err)
+		return nil, fmt.Errorf("configuring the network, for which the kernel needs CUBIC, "+
+			"sch_ingress, cls_u32 and act_mirred: %w", err)
 	}
 	return tun, nil
 }

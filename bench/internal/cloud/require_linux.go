@@ -23,11 +23,14 @@ func Check() error {
 			missing = append(missing, what)
 		}
 	}
+	if isKernelTooOld() {
+		missing = append(missing, "Linux 5.8 or later")
+	}
 	if os.Geteuid() != 0 {
 		missing = append(missing, "the rights of root (use sudo)")
 	} else {
-		need(onOwnThread(func() error { return unix.Unshare(unix.CLONE_NEWNET | unix.CLONE_NEWNS) }),
-			"the right to create namespaces (use a privileged container)")
+		unshare := func() error { return unix.Unshare(unix.CLONE_NEWNET | unix.CLONE_NEWNS) }
+		need(onOwnThread(unshare), "the right to create namespaces (use a privileged container)")
 		need(onOwnThread(becomeRealTime),
 			"the right to use real-time priorities (use a cgroup with real-time runtime)")
 		need(unix.Access("/sys/block", unix.W_OK), "a writable /sys (use a privileged container)")
@@ -48,6 +51,14 @@ func Check() error {
 		return fmt.Errorf("the model of cloud hardware needs %s", strings.Join(missing, ", "))
 	}
 	return nil
+}
+
+// isKernelTooOld reports whether the kernel is known to lack LOOP_CONFIGURE.
+func isKernelTooOld() bool {
+	release, _ := os.ReadFile("/proc/sys/kernel/osrelease") // scanning fails without it
+	var major, minor int
+	_, err := fmt.Sscanf(string(release), "%d.%d", &major, &minor)
+	return err == nil && (major < 5 || major == 5 && minor < 8)
 }
 
 // becomeRealTime lets the calling thread run before all ordinary threads, with exact timers.

@@ -39,8 +39,8 @@ func IsChild() bool { return os.Getenv(roleEnv) != "" }
 // returns the exit code of that process. The caller should exit with that code, or report the
 // error, and do nothing else: Run also returns in the processes that it starts.
 //
-// The guest receives the first SIGINT, SIGTERM or SIGHUP, the last as SIGTERM. It is killed after a
-// second signal, or if it still runs 30 seconds after the first.
+// The guest receives the first SIGINT, SIGTERM, SIGQUIT or SIGHUP, the last as SIGTERM. It is
+// killed after a second signal, or if it still runs 30 seconds after the first.
 func Run(c Config, guest func(*Host) (exitCode int)) (exitCode int, err error) {
 	if c.Volumes < 1 || c.Volumes > VolumesMax {
 		return 0, fmt.Errorf("setting up the model with %d volumes: want 1 to %d",

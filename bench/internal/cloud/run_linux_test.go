@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The guest runs the same test again, and its failures reach the output of the first process. A busy
-// host is slower than the model, so the test has only lower bounds for times.
+// The guest runs the same test again, and its failures reach the output of the first process. A
+// busy host is slower than the model, so the test has only lower bounds for times.
 func TestTheModelDelaysAndKeepsData(t *testing.T) {
 	if !IsChild() {
 		if err := Check(); err != nil {

@@ -14,7 +14,7 @@ import (
 // stopTime is how long the guest may take to end after a signal.
 const stopTime = 30 * time.Second
 
-var endSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP}
+var endSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGQUIT, syscall.SIGHUP}
 
 func runAs(r role, c Config, guest func(*Host) int) (exitCode int, err error) {
 	switch r {
