@@ -19,8 +19,8 @@ const (
 	// FrameBytesMax limits a received frame. It fits a batch of 1,000 messages of 32 KiB.
 	FrameBytesMax = 32 << 20
 
-	// silenceMax is the time after which a host counts as lost. It limits the wait for the answer to
-	// a ping, and on Linux, gRPC also makes it the limit for TCP's acknowledgements.
+	// silenceMax is the time after which a host counts as lost. It limits the wait for the answer
+	// to a ping, and on Linux, gRPC also makes it the limit for TCP's acknowledgements.
 	silenceMax = 10 * time.Second
 	// TCP probes a connection on which nothing awaits an acknowledgement. That includes a busy
 	// connection, if the peer has stopped reading and gRPC's window is full.

@@ -79,11 +79,12 @@ func TestManySnapshotsLoadTheVolumeLikeOne(t *testing.T) {
 				})
 			}
 			members.Wait()
-			if got := volume.most; got.operations > operationsMax || got.bytes > pieceBytes+ChunkBytes {
+			got := volume.most
+			if got.operations > operationsMax || got.bytes > pieceBytes+ChunkBytes {
 				t.Errorf("snapshots of %d bytes: got %+v in flight", size, got)
 			}
-			if got := volume.most.operations; size < shareBytes && got != operationsMax {
-				t.Errorf("got %d small pieces in flight, want %d", got, operationsMax)
+			if size < shareBytes && got.operations != operationsMax {
+				t.Errorf("got %d small pieces in flight, want %d", got.operations, operationsMax)
 			}
 		})
 	}
