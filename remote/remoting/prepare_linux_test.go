@@ -310,6 +310,9 @@ func TestADifferentSpellingOfTheAddressIsDelivered(t *testing.T) {
 		a.system.Root.Send(actor.NewPID(address, "sink"), wrapperspb.Bytes(nil))
 		to.awaitReceived(t, 1)
 
+		if _, isOf2024 := any(new(remote.MessageBatch).Targets).([]*actor.PID); !isOf2024 {
+			continue // later versions drop the Watch of a missing actor
+		}
 		missing, ended := actor.NewPID(address, "missing"), make(chan *actor.PID, 1)
 		a.system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 			switch m := ctx.Message().(type) {
