@@ -18,7 +18,11 @@ func (m *member) ReadEntries(lo, hi node.Index, bytesMax int) ([]node.Entry, err
 		if !ok {
 			return entries, nil
 		}
-		read, err := m.readRun(r, lo, min(last, hi-1))
+		var read []node.Entry
+		err := m.store.snapshots.Reads.Run(r.bytes, func() (err error) {
+			read, err = m.readRun(r, lo, min(last, hi-1))
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/harness/bubbletest"
+	"example.com/raftactor/persist/internal/iobudget"
 	"example.com/raftactor/persist/internal/simfs"
 	"example.com/raftactor/persist/internal/vfs"
 )
@@ -80,11 +81,11 @@ func TestManySnapshotsLoadTheVolumeLikeOne(t *testing.T) {
 			}
 			members.Wait()
 			got := volume.most
-			if got.operations > operationsMax || got.bytes > pieceBytes+ChunkBytes {
+			if got.operations > iobudget.OperationsMax || got.bytes > iobudget.BytesMax+ChunkBytes {
 				t.Errorf("snapshots of %d bytes: got %+v in flight", size, got)
 			}
-			if size < shareBytes && got.operations != operationsMax {
-				t.Errorf("got %d small pieces in flight, want %d", got.operations, operationsMax)
+			if size < iobudget.BytesMax/iobudget.OperationsMax && got.operations != iobudget.OperationsMax {
+				t.Errorf("got %d small pieces in flight, want %d", got.operations, iobudget.OperationsMax)
 			}
 		})
 	}
@@ -94,14 +95,14 @@ func TestManySnapshotsLoadTheVolumeLikeOne(t *testing.T) {
 func TestAnUnfinishedSnapshotHoldsUpNoOther(t *testing.T) {
 	bubbletest.Run(t, func(t *testing.T) {
 		d, _ := newSlowDir(t)
-		for range operationsMax {
+		for range iobudget.OperationsMax {
 			w, err := d.Create(snapshotOwner1, snapshotMeta(4))
 			mustDo(t, err)
 			defer w.Abort()
-			_, err = w.Write(someState(pieceBytes + ChunkBytes))
+			_, err = w.Write(someState(iobudget.BytesMax + ChunkBytes))
 			mustDo(t, err)
 		}
-		_, err := writeSnapshot(d, 2*pieceBytes)
+		_, err := writeSnapshot(d, 2*iobudget.BytesMax)
 		mustDo(t, err)
 	})
 }

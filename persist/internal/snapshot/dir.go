@@ -12,6 +12,7 @@ import (
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
+	"example.com/raftactor/persist/internal/iobudget"
 	"example.com/raftactor/persist/internal/vfs"
 )
 
@@ -36,9 +37,12 @@ type Dir struct {
 	TakeRoom func(bytes int64) bool
 	// Random returns random numbers for salts and names.
 	Random func() uint64
-	// syncBytes is pieceBytes, or less in a test.
+	// Reads covers the reads of complete snapshots. The store shares it with those of the log.
+	Reads *iobudget.Budget
+	// syncBytes is iobudget.BytesMax, or less in a test.
 	syncBytes int64
-	budget    *ioBudget
+	// writes covers the syncs and the checks of new snapshots.
+	writes *iobudget.Budget
 }
 
 // Owner identifies the member of a snapshot. Key is its first incarnation.
@@ -52,7 +56,7 @@ type Owner struct {
 func NewDir(fs vfs.FS, dir string, storeID uint64, onFailure func(error)) *Dir {
 	return &Dir{
 		fs: fs, dir: dir, storeID: storeID, onFailure: onFailure, Random: rand.Uint64,
-		syncBytes: pieceBytes, budget: newIOBudget(),
+		syncBytes: iobudget.BytesMax, writes: iobudget.New(), Reads: iobudget.New(),
 	}
 }
 
@@ -94,7 +98,7 @@ func (d *Dir) Open(owner Owner, meta node.SnapshotMeta) (node.SnapshotReader, er
 	if err != nil {
 		return nil, fmt.Errorf("persist: opening a snapshot: %w", err)
 	}
-	r, err := newReader(file)
+	r, err := newReader(budgetedFile{file, d.Reads})
 	if err == nil {
 		want := r.header
 		want.StoreID, want.Owner, want.Meta = d.storeID, owner, meta
@@ -108,6 +112,20 @@ func (d *Dir) Open(owner Owner, meta node.SnapshotMeta) (node.SnapshotReader, er
 	}
 	r.describe = func(err error) error { return d.describe(name, owner, err) }
 	return r, nil
+}
+
+// A budgetedFile reads within a budget.
+type budgetedFile struct {
+	vfs.File
+	budget *iobudget.Budget
+}
+
+func (f budgetedFile) ReadAt(p []byte, off int64) (n int, err error) {
+	err = f.budget.Run(int64(len(p)), func() (err error) {
+		n, err = f.File.ReadAt(p, off)
+		return err
+	})
+	return n, err
 }
 
 // IsCompressed reports whether a file is a complete snapshot with a compressed state.

@@ -14,8 +14,8 @@
 // The engine compresses a state, and this package stores it as it comes. An older program would
 // take such a file for intact and then fail to restore it, so the file gets version 2.
 //
-// The snapshots of a store share one budget for their syncs and checks, so that the log does not
-// wait for all of them (budget.go).
+// The snapshots of a store share budgets for their syncs and reads, so that the log does not wait
+// for all of them (package iobudget).
 //
 // Reading and writing need the memory of about one chunk, whatever the length of the state. Damage
 // is a [*format.DamageError], and damaged data is never returned.

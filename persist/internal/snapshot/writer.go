@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
+	"example.com/raftactor/persist/internal/iobudget"
 	"example.com/raftactor/persist/internal/vfs"
 )
 
@@ -111,7 +112,7 @@ func (w *writer) flush() {
 }
 
 func (w *writer) sync() {
-	w.do("syncing", func() error { return w.dir.budget.run(w.offset-w.synced, w.file.Sync) })
+	w.do("syncing", func() error { return w.dir.writes.Run(w.offset-w.synced, w.file.Sync) })
 	w.synced = w.offset
 }
 
@@ -167,13 +168,13 @@ func (w *writer) Commit() (any, error) {
 func (d *Dir) readBack(file vfs.File) error {
 	vfs.DropCache(file)
 	var r *reader
-	err := d.budget.run(0, func() (err error) {
+	err := d.writes.Run(0, func() (err error) {
 		r, err = newReader(file)
 		return err
 	})
-	for from := int64(0); err == nil && from < r.size; from += pieceBytes {
-		to := min(from+pieceBytes, r.size)
-		err = d.budget.run(to-from, func() error { return r.verifyChunks(from, to) })
+	for from := int64(0); err == nil && from < r.size; from += iobudget.BytesMax {
+		to := min(from+iobudget.BytesMax, r.size)
+		err = d.writes.Run(to-from, func() error { return r.verifyChunks(from, to) })
 	}
 	if err == nil {
 		err = r.verifyCompression() // from the cache
