@@ -13,7 +13,8 @@ func marks(section string) (begin, end string) {
 }
 
 // writeMarkdown writes the tables to a file, or to standard output if that is "-". In a page that
-// marks its results, it replaces only these.
+// marks its results, it replaces only these. Such a page states the assumptions of the model once,
+// in its own text.
 func writeMarkdown(name, section string, r report, stdout io.Writer) error {
 	resultsBegin, resultsEnd := marks(section)
 	var text strings.Builder
@@ -38,6 +39,11 @@ func writeMarkdown(name, section string, r report, stdout io.Writer) error {
 	_, after, hasEnd := strings.Cut(rest, resultsEnd)
 	if !hasEnd {
 		return fmt.Errorf("-markdown: the results in %s have no end: add %q", name, resultsEnd)
+	}
+	if r.Model != nil {
+		r.Model = &modelInfo{Model: r.Model.Model, Calibration: r.Model.Calibration}
+		text.Reset()
+		renderMarkdown(&text, r)
 	}
 	results := resultsBegin + "\n" + text.String() + "\n" + resultsEnd
 	return os.WriteFile(name, []byte(before+results+after), 0o644)

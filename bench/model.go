@@ -29,9 +29,9 @@ func (m *modelInfo) heading() string {
 }
 
 // note follows the tables.
-func (m *modelInfo) note() string { return m.Assumptions + " " + m.Calibration.String() }
-
-var errModelSummary = errors.New("-summary has no column for figures from a model: use -markdown")
+func (m *modelInfo) note() string {
+	return strings.TrimSpace(m.Assumptions + " " + m.Calibration.String())
+}
 
 // fitsModel reports whether the replicas of a workload use TCP and the directories of a plan.
 func (w workload) fitsModel() bool {
@@ -53,8 +53,6 @@ func (o options) validateModel() error {
 		return errors.New("-show measures nothing: leave out -volume and -rtt")
 	case o.dir != "":
 		return fmt.Errorf("-dir is %q, but the model has its own volumes: leave it out", o.dir)
-	case o.summary != "":
-		return errModelSummary
 	case o.volumes() > cloud.VolumesMax:
 		return fmt.Errorf("-slices needs %d volumes, and the model has at most %d: name fewer "+
 			"with -contenders or -payload", o.volumes(), cloud.VolumesMax)

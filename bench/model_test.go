@@ -67,11 +67,6 @@ func TestEachFormOfAReportNamesTheModel(t *testing.T) {
 			}
 		}
 	}
-	var log strings.Builder
-	run([]string{"-show", file, "-summary", file}, io.Discard, &log)
-	if !strings.Contains(log.String(), errModelSummary.Error()) {
-		t.Errorf("-summary: got %q, want %q", &log, errModelSummary)
-	}
 }
 
 func TestFlagsThatDoNotFitTheModelAreRejected(t *testing.T) {
@@ -79,7 +74,6 @@ func TestFlagsThatDoNotFitTheModelAreRejected(t *testing.T) {
 		"-volume fast -workloads W1,W3":            "allowed are W2, W3, R2, R3, latency",
 		"-rtt 1ms -dir /mnt":                       "the model has its own volumes",
 		"-rtt 1ms -show report.json":               "-show measures nothing",
-		"-rtt 1ms -summary README.md":              "use -markdown",
 		"-rtt 1ms -slices -payload 16,17,18,19,20": "name fewer",
 		"-rtt -1ms": "from 0s to 1s",
 	} {

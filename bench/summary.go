@@ -5,11 +5,14 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"example.com/raftactor/bench/internal/cloud"
 )
 
 // A headline is a row of the table in the project's README.md. It shows one figure of raftactor
-// beside that of the best other library in the same run. publish takes the table's last row, for a
-// lost host, from a test instead.
+// beside that of the best other library in the same run, and their ratio. The last column has the
+// figure and the ratio on the default model. publish takes the table's last row, for a lost host,
+// from a test instead.
 type headline struct {
 	title, workload, contender string
 	outstanding                int
@@ -19,11 +22,12 @@ type headline struct {
 
 func headlines() []headline {
 	return []headline{
-		{"writes per second, 1 in flight", "W3", openJSON.name, 1, rateCells},
-		{"writes per second, 64 in flight", "W3", openJSON.name, 64, rateCells},
-		{"writes per second, 1,024 in flight", "W3", openJSON.name, 1024, rateCells},
+		{"`Propose` per second, 1 in flight", "W3", openJSON.name, 1, rateCells},
+		{"`Propose` per second, 64 in flight", "W3", openJSON.name, 64, rateCells},
+		{"`Propose` per second, 1,024 in flight", "W3", openJSON.name, 1024, rateCells},
 		{"the same with protobuf", "W3", openProtobuf.name, 1024, rateCells},
-		{"linearizable reads per second, 1,024 in flight", "R3", openJSON.name, 1024, rateCells},
+		{"`Ask` per second, 1,024 in flight", "W3", ourAsk.name, 1024, rateCells},
+		{"`Read` per second, 1,024 in flight", "R3", openJSON.name, 1024, rateCells},
 		{"failover when the leader's process is killed", "failover", ours.name, 1, failoverCells},
 	}
 }
@@ -57,10 +61,10 @@ func withLibrary(figure string, peer *series) string {
 	return figure + " (" + peer.Contender + ")"
 }
 
-// writeSummary replaces those rows of a page's table for which a report has figures.
+// writeSummary replaces those cells of a page's table for which a report has figures.
 func writeSummary(name string, r report) error {
-	if r.Model != nil {
-		return errModelSummary
+	if r.Model != nil && r.Model.Model != cloud.BetweenZones {
+		return nil // the table has no column for it
 	}
 	page, err := os.ReadFile(name)
 	if err != nil {
@@ -78,9 +82,28 @@ func writeSummary(name string, r report) error {
 			return fmt.Errorf("-summary: %s lacks a row: add a line that begins with %q",
 				name, start)
 		}
+		old := strings.Split(strings.TrimSuffix(lines[k][len(start)+1:], " |"), " | ")
+		if len(old) != len(texts)+1 {
+			return fmt.Errorf("-summary: the row %q of %s has %d figures, want %d",
+				h.title, name, len(old), len(texts)+1)
+		}
+		if r.Model == nil {
+			texts = append(texts, old[len(texts)])
+		} else {
+			texts = append(old[:len(texts)], modelCell(texts))
+		}
 		lines[k] = start + " " + strings.Join(texts, " | ") + " |"
 	}
 	return os.WriteFile(name, []byte(strings.Join(lines, "\n")), 0o644)
+}
+
+// modelCell condenses the cells of a headline to raftactor's figure and the ratio.
+func modelCell(cells []string) string {
+	own, ratio := cells[0], cells[2]
+	if ratio == "" {
+		return own
+	}
+	return own + " (" + ratio + ")"
 }
 
 // texts returns the texts of the row from the first cell of the run that fits, or nil.

@@ -6,19 +6,18 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"example.com/raftactor/bench/internal/cloud"
 )
 
 func TestASummaryReplacesOnlyTheRowsThatWereCompared(t *testing.T) {
 	const (
-		compared = "| writes per second, 1 in flight |"
-		alone    = "| writes per second, 1,024 in flight | 4 | 5 | 6 |\n"
+		compared = "| `Propose` per second, 1 in flight |"
+		alone    = "| `Propose` per second, 1,024 in flight | 4 | 5 | 6 | b |\n"
 		failover = "| failover when the leader's process is killed |"
 	)
 	name := filepath.Join(t.TempDir(), "README.md")
-	page := compared + " 1 | 2 | 3 |\n" + alone + failover + " 7 | 8 | 9 |\n"
-	if err := os.WriteFile(name, []byte(page), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	page := compared + " 1 | 2 | 3 | a |\n" + alone + failover + " 7 | 8 |  | c |\n"
 	writes := func(contender string, outstanding int, perSecond float64) *series {
 		s := seriesOf(contender, outstanding, perSecond)
 		s.Cell.Workload = "W3"
@@ -29,17 +28,26 @@ func TestASummaryReplacesOnlyTheRowsThatWereCompared(t *testing.T) {
 		s.Cell.Workload, s.Rounds[0].FailoverMillis = "failover", millis
 		return s
 	}
-	err := writeSummary(name, report{Series: []*series{
+	all := []*series{
 		writes(openJSON.name, 1, 500), writes("etcd-io/raft-json", 1, 1000),
 		writes("etcd-io/raft", 1, 2000), // it decodes no commands
 		writes(openJSON.name, 1024, 90_000),
 		pause(ours.name, 7), pause("etcd-io/raft", 1500), pause("dragonboat-pebble", 1240),
-	}})
-	got, _ := os.ReadFile(name)
-	want := compared + " 500 | 1,000 (etcd-io/raft) | 0.50 ~ |\n" + alone +
-		failover + " 7.00 ms | 1.24 s (dragonboat) |  |\n"
-	if string(got) != want || err != nil {
-		t.Errorf("got %q and %v, want %q", got, err, want)
+	}
+	for model, want := range map[*modelInfo]string{
+		nil: compared + " 500 | 1,000 (etcd-io/raft) | 0.50 ~ | a |\n" + alone +
+			failover + " 7.00 ms | 1.24 s (dragonboat) |  | c |\n",
+		{Model: cloud.BetweenZones}: compared + " 1 | 2 | 3 | 500 (0.50 ~) |\n" + alone +
+			failover + " 7 | 8 |  | 7.00 ms |\n",
+		{Model: cloud.Model{Volume: cloud.Slow}}: page,
+	} {
+		if err := os.WriteFile(name, []byte(page), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		err := writeSummary(name, report{Model: model, Series: all})
+		if got, _ := os.ReadFile(name); string(got) != want || err != nil {
+			t.Errorf("with the model %v: got %q and %v, want %q", model, got, err, want)
+		}
 	}
 }
 

@@ -2,26 +2,24 @@ package main
 
 import (
 	"context"
+	cryptorand "crypto/rand"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
-	raft "example.com/raftactor/actor"
 	"example.com/raftactor/bench/internal/arrival"
 )
 
-// The light load takes a tenth of the operations of the slow volume.
-const (
-	commandsPerSecond = 50
-	commandBytes      = 6000
-)
+// commandsPerSecond takes a tenth of the operations of the slow volume.
+const commandsPerSecond = 50
 
 // callTime bounds a call.
 const callTime = 30 * time.Second
 
-// A load sends commands to random groups at random times, however slow the replies are.
+// A load writes random rows at random times, however slow the replies are.
 type load struct {
 	start   time.Time
 	cancel  context.CancelFunc // ends the arrivals, but not their calls
@@ -33,8 +31,8 @@ type load struct {
 
 // A loadSummary describes a load that has ended.
 type loadSummary struct {
-	commands              int
-	took, median, longest time.Duration
+	commands        int
+	median, longest time.Duration
 }
 
 // startLoad starts the light load. The cluster's witness receives the errors of its calls.
@@ -42,7 +40,6 @@ func startLoad(ctx context.Context, c *cluster) *load {
 	arriving, cancel := context.WithCancel(ctx)
 	l := &load{start: time.Now(), cancel: cancel}
 	schedule := arrival.NewSchedule(commandsPerSecond, rand.Uint64())
-	command := make([]byte, commandBytes)
 	l.running.Go(func() {
 		for {
 			due := l.start.Add(schedule.Next())
@@ -50,8 +47,8 @@ func startLoad(ctx context.Context, c *cluster) *load {
 				return
 			}
 			l.running.Go(func() {
-				if err := propose(ctx, c.clients[rand.N(len(c.clients))], command); err != nil {
-					c.witness.onFailedCall(err)
+				if err := c.write(ctx, rand.N(c.data.rows()), rowBytes); err != nil {
+					c.witness.record(observation{failedCall, err.Error()})
 				}
 				l.record(time.Since(due))
 			})
@@ -70,7 +67,7 @@ func (l *load) record(latency time.Duration) {
 func (l *load) stop() loadSummary {
 	l.cancel()
 	l.running.Wait()
-	s := loadSummary{commands: len(l.latencies), took: time.Since(l.start)}
+	s := loadSummary{commands: len(l.latencies)}
 	if s.commands > 0 {
 		slices.Sort(l.latencies)
 		s.median, s.longest = l.latencies[s.commands/2], l.latencies[s.commands-1]
@@ -80,15 +77,14 @@ func (l *load) stop() loadSummary {
 
 func (s loadSummary) String() string {
 	const precision = 100 * time.Microsecond
-	return fmt.Sprintf("%d commands in %v; median %v, longest command %v", s.commands,
-		s.took.Round(time.Second), s.median.Round(precision), s.longest.Round(precision))
+	return fmt.Sprintf("%d commands, median %v, longest command %v", s.commands,
+		s.median.Round(precision), s.longest.Round(precision))
 }
 
-func propose(ctx context.Context, client *raft.Client, command []byte) error {
-	ctx, cancel := context.WithTimeout(ctx, callTime)
-	defer cancel()
-	_, err := client.Propose(ctx, command)
-	return err
+// randomText returns a new text of so many bytes, so that each write changes its row.
+func randomText(bytes int) string {
+	word := cryptorand.Text()
+	return strings.Repeat(word, bytes/len(word)+1)[:bytes]
 }
 
 // pause waits, and returns the error of the context if that ends first.

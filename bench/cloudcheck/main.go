@@ -1,10 +1,10 @@
-// Command cloudcheck runs scenarios without faults on bench's model of cloud hardware, and demands
-// success: no call fails, nothing warns, and no leader changes. It prints the longest command of
-// each scenario.
+// Command cloudcheck does ordinary work with real processes on bench's model of cloud hardware,
+// under a light load, and demands success: no call fails, nothing warns, and no leader changes
+// except by a planned handover. It prints the longest command of each step.
 //
-//	cloudcheck [-volume fast|slow] [-rtt 1ms] [-run SCENARIO] [-quick]
+//	cloudcheck [-volume fast|slow] [-rtt 1ms] [-run SCENARIO] [-quick] [-v]
 //
-// To add a scenario, write a file like full_log.go, and add a line to scenarios.
+// scenario.go lists the scenarios.
 package main
 
 import (
@@ -18,26 +18,9 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"example.com/raftactor/bench/internal/cloud"
 )
-
-// A scenario is ordinary work of a cluster, which its callers should hardly notice.
-type scenario struct {
-	name string
-	// size is that of its cluster, and quickSize replaces it with -quick.
-	size, quickSize size
-	// prepare brings a new cluster to the state before the work. Leaders may change meanwhile.
-	prepare func(context.Context, *cluster) error
-	// work runs beside a light load, which ends when work returns.
-	work func(context.Context, *cluster) error
-}
-
-var scenarios = []scenario{fullLog}
-
-// scenarioTime bounds a scenario, with its preparation.
-const scenarioTime = 5 * time.Minute
 
 // Exit codes.
 const (
@@ -46,10 +29,15 @@ const (
 	exitUsage
 )
 
-func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
+func main() {
+	if isMember() {
+		os.Exit(exitCode(serve(), os.Stderr))
+	}
+	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
+}
 
 func run(args []string, stdout, stderr io.Writer) int {
-	c := cloud.Config{Volumes: processCount, Args: args, Stdout: stdout, Stderr: stderr}
+	c := cloud.Config{Volumes: founderCount + 1, Args: args, Stdout: stdout, Stderr: stderr}
 	set, chosen := flag.NewFlagSet("cloudcheck", flag.ContinueOnError), scenarios
 	set.SetOutput(stderr)
 	c.Model.DefineFlags(set)
@@ -61,7 +49,12 @@ func run(args []string, stdout, stderr io.Writer) int {
 		chosen = scenarios[i : i+1]
 		return nil
 	})
-	isQuick := set.Bool("quick", false, "use small clusters, only to try the scenarios")
+	isQuick := set.Bool("quick", false, "use little data, only to try the scenarios")
+	trace := io.Discard
+	set.BoolFunc("v", "print all log records and events", func(string) error {
+		trace = stdout
+		return nil
+	})
 	switch err := set.Parse(args); {
 	case errors.Is(err, flag.ErrHelp):
 		return exitOK
@@ -71,16 +64,22 @@ func run(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "cloudcheck: %q is no flag; -help names them\n", set.Arg(0))
 		return exitUsage
 	}
-	report := func(code int, err error) int {
-		if err != nil {
-			fmt.Fprintln(stderr, "cloudcheck:", err)
-			return exitFailed
-		}
-		return code
+	code, err := cloud.Run(c, func(host *cloud.Host) int {
+		return exitCode(runAll(host, chosen, *isQuick, stdout, trace), stderr)
+	})
+	if err != nil {
+		return exitCode(err, stderr)
 	}
-	return report(cloud.Run(c, func(host *cloud.Host) int {
-		return report(exitOK, runAll(host, chosen, *isQuick, stdout))
-	}))
+	return code
+}
+
+// exitCode prints an error, and returns the exit code for it.
+func exitCode(err error, stderr io.Writer) int {
+	if err != nil {
+		fmt.Fprintln(stderr, "cloudcheck:", err)
+		return exitFailed
+	}
+	return exitOK
 }
 
 func scenarioNames() string {
@@ -92,7 +91,7 @@ func scenarioNames() string {
 }
 
 // runAll continues after a scenario has failed.
-func runAll(host *cloud.Host, all []scenario, isQuick bool, out io.Writer) error {
+func runAll(host *cloud.Host, all []scenario, isQuick bool, out, trace io.Writer) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	calibration, err := host.Calibrate()
@@ -103,10 +102,10 @@ func runAll(host *cloud.Host, all []scenario, isQuick bool, out io.Writer) error
 	var failures []error
 	for _, s := range all {
 		if isQuick {
-			s.size = s.quickSize
+			s.data = s.data.shrink()
 		}
-		fmt.Fprintf(out, "%s, with %v:\n", s.name, s.size)
-		err := s.run(ctx, host, out)
+		fmt.Fprintf(out, "%s, with %v:\n", s.name, s.data)
+		err := s.run(ctx, host, out, trace)
 		if ctx.Err() != nil {
 			return errors.New("interrupted")
 		}
@@ -115,24 +114,4 @@ func runAll(host *cloud.Host, all []scenario, isQuick bool, out io.Writer) error
 		}
 	}
 	return errors.Join(failures...)
-}
-
-func (s scenario) run(ctx context.Context, host *cloud.Host, out io.Writer) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, scenarioTime)
-	defer cancel()
-	c, err := startCluster(ctx, host, s.size)
-	if err != nil {
-		return fmt.Errorf("starting the cluster: %w", err)
-	}
-	defer func() { err = errors.Join(err, c.stop()) }()
-	if err := s.prepare(ctx, c); err != nil {
-		return errors.Join(fmt.Errorf("preparing: %w", err), c.witness.verdict())
-	}
-	if err := c.witness.awaitSettledLeaders(ctx); err != nil {
-		return errors.Join(err, c.witness.verdict())
-	}
-	load := startLoad(ctx, c)
-	err = s.work(ctx, c)
-	fmt.Fprintf(out, "  %v\n", load.stop())
-	return errors.Join(err, c.witness.verdict())
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"example.com/raftactor/bench/internal/cloud"
+	"example.com/raftactor/internal/harness/sampletest"
 )
 
 func TestMain(m *testing.M) {
@@ -15,13 +16,18 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestAllScenariosPassWithSmallClusters(t *testing.T) {
+func TestAllScenariosPassWithLittleData(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	if err := cloud.Check(); err != nil {
 		t.Skip(err)
 	}
+	steps := 0
+	for _, s := range scenarios {
+		steps += len(s.steps)
+	}
 	var out strings.Builder
 	code := run([]string{"-quick"}, &out, t.Output())
-	if code != exitOK || strings.Count(out.String(), "longest command") != len(scenarios) {
-		t.Errorf("got the exit code %d and\n%s\nwant a result for each scenario", code, &out)
+	if code != exitOK || strings.Count(out.String(), "longest command") != steps {
+		t.Errorf("got the exit code %d and\n%s\nwant a result for each step", code, &out)
 	}
 }

@@ -1,126 +1,102 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
-
-	raft "example.com/raftactor/actor"
 )
 
-// A witness records all that a cluster without faults must not do. It is safe for concurrent use.
+// A witness collects the observations of all processes. It is safe for concurrent use.
 type witness struct {
-	// logger is for all parts of the cluster. Each of its records is a finding.
-	logger hclog.Logger
+	// trace receives each observation as a line.
+	trace io.Writer
 
 	mu sync.Mutex
 	// Guarded by mu.
-	failedCalls, warnings, leaderChanges findings
-	// isSettled is false while leaders may still change, after the start.
-	isSettled        bool
+	seen             map[kind][]string
 	lastLeaderChange time.Time
-	hasSnapshot      map[memberName]bool
 }
 
-type memberName struct {
-	group string
-	id    raft.ID
+// An excuse lists the kinds of observation that a step may cause.
+type excuse []kind
+
+var (
+	noExcuse = excuse{}
+	// handovers is for a step that moves leaders, or gives the balancer a reason to.
+	handovers = excuse{leaderChanged}
+	// stoppedProcess is for a step that stops a process gracefully.
+	stoppedProcess = excuse{leaderChanged, protoActorWarning}
+	// removedProcess is for a step in which a process leaves its groups. It may end before the other
+	// members have learned of its successor.
+	removedProcess = excuse{leaderChanged, leaderLost, protoActorWarning}
+	// stoppedMembers is for a step that stops members in running processes. Each reports the loss of
+	// its leader.
+	stoppedMembers = excuse{leaderChanged, leaderLost}
+)
+
+const examplesMax = 5
+
+// calmTime is longer than the time for which the balancer waits after a change of leaders.
+const calmTime = 3 * time.Second
+
+func newWitness(trace io.Writer) *witness {
+	return &witness{trace: trace, seen: map[kind][]string{}}
 }
 
-// findings counts the events of one kind, and keeps the first ones.
-type findings struct {
-	count    int
-	examples []string
-}
-
-const examplesMax = 3
-
-// settleTime is longer than the time for which the balancer waits after a change of leaders.
-const settleTime = 3 * time.Second
-
-func newWitness() *witness {
-	w := &witness{hasSnapshot: map[memberName]bool{}}
-	w.logger = hclog.New(&hclog.LoggerOptions{Level: hclog.Warn, Output: w})
-	return w
-}
-
-// Write takes one record of the logger.
-func (w *witness) Write(record []byte) (int, error) {
+func (w *witness) record(o observation) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.warnings.add(string(bytes.TrimSpace(record)))
-	return len(record), nil
-}
-
-// onEvent subscribes to the event stream of an actor system.
-func (w *witness) onEvent(event any) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	switch e := event.(type) {
-	case *raft.SnapshotSaved:
-		w.hasSnapshot[memberName{e.Group, e.Member}] = true
-	case *raft.LeaderChanged:
+	fmt.Fprintf(w.trace, "%s: %s\n", o.Kind, o.Text)
+	w.seen[o.Kind] = append(w.seen[o.Kind], o.Text)
+	if o.Kind == leaderChanged {
 		w.lastLeaderChange = time.Now()
-		if w.isSettled {
-			w.leaderChanges.add(fmt.Sprintf("%+v", *e))
-		}
 	}
 }
 
-func (w *witness) onFailedCall(err error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.failedCalls.add(err.Error())
-}
-
-// awaitSettledLeaders waits until the balancer has spread the leaders. Each later change is a
-// finding.
-func (w *witness) awaitSettledLeaders(ctx context.Context) error {
-	for {
-		w.mu.Lock()
-		left := settleTime - time.Since(w.lastLeaderChange)
-		w.isSettled = left <= 0
-		w.mu.Unlock()
-		if left <= 0 {
-			return nil
-		}
+// awaitCalm waits for the work that follows a step, such as the deletion of files, and until the
+// balancer has spread the leaders.
+func (w *witness) awaitCalm(ctx context.Context) error {
+	for left := calmTime; left > 0; {
 		if err := pause(ctx, left); err != nil {
-			return fmt.Errorf("waiting for %v without a change of leaders: %w", settleTime, err)
+			return fmt.Errorf("waiting for %v without a change of leaders: %w", calmTime, err)
 		}
+		w.mu.Lock()
+		left = calmTime - time.Since(w.lastLeaderChange)
+		w.mu.Unlock()
 	}
+	return nil
 }
 
+// membersWithSnapshot counts the members that have saved a snapshot since the last verdict.
 func (w *witness) membersWithSnapshot() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(w.hasSnapshot)
+	return len(slices.Compact(slices.Sorted(slices.Values(w.seen[snapshotSaved]))))
 }
 
-// verdict returns an error that describes the findings, or nil if there are none.
-func (w *witness) verdict() error {
+// forget discards and returns the observations so far.
+func (w *witness) forget() map[kind][]string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return errors.Join(w.failedCalls.err("failed calls"), w.warnings.err("warnings"),
-		w.leaderChanges.err("LeaderChanged events"))
+	seen := w.seen
+	w.seen = map[kind][]string{}
+	return seen
 }
 
-func (f *findings) add(example string) {
-	f.count++
-	if len(f.examples) < examplesMax {
-		f.examples = append(f.examples, example)
+// verdict describes the findings since the last verdict. It returns nil if there are none.
+func (w *witness) verdict(excused excuse) error {
+	seen := w.forget()
+	var errs []error
+	for _, k := range []kind{failedCall, warning, protoActorWarning, leaderLost, leaderChanged} {
+		if texts := seen[k]; len(texts) > 0 && !slices.Contains(excused, k) {
+			examples := strings.Join(texts[:min(len(texts), examplesMax)], "\n  ")
+			errs = append(errs, fmt.Errorf("%s: %d, beginning with\n  %s", k, len(texts), examples))
+		}
 	}
-}
-
-func (f *findings) err(kind string) error {
-	if f.count == 0 {
-		return nil
-	}
-	examples := strings.Join(f.examples, "\n  ")
-	return fmt.Errorf("%s: %d, beginning with\n  %s", kind, f.count, examples)
+	return errors.Join(errs...)
 }

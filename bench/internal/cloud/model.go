@@ -28,6 +28,9 @@ var (
 	Slow = VolumeType{"slow", 3 * time.Millisecond, 500, 100}
 )
 
+// BetweenZones is the default model.
+var BetweenZones = Model{Volume: Fast, RoundTrip: time.Millisecond}
+
 // The assumptions that all models share.
 const (
 	// jitterPercent is the largest deviation of a request's latency, in each direction.
@@ -45,7 +48,7 @@ const roundTripMax = time.Second
 
 // DefineFlags sets the default model, and defines the flags -volume and -rtt, which change it.
 func (m *Model) DefineFlags(set *flag.FlagSet) {
-	*m = Model{Volume: Fast, RoundTrip: time.Millisecond}
+	*m = BetweenZones
 	set.Func("volume", fmt.Sprintf("run on a model of cloud hardware with volumes of this `type`: "+
 		"%v, the default, or %v", Fast, Slow), m.setVolume)
 	set.Func("rtt", "run on a model of cloud hardware with this `time` for a round trip: "+
