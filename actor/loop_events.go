@@ -38,7 +38,11 @@ func (n *notifier) publishNoLeader() {
 
 func (n *notifier) diskStalled(a *node.DiskStalled) {
 	waiting := time.Duration(a.Ticks) * n.Config.TickInterval
-	n.Logger.Warn("disk stalled", "waiting", waiting.String(), "stepped-down", a.SteppedDown)
+	log := n.Logger.Warn
+	if store := n.StorageHooks.Shared; store != nil && !a.SteppedDown && store.HasBacklog(waiting) {
+		log = n.Logger.Info // as when all members of a new process catch up
+	}
+	log("disk stalled", "waiting", waiting.String(), "stepped-down", a.SteppedDown)
 	n.Publish(&event.DiskStalled{
 		Group: n.Config.Group, Member: n.Config.ID, Duration: waiting,
 		SteppedDown: a.SteppedDown,

@@ -3,6 +3,7 @@ package persist
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"example.com/raftactor/persist/internal/format"
 )
@@ -60,9 +61,35 @@ func (b *writeBatch) addWaiter(w waiter) {
 type writeQueue struct {
 	mu      sync.Mutex
 	batches []*writeBatch // guarded by mu
+	// overflowedAt is the last time at which a batch was queued behind another. Guarded by mu.
+	overflowedAt time.Time
 }
 
-// submit adds the staged records of a member to the newest batch, and returns it. staged is nil if
+// smallSubmissionBytes is the most that may pass a backlog.
+const smallSubmissionBytes = 64 << 10
+
+// batchFor returns the queued batch that takes a member's records, or nil if they need a new one.
+// pending has the member's last records. The caller holds mu.
+//
+// Members that catch up can queue seconds of writes. A small submission therefore joins the oldest
+// batch, unless the member has records in a later one. The backlog still advances with each write.
+func (q *writeQueue) batchFor(staged, pending *writeBatch, bytesMax int) *writeBatch {
+	if len(q.batches) == 0 {
+		return nil
+	}
+	oldest, newest := q.batches[0], q.batches[len(q.batches)-1]
+	isSmall := staged == nil || len(staged.records()) <= smallSubmissionBytes
+	switch {
+	case oldest != newest && isSmall && len(oldest.buffer) < 2*bytesMax &&
+		!slices.Contains(q.batches[1:], pending):
+		return oldest
+	case len(newest.buffer) < bytesMax:
+		return newest
+	}
+	return nil
+}
+
+// submit adds the staged records of a member to a queued batch, and returns it. staged is nil if
 // the member only waits. The caller holds the member's mu.
 func (s *Store) submit(staged *writeBatch, w waiter) (batch *writeBatch, err error) {
 	q := &s.queue
@@ -71,8 +98,7 @@ func (s *Store) submit(staged *writeBatch, w waiter) (batch *writeBatch, err err
 	if err := s.failure(); err != nil {
 		return nil, err
 	}
-	if n := len(q.batches); n > 0 && len(q.batches[n-1].buffer) < s.opts.BatchBytesMax {
-		batch = q.batches[n-1]
+	if batch = q.batchFor(staged, w.member.pending, s.opts.BatchBytesMax); batch != nil {
 		w.begin = len(batch.records())
 		if staged != nil {
 			batch.addRecords(staged.records(), staged.count)
@@ -81,6 +107,9 @@ func (s *Store) submit(staged *writeBatch, w waiter) (batch *writeBatch, err err
 	} else {
 		if batch = staged; batch == nil {
 			batch = newWriteBatch()
+		}
+		if len(q.batches) > 0 {
+			q.overflowedAt = time.Now()
 		}
 		q.batches = append(q.batches, batch)
 		s.wakeWriter()

@@ -26,6 +26,8 @@ type Store struct {
 	Wrap func(*node.MemoryLog) node.Log
 	// Slow: syncs wait for Complete.
 	Slow bool
+	// HasBacklog: slow syncs are due to a backlog.
+	HasBacklog bool
 	// Loses: writes that were not synced are lost when the actor stops.
 	Loses bool
 	// Errors that are returned when they are not nil.
@@ -303,6 +305,8 @@ func (*testStorage) NeedRoom(int64) (isFull bool) { return false }
 func (*testStorage) IsFull() bool                 { return false }
 func (*testStorage) HasOpenedFull() bool          { return false }
 func (*testStorage) WriteAge() time.Duration      { return 0 }
+
+func (s *testStorage) HasBacklog(time.Duration) bool { return s.store.HasBacklog }
 
 // Stored makes a snapshot durable behind the member's back, and returns its handle.
 func (s *Store) Stored(tb testing.TB) any {

@@ -108,6 +108,26 @@ func TestAFollowerWhoseDiskStallsSaysSo(t *testing.T) {
 	}
 }
 
+func TestAStallInABacklogIsNoWarning(t *testing.T) {
+	for hasBacklog, want := range map[bool]string{false: "[WARN] ", true: "[INFO] "} {
+		f := actortest.NewFixture(t, 1, 2, 3)
+		var text strings.Builder
+		f.Configure = func(cfg *config.Config) {
+			cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &text, Level: hclog.Info})
+		}
+		f.SpawnFounders()
+		leader := f.Elect()
+		follower := f.Others(leader)[0]
+		f.Store(follower).Slow, f.Store(follower).HasBacklog = true, hasBacklog
+		f.Apply(leader, "a")
+		f.Pass(20)
+		f.Unwell(follower, raftpb.Problem_STORAGE_STALLED)
+		if want += " raft: disk stalled: "; !strings.Contains(text.String(), want) {
+			t.Errorf("%q is not logged in\n%s", want, &text)
+		}
+	}
+}
+
 func TestADiskThatMayTakeItsTimeIsNeverStalled(t *testing.T) {
 	f := actortest.NewFixture(t, 1, 2, 3)
 	f.Configure = func(c *config.Config) { c.DiskStallTimeout = node.Unlimited }
