@@ -39,7 +39,7 @@ func fillLogs(ctx context.Context, c *cluster) error {
 			leftMiB--
 		}
 	}
-	if early := c.witness.membersWithSnapshot(); early > 0 {
+	if early := c.witness.count(snapshotSaved); early > 0 {
 		return fmt.Errorf("%d members have taken their snapshots before the light load: "+
 			"fillLogs must stop earlier", early)
 	}
@@ -51,10 +51,10 @@ func fillLogs(ctx context.Context, c *cluster) error {
 var snapshotsOfAFullLog = step{
 	name: "snapshots of all groups", excuse: noExcuse,
 	work: func(ctx context.Context, c *cluster) error {
-		for want := founderCount * c.data.Groups; c.witness.membersWithSnapshot() < want; {
+		for want := founderCount * c.data.Groups; c.witness.count(snapshotSaved) < want; {
 			if err := pause(ctx, 50*time.Millisecond); err != nil {
 				return fmt.Errorf("%d of %d members have saved a snapshot: %w",
-					c.witness.membersWithSnapshot(), want, err)
+					c.witness.count(snapshotSaved), want, err)
 			}
 		}
 		return nil

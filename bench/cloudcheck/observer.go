@@ -89,7 +89,9 @@ func (o *observer) onLeaderChanged(e *raft.LeaderChanged) {
 	switch {
 	case e.Leader != 0:
 		o.terms[e.Group] = e.Term
-		o.observe(leaderChanged, fmt.Sprintf("%+v", *e))
+		if e.Leader == e.Member { // so that each change counts once
+			o.observe(leaderChanged, fmt.Sprintf("%+v", *e))
+		}
 	case e.Term == o.terms[e.Group] && !o.isStopping.Load():
 		o.observe(leaderLost, fmt.Sprintf("%+v", *e))
 	}

@@ -70,7 +70,8 @@ func (s scenario) run(ctx context.Context, host *cloud.Host, out, trace io.Write
 		if workErr == nil {
 			workErr = c.witness.awaitCalm(ctx)
 		}
-		fmt.Fprintf(out, "  %s: %v; %v\n", step.name, took, load.stop())
+		fmt.Fprintf(out, "  %s: %v, %d new leaders; %v\n",
+			step.name, took, c.witness.count(leaderChanged), load.stop())
 		if err := errors.Join(workErr, c.witness.verdict(step.excuse)); err != nil {
 			failures = append(failures, fmt.Errorf("%s: %w", step.name, err))
 		}

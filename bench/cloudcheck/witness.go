@@ -72,11 +72,11 @@ func (w *witness) awaitCalm(ctx context.Context) error {
 	return nil
 }
 
-// membersWithSnapshot counts the members that have saved a snapshot since the last verdict.
-func (w *witness) membersWithSnapshot() int {
+// count returns the number of different observations of a kind since the last verdict.
+func (w *witness) count(k kind) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(slices.Compact(slices.Sorted(slices.Values(w.seen[snapshotSaved]))))
+	return len(slices.Compact(slices.Sorted(slices.Values(w.seen[k]))))
 }
 
 // forget discards and returns the observations so far.

@@ -11,7 +11,7 @@ import (
 func TestAStepFailsAtEachFindingThatItCannotExcuse(t *testing.T) {
 	handOver := func(o *observer) {
 		o.onEvent(&raft.LeaderChanged{Term: 2})
-		o.onEvent(&raft.LeaderChanged{Leader: 2, Term: 2})
+		o.onEvent(&raft.LeaderChanged{Member: 2, Leader: 2, Term: 2})
 	}
 	loseLeader := func(o *observer) { o.onEvent(&raft.LeaderChanged{Term: 1}) }
 	for _, tt := range []struct {
