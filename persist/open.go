@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/platform/disk"
+	"example.com/raftactor/persist/internal/iobudget"
 	"example.com/raftactor/persist/internal/vfs"
 )
 
@@ -73,7 +74,7 @@ func open(dir string, opts Options) (*Store, error) {
 		wal: &wal{
 			fs: opts.fs, dir: dir, random: opts.randomNonZero, directAfter: opts.directAfter,
 		},
-		wake: make(chan struct{}, 1), done: make(chan struct{}),
+		reads: iobudget.New(), wake: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	s.wal.pool, s.background.synchronous = s.pool, opts.synchronous
 	s.closeOnce = sync.OnceValue(s.close)

@@ -19,7 +19,7 @@ func (m *member) ReadEntries(lo, hi node.Index, bytesMax int) ([]node.Entry, err
 			return entries, nil
 		}
 		var read []node.Entry
-		err := m.store.snapshots.Reads.Run(r.bytes, func() (err error) {
+		err := m.store.reads.Run(r.bytes, func() (err error) {
 			read, err = m.readRun(r, lo, min(last, hi-1))
 			return err
 		})

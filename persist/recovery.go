@@ -58,7 +58,7 @@ func (s *Store) recover() error {
 	w.storeID, w.next = cmp.Or(log.StoreID, s.opts.randomNonZero()), newSegment(log.Next)
 	s.snapshots = snapshot.NewDir(s.opts.fs, filepath.Join(s.dir, snapshotsDir), w.storeID, s.fail)
 	s.snapshots.Random, s.snapshots.MakeRoom = s.opts.randomNonZero, s.pool.shrink
-	s.snapshots.TakeRoom = s.takeSnapshotRoom
+	s.snapshots.TakeRoom, s.snapshots.Reads = s.takeSnapshotRoom, s.reads
 
 	// The new segment opens with the proven state and the unproven batch. They are one batch, since
 	// neither may exist without the other: the unproven records may have been acknowledged, and the
