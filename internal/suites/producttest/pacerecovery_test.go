@@ -98,3 +98,25 @@ func TestADrainLosesNoSlowImportOfALeadership(t *testing.T) {
 		}
 	})
 }
+
+// The first command of a value has no result before it from which the pace could learn.
+func TestAFirstCommandWaitsForTheEndOfAnOutageUntilItsDeadline(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		const limit = 20 * time.Second
+		g := newListGroup(t, w, withLimits(raft.Limits{RequestTimeout: limit}))
+		for _, p := range g.processes[:2] {
+			p.Silence()
+			time.AfterFunc(limit*82/100, p.Heal)
+		}
+		submitted, asked := g.values[3].Submit(timeout(t, limit), numbered{}), make(chan error, 1)
+		newProbe(g.processes[2].System).do(func(ctx actor.Context) {
+			g.values[2].Ask(ctx, numbered{}, func(_ string, err error) { asked <- err })
+		})
+		if _, err := submitted.Result(); err != nil {
+			t.Errorf("Submit: %v", err)
+		}
+		if err := <-asked; err != nil {
+			t.Errorf("Ask: %v", err)
+		}
+	})
+}
