@@ -77,11 +77,13 @@ func (h *handle) Close(ctx context.Context) error {
 // makes progress. For Close, that holds only if ctx has a deadline.
 func (h *handle) Shutdown(ctx context.Context) error {
 	left := h.self.FinishCommands(ctx, engineclient.LiftTimeouts)
+	failures := h.group.Client().Failures()
+	earlier := failures.Err() // Close fails the unfinished commands, which must not count twice
 	closeErr := h.self.Close(ctx)
-	lost := h.group.Client().Failures().Err()
+	lost := failures.Err()
 	if left > 0 {
 		unfinished := fmt.Errorf("%w: %d commands are unfinished", raft.ErrUnknown, left)
-		lost = errors.Join(unfinished, lost)
+		lost = errors.Join(unfinished, earlier)
 	}
 	if lost != nil {
 		lost = fmt.Errorf("raftactor: shutting %q down: %w", h.Name(), lost)

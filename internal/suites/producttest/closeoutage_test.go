@@ -148,3 +148,19 @@ func TestTheEndOfALeadershipIsNoErrorOfShutdown(t *testing.T) {
 		must(t, g.values[0].Shutdown(patient(t)))
 	})
 }
+
+func TestShutdownCountsAnUnfinishedCommandOnce(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		g := newListGroup(t, w, nil)
+		for _, k := range []int{3, 2} { // a client and a member
+			v, p := g.values[k], g.processes[k]
+			p.Silence()
+			newProbe(p.System).do(func(ctx actor.Context) { v.Ask(ctx, numbered{}, nil) })
+			err := v.Shutdown(timeout(t, 2*time.Second))
+			expectText(t, err, "1 commands are unfinished")
+			if strings.Contains(err.Error(), "without a callback") {
+				t.Errorf("got %q, want no failed command beside the unfinished one", err)
+			}
+		}
+	})
+}
