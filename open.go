@@ -207,7 +207,7 @@ func (p *program) connect(
 	}
 	stats.WarnOfLeak(o.Logger, system)
 	versions := &versionCheck{own: o.Version}
-	g := group.Connect(system, group.Config{
+	g := group.ConnectLasting(system, group.Config{
 		Name: name, Contacts: host.SplitList(members), Version: o.Version, Logger: o.Logger,
 		InFlight: o.inFlight(), MinVersion: o.minVersion(versions), Compress: o.Compress,
 	})

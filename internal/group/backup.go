@@ -25,7 +25,7 @@ func (g *Group) Snapshot(ctx context.Context) error {
 
 // runningMember returns one of the members that get the requests, if possible one that replies.
 func (g *Group) runningMember(ctx context.Context) *actor.PID {
-	if len(g.entries) > 1 {
+	if g.hasChoice() {
 		if status, err := g.Status(ctx); err == nil {
 			return MembersAt(g.cfg.Name, g.routes.To(status.Address))[0]
 		}
@@ -103,7 +103,7 @@ func (g *Group) backupSources(ctx context.Context, wasLate bool) []BackupSource 
 		return []BackupSource{{g.entries[0], &raft.Status{}}} // the attempt reports the cause
 	}
 	own := BackupSource{g.entries[0], status}
-	if len(g.entries) > 1 {
+	if g.hasChoice() {
 		own.Member = g.Peer(status, status.Id)
 	}
 	if !wasLate && own.hindrance() == raftstatus.NoFault {

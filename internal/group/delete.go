@@ -83,7 +83,7 @@ func (g *Group) StartDeletion(
 		}
 	})
 	go func() {
-		d.missed, d.err = d.run(ctx, g.entries, force)
+		d.missed, d.err = d.run(ctx, g.workingEntries(ctx), force)
 		stop()
 		cancel()
 		d.via.Disconnect()
@@ -111,6 +111,17 @@ func (d *Deletion) Wait(ctx context.Context) error {
 	}
 	return fmt.Errorf("%w: the last member has not replied yet, so repeat the deletion: %w",
 		ctx.Err(), raft.ErrUnknown)
+}
+
+// workingEntries returns the entries or, if none replies, a discovered member that does.
+func (g *Group) workingEntries(ctx context.Context) []*actor.PID {
+	if found, _ := g.discovered(); len(found) > 0 {
+		s, err := g.LastStatus(ctx)
+		if err == nil && !slices.Contains(g.cfg.Contacts, g.routes.To(s.Address)) {
+			return []*actor.PID{g.Peer(s, s.Id)}
+		}
+	}
+	return g.entries
 }
 
 func (d *Deletion) run(

@@ -39,7 +39,7 @@ func (g *Group) Failure() *Failure {
 
 // LastStatus returns a brief status of the group, or [Failure].Last of a member that has failed.
 func (g *Group) LastStatus(ctx context.Context) (*raft.Status, error) {
-	return g.firstStatus(ctx, g.entries, g.askAlsoFailed)
+	return g.entryStatus(ctx, g.askAlsoFailed)
 }
 
 // askAlsoFailed is an [Ask] that returns [Failure].Last for a member that has failed.

@@ -52,6 +52,9 @@ type Group struct {
 	client  *client.Client
 	// routes is nil in a process with a member, which has to reach the advertised addresses.
 	routes *Routes
+	// discover has the client look for the members, once. It is nil unless the requests may go to
+	// those in place of the entries: see [ConnectLasting].
+	discover func()
 	// lastHeard has the addresses of members that were not known at the start, or is nil.
 	lastHeard atomic.Pointer[[]string]
 
@@ -112,11 +115,10 @@ func (g *Group) NewClient(members ...*actor.PID) *client.Client {
 	return c
 }
 
-// NewPollingClient returns a client of the contacts for many requests that wait, so that they take
-// no room from others. It ends with g.
+// NewPollingClient returns a sibling of Client for many requests that wait, so that they take no
+// room from others. It ends with g.
 func (g *Group) NewPollingClient() *client.Client {
-	cfg := client.Config{Members: g.contacts, InFlightMax: math.MaxUint16}
-	c, _ := client.NewWithConfig(g.system, cfg) // the configuration is valid
+	c := g.client.NewSibling(math.MaxUint16)
 	context.AfterFunc(g.running, c.Close)
 	return c
 }

@@ -3,6 +3,7 @@ package group
 import (
 	"context"
 	"fmt"
+	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
@@ -21,6 +22,15 @@ func Connect(system *actor.ActorSystem, cfg Config) Outsider {
 	g.routes = NewRoutes(cfg.Contacts)
 	g.Enter(g.contacts...)
 	return Outsider{g}
+}
+
+// ConnectLasting is Connect for a program's client, which may outlast its contacts. If none of them
+// answers, it gets statuses and backups from the members that it has discovered. A tool uses
+// Connect, because its operator has chosen the members.
+func ConnectLasting(system *actor.ActorSystem, cfg Config) Outsider {
+	o := Connect(system, cfg)
+	o.discover = sync.OnceFunc(o.client.Discover)
+	return o
 }
 
 // PID returns the member at the first contact.

@@ -42,7 +42,7 @@ func (g *Group) MemberStatus(ctx context.Context, id uint64) (*raft.Status, erro
 // knows a leader.
 func (s Statuses) Status(ctx context.Context) (*raft.Status, error) {
 	g := s.g
-	status, err := g.firstStatus(ctx, g.entries, s.ask)
+	status, err := g.entryStatus(ctx, s.ask)
 	switch {
 	case err == nil:
 	case g.Failure() != nil:
@@ -93,6 +93,9 @@ func (s Statuses) ask(ctx context.Context, member *actor.PID) (*raft.Status, err
 	status, err := s.request(g.client, ctx, member)
 	if err == nil {
 		g.routes.Record(member.Address, status)
+		if g.discover != nil {
+			g.discover()
+		}
 	} else if ctx.Err() == nil {
 		g.routes.forget(member.Address)
 	}
@@ -140,6 +143,34 @@ func (g *Group) ask(ctx context.Context, member *actor.PID) (*raft.Status, error
 
 func (g *Group) survey(ask Ask) Survey {
 	return Survey{Group: g.cfg.Name, Ask: ask, Patience: StatusTimeout, HeadStart: headStart}
+}
+
+// discovered returns the members that may replace the entries, and the id of their group.
+func (g *Group) discovered() (members []*actor.PID, group uint64) {
+	if g.discover == nil {
+		return nil, 0
+	}
+	return g.client.Discovered()
+}
+
+// hasChoice reports whether a status may come from another member than the first entry.
+func (g *Group) hasChoice() bool {
+	found, _ := g.discovered()
+	return len(g.entries)+len(found) > 1
+}
+
+// entryStatus returns the firstStatus of the entries or, if none replies, of discovered members.
+func (g *Group) entryStatus(ctx context.Context, ask Ask) (*raft.Status, error) {
+	status, err := g.firstStatus(ctx, g.entries, ask)
+	found, group := g.discovered()
+	if err == nil || len(found) == 0 {
+		return status, err
+	}
+	ask = ask.InGroupOf(&raft.Status{GroupId: group}).within(StatusTimeout)
+	if status, _ = g.firstStatus(ctx, found, ask); status == nil {
+		return nil, err
+	}
+	return status, nil
 }
 
 // firstStatus returns the status of the first member that knows a leader, or otherwise of any that

@@ -36,7 +36,8 @@ func (c *Client) adviceOnSilence(last *raftpb.Rejected) string {
 	if last.Code == raftpb.Code_UNREACHABLE && c.groupID.Load() != 0 && !c.route.Load().isLocal &&
 		!slices.ContainsFunc(c.table.members(), c.isRunningHere) {
 		// A process closes its port with its last group, and then cannot report a deletion.
-		return "; if no process of the group answers, the group may have been deleted"
+		return "; if no process of the group answers, the group may have been deleted, or have " +
+			"moved to other addresses"
 	}
 	return ""
 }

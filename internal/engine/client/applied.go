@@ -164,7 +164,7 @@ func (s *appliedStream) run(ctx context.Context) error {
 	if s.client.unusable != nil {
 		return s.client.unusable
 	}
-	for member := s.client.members[0]; ; {
+	for member := s.client.firstSource(); ; {
 		s.client.worker.post(membersNeeded{})
 		s.chosen = nil
 		resume, err := s.stream(ctx, member)

@@ -47,8 +47,8 @@ type Client struct {
 	// members. Only the worker changes it.
 	route atomic.Pointer[destination]
 	// groupID is that of the members in the configuration, or zero. After a recovery, the addresses
-	// that they have named may belong to another group.
-	groupID atomic.Uint64
+	// that they have named may belong to another group. Siblings share it.
+	groupID *atomic.Uint64
 	table   *memberTable
 
 	mu sync.Mutex
@@ -108,14 +108,27 @@ func NewWithConfig(system *actor.ActorSystem, cfg Config) (*Client, error) {
 	return newClient(system, cfg), nil
 }
 
+// NewSibling returns a client of the same members for queries, with its own limit on the requests
+// in flight. Each of the two uses the members that the other has discovered.
+func (c *Client) NewSibling(inFlightMax int) *Client {
+	cfg := Config{Members: c.members, InFlightMax: inFlightMax, found: c.table.discoveries}
+	sibling := newClient(c.system, cfg)
+	if first := c.firstSource(); first != c.members[0] {
+		sibling.route.Store(sibling.resolve(first)) // its worker has had no message yet
+	}
+	return sibling
+}
+
 func newClient(system *actor.ActorSystem, cfg Config) *Client {
 	isNil := func(pid *actor.PID) bool { return pid == nil }
 	cfg.Members = slices.DeleteFunc(slices.Clone(cfg.Members), isNil)
 	countMax := cmp.Or(cfg.InFlightMax, inFlightMaxDefault)
 	bytesMax := cmp.Or(cfg.InFlightBytesMax, inFlightBytesMaxDefault)
+	found := cmp.Or(cfg.found, new(discoveries))
 	c := &Client{
 		system:   system,
 		members:  cfg.Members,
+		groupID:  &found.groupID,
 		version:  cfg.Version,
 		term:     cfg.Term,
 		isPaced:  !cfg.NoPacing,
@@ -153,9 +166,11 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 	}
 	c.remoteRequests = newRemoteRequests(system, &c.subscribeToEvents().awaited)
 	c.worker = newClientWorker(c, cfg)
-	c.table = newMemberTable(c)
+	c.table = newMemberTable(c, found)
 	return c
 }
+
+func (c *Client) isLocal(member *actor.PID) bool { return async.IsLocal(c.system, member) }
 
 func (c *Client) lists() []*requestList {
 	return []*requestList{&c.commands, &c.queries, &c.openings}

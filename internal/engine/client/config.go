@@ -25,6 +25,8 @@ type Config struct {
 	InFlightBytesMax int
 	NoPacing         bool
 	Logger           hclog.Logger
+	// found is that of a sibling, or nil.
+	found *discoveries
 
 	// Only tests set the remaining fields.
 

@@ -14,6 +14,23 @@ import (
 // Members implements raft.Client.Members.
 func (c *Client) Members() []*actor.PID { return slices.Clone(c.table.members()) }
 
+// Discovered returns the known members that the client was not given, and the id of their group.
+func (c *Client) Discovered() (members []*actor.PID, group uint64) {
+	return c.Members()[len(c.members):], c.groupID.Load()
+}
+
+// Discover has the client ask for the members, as it does at its first request. It does not wait.
+func (c *Client) Discover() { c.worker.post(membersNeeded{}) }
+
+// firstSource returns the member at which a stream or a sibling begins. That is the first given
+// one while it belongs to the group. Afterwards its host may be gone, and cost a timeout.
+func (c *Client) firstSource() *actor.PID {
+	if c.table.hasFirstLeft.Load() {
+		return c.route.Load().pid
+	}
+	return c.members[0]
+}
+
 // tryNextMember selects the next member, unless another request has done so.
 func (w *clientWorker) tryNextMember(from *destination) {
 	if w.client.route.Load() != from {
@@ -72,10 +89,13 @@ func (w *clientWorker) onStatus(s *raftpb.Status) {
 	isGiven := slices.ContainsFunc(c.members, func(m *actor.PID) bool {
 		return m.Address == from.Address
 	})
-	if (fromIsLocal || isGiven) && s.GroupId != 0 && c.groupID.Swap(s.GroupId) != s.GroupId {
-		w.term = 0
+	if (fromIsLocal || isGiven) && s.GroupId != 0 {
+		c.groupID.Store(s.GroupId)
 	}
 	group := c.groupID.Load()
+	if group != w.group { // a sibling may have found the new group
+		w.group, w.term = group, 0
+	}
 	if s.Term < w.term || group != 0 && s.GroupId != 0 && group != s.GroupId {
 		return
 	}
@@ -92,6 +112,7 @@ func (w *clientWorker) onStatus(s *raftpb.Status) {
 		c.leaders.record(node.Term(s.Term), node.ID(s.Leader), false)
 		w.onLeaderKnown(s.Term)
 	}
+	w.keepContact(from, s)
 	voters := c.withVoters(s)
 	if fromIsLocal && s.Version > s.GroupVersion {
 		// Older members do not know which version a command of this program needs.
@@ -143,7 +164,12 @@ func memberOf(s *raftpb.Status, members []*actor.PID) (from *actor.PID) {
 
 // withVoters returns the members that the client was given, and then the other voters in a status.
 func (c *Client) withVoters(s *raftpb.Status) []*actor.PID {
-	members := slices.Clip(c.members)
+	isGiven := func(voter *actor.PID) bool { return slices.ContainsFunc(c.members, voter.Equal) }
+	return append(slices.Clip(c.members), slices.DeleteFunc(c.votersOf(s), isGiven)...)
+}
+
+// votersOf returns the voters in a status that this actor system can address.
+func (c *Client) votersOf(s *raftpb.Status) (members []*actor.PID) {
 	for _, m := range s.Members {
 		member := actor.NewPID(m.Address, process.MemberName(s.Group, node.ID(m.Id)))
 		if _, exists := c.system.ProcessRegistry.GetLocal(member.Id); exists {
@@ -151,7 +177,7 @@ func (c *Client) withVoters(s *raftpb.Status) []*actor.PID {
 		} else if _, exists := c.system.ProcessRegistry.Get(member); m.Address == "" || !exists {
 			continue // this system has no connections to others
 		}
-		if m.Voter && !slices.ContainsFunc(c.members, member.Equal) {
+		if m.Voter {
 			members = append(members, member)
 		}
 	}

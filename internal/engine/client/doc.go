@@ -47,6 +47,7 @@
 // # When a command is sent, refused and timed out
 //
 // A refused command has no effect. The load matrix (internal/suites/loadtest) judges these rules.
+// They are frozen: a change must leave no row of the matrix worse, or be an option.
 //
 //	command             is sent                  is refused               times out
 //	------------------  -----------------------  -----------------------  ------------------------
@@ -117,7 +118,8 @@
 //   - Retries and failover: retry.go, attempt.go, discovery.go, failover.go, own.go.
 //   - Commands that the group refuses for their version: versionrefusals.go.
 //   - Timeouts that give way, and the end of a client: timeouts.go, close.go, outage.go.
-//   - The members that a client knows, and their grades: membertable.go.
+//   - The members that a client knows, and their grades: discoveries.go, membertable.go.
+//   - How a client without requests follows its group to new hosts: quiet.go.
 //   - The causes that an error names: advice.go, deletion.go.
 //   - Concurrent queries in one request: sharedqueries.go.
 //   - [Client.Applied]: applied.go; its choice of a member: choice.go; loops that share a
@@ -153,4 +155,7 @@
 //     member's PendingMax, by all but one of its queries.
 //   - A client that is idle while the last group of its members' processes is deleted gets
 //     ErrUnreachable instead of ErrDeleted, because the processes close their ports.
+//   - A quiet client notices a new voter only when it loses the connection to an old one. It loses
+//     a group whose voters all leave processes that keep running, or whose only voter is replaced.
+//     Plain remoting reports no lost connection to it.
 package client

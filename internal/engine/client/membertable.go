@@ -14,10 +14,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A memberTable has the members that a client knows, and the last report of each. All requests for
-// a status that the client makes by itself go through it: those of the worker, which looks for the
-// leader, and those of the streams, which check their member. It has no timer and no goroutine, so
-// an idle client costs nothing. It is safe for concurrent use.
+// A memberTable has the members that a client knows, and the last report of each. It makes the
+// requests for a status on behalf of the worker, which looks for the leader, and of the streams,
+// which check their member. It has no timer and no goroutine, so an idle client costs nothing. It
+// is safe for concurrent use.
 //
 // The table is a process, and the sender of these requests. A rejection does not name its member,
 // so the RequestId of the sender's PID says to which row a reply belongs.
@@ -26,16 +26,13 @@ type memberTable struct {
 	id     string
 	// worker gets the statuses for which it has asked.
 	worker *clientWorker
+	*discoveries
 
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// known are the members from the configuration, and then the voters that they name.
-	known []*actor.PID
-	// sources are the members for streams. They include the voters that may get no requests.
-	sources []*actor.PID
-	rows    []*memberRow
-	lastID  uint32
+	rows   []*memberRow
+	lastID uint32
 }
 
 var _ async.DirectProcess = (*memberTable)(nil)
@@ -107,10 +104,11 @@ func gradeOf(s *raftpb.Status) grade {
 	return gradeFit
 }
 
-func newMemberTable(c *Client) *memberTable {
+func newMemberTable(c *Client, found *discoveries) *memberTable {
+	found.init(c.members)
 	t := &memberTable{
 		system: c.system, id: async.RandomName(c.system, "status"), worker: c.worker,
-		known: c.members, sources: c.members,
+		discoveries: found,
 	}
 	c.system.ProcessRegistry.Add(t, t.id)
 	return t
@@ -119,33 +117,13 @@ func newMemberTable(c *Client) *memberTable {
 // close removes the process.
 func (t *memberTable) close() { t.system.ProcessRegistry.Remove(t.system.NewLocalPID(t.id)) }
 
-// members returns the known members. The caller must not change them.
-func (t *memberTable) members() []*actor.PID {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.known
-}
-
 func (t *memberTable) setMembers(known []*actor.PID) {
+	t.setKnown(known)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.known, t.sources = known, known
 	t.rows = slices.DeleteFunc(t.rows, func(r *memberRow) bool {
 		return time.Since(r.askedAt) > rowLife && !slices.ContainsFunc(known, r.member.Equal)
 	})
-}
-
-// streamSources returns the members at which a stream may go on. The caller must not change them.
-func (t *memberTable) streamSources() []*actor.PID {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.sources
-}
-
-func (t *memberTable) setSources(sources []*actor.PID) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.sources = sources
 }
 
 // poll asks a member for its status, which the worker gets as a message.

@@ -54,9 +54,11 @@ type clientWorker struct {
 	due []*clientRequest
 
 	// next is the index of the known member to try next. The members are asked for their status at
-	// discoverAt. term is the highest one in a status, and leaderTerm the last one with a leader.
+	// discoverAt. term is the highest one in a status of the group with the id group, and
+	// leaderTerm the last one with a leader.
 	next       int
 	discoverAt int64
+	group      uint64
 	term       uint64
 	leaderTerm uint64
 	// discoverTerm is the term from which on a result shows that another member may lead. Any
@@ -72,6 +74,7 @@ type clientWorker struct {
 	mayReturn  bool
 	// The worker asks for a deletion at the ticks from inquireAt to inquireUntil.
 	inquireAt, inquireUntil int64
+	contact                 voterContact
 }
 
 // Messages to the worker.
@@ -177,6 +180,7 @@ func (w *clientWorker) Receive(ctx actor.Context) {
 		if w.ticking.Load() {
 			w.alarm.Close()
 		}
+		w.endContact()
 		w.failAll(ErrClosed)
 	}
 }
@@ -204,6 +208,12 @@ func (w *clientWorker) handle(message any) {
 		w.startTicks()
 	case *raftpb.Status:
 		w.onStatus(m)
+	case connectionLost:
+		w.onConnectionLost(m.address)
+	case voterPauseOver:
+		w.onVoterPauseOver()
+	case voterAnswered:
+		w.onVoterAnswered(m.status)
 	}
 }
 

@@ -1,0 +1,156 @@
+package client
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/raftpb"
+)
+
+// A client discovers members only while it has requests, so all the hosts that it knows could be
+// replaced while it is quiet. Asking at intervals would keep an idle group busy. Instead, the
+// client stays connected to all voters, and asks the others when it loses one. While a voter is not
+// connected, the client asks again, and doubles the pause each time.
+//
+// The replies only renew the list of members. A quiet client must not go over to another group of
+// the name, because its program may hold an index of the former one.
+
+// voterPauseMin is the first pause before the client asks the voters again.
+const voterPauseMin = time.Second
+
+// A voterContact has a client's connections to the voters. It belongs to the worker.
+type voterContact struct {
+	// voters are those in other actor systems, from a status with the commit index commitIndex.
+	voters      []*actor.PID
+	commitIndex uint64
+	// wasFirstListed: a status has listed a member at the first given address.
+	wasFirstListed bool
+	// connected has the addresses that have answered since their connection was last lost.
+	connected []string
+	// timer ends the pause. It is nil before the first status.
+	timer *time.Timer
+	pause time.Duration
+	// sender gets the replies until unregister. It exists together with timer.
+	sender     *actor.PID
+	unregister func()
+}
+
+// Messages to the worker.
+type (
+	connectionLost struct{ address string }
+	voterPauseOver struct{}
+	voterAnswered  struct{ status *raftpb.Status }
+)
+
+// keepContact records a status that the worker has accepted. A client with a given member in its
+// own actor system can always ask that one. With a test's timer, real time would make the run
+// unrepeatable.
+func (w *clientWorker) keepContact(from *actor.PID, s *raftpb.Status) {
+	c, k := w.client, &w.contact
+	if !w.isRealTime || c.isLocal(from) || slices.ContainsFunc(c.members, c.isLocal) {
+		return
+	}
+	if k.timer == nil {
+		w.startContact()
+	}
+	w.recordConnection(from.Address)
+	k.commitIndex = s.CommitIndex
+	isFirstListed := listsAddress(s, c.members[0].Address)
+	k.wasFirstListed = k.wasFirstListed || isFirstListed
+	c.table.hasFirstLeft.Store(k.wasFirstListed && !isFirstListed)
+	voters := slices.DeleteFunc(c.votersOf(s), c.isLocal)
+	if !slices.EqualFunc(voters, k.voters, (*actor.PID).Equal) {
+		k.voters = voters
+		k.pauseFor(voterPauseMin)
+	}
+}
+
+func (w *clientWorker) startContact() {
+	system, k := w.client.system, &w.contact
+	k.sender, k.unregister = async.Callback(func(reply any, _ *actor.PID) {
+		if s, ok := reply.(*raftpb.Status); ok {
+			w.post(voterAnswered{s})
+		}
+	}).Register(system, "voters")
+	k.timer = time.AfterFunc(voterPauseMin, func() {
+		persystem.IdleGate(system).Hold()
+		w.post(voterPauseOver{})
+	})
+	k.pause = voterPauseMin
+}
+
+func (w *clientWorker) endContact() {
+	if k := &w.contact; k.timer != nil {
+		k.timer.Stop()
+		k.unregister()
+		sharedClientEvents.Of(w.client.system).removeConnections(w, k.connected)
+	}
+}
+
+func (w *clientWorker) recordConnection(address string) {
+	if k := &w.contact; !slices.Contains(k.connected, address) {
+		k.connected = append(k.connected, address)
+		sharedClientEvents.Of(w.client.system).addConnection(w, address)
+	}
+}
+
+func (w *clientWorker) onConnectionLost(address string) {
+	k := &w.contact
+	k.connected = slices.DeleteFunc(k.connected, func(a string) bool { return a == address })
+	w.askVoters(address)
+	k.pauseFor(voterPauseMin)
+}
+
+func (w *clientWorker) onVoterPauseOver() {
+	k := &w.contact
+	isMissing := func(voter *actor.PID) bool { return !slices.Contains(k.connected, voter.Address) }
+	if slices.ContainsFunc(k.voters, isMissing) {
+		w.askVoters("")
+		k.pauseFor(2 * min(k.pause, math.MaxInt64/2))
+	}
+}
+
+// askVoters requests the status of each voter, unless it is at the address except.
+func (w *clientWorker) askVoters(except string) {
+	for _, voter := range w.contact.voters {
+		if voter.Address != except {
+			async.Post(w.client.system, voter,
+				&actor.MessageEnvelope{Message: &raftpb.GetStatus{}, Sender: w.contact.sender})
+		}
+	}
+}
+
+// onVoterAnswered learns the voters, unless the status is from another group or outdated. It also
+// leaves a host that is no longer in the group, where the next request might wait for a timeout.
+func (w *clientWorker) onVoterAnswered(s *raftpb.Status) {
+	c, k := w.client, &w.contact
+	from := memberOf(s, k.voters)
+	if from == nil || s.GroupId != c.groupID.Load() {
+		return
+	}
+	if s.CommitIndex < k.commitIndex || raftstatus.Member(s, s.Id) == nil {
+		w.recordConnection(from.Address)
+		return
+	}
+	c.table.setMembers(c.withVoters(s))
+	w.keepContact(from, s)
+	if route := c.route.Load(); !route.isLocal && !listsAddress(s, route.pid.Address) {
+		w.setRoute(from)
+	}
+}
+
+func listsAddress(s *raftpb.Status, address string) bool {
+	isThere := func(m *raftpb.MemberInfo) bool { return m.Address == address }
+	return slices.ContainsFunc(s.Members, isThere)
+}
+
+func (k *voterContact) pauseFor(pause time.Duration) {
+	k.pause = pause
+	k.timer.Reset(pause)
+}
