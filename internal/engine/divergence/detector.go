@@ -66,3 +66,8 @@ func (d *Detector) TicksUntilDue(applied node.Index) int64 {
 func (d *Detector) StateProblem() *raftpb.Problem {
 	return d.states.reported.Find(raftpb.Problem_DIVERGED)
 }
+
+// Notes returns the notes for a status that lists these members. It is safe for concurrent use.
+func (d *Detector) Notes(members []*raftpb.MemberInfo) []string {
+	return d.states.otherPrograms.notes(members)
+}

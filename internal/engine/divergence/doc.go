@@ -14,6 +14,7 @@
 //   - Different results: results.go.
 //   - Requests for an immediate comparison of states: hashrequests.go.
 //   - Different states or skipped commands: states.go, /internal/engine/apply/statehash.go.
+//   - Peers with a different executable, whose states are not compared: otherprograms.go.
 //   - An outvoted member: outvoted.go, /node/outvoted.go, /internal/member/belonging.go,
 //     /internal/group/verdict/outvoted.go.
 //

@@ -75,7 +75,8 @@ type comparisons struct {
 	// reported stores the DIVERGED problem for states and skipped commands. Member.Problems holds
 	// only one problem of each kind, and resultChecker resolves DIVERGED there as soon as the
 	// results match again, even if the states still differ.
-	reported core.Problems
+	reported      core.Problems
+	otherPrograms otherPrograms
 
 	// applied is the node's applied index, which last changed at the tick appliedAt.
 	applied   node.Index
@@ -249,6 +250,9 @@ func (c *comparisons) onPeer(from node.ID, m *node.ResultChecksum) {
 	c.onSender(from, m)
 	v := peerValue{Comparison: m.Comparison, peer: from, incarnation: m.Incarnation}
 	v.isOtherProgram = v.Subject == node.SubjectState && m.Program != c.program()
+	if v.Subject == node.SubjectState && c.hashesState() {
+		c.otherPrograms.record(v, c.isMember)
+	}
 	switch own := c.find(v.Comparison); {
 	case v.Subject == node.SubjectHashRequest && v.Index == 0:
 		c.demandHashes()

@@ -77,7 +77,7 @@ func (r *statusReporter) status() *raftpb.Status {
 	if s.InMemory = r.StorageHooks.IsInMemory; s.InMemory && s.Address != "" {
 		s.Notes = append(s.Notes, "this member keeps its data in memory only")
 	}
-	s.Notes = append(s.Notes, r.programNotes(s)...)
+	s.Notes = slices.Concat(s.Notes, r.programNotes(s), r.divergence.Notes(s.Members))
 	s.Problems = slices.Concat(s.Problems, statusProblems(r.Config, r.TransportHooks, s),
 		configProblems(r.Config, s), skipProblems(s, r.feed.Skips()),
 		r.transportReports.Problems(s), r.catchUp.ProblemsOf(s))
