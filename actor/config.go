@@ -96,7 +96,8 @@ type Limits struct {
 	// SessionsMax limits the number of client sessions in the group, and SessionBytesMax the size
 	// of the results that they keep for retries. Beyond either limit, the group evicts the least
 	// recently used sessions, and their clients continue in new ones. The leader's limits and the
-	// size of the leader's results decide. Defaults 4,096 and 64 MiB.
+	// size of the leader's results decide. Defaults 4,096 and 64 MiB. Until its eviction, a session
+	// keeps its last results, also in snapshots and backups, and even if its client has ended.
 	//
 	// A client keeps the expected results of its commands in flight below a quarter of
 	// SessionBytesMax, and further commands wait. A member exceeds the limit until it has applied

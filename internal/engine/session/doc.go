@@ -28,6 +28,10 @@
 //
 // # Known gaps
 //
+//   - The last results of a client that has ended stay until its session is evicted. No command can
+//     acknowledge its own result, so dropping them all would need a new kind of entry. A member
+//     must not drop them by itself, because their size decides evictions under a leader of 0.5. An
+//     eviction by age would break programs that hold a quiet session.
 //   - A well-formed table in a snapshot takes the memory of its results, however small the
 //     compressed file is. A limit would refuse the data of some program.
 //   - A member exceeds the limit on results until it has applied the entry that evicts, and for as
