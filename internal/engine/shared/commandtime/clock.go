@@ -226,7 +226,8 @@ func (c *Clock) AddTo(s *raftpb.Status) {
 	relation := "ahead of the time of commands (%s): correct the clock that is wrong"
 	if skew < 0 {
 		relation = "behind the time of commands (%s): correct the clock; if it is right, a wrong " +
-			"one has moved that time, which advances from there"
+			"one has moved that time, which advances from there: see \"Clock skew\" in " +
+			"docs/programming/time.md"
 	}
 	s.Problems = append(s.Problems, core.NewProblem(raftpb.Problem_CLOCK_SKEW, 0,
 		"this member's clock is %v "+relation, skew.Abs().Round(time.Second),
