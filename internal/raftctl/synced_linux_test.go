@@ -1,26 +1,18 @@
 package raftctl
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
-	"strings"
 	"testing"
 
 	"example.com/raftactor"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/stracetest"
 	"example.com/raftactor/internal/host/groupfile"
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/host/tombstone"
 	"example.com/raftactor/persist"
 )
-
-// The simulation cuts the power only for the store, so these tests read the system calls.
-
-// tracedVariable has the directory of a test that runs under strace.
-const tracedVariable = "RAFTCTL_TEST_TRACED"
 
 func createFiles(t *testing.T, dir, text string, names ...string) {
 	for _, name := range names {
@@ -31,8 +23,7 @@ func createFiles(t *testing.T, dir, text string, names ...string) {
 
 var syncedChanges = map[string]struct {
 	change func(t *testing.T, dir string)
-	// want has calls with their paths, in order. Other calls may come between them.
-	want string
+	want   string
 }{
 	"join": {
 		func(t *testing.T, dir string) {
@@ -105,44 +96,6 @@ var syncedChanges = map[string]struct {
 func TestFilesOutsideTheStoreAreSyncedWithTheirDirectories(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	for name, c := range syncedChanges {
-		t.Run(name, func(t *testing.T) {
-			if dir := os.Getenv(tracedVariable); dir != "" {
-				c.change(t, dir)
-				return
-			}
-			calls, missing := traceCalls(t), strings.Split(c.want, ", ")
-			for _, call := range calls {
-				if len(missing) > 0 && call == missing[0] {
-					missing = missing[1:]
-				}
-			}
-			if len(missing) > 0 {
-				t.Errorf("got no %q in\n%s\nwant %s", missing[0], strings.Join(calls, "\n"), c.want)
-			}
-		})
+		t.Run(name, func(t *testing.T) { stracetest.Expect(t, c.change, c.want) })
 	}
-}
-
-// traceCalls runs a test again under strace, and returns its changes and syncs in a new directory.
-func traceCalls(t *testing.T) (calls []string) {
-	if out, err := exec.Command("strace", "true").CombinedOutput(); err != nil {
-		t.Skipf("strace does not work: %v: %.200s", err, out)
-	}
-	dir, err := filepath.EvalSymlinks(t.TempDir())
-	must(t, err)
-	log := filepath.Join(t.TempDir(), "trace")
-	cmd := exec.Command("strace", "-f", "-y", "-o", log,
-		"-e", "trace=/^(write|fsync|unlinkat|mkdirat|renameat2?)$",
-		os.Args[0], "-test.run=^"+strings.ReplaceAll(t.Name(), "/", "$/^")+"$")
-	cmd.Env = append(os.Environ(), tracedVariable+"="+dir)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("under strace: %v\n%s", err, out)
-	}
-	trace, err := os.ReadFile(log)
-	must(t, err)
-	call := regexp.MustCompile(`(?m)^\d+ +([a-z]+)2?\(.*?` + regexp.QuoteMeta(dir) + `/?([^">]*)`)
-	for _, match := range call.FindAllStringSubmatch(string(trace), -1) {
-		calls = append(calls, fmt.Sprintf("%s /%s", match[1], match[2]))
-	}
-	return calls
 }

@@ -126,6 +126,7 @@ var imports = map[string]string{
 	"internal/harness/replaytest":  "",
 	"internal/harness/sampletest":  "timer/timertest",
 	"internal/harness/simtest":     ". timer remote/certs internal",
+	"internal/harness/stracetest":  "",
 
 	"internal/host": "actor persist remote node internal/group internal/engine/session leaves " +
 		"protoactor hclog",
