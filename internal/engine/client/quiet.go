@@ -7,7 +7,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/raftpb"
@@ -134,13 +133,14 @@ func (w *clientWorker) onVoterAnswered(s *raftpb.Status) {
 	if from == nil || s.GroupId != c.groupID.Load() {
 		return
 	}
-	if s.CommitIndex < k.commitIndex || raftstatus.Member(s, s.Id) == nil {
+	if s.CommitIndex < k.commitIndex || len(s.Members) == 0 {
 		w.recordConnection(from.Address)
 		return
 	}
 	c.table.setMembers(c.withVoters(s))
 	w.keepContact(from, s)
-	if route := c.route.Load(); !route.isLocal && !listsAddress(s, route.pid.Address) {
+	route := c.route.Load()
+	if !route.isLocal && !listsAddress(s, route.pid.Address) && listsAddress(s, from.Address) {
 		w.setRoute(from)
 	}
 }

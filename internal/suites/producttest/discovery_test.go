@@ -47,17 +47,24 @@ func (g *movingGroup) restart(k int) {
 	g.members[k] = closing(g.t)(raftactor.Open(p.System, "sum", p.Options, addUp))
 }
 
+// join adds a fourth voter on a new host, through this member.
+func (g *movingGroup) join(k int) (*simtest.Process, *sumValue) {
+	p := g.world.Process()
+	p.Options.Join = g.processes[k].Address
+	added := closing(g.t)(raftactor.Open(p.System, "sum", p.Options, addUp))
+	eventually(g.t, "the new member votes", func() bool {
+		members := statusOf(g.t, added).Members
+		isLearner := func(m *raft.MemberInfo) bool { return !m.Voter }
+		return len(members) == 4 && !slices.ContainsFunc(members, isLearner) &&
+			added.Health(g.t.Context()) == nil
+	})
+	return p, added
+}
+
 // replace puts a new host in the place of each of these. The old host then falls silent.
 func (g *movingGroup) replace(indices ...int) {
 	for _, k := range indices {
-		p := g.world.Process()
-		p.Options.Join = g.processes[k].Address
-		added := closing(g.t)(raftactor.Open(p.System, "sum", p.Options, addUp))
-		eventually(g.t, "the new member votes", func() bool {
-			s := statusOf(g.t, added)
-			return len(s.Members) == 4 && s.Members[3].Voter && s.Members[2].Voter &&
-				added.Health(g.t.Context()) == nil
-		})
+		p, added := g.join(k)
 		must(g.t, g.members[k].Leave(patient(g.t)))
 		time.Sleep(10 * time.Millisecond)
 		g.processes[k].Silence()
@@ -176,6 +183,16 @@ func TestAQuietClientFollowsItsGroup(t *testing.T) {
 		"two replacements in different orders": func(g *movingGroup) {
 			g.replace(2, 1, 0)
 			g.replace(0, 1, 2)
+		},
+		"all removals before the first stop": func(g *movingGroup) {
+			for k := range 3 {
+				_, added := g.join(k)
+				must(g.t, added.Remove(patient(g.t), uint64(k+1)))
+			}
+			for k := range 3 {
+				time.Sleep(time.Second)
+				g.stop(k)
+			}
 		},
 		"a restart of all members before": func(g *movingGroup) {
 			for k := range 3 {
