@@ -22,6 +22,8 @@ type State interface {
 	Doubts() (misplaced, moved error)
 	// Check returns an error if the type cannot be saved.
 	Check() error
+	// Risks describes the methods of the type that its encoding ignores.
+	Risks() []string
 	// IsBlank reports whether the value differs from zero only by containers that are empty.
 	IsBlank() bool
 }
@@ -75,11 +77,22 @@ func Keep(ctx actor.Context, state State) {
 		}
 		a.must("Keep", err)
 	}
+	a.warnOfRisks(state)
 	a.must("Keep", state.Decode([]byte(saved)))
 	a.must("Keep", a.weigh(state.Doubts()))
 	a.state, a.saved, a.storedBytes = state, saved, len(saved)
 	if saved != "" {
 		a.turn.loaded, _ = state.Encode() // save reports an error
+	}
+}
+
+// warnOfRisks logs the risks of a kind's state, at its first activation in this process.
+func (a *activation) warnOfRisks(state State) {
+	s := a.host.service
+	if k := s.kinds[a.grain.kind]; k != nil && !k.areRisksLogged.Swap(true) {
+		for _, risk := range state.Risks() {
+			s.Logger.Warn("a type has a risk", "kind", a.grain.kind, "risk", risk)
+		}
 	}
 }
 

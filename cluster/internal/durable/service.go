@@ -79,7 +79,8 @@ type kind struct {
 	// doubts counts the warnings about unknown fields, also the repeated ones that are not logged.
 	doubts atomic.Int64
 	// unfitState is the reason why the type of the state cannot be saved, or nil.
-	unfitState atomic.Pointer[error]
+	unfitState     atomic.Pointer[error]
+	areRisksLogged atomic.Bool
 }
 
 // A slot is the place of a partition's host in this process.

@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"encoding/json"
 	"errors"
 	"math/big"
 	"net/netip"
@@ -117,6 +118,9 @@ func TestWarnings(t *testing.T) {
 		Address netip.Addr
 		Users   table[string, *big.Int]
 		Total   *big.Int
+		Number  json.Number
+		Raw     json.RawMessage
+		Both    streamedAndPlain
 		Orders  table[int, *struct{ Billing, Shipping *put }]
 	}
 	type indexed struct {
@@ -140,6 +144,8 @@ func TestWarnings(t *testing.T) {
 			Keys Ledger
 		}]]("state"),
 		"writes wait": warningsOf[migrating]("state"),
+		".To has MarshalJSONTo or UnmarshalJSONFrom": warningsOf[struct{ To []streamed }]("command"),
+		"[key] has MarshalJSONTo":                    warningsOf[map[streamed]int]("state"),
 	} {
 		if len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("got %q, want one with %q", got, want)
@@ -149,6 +155,15 @@ func TestWarnings(t *testing.T) {
 		t.Errorf("got %q, want none", got)
 	}
 }
+
+// These types have methods with the names that encoding/json/v2 calls.
+type (
+	streamed         string
+	streamedAndPlain struct{ time.Time }
+)
+
+func (*streamed) UnmarshalJSONFrom(*json.Decoder) error    { return nil }
+func (streamedAndPlain) MarshalJSONTo(*json.Encoder) error { return nil }
 
 func checkType[T any](role string) error     { return Check(reflect.TypeFor[T](), role) }
 func warningsOf[T any](role string) []string { return Warnings(reflect.TypeFor[T](), role) }

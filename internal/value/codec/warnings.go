@@ -7,8 +7,35 @@ import (
 )
 
 // Warnings returns the risks of a type that Check accepts. role is "state", "command" or "result".
-func Warnings(t reflect.Type, role string) (warnings []string) {
+func Warnings(t reflect.Type, role string) []string {
 	root := planOf(t)
+	risks := describeParts(root, role, func(p *plan) string {
+		if role == "state" && linkedIn(root)[p.t] == linkedByPointers {
+			return "has pointers that other parts of the state may share, so writes wait while a " +
+				"snapshot encodes it: for a large Map, store values, and refer to them by their keys"
+		}
+		return riskOf(p, role, p == root.asMessage())
+	})
+	return append(risks, IgnoredMethods(t, role)...)
+}
+
+// IgnoredMethods returns those of the [Warnings] that name a method of encoding/json/v2. The format
+// is frozen, so the codec never calls one. Go 1.26 lacks their interfaces, so only the names count.
+func IgnoredMethods(t reflect.Type, role string) []string {
+	return describeParts(planOf(t), role, func(p *plan) string {
+		_, marshals := reflect.PointerTo(p.t).MethodByName("MarshalJSONTo")
+		_, unmarshals := reflect.PointerTo(p.t).MethodByName("UnmarshalJSONFrom")
+		isIgnored := marshals && !p.marshalsJSON || unmarshals && !p.unmarshalsJSON
+		if !isIgnored || p.form == formNumber {
+			return ""
+		}
+		return "has MarshalJSONTo or UnmarshalJSONFrom, which the encoding never calls: declare " +
+			"MarshalJSON and UnmarshalJSON, too, unless data was stored without them"
+	})
+}
+
+// describeParts returns a warning for each part of a type whose risk is not empty.
+func describeParts(root *plan, role string, riskOf func(*plan) string) (warnings []string) {
 	seen := map[*plan]bool{}
 	var visit func(p *plan, path string)
 	visit = func(p *plan, path string) {
@@ -16,12 +43,7 @@ func Warnings(t reflect.Type, role string) (warnings []string) {
 			return
 		}
 		seen[p] = true
-		risk := riskOf(p, role, p == root.asMessage())
-		if role == "state" && linkedIn(root)[p.t] == linkedByPointers {
-			risk = "has pointers that other parts of the state may share, so writes wait while a " +
-				"snapshot encodes it: for a large Map, store values, and refer to them by their keys"
-		}
-		if risk != "" {
+		if risk := riskOf(p); risk != "" {
 			text := fmt.Sprintf("the %s type %v: %s %s", role, root.t, path, risk)
 			warnings = append(warnings, text)
 		}
