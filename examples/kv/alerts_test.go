@@ -226,6 +226,15 @@ func TestAlertsFireAndEnd(t *testing.T) {
 	server.awaitAlerts("RaftProcessDown")
 }
 
+// acceptHeaders are those of a scrape. An exporter may choose its names by them.
+var acceptHeaders = map[string]string{
+	"Prometheus 2": "application/openmetrics-text;version=1.0.0;q=0.5," +
+		"application/openmetrics-text;version=0.0.1;q=0.4,text/plain;version=0.0.4;q=0.3,*/*;q=0.2",
+	"Prometheus 3": "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8;q=0.6," +
+		"application/openmetrics-text;version=0.0.1;q=0.5," +
+		"text/plain;version=1.0.0;escaping=allow-utf-8;q=0.4,text/plain;version=0.0.4;q=0.3,*/*;q=0.2",
+}
+
 // A query with a wrong name is silent, so it looks as if all were well.
 func TestAlertsAndDashboardNameExistingMetrics(t *testing.T) {
 	t.Parallel()
@@ -233,26 +242,30 @@ func TestAlertsAndDashboardNameExistingMetrics(t *testing.T) {
 	check(t, p[0].write(1))
 	rules, err := os.ReadFile("alerts.yaml")
 	check(t, err)
-	missing := regexp.MustCompile(`raftactor_\w+`).
+	names := regexp.MustCompile(`raftactor_\w+`).
 		FindAllString(string(rules)+strings.Join(dashboardQueries(t), " "), -1)
 	p[2].close() // the others have a problem
 	unfounded, err := raftactor.Open(p[0].system, "unfounded", p[0].options, p[0].apply)
 	check(t, err) // it has no leader, as the effect of another problem
 	defer unfounded.Close(context.Background())
-	eventually(t, func() error {
-		for _, each := range p[:2] {
-			_ = each.diary.Remove(t.Context(), 99) // a rejection
-			page := httptest.NewRecorder()
-			each.metrics.Config.Handler.ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
-			missing = slices.DeleteFunc(missing, func(name string) bool {
-				return strings.Contains(page.Body.String(), "\n"+name+"{")
-			})
-		}
-		if len(missing) > 0 {
-			return errors.Join(fmt.Errorf("no process exports %v", missing), p[0].write(1))
-		}
-		return nil
-	})
+	for scraper, accept := range acceptHeaders {
+		missing := slices.Clone(names)
+		eventually(t, func() error {
+			for _, each := range p[:2] {
+				_ = each.diary.Remove(t.Context(), 99) // a rejection
+				page, request := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
+				request.Header.Set("Accept", accept)
+				each.metrics.Config.Handler.ServeHTTP(page, request)
+				missing = slices.DeleteFunc(missing, func(name string) bool {
+					return strings.Contains(page.Body.String(), "\n"+name+"{")
+				})
+			}
+			if len(missing) > 0 {
+				return errors.Join(fmt.Errorf("%s does not get %v", scraper, missing), p[0].write(1))
+			}
+			return nil
+		})
+	}
 }
 
 func dashboardQueries(t *testing.T) (queries []string) {
