@@ -25,8 +25,8 @@ import (
 	"example.com/raftactor"
 )
 
-// stopTimeout is below the 30 s that Kubernetes allows by default.
-const stopTimeout = 25 * time.Second
+// stepTimeout is above requestTimeout. Two steps fit into the 30 s that Kubernetes allows by default.
+const stepTimeout = 12 * time.Second
 
 func main() {
 	address := flag.String("http", "localhost:8080", "the address of the HTTP server")
@@ -64,8 +64,13 @@ func run(address string) error {
 		err = orders.Err()
 	}
 	stop() // a second signal ends the process at once
-	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
-	defer cancel()
 	// In this order: the open requests still need the member.
-	return errors.Join(err, server.Shutdown(ctx), orders.Shutdown(ctx))
+	return errors.Join(err, inTime(server.Shutdown), inTime(orders.Shutdown))
+}
+
+// inTime gives each step of the shutdown its own time, so that a slow one cannot fail the next.
+func inTime(step func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
+	defer cancel()
+	return step(ctx)
 }
