@@ -13,9 +13,10 @@ import (
 // may be applied late, and more than once. The apply function must therefore compare [Meta].Time
 // with the times in the state, and do only the work that is due.
 //
-// Only one alarm is in flight at a time, so let one command do all the work that is due. If Alarm
-// still returns the same alarm afterwards, the leader repeats the command with pauses of up to a
-// second, and logs "alarm failed". No alarm fires while the group has no quorum.
+// Only one alarm is in flight at a time, so let each command do a bounded batch of the work that is
+// due. The next batch follows at once if Alarm then returns a different time or command. Otherwise
+// the leader repeats the command with pauses of up to a second, and logs "alarm failed". No alarm
+// fires while the group has no quorum.
 type Alarmer[C any] interface {
 	// Alarm returns the earliest command and its time. ok is false if there is none. The leader
 	// calls Alarm again when the state has changed, so it must be fast. It must only read the

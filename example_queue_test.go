@@ -12,6 +12,8 @@ import (
 const (
 	attemptsMax = 3
 	keepKeys    = 24 * time.Hour
+	// timersMax bounds the work of one command. After an outage, all timers may be due at once.
+	timersMax = 1000
 )
 
 type Queue struct {
@@ -40,6 +42,7 @@ type Command struct {
 	Key, Task string        // submit
 	Lease     time.Duration // take
 	Job       Job           // finish
+	Timer     string        // expire
 }
 
 var ErrEmpty, ErrStale = errors.New("no job is ready"), errors.New("the attempt has ended")
@@ -83,8 +86,9 @@ func (q *Queue) schedule(c Command, t Timer) {
 }
 
 func (q *Queue) expire(now time.Time) {
+	count := 0
 	for name, t := range q.Timers.All() {
-		if t.At.After(now) {
+		if count++; t.At.After(now) || count > timersMax {
 			return
 		}
 		q.Timers.Delete(name)
@@ -100,10 +104,11 @@ func (q *Queue) expire(now time.Time) {
 	}
 }
 
-// Alarm asks for the command "expire" at the time of the first timer.
+// Alarm asks for the command "expire" at the time of the first timer. The command names that timer,
+// so the alarm changes with each batch, even if the time does not.
 func (q *Queue) Alarm() (at time.Time, c Command, ok bool) {
-	for _, t := range q.Timers.All() {
-		return t.At, Command{Op: "expire"}, true
+	for name, t := range q.Timers.All() {
+		return t.At, Command{Op: "expire", Timer: name}, true
 	}
 	return at, c, false
 }

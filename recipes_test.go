@@ -12,6 +12,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/raftactortest"
 )
@@ -52,6 +53,64 @@ func TestTheRemovalOfDeadVotersKeepsThree(t *testing.T) {
 		expectVoters("a crash", 3)
 		f.Leader("sum").Kill()
 		expectVoters("a second crash", 3)
+	})
+}
+
+func TestManyTimersOfOneTimeExpireWithoutAPause(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		due := time.Now().Add(time.Minute)
+		fill := raftactor.NewImport(func(q *Queue) (raft.Index, error) {
+			for i := range 20 * timersMax {
+				q.Timers.Set(fmt.Sprint(i), Timer{At: due})
+			}
+			return 0, nil
+		})
+		queue, err := raftactor.Open(newSystem(), "jobs", raftactor.Options{Import: fill}, applyToQueue)
+		check(err)
+		defer queue.Close(t.Context())
+		time.Sleep(time.Until(due) + 200*time.Millisecond)
+		check(queue.Read(t.Context(), func(q *Queue) {
+			if left := q.Timers.Len(); left > 0 {
+				t.Errorf("%d timers are left", left)
+			}
+		}))
+	})
+}
+
+func TestAHigherLimitTakesAnExporterPastALargeResult(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	type text = *raftactor.Value[int, int, string]
+	const resultBytes = 6 << 20
+	repeat := func(_ *int, bytes int) (string, error) { return strings.Repeat("x", bytes), nil }
+	member := func(_ context.Context, s *actor.ActorSystem, o raftactor.Options) (text, error) {
+		o.HistoryBytes = 16 << 20
+		return raftactor.Open(s, "text", o, repeat)
+	}
+	raftactortest.Run(t, 1, member, func(t *testing.T, f *raftactortest.Fleet[text]) {
+		_, err := f.Leader("text").App().Propose(t.Context(), resultBytes)
+		check(err)
+		for limit, want := range map[int]error{0: raft.ErrTooLarge, resultBytes: nil} {
+			first := make(chan error, 1)
+			f.Add(func(_ context.Context, s *actor.ActorSystem, o raftactor.Options) (text, error) {
+				options := raftactor.Options{Insecure: true, Limits: raft.Limits{CommandBytesMax: limit}}
+				v, err := raftactor.Connect(s, "text", o.Join, options, repeat)
+				check(err)
+				s.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+					switch m := ctx.Message().(type) {
+					case *actor.Started:
+						v.SubscribeFrom(ctx, "")
+					case *raftactor.Applied[int, string]:
+						first <- nil
+					case *raftactor.SubscriptionEnded:
+						first <- m.Err
+					}
+				}))
+				return v, nil
+			})
+			if err := <-first; !errors.Is(err, want) {
+				t.Errorf("with CommandBytesMax %d: got %v, want %v", limit, err, want)
+			}
+		}
 	})
 }
 

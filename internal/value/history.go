@@ -87,7 +87,8 @@ func missed(reason string, after, floor raft.Index) error {
 
 func (e *missedError) Error() string {
 	return fmt.Sprintf("%s: it needs index %d, and the oldest available one is %d: read the "+
-		"state, and subscribe again; Options.HistoryBytes lets members keep more commands",
+		"state, and subscribe again; members keep Options.HistoryBytes of commands, and after a "+
+		"restart only those since their last snapshot",
 		e.reason, e.indices.Requested, e.indices.FirstAvailable)
 }
 
