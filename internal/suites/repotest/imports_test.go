@@ -46,6 +46,7 @@ var imports = map[string]string{
 	"cluster/example": ". actor admin cluster remote/remoting grains protoactor remoting " +
 		"protobuf otel",
 	"cluster/internal/networktest": ". actor cluster persist remote/remoting",
+	"cluster/internal/soaktest":    ". admin cluster remote/remoting",
 	"cluster/internal/copies": ". actor persist cluster/internal/durable internal/host leaves " +
 		"protoactor",
 	"cluster/internal/durable": ". actor leaves grains protoactor protobuf otel btree memlimit",
