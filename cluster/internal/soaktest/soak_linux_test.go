@@ -1,0 +1,72 @@
+package soaktest
+
+import (
+	"flag"
+	"testing"
+	"time"
+
+	"example.com/raftactor/cluster/internal/soaktest/service"
+	"example.com/raftactor/internal/harness/sampletest"
+)
+
+const (
+	// roundTime is the time from the start of a round to its sample. The rest after the round's
+	// work lets the connections of the ended processes close, and the leaders spread again.
+	roundTime = 20 * time.Second
+	// roundsMin gives each quarter of a run all four restarts.
+	roundsMin = 16
+)
+
+func TestARoundLosesNoCommand(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	s := startSoak(t, service.Settings{})
+	s.runRound()
+	var r record
+	r.measure(s)
+	s.finish()
+	for _, one := range r {
+		if one.samples[0] <= 0 {
+			t.Errorf("%v: got %d, want a positive number", one, one.samples[0])
+		}
+	}
+}
+
+func TestNothingKeepsGrowing(t *testing.T) {
+	rounds := max(roundsMin, int(requireTime(t)/roundTime))
+	for _, leak := range findLeaks(t, service.Settings{}, rounds) {
+		t.Errorf("%v keep growing: %d", leak, leak.samples)
+	}
+}
+
+// This is the control: a soak that cannot find a known leak proves nothing. Only protoactor-go of
+// 2024 has this leak, so a newer version in go.mod needs a different control.
+func TestTheHeapKeepsGrowingWithoutAGlobalMeterProvider(t *testing.T) {
+	requireTime(t)
+	leaks := findLeaks(t, service.Settings{OmitsGlobalMeter: true}, roundsMin)
+	if leaks.find(memberName(0), memberHeap) == nil || leaks.find(clientName, clientHeap) == nil {
+		t.Errorf("got the leaks %v, want the heaps of the member and of the client", leaks)
+	}
+}
+
+// requireTime returns the value of the flag -for, and skips the test without it.
+func requireTime(t *testing.T) time.Duration {
+	d := flag.Lookup("for").Value.(flag.Getter).Get().(time.Duration)
+	if d == 0 {
+		t.Skip("runs only with -for")
+	}
+	return d
+}
+
+// findLeaks runs a soak, and returns the series that keep growing.
+func findLeaks(t *testing.T, settings service.Settings, rounds int) record {
+	s := startSoak(t, settings)
+	var r record
+	for range rounds {
+		rested := time.After(roundTime)
+		s.runRound()
+		<-rested
+		r.measure(s)
+	}
+	s.finish()
+	return r.leaks(t)
+}
