@@ -11,7 +11,8 @@ import (
 
 const (
 	// roundTime is the time from the start of a round to its sample. The rest after the round's
-	// work lets the connections of the ended processes close, and the leaders spread again.
+	// work lets the connections of the ended processes close, and the leaders spread again. On a
+	// busy machine, some rounds take longer and have no rest. The medians ignore their samples.
 	roundTime = 20 * time.Second
 	// roundsMin gives each quarter of a run all four restarts.
 	roundsMin = 16
@@ -32,8 +33,7 @@ func TestARoundLosesNoCommand(t *testing.T) {
 }
 
 func TestNothingKeepsGrowing(t *testing.T) {
-	rounds := max(roundsMin, int(requireTime(t)/roundTime))
-	for _, leak := range findLeaks(t, service.Settings{}, rounds) {
+	for _, leak := range findLeaks(t, service.Settings{}, requireTime(t)) {
 		t.Errorf("%v keep growing: %d", leak, leak.samples)
 	}
 }
@@ -42,7 +42,7 @@ func TestNothingKeepsGrowing(t *testing.T) {
 // 2024 has this leak, so a newer version in go.mod needs a different control.
 func TestTheHeapKeepsGrowingWithoutAGlobalMeterProvider(t *testing.T) {
 	requireTime(t)
-	leaks := findLeaks(t, service.Settings{OmitsGlobalMeter: true}, roundsMin)
+	leaks := findLeaks(t, service.Settings{OmitsGlobalMeter: true}, 0)
 	if leaks.find(memberName(0), memberHeap) == nil || leaks.find(clientName, clientHeap) == nil {
 		t.Errorf("got the leaks %v, want the heaps of the member and of the client", leaks)
 	}
@@ -57,11 +57,12 @@ func requireTime(t *testing.T) time.Duration {
 	return d
 }
 
-// findLeaks runs a soak, and returns the series that keep growing.
-func findLeaks(t *testing.T, settings service.Settings, rounds int) record {
+// findLeaks runs a soak for a time, but at least for roundsMin rounds. It returns the series that
+// keep growing.
+func findLeaks(t *testing.T, settings service.Settings, d time.Duration) record {
 	s := startSoak(t, settings)
 	var r record
-	for range rounds {
+	for began := time.Now(); s.rounds < roundsMin || time.Since(began) < d; {
 		rested := time.After(roundTime)
 		s.runRound()
 		<-rested
