@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"time"
+	"weak"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/hooks"
@@ -93,7 +94,13 @@ func (all *mirrors) take(after cursor, owner *subscriber) (found *mirror) {
 
 // linger keeps the mirror of a subscription that has ended, for the next one.
 func (all *mirrors) linger(owner *subscriber) {
-	time.AfterFunc(feed.Linger, func() { all.drop(owner) })
+	// The subscriber refers to its actor, which the timer must not keep when the mirror is gone.
+	ended := weak.Make(owner)
+	time.AfterFunc(feed.Linger, func() {
+		if owner := ended.Value(); owner != nil {
+			all.drop(owner)
+		}
+	})
 	owner.whenEnded(func() { go all.measure(owner) })
 }
 

@@ -3,8 +3,11 @@ package producttest
 import (
 	"bytes"
 	"fmt"
+	"runtime"
+	"slices"
 	"testing"
 	"time"
+	"weak"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -140,4 +143,36 @@ func expectOneCopyKept(t *testing.T, w *simtest.World, mebibytes []uint8) {
 	time.Sleep(5 * time.Second)
 	resizeAll(t, 0, members...)
 	expectResumed(t, w, clients, after, 1)
+}
+
+// An unused copy of the state is replaced by the next subscription's. Nothing may then keep the
+// actor that has owned it, because no budget counts that actor's memory.
+func TestAClientFreesItsStoppedSubscribers(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, system := w.Processes(1)[0], w.System()
+		member := closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
+		add(t, member, 1)
+		client := connectSum(t, w, p)
+		var states []weak.Pointer[[64]byte]
+		for range 40 {
+			state := new([64]byte)
+			states = append(states, weak.Make(state))
+			pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+				if _, ok := ctx.Message().(*actor.Started); ok {
+					state[0]++
+					client.Subscribe(ctx)
+				}
+			}))
+			time.Sleep(500 * time.Millisecond)
+			must(t, system.Root.StopFuture(pid).Wait())
+		}
+		time.Sleep(10 * time.Second)
+		runtime.GC()
+		kept := slices.DeleteFunc(states, func(s weak.Pointer[[64]byte]) bool {
+			return s.Value() == nil
+		})
+		if len(kept) > 1 {
+			t.Errorf("got %d stopped actors in memory, want only the owner of the copy", len(kept))
+		}
+	})
 }
