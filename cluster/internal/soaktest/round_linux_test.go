@@ -7,8 +7,6 @@ import (
 	"example.com/raftactor/cluster/internal/soaktest/service"
 )
 
-const clientName = "client"
-
 // A soak has a fleet under load. The first member and the client run from its start to its end,
 // because a restart would hide their leaks.
 type soak struct {
@@ -34,7 +32,7 @@ func startSoak(t *testing.T, settings service.Settings) *soak {
 	for k := range started {
 		s.members[k] = s.serve(started[k]())
 	}
-	s.client = s.serve(s.fleet.startClient(clientName))
+	s.client = s.serve(s.fleet.startClient("client"))
 	return s
 }
 
