@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -61,6 +62,10 @@ func Escape(path string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
 }
 
+// spareName matches the file that a new store prepares for its first segment. A command that is
+// interrupted before that segment exists leaves it behind, and the next store reuses or removes it.
+var spareName = regexp.MustCompile(`^new-\d+\.(tmp|spare)$`)
+
 // CheckRoomFor returns an error unless a directory is as empty as a new volume, or is an intact
 // store without entries of these groups, except unfinished ones.
 func CheckRoomFor(dir string, groups ...string) error {
@@ -74,7 +79,9 @@ func CheckRoomFor(dir string, groups ...string) error {
 			return nil
 		}
 	}
-	if names, _ := Contents(dir); len(names) > 0 { // opening the store reports an error
+	names, _ := Contents(dir) // opening the store reports an error
+	names = slices.DeleteFunc(names, spareName.MatchString)
+	if len(names) > 0 {
 		return fmt.Errorf("%s is not empty: it has %s; choose a new directory, or use raftctl wal "+
 			"set-aside", dir, names[0])
 	}

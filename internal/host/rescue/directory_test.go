@@ -17,3 +17,17 @@ func TestAPathIsNoPattern(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestOnlyTheSparesOfAnInterruptedCommandLeaveRoomForAStore(t *testing.T) {
+	for name, want := range map[string]bool{
+		"new-0.tmp": true, "new-0.spare": true, "notes.tmp": false, "new-0.tmp.txt": false,
+	} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := CheckRoomFor(dir, "a"); (err == nil) != want {
+			t.Errorf("%s: got %v, want room: %t", name, err, want)
+		}
+	}
+}
