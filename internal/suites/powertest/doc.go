@@ -20,7 +20,7 @@
 // mounts the file system, and a new process checks that all acknowledged data is there, and that
 // the groups accept commands. Package ledger decides what must be there.
 //
-// The control runs a workload in which fdatasync does nothing. The run fails unless the control
+// The control runs a workload in which fsync does nothing. The run fails unless the control
 // loses acknowledged commands.
 //
 // To add a scenario, add a row to guest/scenarios.go. The tests of the packages disk, nbd, control

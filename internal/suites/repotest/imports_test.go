@@ -148,7 +148,7 @@ var imports = map[string]string{
 	"internal/suites/matrixtest":    "",
 	"internal/suites/outsidetest":   "actor persist remote",
 	"internal/suites/plantedtest":   "raftactortest internal/harness/replaytest",
-	"internal/suites/powertest":     ". actor persist internal/host/groupfile internal/raftctl",
+	"internal/suites/powertest":     ". actor persist internal/host internal/raftctl",
 	"internal/suites/proceduretest": "internal/harness/proctest",
 	"internal/suites/repotest":      "protobuf",
 

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/suites/powertest/ledger"
 )
 
@@ -49,9 +50,17 @@ func restore(p *program) { p.perform(restoring, restoreBackup) }
 
 func verifyRestore(p *program) {
 	if !p.hasFinished(restoring) {
-		_ = restoreBackup() // it rejects a directory that was complete just before the cut
+		repeatInto(restoredDir, restoreBackup)
 	}
 	verifyTwoGroups(p, lone(restoredDir))
+}
+
+// repeatInto repeats a command that creates a store. The command may reject a store that was
+// complete just before the cut.
+func repeatInto(dir string, command func() error) {
+	if err := command(); !rescue.HasStore(dir) {
+		check(err)
+	}
 }
 
 func verifyTwoGroups(p *program, servers ...server) {

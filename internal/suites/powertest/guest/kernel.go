@@ -61,10 +61,11 @@ func openControl() control.Client {
 	}
 }
 
-// disableFdatasync makes fdatasync succeed without an effect, in all threads of this process.
-func disableFdatasync() {
+// disableFsync makes fsync and fdatasync succeed without an effect, in this whole process.
+func disableFsync() {
 	filter := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // the number of the system call
+		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.SYS_FSYNC, Jt: 1},
 		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.SYS_FDATASYNC, Jf: 1},
 		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO}, // with the error 0
 		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},

@@ -50,7 +50,7 @@ func salvage(p *program) { p.perform(salvaging, recoverIntoNewDir) }
 
 func verifySalvage(p *program) {
 	if !p.hasFinished(salvaging) {
-		_ = recoverIntoNewDir() // it rejects a directory that was complete just before the cut
+		repeatInto(salvagedDir, recoverIntoNewDir)
 	}
 	verifyTwoGroups(p, founder(1, salvagedDir))
 }

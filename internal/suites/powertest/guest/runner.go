@@ -15,7 +15,7 @@ import (
 	"example.com/raftactor/internal/suites/powertest/ledger"
 )
 
-// controlCuts is the number of cuts in the scenario without fdatasync.
+// controlCuts is the number of cuts in the scenario without fsync.
 const controlCuts = 10
 
 // A runner records the workloads of scenarios, and verifies cuts in these recordings.
@@ -29,7 +29,7 @@ type runner struct {
 
 // A recording describes one run of a workload.
 type recording struct {
-	// first and last are the workload's epochs. Earlier epochs belong to the preparation.
+	// first is the epoch in which the workload begins, and last is the epoch of its last promise.
 	first, last int
 	promises    []ledger.Promise
 }
@@ -67,7 +67,7 @@ func (r *runner) runAll(selected []scenario, cuts int) bool {
 // runControl returns the number of cuts that have lost commands. Other failures do not count, such
 // as a store that does not open, because they would not show that the verification notices a loss.
 func (r *runner) runControl() (losses int) {
-	failures := r.run(withoutFdatasync, controlCuts).failures
+	failures := r.run(withoutFsync, controlCuts).failures
 	for _, failure := range failures {
 		if errors.Is(failure, ledger.ErrLost) {
 			losses++
@@ -129,8 +129,11 @@ func (r *runner) record(s scenario, j job) (rec recording, err error) {
 	j.Phase, j.Facts = working, j.Facts.At(rec.first, rec.promises)
 	promises, err := j.run()
 	check(r.disk.Do(control.Stop))
-	rec.last, rec.promises = must(r.disk.Epoch()), append(rec.promises, promises...)
-	return rec, err
+	if err != nil {
+		return rec, err
+	}
+	rec.last, rec.promises = promises[len(promises)-1].Epoch, append(rec.promises, promises...)
+	return rec, nil
 }
 
 // chooseCuts begins with the cut that tests all promises hardest: it comes after the last one, and

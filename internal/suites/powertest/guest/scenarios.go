@@ -14,7 +14,7 @@ type scenario struct {
 	name string
 	// prepare runs before work, and no cut falls into it. It may be nil.
 	prepare step
-	// work runs once in each round, while the disk records.
+	// work runs once in each round, while the disk records. It makes at least one promise.
 	work step
 	// verify runs after each cut. It does what the manual tells an operator to do, if anything, and
 	// checks the facts.
@@ -39,16 +39,19 @@ var scenarios = []scenario{
 	{name: "repair", prepare: corruptOne, work: repair, verify: verifyRepair},
 }
 
-// withoutFdatasync is the control: it must lose acknowledged commands. Otherwise the disk keeps
+// withoutFsync is the control: it must lose acknowledged commands. Otherwise the disk keeps
 // unsynced writes, or the verification is blind.
-var withoutFdatasync = scenario{
-	name:    "control",
-	prepare: foundAlone,
+var withoutFsync = scenario{
+	name: "control",
+	// The store is founded with fsync, and does not grow afterwards. Otherwise it would notice the
+	// loss itself, and refuse to open.
 	work: func(p *program) {
-		disableFdatasync()
-		p.propose(open("a", lone(dirOf(1)))[0], 12)
+		m := open("a", withSmallSegments())[0]
+		p.propose(m, 12)
+		disableFsync()
+		p.propose(m, 6)
 	},
-	verify: verifyAlone,
+	verify: verifyGroups,
 }
 
 func (s scenario) rounds() int { return 1 + s.restarts }
@@ -63,7 +66,7 @@ func selectScenarios(name string) []scenario {
 
 func findScenario(name string) scenario {
 	var names []string
-	for _, s := range append(slices.Clone(scenarios), withoutFdatasync) {
+	for _, s := range append(slices.Clone(scenarios), withoutFsync) {
 		if s.name == name {
 			return s
 		}
