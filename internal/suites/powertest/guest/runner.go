@@ -51,10 +51,7 @@ func (r *runner) runAll(selected []scenario, cuts int) bool {
 	for _, s := range selected {
 		share := (cuts - total.cuts) * s.rounds() / rounds
 		rounds -= s.rounds()
-		got := r.run(s, share)
-		for _, failure := range got.failures {
-			fmt.Printf("FAILED: %s: %v\n", s.name, failure)
-		}
+		got := r.run(s, share, func(err error) { fmt.Printf("FAILED: %s: %v\n", s.name, err) })
 		total.cuts += got.cuts
 		total.failures = append(total.failures, got.failures...)
 	}
@@ -67,7 +64,7 @@ func (r *runner) runAll(selected []scenario, cuts int) bool {
 // runControl returns the number of cuts that have lost commands. Other failures do not count, such
 // as a store that does not open, because they would not show that the verification notices a loss.
 func (r *runner) runControl() (losses int) {
-	failures := r.run(withoutFsync, controlCuts).failures
+	failures := r.run(withoutFsync, controlCuts, func(error) {}).failures
 	for _, failure := range failures {
 		if errors.Is(failure, ledger.ErrLost) {
 			losses++
@@ -80,8 +77,13 @@ func (r *runner) runControl() (losses int) {
 }
 
 // run runs a scenario on an empty file system. Each further round starts from a cut in the second
-// half of the previous round, so its workload also recovers from that cut.
-func (r *runner) run(s scenario, cuts int) (got result) {
+// half of the previous round, so its workload also recovers from that cut. It calls report
+// at each failure.
+func (r *runner) run(s scenario, cuts int, report func(error)) (got result) {
+	fail := func(err error) {
+		got.failures = append(got.failures, err)
+		report(err)
+	}
 	defer func(start time.Time) {
 		fmt.Printf("%-8s %3d cuts in %4d epochs, %2d failed, %v\n", s.name, got.cuts, got.epochs,
 			len(got.failures), time.Since(start).Round(time.Second))
@@ -92,7 +94,7 @@ func (r *runner) run(s scenario, cuts int) (got result) {
 		j := job{Scenario: s.name, Round: round, Facts: facts}
 		rec, err := r.record(s, j)
 		if err != nil {
-			got.failures = append(got.failures, err)
+			fail(err)
 			return got
 		}
 		epochs := rec.last - rec.first + 1
@@ -102,7 +104,7 @@ func (r *runner) run(s scenario, cuts int) (got result) {
 			got.cuts++
 			j.Facts = facts.At(cut.Epoch, rec.promises)
 			if err := r.verify(cut, j); err != nil {
-				got.failures = append(got.failures, fmt.Errorf("%v: %w", cut, err))
+				fail(fmt.Errorf("%v: %w", cut, err))
 			}
 		}
 		next := rec.last - r.random.IntN((epochs+1)/2)
