@@ -62,10 +62,6 @@ func Escape(path string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
 }
 
-// spareName matches the file that a new store prepares for its first segment. A command that is
-// interrupted before that segment exists leaves it behind, and the next store reuses or removes it.
-var spareName = regexp.MustCompile(`^new-\d+\.(tmp|spare)$`)
-
 // CheckRoomFor returns an error unless a directory is as empty as a new volume, or is an intact
 // store without entries of these groups, except unfinished ones.
 func CheckRoomFor(dir string, groups ...string) error {
@@ -80,12 +76,25 @@ func CheckRoomFor(dir string, groups ...string) error {
 		}
 	}
 	names, _ := Contents(dir) // opening the store reports an error
-	names = slices.DeleteFunc(names, spareName.MatchString)
+	names = slices.DeleteFunc(names, func(name string) bool { return isOfUnfinishedStore(dir, name) })
 	if len(names) > 0 {
 		return fmt.Errorf("%s is not empty: it has %s; choose a new directory, or use raftctl wal "+
 			"set-aside", dir, names[0])
 	}
 	return nil
+}
+
+// spareName matches the file that a new store prepares for its first segment.
+var spareName = regexp.MustCompile(`^new-\d+\.(tmp|spare)$`)
+
+// isOfUnfinishedStore reports whether a new store creates a name before its first segment. An
+// interrupted command leaves such names behind. They contain no data, and the next store uses them.
+func isOfUnfinishedStore(dir, name string) bool {
+	if name != "snapshots" {
+		return spareName.MatchString(name)
+	}
+	snapshots, err := os.ReadDir(filepath.Join(dir, name))
+	return err == nil && len(snapshots) == 0
 }
 
 // nearestExisting returns a path if it exists, and otherwise its nearest parent that does.

@@ -1,10 +1,12 @@
 package rescue
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/fstest"
 )
 
 func TestAPathIsNoPattern(t *testing.T) {
@@ -18,16 +20,24 @@ func TestAPathIsNoPattern(t *testing.T) {
 	}
 }
 
-func TestOnlyTheSparesOfAnInterruptedCommandLeaveRoomForAStore(t *testing.T) {
-	for name, want := range map[string]bool{
-		"new-0.tmp": true, "new-0.spare": true, "notes.tmp": false, "new-0.tmp.txt": false,
+func TestOnlyTheFilesOfAnUnfinishedStoreLeaveRoomForAStore(t *testing.T) {
+	for name, c := range map[string]struct {
+		files   fstest.MapFS
+		hasRoom bool
+	}{
+		"unfinished spare":    {fstest.MapFS{"new-0.tmp": {}}, true},
+		"spare":               {fstest.MapFS{"new-0.spare": {}}, true},
+		"no snapshots":        {fstest.MapFS{"snapshots": {Mode: fs.ModeDir}}, true},
+		"file among them":     {fstest.MapFS{"snapshots/notes": {}}, false},
+		"file of that name":   {fstest.MapFS{"snapshots": {}}, false},
+		"file of the program": {fstest.MapFS{"new-0.tmp": {}, "notes.tmp": {}}, false},
 	} {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+		if err := os.CopyFS(dir, c.files); err != nil {
 			t.Fatal(err)
 		}
-		if err := CheckRoomFor(dir, "a"); (err == nil) != want {
-			t.Errorf("%s: got %v, want room: %t", name, err, want)
+		if err := CheckRoomFor(dir, "a"); (err == nil) != c.hasRoom {
+			t.Errorf("%s: got %v, want room: %t", name, err, c.hasRoom)
 		}
 	}
 }
