@@ -90,11 +90,14 @@ var spareName = regexp.MustCompile(`^new-\d+\.(tmp|spare)$`)
 // isOfUnfinishedStore reports whether a new store creates a name before its first segment. An
 // interrupted command leaves such names behind. They contain no data, and the next store uses them.
 func isOfUnfinishedStore(dir, name string) bool {
-	if name != "snapshots" {
-		return spareName.MatchString(name)
+	switch name {
+	case "snapshots":
+		snapshots, err := os.ReadDir(filepath.Join(dir, name))
+		return err == nil && len(snapshots) == 0
+	case "0000000000000000.end":
+		return !HasStore(dir) // otherwise it is the record of a lost log
 	}
-	snapshots, err := os.ReadDir(filepath.Join(dir, name))
-	return err == nil && len(snapshots) == 0
+	return spareName.MatchString(name)
 }
 
 // nearestExisting returns a path if it exists, and otherwise its nearest parent that does.

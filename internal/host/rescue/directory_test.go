@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"testing/fstest"
+
+	"example.com/raftactor/node"
 )
 
 func TestAPathIsNoPattern(t *testing.T) {
@@ -27,6 +29,7 @@ func TestOnlyTheFilesOfAnUnfinishedStoreLeaveRoomForAStore(t *testing.T) {
 	}{
 		"unfinished spare":    {fstest.MapFS{"new-0.tmp": {}}, true},
 		"spare":               {fstest.MapFS{"new-0.spare": {}}, true},
+		"empty end file":      {fstest.MapFS{"0000000000000000.end": {}}, true},
 		"no snapshots":        {fstest.MapFS{"snapshots": {Mode: fs.ModeDir}}, true},
 		"file among them":     {fstest.MapFS{"snapshots/notes": {}}, false},
 		"file of that name":   {fstest.MapFS{"snapshots": {}}, false},
@@ -39,5 +42,21 @@ func TestOnlyTheFilesOfAnUnfinishedStoreLeaveRoomForAStore(t *testing.T) {
 		if err := CheckRoomFor(dir, "a"); (err == nil) != c.hasRoom {
 			t.Errorf("%s: got %v, want room: %t", name, err, c.hasRoom)
 		}
+	}
+}
+
+func TestTheEndFileOfALostLogLeavesNoRoomForAStore(t *testing.T) {
+	dir := t.TempDir()
+	if err := CreateMember(dir, "a", 1, func(node.Storage) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	segments, _ := filepath.Glob(filepath.Join(Escape(dir), "*.wal"))
+	for _, segment := range segments {
+		if err := os.Remove(segment); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := CheckRoomFor(dir, "a"); err == nil {
+		t.Error("got room, want an error")
 	}
 }
