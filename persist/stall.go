@@ -36,5 +36,5 @@ func (m *member) HasBacklog(wait time.Duration) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	// The backlog may have formed shortly before the wait began.
-	return (len(q.batches) > 1 || time.Since(q.overflowedAt) < 2*wait) && m.WriteAge() < wait/2
+	return (len(q.batches) > 1 || time.Since(q.overflowedAt) < 2*wait) && m.WriteAge() < wait*3/4
 }
