@@ -1,0 +1,22 @@
+package producttest
+
+import (
+	"testing"
+	"time"
+
+	"example.com/raftactor/internal/harness/simtest"
+)
+
+func TestAClientDoesNotWaitForAContactThatHasLeft(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		g := newMovingGroup(t, w)
+		add(t, g.client, 1)
+		g.replace(0)
+		for range 3 {
+			time.Sleep(10 * time.Second)
+			if _, err := g.client.Status(timeout(t, 900*time.Millisecond)); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}
