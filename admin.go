@@ -89,7 +89,7 @@ func (h *handle) StepDown(ctx context.Context) error {
 }
 
 // Snapshot takes a snapshot of the state now, so that the log can be compacted. Members also take
-// snapshots automatically.
+// snapshots automatically. A client uses the same member as for Status.
 func (h *handle) Snapshot(ctx context.Context) error {
 	return h.group.Snapshot(ctx)
 }

@@ -42,14 +42,14 @@ func backloggedStore(t *testing.T, bulk ...node.ID) (
 // The members of a new process all catch up at once. Those that have finished must serve meanwhile.
 func TestASmallWritePassesTheBacklogOfOtherMembers(t *testing.T) {
 	s, sync, durable, letWrite := backloggedStore(t, 2, 3, 4)
-	sync(3, 10) // it must stay behind the member's own backlog
+	sync(3, 10) // it joins the member's own batch, and shares its notification
 	sync(5, 10)
 	letWrite()
 	var got []node.ID
-	for range 6 {
+	for range 5 {
 		got = append(got, <-durable)
 	}
-	if want := []node.ID{1, 2, 5, 3, 4, 3}; !slices.Equal(got, want) {
+	if want := []node.ID{1, 2, 5, 3, 4}; !slices.Equal(got, want) {
 		t.Errorf("got the syncs of the members %v, want %v", got, want)
 	}
 	must(t, s.Close())

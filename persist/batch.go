@@ -71,18 +71,18 @@ const smallSubmissionBytes = 64 << 10
 // batchFor returns the queued batch that takes a member's records, or nil if they need a new one.
 // pending has the member's last records. The caller holds mu.
 //
-// Members that catch up can queue seconds of writes. A small submission therefore joins the oldest
-// batch, unless the member has records in a later one. The backlog still advances with each write.
+// Members that catch up can queue seconds of writes. A small submission therefore joins the earliest
+// batch that keeps the order of its member's records. The backlog still advances with each write.
 func (q *writeQueue) batchFor(staged, pending *writeBatch, bytesMax int) *writeBatch {
 	if len(q.batches) == 0 {
 		return nil
 	}
-	oldest, newest := q.batches[0], q.batches[len(q.batches)-1]
+	earliest := q.batches[max(0, slices.Index(q.batches, pending))]
+	newest := q.batches[len(q.batches)-1]
 	isSmall := staged == nil || len(staged.records()) <= smallSubmissionBytes
 	switch {
-	case oldest != newest && isSmall && len(oldest.buffer) < 2*bytesMax &&
-		!slices.Contains(q.batches[1:], pending):
-		return oldest
+	case earliest != newest && isSmall && len(earliest.buffer) < 2*bytesMax:
+		return earliest
 	case len(newest.buffer) < bytesMax:
 		return newest
 	}

@@ -96,7 +96,7 @@ func (m *member) copyNext() (batch *writeBatch, more bool, err error) {
 	if c := &m.state.copies; c.next != 0 {
 		next = format.Copy{First: c.next, Last: c.last}
 	}
-	entries, err := m.ReadEntries(next.First, next.Last+1, m.store.opts.copyBytes)
+	entries, err := m.readEntries(next.First, next.Last+1, m.store.opts.copyBytes, nil)
 	if err != nil || len(entries) == 0 { // none: they are about to be truncated
 		return nil, false, err
 	}

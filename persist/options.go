@@ -26,7 +26,8 @@ type Options struct {
 	// until the file system holds 16. If the file system has no room for 8 segments of a larger
 	// size, Open logs a warning and uses the default.
 	SegmentBytes int64
-	// BatchBytesMax is about the largest write. Default 8 MiB, at most 1 GiB.
+	// BatchBytesMax is about the largest write. In a backlog, small commands of other members may
+	// double it. Default 8 MiB, at most 1 GiB.
 	BatchBytesMax int
 	// RecentBytesMax is about the memory for the newest entries of all logs. Older ones are read
 	// from disk. Default 128 MiB, or an eighth of GOMEMLIMIT if that is less.

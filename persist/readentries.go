@@ -5,13 +5,21 @@ import (
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
+	"example.com/raftactor/persist/internal/iobudget"
 )
 
 // entryBytes is about the memory of an entry without its data.
 const entryBytes = 32
 
-// ReadEntries implements [node.Storage]. It reads run by run.
+// ReadEntries implements [node.Storage].
 func (m *member) ReadEntries(lo, hi node.Index, bytesMax int) ([]node.Entry, error) {
+	return m.readEntries(lo, hi, bytesMax, m.store.reads)
+}
+
+// readEntries reads run by run. The writer passes no budget, because it must not wait for readers.
+func (m *member) readEntries(
+	lo, hi node.Index, bytesMax int, budget *iobudget.Budget,
+) ([]node.Entry, error) {
 	var entries []node.Entry
 	for bytes := 0; lo < hi; {
 		r, last, ok := m.findRun(lo)
@@ -19,7 +27,7 @@ func (m *member) ReadEntries(lo, hi node.Index, bytesMax int) ([]node.Entry, err
 			return entries, nil
 		}
 		var read []node.Entry
-		err := m.store.reads.Run(r.bytes, func() (err error) {
+		err := budget.Run(r.bytes, func() (err error) {
 			read, err = m.readRun(r, lo, min(last, hi-1))
 			return err
 		})

@@ -160,17 +160,32 @@ func (g *Group) hasChoice() bool {
 }
 
 // entryStatus returns the firstStatus of the entries or, if none replies, of discovered members.
+// These come first once the first entry has left the group.
 func (g *Group) entryStatus(ctx context.Context, ask Ask) (*raft.Status, error) {
+	hasLeft := g.discover != nil && g.client.HasFirstLeft()
+	if hasLeft {
+		if status := g.discoveredStatus(ctx, ask); status != nil {
+			return status, nil
+		}
+	}
 	status, err := g.firstStatus(ctx, g.entries, ask)
+	if err != nil && !hasLeft {
+		if status := g.discoveredStatus(ctx, ask); status != nil {
+			return status, nil
+		}
+	}
+	return status, err
+}
+
+// discoveredStatus returns the firstStatus of the discovered members, or nil.
+func (g *Group) discoveredStatus(ctx context.Context, ask Ask) *raft.Status {
 	found, group := g.discovered()
-	if err == nil || len(found) == 0 {
-		return status, err
+	if len(found) == 0 {
+		return nil
 	}
 	ask = ask.InGroupOf(&raft.Status{GroupId: group}).within(StatusTimeout)
-	if status, _ = g.firstStatus(ctx, found, ask); status == nil {
-		return nil, err
-	}
-	return status, nil
+	status, _ := g.firstStatus(ctx, found, ask) // the caller reports the error of the entries
+	return status
 }
 
 // firstStatus returns the status of the first member that knows a leader, or otherwise of any that

@@ -19,13 +19,17 @@ func (c *Client) Discovered() (members []*actor.PID, group uint64) {
 	return c.Members()[len(c.members):], c.groupID.Load()
 }
 
+// HasFirstLeft reports whether the group has had a member at the first given address, and has none
+// now. That host may be gone, and cost a timeout.
+func (c *Client) HasFirstLeft() bool { return c.table.hasFirstLeft.Load() }
+
 // Discover has the client ask for the members, as it does at its first request. It does not wait.
 func (c *Client) Discover() { c.worker.post(membersNeeded{}) }
 
 // firstSource returns the member at which a stream or a sibling begins. That is the first given
-// one while it belongs to the group. Afterwards its host may be gone, and cost a timeout.
+// one while it belongs to the group.
 func (c *Client) firstSource() *actor.PID {
-	if c.table.hasFirstLeft.Load() {
+	if c.HasFirstLeft() {
 		return c.route.Load().pid
 	}
 	return c.members[0]

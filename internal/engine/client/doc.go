@@ -156,6 +156,8 @@
 //   - A client that is idle while the last group of its members' processes is deleted gets
 //     ErrUnreachable instead of ErrDeleted, because the processes close their ports.
 //   - A quiet client notices a new voter only when it loses the connection to an old one. It loses
-//     a group whose voters all leave processes that keep running, or whose only voter is replaced.
-//     Plain remoting reports no lost connection to it.
+//     a group whose voters all leave processes that keep running, or whose only voter is replaced,
+//     or whose former voters all stop together. Plain remoting reports no lost connection to it.
+//   - A given member that was removed and keeps running can name former voters to the client.
+//     Commands still work, but a backup or a check of the health can fail.
 package client

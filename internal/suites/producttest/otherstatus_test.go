@@ -9,7 +9,7 @@ import (
 	"example.com/raftactor/internal/harness/simtest"
 )
 
-// An address that a client has discovered may pass to another cluster (sofa-jraft, issue 1012).
+// An address that a client has discovered may pass to another cluster.
 func TestAClientTakesNoStatusFromAnotherGroupAtADiscoveredAddress(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		g := newMovingGroup(t, w)

@@ -23,7 +23,7 @@ const (
 )
 
 // A Budget bounds the I/O in flight. It admits operations in the order of their calls, and is safe
-// for concurrent use.
+// for concurrent use. A nil Budget admits all at once.
 type Budget struct {
 	// admission is held while one operation collects its shares.
 	admission locks.Mutex
@@ -37,6 +37,9 @@ func New() *Budget { return &Budget{shares: make(chan struct{}, OperationsMax)} 
 // wait only for the disk, and never for a state machine or the network. The caller must hold no lock
 // that the log's writer needs.
 func (b *Budget) Run(bytes int64, operation func() error) error {
+	if b == nil {
+		return operation()
+	}
 	shares := min(1+bytes/shareBytes, OperationsMax)
 	b.admission.Lock()
 	for range shares {
