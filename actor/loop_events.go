@@ -23,7 +23,12 @@ type notifier struct {
 	// startIndex is the Raft log's last index when the member started. Configurations up to this
 	// index are not logged again.
 	startIndex node.Index
+	// isStallExcused: the disk has stalled behind a backlog, and no warning has been logged for it.
+	isStallExcused bool
 }
+
+// hungWriteFactor is the number of stall timeouts after which no backlog explains a single write.
+const hungWriteFactor = 3
 
 // publishNoLeader publishes a LeaderChanged event without a leader when the member stops or fails.
 // An application that runs a task only on the leader needs this event to end the task.
@@ -38,8 +43,9 @@ func (n *notifier) publishNoLeader() {
 
 func (n *notifier) diskStalled(a *node.DiskStalled) {
 	waiting := time.Duration(a.Ticks) * n.Config.TickInterval
-	log := n.Logger.Warn
-	if store := n.StorageHooks.Shared; store != nil && !a.SteppedDown && store.HasBacklog(waiting) {
+	store, log := n.StorageHooks.Shared, n.Logger.Warn
+	n.isStallExcused = store != nil && !a.SteppedDown && store.HasBacklog(waiting)
+	if n.isStallExcused {
 		log = n.Logger.Info // as when all members of a new process catch up
 	}
 	log("disk stalled", "waiting", waiting.String(), "stepped-down", a.SteppedDown)
@@ -49,7 +55,20 @@ func (n *notifier) diskStalled(a *node.DiskStalled) {
 	})
 }
 
+// tick warns of a stall after all, if the backlog that has excused it no longer advances.
+func (n *notifier) tick() {
+	if !n.isStallExcused {
+		return
+	}
+	if age := n.StorageHooks.Shared.WriteAge(); age/hungWriteFactor >= n.Config.DiskStallTimeout {
+		n.isStallExcused = false
+		n.Logger.Warn("disk stalled", "waiting", age.Round(n.Config.TickInterval).String(),
+			"stepped-down", false)
+	}
+}
+
 func (n *notifier) diskRecovered(a *node.DiskRecovered) {
+	n.isStallExcused = false
 	after := time.Duration(a.Ticks) * n.Config.TickInterval
 	n.Logger.Info("disk recovered", "after", after.String())
 	n.Publish(&event.DiskRecovered{Group: n.Config.Group, Member: n.Config.ID, Duration: after})

@@ -27,6 +27,7 @@ func (r *raftActor) handleTicks(elapsed, active int64) {
 	r.divergence.Tick(r.catchUp.IsDone())
 	r.snapshots.Tick()
 	r.membership.Tick(active)
+	r.notifier.tick()
 }
 
 // ticksUntilDue returns the number of ticks for which the member can sleep if no message arrives.

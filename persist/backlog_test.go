@@ -55,29 +55,22 @@ func TestASmallWritePassesTheBacklogOfOtherMembers(t *testing.T) {
 	must(t, s.Close())
 }
 
-func TestOnlyABacklogThatAdvancesExplainsAWait(t *testing.T) {
+func TestOnlyARecentBacklogExplainsAWait(t *testing.T) {
 	for name, tt := range map[string]struct {
 		bulk           []node.ID
-		isWriting      bool
 		since          time.Duration
 		wantBacklogged bool
 	}{
-		"a backlog":            {[]node.ID{2, 3}, false, 900 * time.Millisecond, true},
-		"an earlier backlog":   {[]node.ID{2, 3}, false, 3 * time.Second, false},
-		"a disk that hangs":    {[]node.ID{2, 3}, true, 900 * time.Millisecond, false},
-		"no more than a batch": {[]node.ID{2}, false, 900 * time.Millisecond, false},
+		"a backlog":            {[]node.ID{2, 3}, 900 * time.Millisecond, true},
+		"an earlier backlog":   {[]node.ID{2, 3}, 3 * time.Second, false},
+		"no more than a batch": {[]node.ID{2}, 900 * time.Millisecond, false},
 	} {
 		bubbletest.Run(t, func(t *testing.T) {
 			s, _, _, letWrite := backloggedStore(t, tt.bulk...)
-			if !tt.isWriting {
-				letWrite()
-			}
+			letWrite()
 			time.Sleep(tt.since)
 			if got := s.sortedMembers()[0].HasBacklog(time.Second); got != tt.wantBacklogged {
 				t.Errorf("%s: got %t", name, got)
-			}
-			if tt.isWriting {
-				letWrite()
 			}
 			must(t, s.Close())
 		})

@@ -29,12 +29,11 @@ func (t *writeTimer) elapsed() time.Duration {
 // next write of any member would wait for that batch. The raft actor calls it for a status.
 func (m *member) WriteAge() time.Duration { return m.store.writeTimer.elapsed() }
 
-// HasBacklog reports whether a wait of this length is due to more records than a batch takes, and
-// not to a write that hangs.
+// HasBacklog reports whether the queue has had more than one batch during a wait that ends now.
 func (m *member) HasBacklog(wait time.Duration) bool {
 	q := &m.store.queue
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	// The backlog may have formed shortly before the wait began.
-	return (len(q.batches) > 1 || time.Since(q.overflowedAt) < 2*wait) && m.WriteAge() < wait*3/4
+	return len(q.batches) > 1 || time.Since(q.overflowedAt) < 2*wait
 }

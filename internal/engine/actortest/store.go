@@ -28,6 +28,8 @@ type Store struct {
 	Slow bool
 	// HasBacklog: slow syncs are due to a backlog.
 	HasBacklog bool
+	// WriteAge is that of the store's current write.
+	WriteAge time.Duration
 	// Loses: writes that were not synced are lost when the actor stops.
 	Loses bool
 	// Errors that are returned when they are not nil.
@@ -304,9 +306,9 @@ func (*testStorage) Room() (_, _ int64)           { return math.MaxInt64, math.M
 func (*testStorage) NeedRoom(int64) (isFull bool) { return false }
 func (*testStorage) IsFull() bool                 { return false }
 func (*testStorage) HasOpenedFull() bool          { return false }
-func (*testStorage) WriteAge() time.Duration      { return 0 }
 
 func (s *testStorage) HasBacklog(time.Duration) bool { return s.store.HasBacklog }
+func (s *testStorage) WriteAge() time.Duration       { return s.store.WriteAge }
 
 // Stored makes a snapshot durable behind the member's back, and returns its handle.
 func (s *Store) Stored(tb testing.TB) any {

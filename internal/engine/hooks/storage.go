@@ -20,7 +20,7 @@ type SharedStorage interface {
 	HasOpenedFull() bool
 	// WriteAge returns the time for which the store has been busy with its current write, or zero.
 	WriteAge() time.Duration
-	// HasBacklog reports whether a wait of this length is due to a backlog of writes that advances.
+	// HasBacklog reports whether writes have queued up during a wait that ends now.
 	HasBacklog(wait time.Duration) bool
 	// WritesAlone reports whether the latest batch had the records of only one member.
 	WritesAlone() bool

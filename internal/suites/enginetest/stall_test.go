@@ -108,7 +108,7 @@ func TestAFollowerWhoseDiskStallsSaysSo(t *testing.T) {
 	}
 }
 
-func TestAStallInABacklogIsNoWarning(t *testing.T) {
+func TestAStallInABacklogIsNoWarningUntilAWriteHangs(t *testing.T) {
 	for hasBacklog, want := range map[bool]string{false: "[WARN] ", true: "[INFO] "} {
 		f := actortest.NewFixture(t, 1, 2, 3)
 		var text strings.Builder
@@ -124,6 +124,11 @@ func TestAStallInABacklogIsNoWarning(t *testing.T) {
 		f.Unwell(follower, raftpb.Problem_STORAGE_STALLED)
 		if want += " raft: disk stalled: "; !strings.Contains(text.String(), want) {
 			t.Errorf("%q is not logged in\n%s", want, &text)
+		}
+		f.Store(follower).WriteAge = 3 * time.Second
+		f.Pass(20)
+		if got := strings.Count(text.String(), "[WARN]  raft: disk stalled: "); got != 1 {
+			t.Errorf("after a write has hung: got %d warnings, want one:\n%s", got, &text)
 		}
 	}
 }
