@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"example.com/raftactor/bench/internal/cloud"
-	"example.com/raftactor/internal/harness/sampletest"
 )
 
 func TestMain(m *testing.M) {
@@ -17,7 +16,6 @@ func TestMain(m *testing.M) {
 }
 
 func TestAllScenariosPassWithLittleData(t *testing.T) {
-	sampletest.SkipIfQuick(t)
 	if err := cloud.Check(); err != nil {
 		t.Skip(err)
 	}
