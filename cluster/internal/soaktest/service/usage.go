@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"runtime"
+	"strconv"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
@@ -40,8 +41,8 @@ func (s *service) measure(ctx context.Context) (Usage, error) {
 // That growth is bounded, but under a light load it would look like a leak for an hour.
 func fillRegistry(registry *actor.ProcessRegistryValue) {
 	const mapCount, idsPerMap = 32_768, 8
-	for range mapCount * idsPerMap {
-		pid, _ := registry.Add(nil, registry.NextId())
+	for id := range mapCount * idsPerMap {
+		pid, _ := registry.Add(nil, "fill-"+strconv.Itoa(id))
 		registry.Remove(pid)
 	}
 }
