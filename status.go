@@ -6,8 +6,8 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// Status returns the group's status as this member sees it. A client asks a member that it was
-// given, or else one that it has discovered. The status names that member.
+// Status returns the group's status as this member sees it. A client prefers the members that it
+// was given, and also uses those that it has discovered. The status names the member.
 func (h *handle) Status(ctx context.Context) (*raft.Status, error) {
 	return h.group.Status(ctx)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -160,11 +161,11 @@ func (g *Group) hasChoice() bool {
 }
 
 // entryStatus returns the firstStatus of the entries or, if none replies, of discovered members.
-// These come first once the first entry has left the group.
+// Once the first entry has left the group, it is asked only if no other member replies.
 func (g *Group) entryStatus(ctx context.Context, ask Ask) (*raft.Status, error) {
 	hasLeft := g.discover != nil && g.client.HasFirstLeft()
 	if hasLeft {
-		if status := g.discoveredStatus(ctx, ask); status != nil {
+		if status := g.discoveredStatus(ctx, ask, g.entries[1:]...); status != nil {
 			return status, nil
 		}
 	}
@@ -177,14 +178,15 @@ func (g *Group) entryStatus(ctx context.Context, ask Ask) (*raft.Status, error) 
 	return status, err
 }
 
-// discoveredStatus returns the firstStatus of the discovered members, or nil.
-func (g *Group) discoveredStatus(ctx context.Context, ask Ask) *raft.Status {
+// discoveredStatus returns the firstStatus of some entries and the discovered members, or nil.
+func (g *Group) discoveredStatus(ctx context.Context, ask Ask, entries ...*actor.PID) *raft.Status {
 	found, group := g.discovered()
-	if len(found) == 0 {
+	members := slices.Concat(entries, found)
+	if len(members) == 0 {
 		return nil
 	}
 	ask = ask.InGroupOf(&raft.Status{GroupId: group}).within(StatusTimeout)
-	status, _ := g.firstStatus(ctx, found, ask) // the caller reports the error of the entries
+	status, _ := g.firstStatus(ctx, members, ask) // the caller reports the error of the entries
 	return status
 }
 
