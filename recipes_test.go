@@ -65,7 +65,8 @@ func TestManyTimersOfOneTimeExpireWithoutAPause(t *testing.T) {
 			}
 			return 0, nil
 		})
-		queue, err := raftactor.Open(newSystem(), "jobs", raftactor.Options{Import: fill}, applyToQueue)
+		options := raftactor.Options{Import: fill}
+		queue, err := raftactor.Open(newSystem(), "jobs", options, applyToQueue)
 		check(err)
 		defer queue.Close(t.Context())
 		time.Sleep(time.Until(due) + 200*time.Millisecond)
@@ -92,7 +93,8 @@ func TestAHigherLimitTakesAnExporterPastALargeResult(t *testing.T) {
 		for limit, want := range map[int]error{0: raft.ErrTooLarge, resultBytes: nil} {
 			first := make(chan error, 1)
 			f.Add(func(_ context.Context, s *actor.ActorSystem, o raftactor.Options) (text, error) {
-				options := raftactor.Options{Insecure: true, Limits: raft.Limits{CommandBytesMax: limit}}
+				options := raftactor.Options{Insecure: true}
+				options.Limits.CommandBytesMax = limit
 				v, err := raftactor.Connect(s, "text", o.Join, options, repeat)
 				check(err)
 				s.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {

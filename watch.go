@@ -17,8 +17,8 @@ type Change[S, C, R any] struct {
 	// Command is the command, and Result and Err are its result. Command is nil if the element
 	// contains only a state. Then discard what you have derived so far, and start again from State.
 	// This happens in the first element, when the log no longer contains the next command, and in a
-	// client whose program is too old to apply the command. Result and Err are as the apply function
-	// has returned them, so Err is no [*CommandError].
+	// client whose program is too old to apply the command. Result and Err are as the apply
+	// function has returned them, so Err is no [*CommandError].
 	Command *C
 	Result  R
 	Err     error

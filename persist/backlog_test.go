@@ -10,8 +10,8 @@ import (
 	"example.com/raftactor/persist/internal/simfs"
 )
 
-// backloggedStore returns a store whose writer waits at a gate, with a batch for each member of bulk
-// in its queue. Each member sends its ID to durable when a sync has ended.
+// backloggedStore returns a store whose writer waits at a gate, with a batch for each member of
+// bulk in its queue. Each member sends its ID to durable when a sync has ended.
 func backloggedStore(t *testing.T, bulk ...node.ID) (
 	s *Store, sync func(node.ID, int), durable chan node.ID, letWrite func(),
 ) {

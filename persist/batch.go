@@ -71,8 +71,9 @@ const smallSubmissionBytes = 64 << 10
 // batchFor returns the queued batch that takes a member's records, or nil if they need a new one.
 // pending has the member's last records. The caller holds mu.
 //
-// Members that catch up can queue seconds of writes. A small submission therefore joins the earliest
-// batch that keeps the order of its member's records. The backlog still advances with each write.
+// Members that catch up can queue seconds of writes. A small submission therefore joins the
+// earliest batch that keeps the order of its member's records. The backlog still advances with each
+// write.
 func (q *writeQueue) batchFor(staged, pending *writeBatch, bytesMax int) *writeBatch {
 	if len(q.batches) == 0 {
 		return nil

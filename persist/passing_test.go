@@ -47,7 +47,8 @@ func TestABacklogKeepsTheOrderOfEachMemberAndBoundsItsBatches(t *testing.T) {
 		}
 		again := mustOpen(t, useDir, onDisk(disk.PowerLoss(simfs.CrashPoint{}), 2))
 		for k, want := range durable {
-			if got := readAll(t, mustMember(t, again, fmt.Sprint("g", k), 1)); len(got) < int(want) {
+			got := readAll(t, mustMember(t, again, fmt.Sprint("g", k), 1))
+			if len(got) < int(want) {
 				t.Errorf("seed %d: got %d entries after a power cut, want %d", seed, len(got), want)
 			}
 		}

@@ -79,7 +79,8 @@ func (c *cluster) bootstrap(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if err := c.raftctl("status --all --wait --joined --timeout 1m --at", c.addresses()); err != nil {
+	err = c.raftctl("status --all --wait --joined --timeout 1m --at", c.addresses())
+	if err != nil {
 		return err
 	}
 	o := newObserver("client", c.witness.record)

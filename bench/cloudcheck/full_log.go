@@ -46,8 +46,8 @@ func fillLogs(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// snapshotsOfAFullLog lets the light load take the logs beyond their limit. Each store then asks all
-// its members for a snapshot at once, and these share a volume with the log.
+// snapshotsOfAFullLog lets the light load take the logs beyond their limit. Each store then asks
+// all its members for a snapshot at once, and these share a volume with the log.
 var snapshotsOfAFullLog = step{
 	name: "snapshots of all groups", excuse: noExcuse,
 	work: func(ctx context.Context, c *cluster) error {

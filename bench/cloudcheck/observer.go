@@ -66,7 +66,9 @@ func (o *observer) newSystem() *actor.ActorSystem {
 	return system
 }
 
-func (o *observer) observe(k kind, text string) { o.report(observation{k, o.process + ": " + text}) }
+func (o *observer) observe(k kind, text string) {
+	o.report(observation{k, o.process + ": " + text})
+}
 
 func (o *observer) onEvent(event any) {
 	switch e := event.(type) {

@@ -31,11 +31,11 @@ var (
 	handovers = excuse{leaderChanged}
 	// stoppedProcess is for a step that stops a process gracefully.
 	stoppedProcess = excuse{leaderChanged, protoActorWarning}
-	// removedProcess is for a step in which a process leaves its groups. It may end before the other
-	// members have learned of its successor.
+	// removedProcess is for a step in which a process leaves its groups. It may end before the
+	// other members have learned of its successor.
 	removedProcess = excuse{leaderChanged, leaderLost, protoActorWarning}
-	// stoppedMembers is for a step that stops members in running processes. Each reports the loss of
-	// its leader.
+	// stoppedMembers is for a step that stops members in running processes. Each reports the loss
+	// of its leader.
 	stoppedMembers = excuse{leaderChanged, leaderLost}
 )
 

@@ -232,7 +232,8 @@ var acceptHeaders = map[string]string{
 		"application/openmetrics-text;version=0.0.1;q=0.4,text/plain;version=0.0.4;q=0.3,*/*;q=0.2",
 	"Prometheus 3": "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8;q=0.6," +
 		"application/openmetrics-text;version=0.0.1;q=0.5," +
-		"text/plain;version=1.0.0;escaping=allow-utf-8;q=0.4,text/plain;version=0.0.4;q=0.3,*/*;q=0.2",
+		"text/plain;version=1.0.0;escaping=allow-utf-8;q=0.4," +
+		"text/plain;version=0.0.4;q=0.3,*/*;q=0.2",
 }
 
 // A query with a wrong name is silent, so it looks as if all were well.
@@ -261,7 +262,8 @@ func TestAlertsAndDashboardNameExistingMetrics(t *testing.T) {
 				})
 			}
 			if len(missing) > 0 {
-				return errors.Join(fmt.Errorf("%s does not get %v", scraper, missing), p[0].write(1))
+				return errors.Join(fmt.Errorf("%s does not get %v", scraper, missing),
+					p[0].write(1))
 			}
 			return nil
 		})

@@ -25,7 +25,8 @@ import (
 	"example.com/raftactor"
 )
 
-// stepTimeout is above requestTimeout. Two steps fit into the 30 s that Kubernetes allows by default.
+// stepTimeout is above requestTimeout. Two steps fit into the 30 s that Kubernetes allows by
+// default.
 const stepTimeout = 12 * time.Second
 
 func main() {

@@ -21,7 +21,9 @@ var (
 
 	// Each round deletes a group, which leaves a tombstone: a file of 63 bytes.
 	files     = &resource{"files", 1, func(rounds int64) int64 { return rounds }}
-	fileBytes = &resource{"bytes of files", 16 << 10, func(rounds int64) int64 { return 63 * rounds }}
+	fileBytes = &resource{"bytes of files", 16 << 10, func(rounds int64) int64 {
+		return 63 * rounds
+	}}
 	// The log grows in segments of 64 MiB. All groups take snapshots often, so the store can reuse
 	// its segments long before it has SegmentsMax of them.
 	logBytes = &resource{"bytes of log", 32 << 20, nil}

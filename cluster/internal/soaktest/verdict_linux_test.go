@@ -13,13 +13,15 @@ func TestOnlyGrowthBeyondTheNamedOneIsALeak(t *testing.T) {
 		sample   func(round int64) int64
 		isLeak   bool
 	}{
-		"a tombstone in each round":      {files, func(n int64) int64 { return n }, false},
-		"one more file in each round":    {files, func(n int64) int64 { return 2 * n }, true},
-		"a goroutine for each kill":      {goroutines, func(n int64) int64 { return n / 2 }, true},
-		"a descriptor in four rounds":    {descriptors, func(n int64) int64 { return n / 4 }, true},
-		"a segment that is never reused": {logBytes, func(n int64) int64 { return n / 20 << 26 }, true},
-		"history in a member":            {memberHeap, memberHistory, false},
-		"history in a client":            {clientHeap, memberHistory, true},
+		"a tombstone in each round":   {files, func(n int64) int64 { return n }, false},
+		"one more file in each round": {files, func(n int64) int64 { return 2 * n }, true},
+		"a goroutine for each kill":   {goroutines, func(n int64) int64 { return n / 2 }, true},
+		"a descriptor in four rounds": {descriptors, func(n int64) int64 { return n / 4 }, true},
+		"a segment that is never reused": {
+			logBytes, func(n int64) int64 { return n / 20 << 26 }, true,
+		},
+		"history in a member": {memberHeap, memberHistory, false},
+		"history in a client": {clientHeap, memberHistory, true},
 		"20 KiB more in each round": {
 			memberHeap, func(n int64) int64 { return memberHistory(n) + n*20<<10 }, true,
 		},

@@ -90,5 +90,6 @@ func (w *witness) checkCounters(t *testing.T, p *process) {
 		total.acknowledged += sum.acknowledged
 		total.failed += sum.failed
 	}
-	t.Logf("%d commands were acknowledged, and %d requests failed", total.acknowledged, total.failed)
+	t.Logf("%d commands were acknowledged, and %d requests failed",
+		total.acknowledged, total.failed)
 }

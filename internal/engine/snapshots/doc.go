@@ -23,8 +23,8 @@
 //
 // # Known gaps
 //
-//   - The snapshots of many groups share a budget for the disk, but none for the CPU. While they all
-//     encode their states at once, a command can wait for some hundred milliseconds.
+//   - The snapshots of many groups share a budget for the disk, but none for the CPU. While they
+//     all encode their states at once, a command can wait for some hundred milliseconds.
 //   - The status shows a new snapshot one sync before it is durable. A member that stops during
 //     that sync publishes no SnapshotSaved for it.
 //   - A backup of a new snapshot waits for that sync, so it times out at a member whose log hangs,

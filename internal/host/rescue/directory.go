@@ -76,7 +76,9 @@ func CheckRoomFor(dir string, groups ...string) error {
 		}
 	}
 	names, _ := Contents(dir) // opening the store reports an error
-	names = slices.DeleteFunc(names, func(name string) bool { return isOfUnfinishedStore(dir, name) })
+	names = slices.DeleteFunc(names, func(name string) bool {
+		return isOfUnfinishedStore(dir, name)
+	})
 	if len(names) > 0 {
 		return fmt.Errorf("%s is not empty: it has %s; choose a new directory, or use raftctl wal "+
 			"set-aside", dir, names[0])

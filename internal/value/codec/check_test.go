@@ -143,9 +143,9 @@ func TestWarnings(t *testing.T) {
 			Tags set
 			Keys Ledger
 		}]]("state"),
-		"writes wait": warningsOf[migrating]("state"),
-		".To has MarshalJSONTo or UnmarshalJSONFrom": warningsOf[struct{ To []streamed }]("command"),
-		"[key] has MarshalJSONTo":                    warningsOf[map[streamed]int]("state"),
+		"writes wait":             warningsOf[migrating]("state"),
+		".To has MarshalJSONTo":   warningsOf[struct{ To []streamed }]("command"),
+		"[key] has MarshalJSONTo": warningsOf[map[streamed]int]("state"),
 	} {
 		if len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("got %q, want one with %q", got, want)

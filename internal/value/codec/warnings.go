@@ -12,7 +12,8 @@ func Warnings(t reflect.Type, role string) []string {
 	risks := describeParts(root, role, func(p *plan) string {
 		if role == "state" && linkedIn(root)[p.t] == linkedByPointers {
 			return "has pointers that other parts of the state may share, so writes wait while a " +
-				"snapshot encodes it: for a large Map, store values, and refer to them by their keys"
+				"snapshot encodes it: for a large Map, store values, and refer to them by " +
+				"their keys"
 		}
 		return riskOf(p, role, p == root.asMessage())
 	})

@@ -84,8 +84,9 @@ func TestManySnapshotsLoadTheVolumeLikeOne(t *testing.T) {
 			if got.operations > iobudget.OperationsMax || got.bytes > iobudget.BytesMax+ChunkBytes {
 				t.Errorf("snapshots of %d bytes: got %+v in flight", size, got)
 			}
-			if size < iobudget.BytesMax/iobudget.OperationsMax && got.operations != iobudget.OperationsMax {
-				t.Errorf("got %d small pieces in flight, want %d", got.operations, iobudget.OperationsMax)
+			const want = iobudget.OperationsMax
+			if size < iobudget.BytesMax/want && got.operations != want {
+				t.Errorf("got %d small pieces in flight, want %d", got.operations, want)
 			}
 		})
 	}
