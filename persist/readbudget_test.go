@@ -42,27 +42,35 @@ func (f hookedFile) ReadAt(p []byte, off int64) (int, error) {
 
 // A new process, or a backup, makes all members of a store read at once.
 func TestManyReadersLoadTheVolumeLikeAFew(t *testing.T) {
-	for name, read := range map[string]func(node.Storage, node.SnapshotMeta) error{
-		"entries": func(m node.Storage, _ node.SnapshotMeta) error {
-			_, err := m.ReadEntries(1, 4, node.Unlimited)
-			return err
-		},
-		"snapshots": func(m node.Storage, meta node.SnapshotMeta) error {
-			_, err := readState(m, meta)
-			return err
-		},
+	const few = iobudget.OperationsMax
+	for name, tt := range map[string]struct {
+		entryBytes, snapshotReaders int
+		want                        int64
+	}{
+		"entries":       {entryBytes: 10, want: few},
+		"snapshots":     {entryBytes: 10, snapshotReaders: 3 * few, want: few},
+		"both":          {entryBytes: 10, snapshotReaders: few, want: few},
+		"large entries": {entryBytes: iobudget.BytesMax / few, want: few / 2},
 	} {
 		bubbletest.Run(t, func(t *testing.T) {
 			disk := simfs.New()
 			volume, options := &hookedReads{FS: disk, onRead: func() {}}, onDisk(disk, 1)
 			options.fs = volume
 			s := mustOpen(t, useDir, options)
-			snapshots := map[node.Storage]node.SnapshotMeta{}
-			for group := range 3 * iobudget.OperationsMax {
+			var reads []func() error
+			for group := range 3 * few {
 				m := mustMember(t, s, fmt.Sprint("g", group), 1)
-				appendSome(t, m, 1, 3, 10, node.EntryCommand)
+				appendSome(t, m, 1, 1, tt.entryBytes, node.EntryCommand)
 				commitAll(t, s, m)
-				snapshots[m] = makeSnapshot(t, m, 3, 1, 100)
+				snapshot := makeSnapshot(t, m, 1, 1, 100)
+				reads = append(reads, func() (err error) {
+					if group < tt.snapshotReaders {
+						_, err = readState(m, snapshot)
+					} else {
+						_, err = m.ReadEntries(1, 2, node.Unlimited)
+					}
+					return err
+				})
 			}
 			var inflight atomic.Int64
 			served := make(chan struct{})
@@ -71,16 +79,16 @@ func TestManyReadersLoadTheVolumeLikeAFew(t *testing.T) {
 				<-served
 			}
 			var readers sync.WaitGroup
-			for m, meta := range snapshots {
+			for _, read := range reads {
 				readers.Go(func() {
-					if err := read(m, meta); err != nil {
+					if err := read(); err != nil {
 						t.Error(err)
 					}
 				})
 			}
 			synctest.Wait()
-			if got := inflight.Load(); got != iobudget.OperationsMax {
-				t.Errorf("%s: got %d reads in flight, want %d", name, got, iobudget.OperationsMax)
+			if got := inflight.Load(); got != tt.want {
+				t.Errorf("%s: got %d reads in flight, want %d", name, got, tt.want)
 			}
 			close(served)
 			readers.Wait()
