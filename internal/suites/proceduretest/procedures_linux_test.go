@@ -26,6 +26,9 @@ var every = flag.Bool("every", false, "run each procedure with each program that
 // The commits of the release from which the upgrade begins, of 0.6 and of 0.4.
 const lastRelease, release06, release04 = "71bd5ad", "bbe0dff", "3265f50"
 
+// The place of the program.
+const module, pkg = "cluster", "./internal/proceduretest/app"
+
 // The modes of the program.
 const one, many, grains = "one", "many", "grains"
 
@@ -35,6 +38,8 @@ type procedure struct {
 	prepare, run func(*drill)
 	// release is the commit of the program that founds the groups, or "" for today's.
 	release string
+	// variant is a further version of the program that the procedure needs, or "".
+	variant string
 	// isSeamless: the program refuses no write.
 	isSeamless bool
 	// modes are those that it applies to. Nil means all.
@@ -84,7 +89,6 @@ func TestProcedures(t *testing.T) {
 	if !*every {
 		sampletest.SkipUnlessAll(t)
 	}
-	const module, pkg = "cluster", "./internal/proceduretest/app"
 	programs := proceduretest.NewPrograms(t)
 	programs.Build(t, "app", module, pkg)
 	all := maps.Clone(procedures)
@@ -95,11 +99,7 @@ func TestProcedures(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			program := "app"
-			if p.release != "" {
-				program = "app-before-" + name
-				programs.BuildAt(t, p.release, program, module, pkg)
-			}
+			program := p.build(t, programs, name)
 			for _, mode := range p.selectedModes() {
 				t.Run(mode, func(t *testing.T) {
 					if site, isInside := proceduretest.Enter(t, programs); isInside {
@@ -112,6 +112,21 @@ func TestProcedures(t *testing.T) {
 	}
 	t.Run("a wrong flag fails", func(t *testing.T) { testPlantedFlags(t, programs) })
 }
+
+// build adds the programs of a procedure, and returns the one that founds the groups.
+func (p procedure) build(t *testing.T, programs proceduretest.Programs, name string) string {
+	if p.variant != "" {
+		programs.BuildVariant(t, variantOf(name), p.variant, module, pkg)
+	}
+	if p.release == "" {
+		return "app"
+	}
+	programs.BuildAt(t, p.release, "app-before-"+name, module, pkg)
+	return "app-before-" + name
+}
+
+// variantOf returns the name of a procedure's variant among the programs.
+func variantOf(name string) string { return "app-after-" + name }
 
 func (p procedure) selectedModes() []string {
 	switch {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -51,6 +52,14 @@ func (p Programs) Build(t *testing.T, name, module, pkg string) {
 	}
 }
 
+// BuildVariant is Build with a value for the string variable "variant" of the main package.
+func (p Programs) BuildVariant(t *testing.T, name, variant, module, pkg string) {
+	t.Helper()
+	if !p.isBuilt {
+		p.build(t, name, filepath.Join(Root(t), module), pkg, "-X main.variant="+variant)
+	}
+}
+
 // BuildAt is Build with today's source of the main package, and the rest as of a commit.
 func (p Programs) BuildAt(t *testing.T, commit, name, module, pkg string) {
 	t.Helper()
@@ -70,9 +79,10 @@ func (p Programs) BuildAt(t *testing.T, commit, name, module, pkg string) {
 	p.build(t, name, filepath.Join(release, module), pkg)
 }
 
-func (p Programs) build(t *testing.T, name, dir, pkg string) {
+func (p Programs) build(t *testing.T, name, dir, pkg string, linkerFlags ...string) {
 	t.Helper()
-	build := exec.Command("go", "-C", dir, "build", "-ldflags=-w", "-o", p.Path(name), pkg)
+	ldflags := "-ldflags=-w " + strings.Join(linkerFlags, " ")
+	build := exec.Command("go", "-C", dir, "build", ldflags, "-o", p.Path(name), pkg)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building %s: %v\n%s", name, err, out)
 	}

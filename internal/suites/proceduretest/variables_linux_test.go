@@ -16,6 +16,7 @@ var variations = map[string]procedure{
 	"no-verdict":   {run: keepWithoutVerdict, modes: []string{one}},
 	"late-backup":  {run: catchUpOnABackup, modes: []string{many}},
 	"skip-at-once": {run: skipAtOnce, modes: []string{one}},
+	"new-group":    {run: openANewGroup, variant: "orders", modes: []string{one}},
 }
 
 func (d *drill) expectFailure(block, cause string, variables ...string) {

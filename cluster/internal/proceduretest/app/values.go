@@ -60,6 +60,9 @@ func openValues(system *actor.ActorSystem, options raftactor.Options, count int)
 		opening.Go(func() { errs[k] = v.open(groupName(k)) })
 	}
 	opening.Wait()
+	if variant == "orders" {
+		errs = append(errs, v.open(variant))
+	}
 	return v, errors.Join(errs...)
 }
 
