@@ -2,6 +2,7 @@ package proceduretest_test
 
 import (
 	"os"
+	"strings"
 
 	"example.com/raftactor/internal/suites/proceduretest"
 )
@@ -56,4 +57,69 @@ func openANewGroup(d *drill) {
 	d.Site.Run("backup")
 	d.shell(deletion)
 	d.rollBack(d.hosts())
+}
+
+// startCanary lets db1 lead with the variant of the drill.
+func (d *drill) startCanary() {
+	d.Helper()
+	d.offer(variantOf(d.block))
+	d.Site.Run("upgrade", "hosts=db1")
+	d.await("the canary to lead", func() error { // a transfer may time out on a busy machine
+		_, err := d.Shell("raftctl transfer 1 --group bank --at db1:7001")
+		return err
+	})
+}
+
+// startFaultyCanary is startCanary, after which db1 stores a wrong entry.
+func (d *drill) startFaultyCanary() {
+	d.Helper()
+	d.startCanary()
+	_, err := call("db1", "/append/0", "right")
+	d.must(err)
+	if counts, err := read("db1", "0"); counts["wrong"] != 1 {
+		d.Fatalf("the canary has no wrong entry: %v", err)
+	}
+}
+
+// upgradeBesideACanary wants no further run of the script to preserve the canary's state, whether
+// or not its hosts include the canary.
+func upgradeBesideACanary(d *drill) {
+	d.startFaultyCanary()
+	d.Site.Run("upgrade", "hosts=db1")
+	d.shell("ssh db1 'systemctl stop app && cp opt/app/app.old opt/app/app && systemctl start app'")
+	d.shell("raftctl status --all --wait --at db1:7001 --timeout 1m")
+	d.expectVariant("", "db1")
+	d.expectEverywhere("right")
+
+	d.startCanary()
+	for _, hosts := range []string{"hosts=db2", d.hosts()} {
+		out := d.Site.Run("upgrade", hosts)
+		for _, step := range []string{"raftctl backup", "raftctl snapshot --all --at db1"} {
+			if strings.Contains(out, step) {
+				d.Errorf("%s: got\n%swant no %q", hosts, out, step)
+			}
+		}
+	}
+	d.expectVariant("faulty", d.Running()...)
+	d.rollBack(d.hosts())
+}
+
+// discardCanary begins with a nightly backup, for which the canary takes a snapshot.
+func discardCanary(d *drill) {
+	d.startFaultyCanary()
+	d.runBackupService("db2")
+	d.expectFailure(d.block, "differ") // the file "app" is not the old program
+	d.offer("app")
+	justRun(d)
+	d.expectVariant("", "db1")
+	d.expectEverywhere("right")
+}
+
+func correctAFailedGroup(d *drill) {
+	go call("db1", "/append/0", "poison") // it has no result
+	d.awaitStatus("poison")
+	d.offer(variantOf(d.block))
+	d.Site.Run("upgrade", "except=bank", "backup=no")
+	d.writeToAll()
+	d.expectEverywhere("poison")
 }

@@ -2,11 +2,8 @@ package proceduretest_test
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"time"
-
-	"example.com/raftactor/internal/suites/proceduretest"
 )
 
 // appendExpiring adds an entry that a replay of the log drops, and returns it.
@@ -31,13 +28,15 @@ func (d *drill) expectEverywhere(entry string) {
 // keepTheMinority runs a program whose apply function reads the clock. The scripts keep its
 // history. Then two members replay their logs, and the manual's steps save the third one's state.
 func keepTheMinority(d *drill) {
-	d.must(os.Symlink(d.programs.Path("app"), d.Path(proceduretest.Operator, "app")))
 	for _, block := range []string{"restart", "upgrade"} {
 		entry := d.appendExpiring()
+		d.offer(variantOf(d.block))
 		d.Site.Run(block)
 		d.expectEverywhere(entry)
+		d.offer("app")
 		d.expectWithoutSafeguards(block)
 	}
+	d.Site.Run("upgrade") // only equal executables compare their states
 
 	entry := d.appendExpiring()
 	d.shell("ssh db1 systemctl restart app; ssh db2 systemctl restart app")

@@ -68,6 +68,7 @@ var procedures = map[string]procedure{
 	"skip":        {run: skip, modes: []string{one, many}}, // a grain's panic stops no member
 
 	"change-authority": {run: changeAuthority, isSeamless: true},
+	"discard-canary":   {run: discardCanary, variant: "faulty", modes: []string{one, many}},
 }
 
 // otherBlocks are parts of the procedures, except for that of TestMovingIn.

@@ -12,11 +12,13 @@ import (
 var variations = map[string]procedure{
 	"wrong-inputs": {run: giveWrongInputs, isSeamless: true, modes: []string{one}},
 	"in-a-row":     {run: runInARow, modes: []string{one}},
-	"divergence":   {run: keepTheMinority, modes: []string{one}},
+	"divergence":   {run: keepTheMinority, variant: "same", modes: []string{one}},
 	"no-verdict":   {run: keepWithoutVerdict, modes: []string{one}},
 	"late-backup":  {run: catchUpOnABackup, modes: []string{many}},
 	"skip-at-once": {run: skipAtOnce, modes: []string{one}},
 	"new-group":    {run: openANewGroup, variant: "orders", modes: []string{one}},
+	"canary":       {run: upgradeBesideACanary, variant: "faulty", modes: []string{one}},
+	"correction":   {run: correctAFailedGroup, variant: "corrected", modes: []string{many}},
 }
 
 func (d *drill) expectFailure(block, cause string, variables ...string) {

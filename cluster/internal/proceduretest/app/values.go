@@ -23,8 +23,11 @@ type (
 )
 
 func apply(s *state, c command) (length int, err error) {
-	if c.Entry == "poison" {
+	if c.Entry == "poison" && variant != "corrected" {
 		panic("the entry is poison")
+	}
+	if c.Entry == "right" && variant == "faulty" {
+		c.Entry = "wrong"
 	}
 	if hasExpired(c.Entry) {
 		return 0, nil
