@@ -27,6 +27,9 @@ import (
 // pageAddress is the variable with the address of the page. With it, this program is a member.
 const pageAddress = "BROWSERTEST_PAGE"
 
+// programVersion is the variable with the Options.Version of a member.
+const programVersion = "BROWSERTEST_VERSION"
+
 // patience limits each step. On a busy machine, 1,000 groups start slowly.
 const patience = 3 * time.Minute
 
@@ -56,6 +59,8 @@ func runMember(address string) error {
 		return err
 	}
 	o.Limits.ElectionTimeout = 2 * time.Second // it also limits a transfer, on a busy machine
+
+	_, _ = fmt.Sscan(os.Getenv(programVersion), &o.Version) // it stays 0 without the variable
 	system := actor.NewActorSystem()
 	sum, err := raftactor.Open(system, "counter", o, add)
 	if err != nil {
@@ -245,6 +250,21 @@ func TestPage(t *testing.T) {
 	b.expect("#connection", "Disconnected")
 	processes[0].start(t)
 	b.expect("#connection", "Live")
+}
+
+func TestThePageShowsTheVersionsOfACanary(t *testing.T) {
+	processes := startGroup(t)
+	b := openPage(t, processes[0])
+	b.expect("#columns", "Fsync")
+	b.expect("tr[data-id='3']", "release")
+	b.do("no versions without a reason", `document.querySelector('#oldest').hidden &&
+		!document.querySelector('#members').textContent.includes('version')`)
+
+	processes[2].Kill()
+	processes[2].env = append(processes[2].env, programVersion+"=2")
+	processes[2].start(t)
+	b.expect("tr[data-id='3']", "version\u00a02")
+	b.expect("#oldest:not([hidden])", "Oldest version that can still start: 0")
 }
 
 func TestThePageExplainsWhoLeads(t *testing.T) {

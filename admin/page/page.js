@@ -56,6 +56,19 @@ function release({ status }) {
 	return status ? `release\u00a0${status.release?.replace(/-dev$/, '') || '0.4 or earlier'}` : '';
 }
 
+// version returns a member's Options.Version, unless it has none.
+function version({ status }) {
+	return status?.version ? `version\u00a0${status.version}` : '';
+}
+
+// showOldestVersion shows how far the program can be rolled back, if it has versions.
+function showOldestVersion(members) {
+	const statuses = members.map((m) => m.status).filter((s) => s?.required_version !== undefined);
+	const oldest = Math.max(0, ...statuses.map((s) => s.required_version)); // a follower may lag
+	find('oldest').hidden = !statuses.some((s) => s.version);
+	put(find('oldest'), `Oldest version that can still start: ${oldest}`);
+}
+
 function lastContact(m, { leader, time_unix_ms: now }) {
 	if (!m.is_answering) return m.answered_unix_ms ? duration(now - m.answered_unix_ms) : '–';
 	return leader && leader !== m.id ? duration(m.leader_view.last_contact_ms) : '–';
@@ -78,7 +91,7 @@ const columns = {
 	'Log position': (s) => [count(s.last_index)],
 	Lag: (s, l, m, { leader }) => [leader && Number(l.match_index) ? count(l.lag) : '–'],
 	'Last contact': (s, l, m, status) => [lastContact(m, status)],
-	Disk: ({ sync_latency: d }) => (d ? [latency(d.p50_us), `p99 ${latency(d.p99_us)}`] : ['–']),
+	Fsync: ({ sync_latency: d }) => (d ? [latency(d.p50_us), `p99 ${latency(d.p99_us)}`] : ['–']),
 	Queue: (s) => [count(s.queues.pending)],
 	Snapshot: (s, l, m, { time_unix_ms: now }) => snapshot(s, now),
 };
@@ -105,7 +118,7 @@ function showMembers(status) {
 		}
 		const [name, roleCell, ...cells] = row.cells;
 		const place = m.id === status.self ? 'this process' : '';
-		const notes = [m.leader_view.address, place, priority(m), release(m)];
+		const notes = [m.leader_view.address, place, priority(m), version(m), release(m)];
 		put(name.lastChild, notes.filter(Boolean).join(', '));
 		put(roleCell.firstChild, role(m));
 		put(roleCell.lastChild, roleDetail(m, status));
@@ -146,6 +159,7 @@ function onStatus(status) {
 	showProblems(status.verdict.problems);
 	showNotes(status.verdict.notes);
 	showMembers(status);
+	showOldestVersion(status.members);
 	showGroupActions(status);
 	drawCharts(status, samples);
 }

@@ -161,6 +161,9 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 		adviseSkip(out, c.Group, v)
 		out.table(memberTable(g))
 		out.line("releases of raftactor: %s", releases(g))
+		if version, isVersioned := oldestVersion(g); isVersioned {
+			out.line("%s %d", oldestVersionLabel, version)
+		}
 		if bound := listenAddresses(g); bound != "" {
 			out.line("listening on: %s", bound)
 		}

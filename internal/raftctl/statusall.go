@@ -76,6 +76,9 @@ func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveye
 		out.table(processTable(p, groups))
 		out.line("")
 		out.table(groupTable(all))
+		if versions := oldestVersionsOfAll(groups); versions != "" {
+			out.line("\n%s %s", oldestVersionLabel, versions)
+		}
 		out.notesOfAll(groups)
 	}
 	fails := func(g statusLine) bool { return !g.verdict.Passes() && !c.isExcepted(g.surveyed) }

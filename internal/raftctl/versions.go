@@ -1,0 +1,43 @@
+package raftctl
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"example.com/raftactor/internal/group/verdict"
+)
+
+// oldestVersionLabel begins the line that shows how far a program can be rolled back.
+const oldestVersionLabel = "oldest version that can still start:"
+
+// oldestVersion returns the lowest Options.Version with which a member of a group can start.
+// isVersioned is false if no member has a version, or none reports the requirement.
+func oldestVersion(g *verdict.Group) (version uint32, isVersioned bool) {
+	for _, s := range g.Answers {
+		if s.RequiredVersion != nil {
+			version = max(version, *s.RequiredVersion) // a follower may lag
+			isVersioned = isVersioned || s.Version > 0
+		}
+	}
+	return version, isVersioned
+}
+
+// oldestVersionsOfAll lists each oldest version with its groups, or returns "".
+func oldestVersionsOfAll(groups []surveyed) string {
+	names := map[uint32][]string{}
+	for _, g := range groups {
+		if g.err != nil {
+			continue
+		}
+		if version, isVersioned := oldestVersion(g.Group); isVersioned {
+			names[version] = append(names[version], g.name)
+		}
+	}
+	var all []string
+	for _, version := range slices.Sorted(maps.Keys(names)) {
+		all = append(all, fmt.Sprintf("%d (%s)", version, firstNames(names[version])))
+	}
+	return strings.Join(all, ", ")
+}
