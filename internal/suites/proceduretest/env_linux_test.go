@@ -28,6 +28,7 @@ ssh() { echo ssh "$@" >&2; [[ $2 != cat ]] || cat env; }
 var envForms = map[string]string{
 	"double quotes":   quoted(`"`),
 	"single quotes":   quoted(`'`),
+	"no last newline": strings.TrimSpace(plainEnv),
 	"CRLF":            strings.ReplaceAll(plainEnv, "\n", "\r\n"),
 	"quotes and CRLF": strings.ReplaceAll(quoted(`"`), "\n", "\r\n"),
 	"spaces": strings.NewReplacer(",", ", ", "RAFT", " RAFT", "S=", "S = ", "N=", "N = ",
@@ -66,6 +67,7 @@ func dryRun(t *testing.T, block, env string, variables ...string) (commands, aft
 // meaningOf returns the variables as systemd and the library read them.
 func meaningOf(env string) string {
 	env = strings.NewReplacer(" ", "", "\r\n", "\n", "\r", "\n").Replace(env)
+	env = strings.TrimSuffix(env, "\n") + "\n"
 	return regexp.MustCompile(`(?m)=["'](.*)["']$`).ReplaceAllString(env, "=$1")
 }
 

@@ -408,13 +408,15 @@ func recoverMajority(d *drill) {
 	d.expectRunning("db1", "db4", "db5")
 }
 
+// skip begins with files that lack their last newline, as some editors save them.
 func skip(d *drill) {
+	d.shell("truncate -s -1 ../db[123]/etc/app/env")
 	go call("db1", "/append/0", "poison") // it has no result
 	d.awaitStatus("poison")
 	justRun(d)
 	d.expectGone("SKIPPING")
 	for _, host := range d.Running() {
-		d.shell("ssh " + host + " '! grep SKIP etc/app/env'")
+		d.shell("ssh " + host + " cmp - etc/app/env <env")
 	}
 }
 

@@ -16,6 +16,7 @@ var variations = map[string]procedure{
 	"no-verdict":   {run: keepWithoutVerdict, modes: []string{one}},
 	"late-backup":  {run: catchUpOnABackup, modes: []string{many}},
 	"skip-at-once": {run: skipAtOnce, modes: []string{one}},
+	"new-hosts":    {run: restoreOntoNewHosts, modes: []string{one}},
 	"new-group":    {run: openANewGroup, variant: "orders", modes: []string{one}},
 	"canary":       {run: upgradeBesideACanary, variant: "faulty", modes: []string{one}},
 	"correction":   {run: correctAFailedGroup, variant: "corrected", modes: []string{many}},
@@ -45,6 +46,7 @@ func giveWrongInputs(d *drill) {
 	d.expectFailure("move", "db2 has data", "pairs=db1:db2")
 	d.expectFailure("move", "repeats", "pairs=db1:db4 db2:db4")
 	d.expectFailure("replace-all", "repeats", "pairs=db1:db4 db2:db4")
+	d.expectFailure("replace-all", "pairs lacks db1", "pairs=db2:db5 db3:db6")
 	d.expectFailure("remove", "no route", "old=db3", "others=db1 db9")
 	d.expectFailure("add-authority", "of the cluster", "cluster=typo")
 	d.expectFailure("change-authority", "new-certs/db1.crt")
@@ -99,6 +101,19 @@ func runInARow(d *drill) {
 	}
 	d.Site.Run("restore", "hosts=db5 db4 db6", "backup=last night", "program=old")
 	d.Site.Run("restore-start", "hosts=db5 db4 db6")
+	d.forget(backedUp, len(d.writes()))
+}
+
+// restoreOntoNewHosts begins after the loss of all machines.
+func restoreOntoNewHosts(d *drill) {
+	backedUp := len(d.writes())
+	d.Site.Run("backup")
+	for _, host := range d.Running() {
+		d.Lose(host)
+	}
+	for _, block := range []string{"found", "restore", "restore-start"} {
+		d.Site.Run(block, "hosts=db4 db5 db6")
+	}
 	d.forget(backedUp, len(d.writes()))
 }
 
