@@ -25,7 +25,11 @@
 // systemctl starts the service that the block "unit" describes. The test of each procedure ends
 // with the shipped jobs and a rolling restart, because one procedure can break another.
 //
+// An operator may interrupt any script, and run it again. [Site.Interrupt] does so after a command
+// that changes something. It does not cut such a command short, or the commands of one ssh call.
+//
 //	go test ./internal/suites/proceduretest -all     the three commonest procedures, as .ci/run does
 //	go test ./internal/suites/proceduretest -every   all, also with many groups and grains
 //	go test ./internal/suites/proceduretest -every -run Procedures/upgrade/grains -v
+//	go test ./internal/suites/proceduretest -all -run Interrupted -seed 7     one interruption
 package proceduretest

@@ -17,7 +17,8 @@ import (
 	"example.com/raftactor/internal/suites/proceduretest"
 )
 
-// TestMovingIn moves examples/hashicorp while clients write to the old service.
+// TestMovingIn moves examples/hashicorp while clients write to the old service. It also
+// interrupts the script after each command that changes something.
 func TestMovingIn(t *testing.T) {
 	if !*every {
 		t.Skip("it runs with -every")
@@ -25,10 +26,22 @@ func TestMovingIn(t *testing.T) {
 	programs := proceduretest.NewPrograms(t)
 	programs.Build(t, "oldkv", "examples/hashicorp", "./oldkv")
 	programs.Build(t, "newkv", "examples/hashicorp", "./newkv")
-	site, isInside := proceduretest.Enter(t, programs)
-	if !isInside {
-		return
+	t.Run("undisturbed", func(t *testing.T) {
+		if site, isInside := proceduretest.Enter(t, programs); isInside {
+			moveIn(t, site, programs)
+		}
+	})
+	for _, i := range interruptions(t, "move-in") {
+		t.Run(i.String(), func(t *testing.T) {
+			if site, isInside := proceduretest.Enter(t, programs); isInside {
+				site.Interrupt(i)
+				moveIn(t, site, programs)
+			}
+		})
 	}
+}
+
+func moveIn(t *testing.T, site *proceduretest.Site, programs proceduretest.Programs) {
 	d, hosts := &drill{T: t, Site: site}, proceduretest.Hosts[3:]
 	site.Install("newkv")
 	for _, host := range hosts {

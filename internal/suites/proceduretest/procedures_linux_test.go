@@ -139,7 +139,8 @@ func (p procedure) selectedModes() []string {
 	return p.modes
 }
 
-func (p procedure) test(d *drill) {
+// perform founds the groups, and runs the procedure under load.
+func (p procedure) perform(d *drill) {
 	if p.prepare != nil {
 		p.prepare(d)
 	}
@@ -154,6 +155,10 @@ func (p procedure) test(d *drill) {
 	if len(d.Running()) < 3 {
 		d.Fatalf("got services on %v, want at least three", d.Running())
 	}
+}
+
+func (p procedure) test(d *drill) {
+	p.perform(d)
 	// The end of the block is the promise, so nothing waits here. The first machine is the one that
 	// has had the data for the longest time.
 	first := d.Running()[0]

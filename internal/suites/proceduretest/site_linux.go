@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 )
@@ -29,6 +30,8 @@ type Site struct {
 	dir      string
 	programs Programs
 	services *services
+	// interruption is nil unless one is pending.
+	interruption *Interruption
 }
 
 func newSite(t *testing.T, programs Programs) *Site {
@@ -61,6 +64,10 @@ func (s *Site) Install(program string, variables ...string) {
 // Run is [Site.Try], and ends the test if the block fails.
 func (s *Site) Run(name string, variables ...string) string {
 	s.t.Helper()
+	if i := s.interruption; i != nil && i.Block == name {
+		variables = slices.Concat(variables, i.Variables)
+		s.runInterrupted(variables)
+	}
 	out, err := s.Try(name, variables...)
 	if err != nil {
 		s.t.Fatalf("the block %q has failed: %v\n%s", name, err, out)
