@@ -31,12 +31,14 @@ func newPacer(applied *atomic.Uint64, isAwaited *atomic.Bool) pacer {
 	return pacer{isAwaited: isAwaited, applied: applied, seen: applied.Load(), resumed: time.Now()}
 }
 
-// pause follows a piece of the machine's work. It sleeps if that ends a slice in which, or in whose
-// pause, commands were applied.
+// endPiece follows a piece of the machine's work, and reports whether that ends a slice.
+func (p *pacer) endPiece() bool {
+	p.worked += time.Since(p.resumed)
+	return p.worked >= workSlice
+}
+
+// pause follows a slice. It sleeps if commands were applied in that slice, or in the pause before.
 func (p *pacer) pause() {
-	if p.worked += time.Since(p.resumed); p.worked < workSlice {
-		return
-	}
 	if applied := p.applied.Load(); applied != p.seen && !p.isAwaited.Load() {
 		p.seen = applied
 		time.Sleep(min(pauseFactor*p.worked, pauseMax))

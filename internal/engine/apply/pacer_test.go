@@ -38,7 +38,7 @@ func TestASnapshotPausesOnlyBesideCommands(t *testing.T) {
 			isAwaited.Store(c.isAwaited)
 			w := &errorRecordingWriter{
 				to: slowDisk{c.disk}, isStopping: new(atomic.Bool),
-				pacer: newPacer(&applied, &isAwaited),
+				pacer: newPacer(&applied, &isAwaited), token: tokenHolder{tokens: make(cpuTokens, 1)},
 			}
 			start := time.Now()
 			for range pieces {

@@ -26,6 +26,7 @@ type snapshotWriterActor struct {
 	// isStopping: the member stops, so the snapshot is not needed.
 	isStopping *atomic.Bool
 	pacer      pacer
+	tokens     cpuTokens
 }
 
 func (s *snapshotWriterActor) Receive(ctx actor.Context) {
@@ -50,8 +51,10 @@ func (s *snapshotWriterActor) write(ended *SnapshotEnded) error {
 	}
 	defer writer.Abort()
 	// The pacer follows the compression, which thus counts as work.
-	written := &errorRecordingWriter{to: writer, isStopping: s.isStopping, pacer: s.pacer}
-	plainBytes, err := compress.Write(written, isCompressed, s.writePlain)
+	written := &errorRecordingWriter{
+		to: writer, isStopping: s.isStopping, pacer: s.pacer, token: tokenHolder{tokens: s.tokens},
+	}
+	plainBytes, err := written.fill(isCompressed, s.writePlain)
 	released := s.releaseView()
 	if written.err != nil {
 		return fmt.Errorf("raft: writing the snapshot at %d: %w", s.meta.Index, written.err)
@@ -94,16 +97,39 @@ type errorRecordingWriter struct {
 	to         io.Writer
 	isStopping *atomic.Bool
 	pacer      pacer
+	token      tokenHolder
 	bytes      int64
 	err        error
+}
+
+// smallWriteBytes is the size below which a write costs less than passing a token on would.
+const smallWriteBytes = 4 << 10
+
+// fill lets a state machine write all its data, and returns their size before the compression.
+func (w *errorRecordingWriter) fill(isCompressed bool, write func(io.Writer) error) (int64, error) {
+	w.resume()
+	defer w.token.release()
+	return compress.Write(w, isCompressed, write)
+}
+
+// resume precedes each piece of the state machine's work.
+func (w *errorRecordingWriter) resume() {
+	w.token.take()
+	w.pacer.resume()
 }
 
 func (w *errorRecordingWriter) Write(p []byte) (int, error) {
 	if w.isStopping.Load() {
 		return 0, errStopping
 	}
-	w.pacer.pause()
-	defer w.pacer.resume()
+	isSliceOver := w.pacer.endPiece()
+	if isSliceOver || len(p) >= smallWriteBytes {
+		w.token.release()
+	}
+	if isSliceOver {
+		w.pacer.pause()
+	}
+	defer w.resume()
 	n, err := w.to.Write(p)
 	w.bytes += int64(n)
 	if err != nil && w.err == nil {

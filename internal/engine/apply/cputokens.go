@@ -1,0 +1,55 @@
+package apply
+
+import (
+	"runtime"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/platform/persystem"
+)
+
+// When a store's log is full, all its groups take their snapshots at once. Go gives each of those
+// goroutines 10 ms in turn, so with 100 groups a heartbeat would wait for longer than an election
+// timeout. The snapshots of an actor system therefore share one token for each processor, and hold
+// it only while a state machine works between two writes.
+
+// tokenLease is the time after which a state machine loses its token, because it may hang.
+const tokenLease = 100 * time.Millisecond
+
+// cpuTokens has an element for each token in use.
+type cpuTokens chan struct{}
+
+var tokensOfSystem = persystem.NewSlot(func(*actor.ActorSystem) *cpuTokens {
+	tokens := make(cpuTokens, runtime.GOMAXPROCS(0))
+	return &tokens
+})
+
+// A tokenHolder takes and returns the tokens for one snapshot. One goroutine uses it.
+type tokenHolder struct {
+	tokens cpuTokens
+	// expiry returns the token at the end of its lease. It is nil unless isHeld has been true.
+	expiry *time.Timer
+	isHeld bool
+}
+
+// take waits for a token, unless the holder has one.
+func (h *tokenHolder) take() {
+	if h.isHeld {
+		return
+	}
+	h.tokens <- struct{}{}
+	if h.isHeld = true; h.expiry == nil {
+		h.expiry = time.AfterFunc(tokenLease, func() { <-h.tokens })
+	} else {
+		h.expiry.Reset(tokenLease)
+	}
+}
+
+// release returns the token, unless its lease has done so.
+func (h *tokenHolder) release() {
+	if h.isHeld && h.expiry.Stop() {
+		<-h.tokens
+	}
+	h.isHeld = false
+}
