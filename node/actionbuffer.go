@@ -3,7 +3,8 @@ package node
 // An actionBuffer collects the actions of one step. The next step reuses the buffer, so that steps
 // allocate nothing in steady state.
 type actionBuffer struct {
-	// immediate needs no sync. afterSync contains only Sends, which follow the Sync.
+	// immediate contains the actions that need no sync. afterSync contains only Sends, which follow
+	// the Sync.
 	immediate, afterSync []Action
 	// slabs store the actions and messages: a slab[T] for each type T that the node has emitted.
 	slabs []interface{ reset() }
@@ -69,8 +70,8 @@ func (b *actionBuffer) reset() {
 	b.used = b.used[:0]
 }
 
-// slab stores values of one type, until all are discarded at once. The values do not change, so
-// pointers stay valid when items grows.
+// slab stores values of one type until all are discarded at once. The values never change, so a
+// pointer to one stays usable even after items is reallocated.
 type slab[T any] struct{ items []T }
 
 // reset discards all values. A build with invariant checks zeroes them and never reuses their

@@ -4,11 +4,12 @@ package node
 // installed snapshot. A [Log] does not know the size of entries that have left its memory.
 type appliedBytes struct {
 	total int64
-	// marks are the latest ones, oldest first. They divide Config.RetainBytes into equal parts.
+	// marks are the most recent samples of total, oldest first. They are at least an eighth of
+	// Config.RetainBytes apart.
 	marks [8]byteMark
 }
 
-// A byteMark is the total after the entry at index.
+// A byteMark records the value of total after the entry at index was applied.
 type byteMark struct {
 	index Index
 	total int64
@@ -30,7 +31,7 @@ func (a *appliedBytes) excess(retainBytes int) Index {
 		return 0
 	}
 	marks := a.marks[:]
-	for a.total-marks[0].total > int64(retainBytes) { // never true of the newest one
+	for a.total-marks[0].total > int64(retainBytes) { // never true of the newest mark
 		marks = marks[1:]
 	}
 	return marks[0].index

@@ -5,7 +5,7 @@ import "fmt"
 // applyBytesMax limits one run of entries to apply. A single entry may exceed it.
 const applyBytesMax = 4 << 20
 
-// An applyTracker records how far the driver's machine is.
+// An applyTracker records the progress of the driver's state machine.
 type applyTracker struct {
 	// bytesMax is Config.UnappliedBytesMax.
 	bytesMax int
@@ -13,8 +13,9 @@ type applyTracker struct {
 	applied Index
 	// The inflights are entries that the machine has received, but not applied.
 	inflights
-	// throttled is set when the machine has received bytesMax, until it has applied half of that.
-	// So a slow machine receives large runs instead of single entries.
+	// throttled is set when the state machine's unapplied entries reach bytesMax, and cleared when
+	// they have dropped to half of that. A slow state machine thus receives large runs instead of
+	// single entries.
 	throttled bool
 }
 
@@ -34,7 +35,8 @@ func (m *applyTracker) advance(index Index) {
 	m.throttled = m.throttled && m.bytes > m.bytesMax/2
 }
 
-// machineApplied handles a [MachineApplied]. The end of the step sends more entries.
+// machineApplied handles a [MachineApplied]. Step calls advanceApplied afterwards, which delivers
+// further entries.
 func (n *Node) machineApplied(index Index) {
 	if index > n.applied {
 		n.invariantFailed("MachineApplied %d: only %d was handed over", index, n.applied)
@@ -56,7 +58,7 @@ func (n *Node) advanceApplied() {
 	target := n.applicable()
 	for n.err == nil && n.applied < target && !n.readingForApply && !n.machine.throttled {
 		entries, err := n.log.Entries(n.applied+1, target+1, n.machine.budget())
-		if err == ErrNotInMemory { //nolint:errorlint // documented to be returned as it is
+		if err == ErrNotInMemory { //nolint:errorlint // documented to be returned unwrapped
 			n.readingForApply = true
 			emit(n, ReadEntries{
 				Requester: n.id, Lo: n.applied + 1, Hi: target + 1, BytesMax: n.machine.budget(),
@@ -84,10 +86,10 @@ func (n *Node) apply(entries []Entry) {
 	emit(n, Apply{Entries: entries})
 }
 
-// applyRead continues with entries that the driver has read.
+// applyRead delivers entries that the driver has read from the disk to the state machine.
 func (n *Node) applyRead(e *EntriesRead) {
 	if !n.readingForApply || e.Lo != n.applied+1 {
-		return // a snapshot has been installed since
+		return // a snapshot was installed during the read
 	}
 	n.readingForApply = false
 	if !n.matchesLog(e) {

@@ -1,14 +1,16 @@
 package node
 
-// A network may deliver heartbeats and lose entries, for example with a wrong MTU. Then the leader
-// commits nothing, and its heartbeats prevent the election of another one. Time alone does not
-// distinguish this from a large entry on a slow link. Repeated losses without progress do.
+// A network may deliver heartbeats but lose entries, for example because of a wrong MTU. The leader
+// then commits nothing, and its heartbeats prevent the election of a new leader. A timeout cannot
+// distinguish this fault from a large entry on a slow link, so the leader looks for repeated losses
+// without any progress.
 
 // Durations in election timeouts.
 const (
-	// blockedTimeouts is the duration of losses after which a peer is blocked.
+	// blockedTimeouts is how long a peer must keep losing entries before it counts as blocked.
 	blockedTimeouts = 4
-	// abstainTimeouts delays the next campaign of a blocked leader, whose longer log would win.
+	// abstainTimeouts delays the next campaign of a leader that has stepped down because it was
+	// blocked. Otherwise its longer log would win the election again.
 	abstainTimeouts = 4
 	// commitStallTimeouts is the time without a commit after which a leader reports a stall. With
 	// the default timeouts, the report comes before a command that waits for the commit fails.
@@ -37,7 +39,8 @@ func (n *Node) recordProgress(p *progress) {
 	p.losses, p.progressAt, p.hasProgressed = losses{}, n.clock, true
 }
 
-// progressedWithin reports whether a peer has made progress within so many election timeouts.
+// progressedWithin reports whether a peer has made progress within the given number of election
+// timeouts.
 func (n *Node) progressedWithin(p *progress, timeouts uint64) bool {
 	return p.hasProgressed && n.clock-p.progressAt < timeouts*uint64(n.cfg.ElectionTicks)
 }
@@ -49,7 +52,7 @@ func (n *Node) awaitedVoter() ID {
 	if l == nil || l.uncommittedTicks < uint64(n.cfg.ElectionTicks) {
 		return None
 	}
-	// Entries of earlier terms are committed only together with the first one of this term.
+	// Entries of earlier terms are committed only together with the first entry of this term.
 	next, awaited := max(n.commit+1, l.firstIndex), None
 	isOnItsWay := func(id ID) bool {
 		p := l.progress(id)
@@ -71,7 +74,8 @@ func (n *Node) awaitedVoter() ID {
 	return awaited
 }
 
-// stepDownIfBlocked steps down if the leader's entries reach no majority, and reports that.
+// stepDownIfBlocked steps down if the leader's entries do not reach a majority, and reports whether
+// it has stepped down.
 func (n *Node) stepDownIfBlocked(ticks int) bool {
 	l := n.leaderState
 	if n.commit >= n.disk.durable {
@@ -87,8 +91,9 @@ func (n *Node) stepDownIfBlocked(ticks int) bool {
 	return true
 }
 
-// isStuckInRemoval reports whether this leader has given up its vote, and cannot commit that while
-// a voter is out of its reach. The others may reach that voter, and need a new leader anyway.
+// isStuckInRemoval reports whether this leader has long been unable to commit its own removal or
+// demotion while its entries do not reach some voter. The other members may reach that voter, and
+// they need a new leader anyway.
 func (n *Node) isStuckInRemoval() bool {
 	voters := n.members.voters
 	return !voters.contains(n.id) && !voters.isUnanimous(n.receivesEntries) &&

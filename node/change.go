@@ -50,7 +50,7 @@ func (n *Node) changeMembership(event Event) {
 			err = fmt.Errorf("node: RollCall.Change is a %T, want a membership change", event)
 		}
 	}
-	if call != nil && err != ErrNoContact { // new replies are needed
+	if call != nil && err != ErrNoContact { // a further attempt needs fresh replies
 		*call = RollCall{Change: call.Change, Stopping: call.Stopping, EndsGroup: call.EndsGroup}
 	}
 	if err != nil {
@@ -91,7 +91,7 @@ func (n *Node) addMember(c Configuration, e *AddMember, call *RollCall) (Configu
 		case e.Incarnation != 0 && !isSame && e.Replace:
 			c = c.with(Member{
 				ID: e.ID, Suffrage: Learner, Address: e.Address, Incarnation: e.Incarnation,
-				System: m.System, // no other system may take over the member
+				System: m.System, // keeps a different system from taking over the member
 			})
 			return c, n.checkReduction(c, e.ID, false, call)
 		case e.Incarnation != 0 && !isSame:
@@ -100,7 +100,7 @@ func (n *Node) addMember(c Configuration, e *AddMember, call *RollCall) (Configu
 		case !isSameAddress(m.Address, e.Address) && !isSame:
 			return c, membershipError(e.ID, "already a member, with address %q", m.Address)
 		}
-		m.Address = e.Address // it may have moved
+		m.Address = e.Address // the member may have moved
 		return c.with(m), nil
 	}
 	if n.isBeingFounded() {
@@ -152,8 +152,9 @@ func (n *Node) promote(c Configuration, id ID, votersMax int) (Configuration, er
 	return c.with(m), n.checkNewVoter(p)
 }
 
-// checkNewVoter keeps a working group from depending on a sick learner. In an idle group, a learner
-// catches up even with a full disk or a very slow link.
+// checkNewVoter rejects a promotion that would make a working group depend on an unhealthy member.
+// Having caught up proves little: in an idle group, a learner catches up even with a full disk or a
+// very slow link.
 func (n *Node) checkNewVoter(p *progress) error {
 	isSound := func(id ID) bool {
 		if id == n.id {
@@ -166,7 +167,7 @@ func (n *Node) checkNewVoter(p *progress) error {
 	isNeeded := voters.hasMajority(isSound) && voters.count(isSound) <= (len(voters)+1)/2
 	switch {
 	case !isNeeded:
-	case !p.hasFitness && n.reportedFitness.Condition != 0: // the reply to a heartbeat has it
+	case !p.hasFitness && n.reportedFitness.Condition != 0: // a heartbeat reply will report it
 		n.broadcastHeartbeat()
 		return ErrNoContact
 	case !isSound(p.id):
@@ -204,13 +205,13 @@ func (n *Node) removeMember(
 		return c, membershipError(e.ID, "it has the incarnation %x, and the request is for %x: "+
 			"it may have joined again; check the status, and repeat the removal if it is needed",
 			uint64(known), uint64(e.Incarnation))
-	case m.Suffrage == Learner && n.isUnproven(e.ID): // its first reply names the incarnation
+	case m.Suffrage == Learner && n.isUnproven(e.ID): // its reply will name the incarnation
 		return c, ErrNoContact
 	}
 	return c.without(e.ID), n.checkReduction(c.without(e.ID), e.ID, e.Force, call)
 }
 
-// checkReduction checks a configuration without the vote of member id. call may be nil.
+// checkReduction checks configuration c, in which member id no longer votes. call may be nil.
 func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall) error {
 	switch {
 	case c.VoterCount() == 0:
@@ -221,8 +222,8 @@ func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall
 	return n.checkRemainder(remainderAfterChange(c), id, call)
 }
 
-// checkRemainder checks the voters that are left without member id. A majority must be responsive,
-// or the group could commit nothing, not even the change. call may be nil.
+// checkRemainder checks the voters that remain without member id. A majority of them must be
+// responsive, or the group could commit nothing, not even the change. call may be nil.
 func (n *Node) checkRemainder(rest remainder, id ID, call *RollCall) error {
 	silent, unproven := []ID{}, false
 	for _, voter := range rest.voters {
@@ -245,7 +246,7 @@ func (n *Node) checkRemainder(rest remainder, id ID, call *RollCall) error {
 		return nil
 	case unproven:
 		return ErrNoContact
-	case slices.ContainsFunc(silent, n.isRunning): // it may only be slow
+	case slices.ContainsFunc(silent, n.isRunning): // a silent voter may merely be slow
 		return needed(ErrNeededToStore, id, "only %d of the remaining %d voters store entries: "+
 			"check the disks and links of %v, and try again", live, len(rest.voters), silent)
 	}

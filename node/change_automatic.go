@@ -1,8 +1,10 @@
 package node
 
-// completeConfiguration records the system of each member that the leader has heard from. So a
-// later leader knows them while members are down. It also records the missing incarnations of
-// voters, which a migrated group may have, and a version for which older releases wait.
+// completeConfiguration appends a configuration with details that the leader has learned since the
+// last one. It records the system name of each member that the leader has heard from, so that a
+// later leader knows the names even while members are down. It also records the incarnations of
+// voters, which may be missing in a migrated group, and raises the version if members of older
+// releases are waiting for that.
 func (n *Node) completeConfiguration() {
 	if n.isBeingFounded() || n.checkChange() != nil {
 		return
@@ -29,8 +31,9 @@ func (n *Node) completeConfiguration() {
 	}
 }
 
-// upToDateIncarnation returns the incarnation of a member that could be promoted, or zero. The
-// leader counts this incarnation already, so recording it only excludes others.
+// upToDateIncarnation returns the incarnation of a member that is responsive and has caught up, or
+// zero. The leader already counts this incarnation, so recording it only excludes other
+// incarnations.
 func (n *Node) upToDateIncarnation(id ID) Incarnation {
 	if id == n.id {
 		return n.incarnation

@@ -6,19 +6,20 @@ import (
 )
 
 // The results of a dry run: see [RollCall.Stopping]. If the node rejects a removal or a demotion
-// because the group needs the member, that error matches one of the last three, too.
+// because the group needs the member, its error also matches one of the last three.
 var (
-	// ErrNotNeeded means that the group can do without the member.
+	// ErrNotNeeded means that the group can work without the member.
 	ErrNotNeeded = errors.New("node: the group can do without the member")
 	// ErrNeededToStore means that too few of the other voters store commands.
 	ErrNeededToStore = errors.New("node: the majority needs the member")
-	// ErrNeededToApply means that the machines of the other voters hang.
+	// ErrNeededToApply means that the state machines of the other voters hang.
 	ErrNeededToApply = errors.New("node: only the member applies commands")
 	// ErrNeededToElect means that the other voters do not reach each other in time.
 	ErrNeededToElect = errors.New("node: an election needs the member")
 )
 
-// A neededError is the rejection of a change, and matches the reason why the member is needed.
+// A neededError is the rejection of a membership change. It wraps the reason why the member is
+// needed.
 type neededError struct {
 	error
 	need error
@@ -30,8 +31,9 @@ func needed(need error, id ID, format string, args ...any) error {
 	return neededError{membershipError(id, format, args...), need}
 }
 
-// A remainder has the voters that are left without a member, and the size of the majority that
-// they have to form. A removal lowers that size, and a stop does not.
+// A remainder describes the voters that remain without one member, and the size of the majority
+// that they must form. Removing the member shrinks the configuration and can lower that size.
+// Stopping the member leaves the size unchanged.
 type remainder struct {
 	voters
 	majority int

@@ -5,46 +5,52 @@ import (
 	"slices"
 )
 
-// A RollCall is a membership change that needs fresh evidence.
+// A RollCall is a membership change for which the leader first checks that the remaining voters are
+// working right now.
 //
-// A leader notices the loss of a voter late, above all in a pause, and a hanging disk only when
-// there is something to write. If it removes another voter meanwhile, the group has no majority
-// left, and cannot undo the change. So the first Step with a RollCall appends an empty entry, and
-// only voters that store it count for the majority of the new configuration. While replies are
-// missing, the node rejects the event with [ErrNoContact]: pass the same event again after later
-// steps. A leader also keeps its own vote if the other voters do not reach each other, and the
-// last voter whose machine does not hang keeps its vote. Any other reply is as for Change alone.
+// A leader notices the loss of a voter late, especially while it pauses its heartbeats, and it
+// notices a hanging disk only when there is something to write. If it removes another voter in the
+// meantime, the group loses its majority and cannot undo the change. The first Step with a RollCall
+// therefore appends an empty entry, and only the voters that store this entry count towards the
+// majority of the new configuration. While replies are missing, the node rejects the event with
+// [ErrNoContact]: pass the same event again after later steps.
+//
+// The node also rejects a change that takes away the leader's vote while the other voters cannot
+// reach each other, or the vote of the last voter whose state machine works. In all other cases, it
+// replies as it would to Change alone.
 type RollCall struct {
 	// Change is an [*AddMember], a [*Demote] or a [*RemoveMember].
 	Change Event
 	// Stopping, instead of Change, makes the roll call a dry run: would the group work if this
-	// member stopped? The configuration stays, so the member still raises the majority. The node
-	// always rejects a dry run, in the end with [ErrNotNeeded], [ErrNeededToStore],
-	// [ErrNeededToApply] or [ErrNeededToElect].
+	// member stopped? The configuration would not change, so the stopped member still counts
+	// towards the size of the majority. The node always rejects a dry run, eventually with
+	// [ErrNotNeeded], [ErrNeededToStore], [ErrNeededToApply] or [ErrNeededToElect].
 	Stopping ID
-	// FullDisks are the members without room for commands, and Distant those whose round trip is
-	// too long for an election. Both may still store the empty entry, but the change must not make
-	// the group depend on them in place of a sound voter. Set them before each Step.
+	// FullDisks lists the members that have no disk space for commands, and Distant lists the
+	// members whose round trip is too long for an election. Both kinds may still store the empty
+	// entry, but the change must not make the group depend on them in place of a healthy voter. Set
+	// both fields before each Step.
 	FullDisks, Distant []ID
 	// EndsGroup marks a step in the deletion of the group, which needs no further commands. A
 	// majority that stores the entry is then enough.
 	EndsGroup bool
 
-	// The node sets the rest. term and index are those of the entry.
+	// The node sets the remaining fields. term and index identify the empty entry.
 	term  Term
 	index Index
 	// since is the start of the wait, and until the time at which the replies are overdue.
 	since, until uint64
-	// stored is the sum of the peers' matches, as far as they are below the entry.
+	// stored is the sum of the peers' match indexes, each capped at index. It changes while a peer
+	// is catching up.
 	stored Index
 }
 
 func (*RollCall) isEvent() {}
 
-// callRoll appends the entry of a roll call, unless this leader has done so.
+// callRoll appends the empty entry of a roll call, unless this leader has already appended it.
 func (n *Node) callRoll(e *RollCall) {
 	if e.term != n.hardState.Term {
-		n.endPause() // a voter that does not reply is silent after an election timeout
+		n.endPause() // so that a lost voter is noticed within an election timeout
 		n.appendOwn(append(n.scratch[:0], Entry{Kind: EntryEmpty}))
 		e.term, e.index, e.since = n.hardState.Term, n.last(), n.clock
 	}
@@ -52,7 +58,8 @@ func (n *Node) callRoll(e *RollCall) {
 	for _, p := range n.leaderState.peers {
 		stored += min(p.match, e.index)
 	}
-	// The wait begins again while this disk is as slow, and while a voter catches up.
+	// Extend the deadline while the leader's own disk has not stored the entry either, and while a
+	// peer is catching up.
 	if n.disk.durable < e.index || stored != e.stored {
 		e.until, e.stored = n.clock+e.patience()*uint64(n.cfg.ElectionTicks), stored
 	}
@@ -67,7 +74,8 @@ func (n *Node) checkStop(call *RollCall) error {
 	return cmp.Or(n.checkRemainder(rest, call.Stopping, call), ErrNotNeeded)
 }
 
-// hasAnswered reports whether a voter counts for a new configuration. call may be nil.
+// hasAnswered reports whether a voter counts towards the majority of a new configuration. call may
+// be nil.
 func (n *Node) hasAnswered(id ID, call *RollCall) bool {
 	if id == n.id {
 		return call == nil || n.disk.durable >= call.index
@@ -80,12 +88,14 @@ func (n *Node) mayAnswer(id ID, call *RollCall) bool {
 	return n.isRunning(id) && (call == nil || n.clock < call.until)
 }
 
-// progressTimeouts is the wait for the progress of a voter's disk or machine, in election timeouts.
-// With the defaults, it ends before the timeout of a request, which a slower one would miss, too.
+// progressTimeouts is how long a roll call waits for a voter's disk or state machine to make
+// progress, in election timeouts. With the defaults, the wait is shorter than the request timeout.
+// A voter that needs longer would probably miss that timeout, too.
 const progressTimeouts = 8
 
 // dryRunTimeouts replaces progressTimeouts in a dry run, whose result is only a warning. With the
-// defaults, a stalled leader hands over before that, so the caller sees where the leadership stays.
+// defaults, a stalled leader hands over within this time, so the result comes from the member that
+// will remain the leader.
 const dryRunTimeouts = 3
 
 // patience returns the wait for progress, in election timeouts.
@@ -102,8 +112,9 @@ func (n *Node) isLost(id ID) bool {
 		n.silentTicks(n.leaderState.progress(id)) >= progressTimeouts*uint64(n.cfg.ElectionTicks)
 }
 
-// checkImpaired checks that the voters that are left without member id need no impaired one.
-// If they must need one, a distant voter is the lesser evil: the group still takes commands.
+// checkImpaired checks that the voters that remain without member id can form a majority without
+// impaired voters, which have a full disk or are distant. If they cannot avoid both kinds, a
+// distant voter is the lesser evil, because the group still accepts commands.
 func (n *Node) checkImpaired(rest remainder, id ID, call *RollCall) error {
 	if !n.members.voters.contains(id) || slices.Contains(call.FullDisks, id) {
 		return nil // no command depends on that member
@@ -114,15 +125,17 @@ func (n *Node) checkImpaired(rest remainder, id ID, call *RollCall) error {
 		n.checkMajorityWithout(all, ErrNeededToElect, rest, id, call))
 }
 
-// hasMajorityWithout reports whether the present voters have a running majority without some.
+// hasMajorityWithout reports whether a majority of the current voters is running and not impaired.
 func (n *Node) hasMajorityWithout(impaired []ID) bool {
 	return n.members.voters.hasMajority(func(id ID) bool {
 		return n.isRunning(id) && !slices.Contains(impaired, id)
 	})
 }
 
-// checkMajorityWithout checks that rest can do without the impaired voters, if the group can now.
-// Otherwise an operator may need any change to repair it. A short silence does not prove that.
+// checkMajorityWithout checks that rest has a majority without the impaired voters. The check
+// applies only if the current configuration has one: a group that already depends on an impaired
+// voter may need any change for its repair. A voter's short silence does not prove that the group
+// is in that state.
 func (n *Node) checkMajorityWithout(
 	impaired []ID, need error, rest remainder, id ID, call *RollCall,
 ) error {
@@ -136,7 +149,7 @@ func (n *Node) checkMajorityWithout(
 	case !isUnimpaired(id), rest.hasMajority(isSound), !before.hasMajority(mayBeSound):
 		return nil
 	case rest.hasMajority(mayBeSound), !before.hasMajority(isSound):
-		n.endPause() // the replies to heartbeats keep the list of the impaired current
+		n.endPause() // heartbeat replies keep the lists of impaired voters current
 		return ErrNoContact
 	}
 	return needed(need, id, "the quorum would need a voter with a full disk or late replies: "+
@@ -144,8 +157,9 @@ func (n *Node) checkMajorityWithout(
 		"force the change", impaired)
 }
 
-// checkMachines checks that a follower that loses its vote is not the last voter that applies
-// commands. A leader whose machine has just begun to hang has not handed over yet.
+// checkMachines checks that a follower that is about to lose its vote is not the last voter that
+// applies commands. The leader may not apply them: if its state machine has only just begun to
+// hang, it has not handed over yet.
 func (n *Node) checkMachines(rest remainder, id ID, call *RollCall) error {
 	remains := func(p *progress) bool {
 		return rest.contains(p.id) && !p.fitness.neverLeads() && n.hasAnswered(p.id, call) &&
@@ -159,8 +173,9 @@ func (n *Node) checkMachines(rest remainder, id ID, call *RollCall) error {
 	return n.awaitMachines(id, leaving.applied, call)
 }
 
-// awaitMachines rejects the removal of a member whose machine has got further than those of the
-// remaining voters. While all are stalled, any may be the one that recovers, so the wait goes on.
+// awaitMachines delays, and eventually rejects, the removal of a member whose state machine is
+// ahead of the remaining voters. If that member is stalled as well, any of them may be the one that
+// recovers, so the wait restarts.
 func (n *Node) awaitMachines(id ID, applied Index, call *RollCall) error {
 	if applied < call.index && n.hasWaited(call, call.patience()) {
 		call.since = n.clock
@@ -173,20 +188,21 @@ func (n *Node) hasWaited(call *RollCall, timeouts uint64) bool {
 	return n.clock >= call.since+timeouts*uint64(n.cfg.ElectionTicks)
 }
 
-// rejectAfter has a roll call wait for so many election timeouts, and then rejects its change.
+// rejectAfter returns ErrNoContact until the roll call has waited for the given number of election
+// timeouts, and then rejects the change.
 func (n *Node) rejectAfter(
 	call *RollCall, timeouts uint64, need error, id ID, objection string,
 ) error {
 	if n.hasWaited(call, timeouts) {
 		return needed(need, id, "%s first, or force the change", objection)
 	}
-	n.endPause() // the replies to heartbeats have the fitness and the progress of the machines
+	n.endPause() // heartbeat replies report the fitness and the applied index
 	return ErrNoContact
 }
 
-// checkSuccessors checks the voters that are left without this leader. The roll call shows only
-// that they store the entries of this one. One of them must also reach a majority,
-// and have a machine that does not hang.
+// checkSuccessors checks that the voters that remain without this leader can elect a working
+// leader. The roll call shows only that they store this leader's entries. One of them must also
+// reach a majority, and have a state machine that does not hang.
 func (n *Node) checkSuccessors(rest remainder, call *RollCall) error {
 	hasMachine := false
 	next := n.bestVoter(0, func(*progress) bool { return true })
@@ -209,14 +225,16 @@ func (n *Node) checkSuccessors(rest remainder, call *RollCall) error {
 		"the remaining voters do not reach each other in time: repair the network")
 }
 
-// isApplying reports whether a peer's machine has reached the entry of a roll call, or is on its
-// way. The first reports may show progress from before the roll call, so they do not count.
+// isApplying reports whether a peer's state machine has applied the roll call's entry, or is making
+// progress. Reports from the first election timeout do not count as progress, because they may show
+// work from before the roll call.
 func (n *Node) isApplying(p *progress, call *RollCall) bool {
 	return n.hasNoReports(p) || p.applied >= call.index ||
 		p.appliedAt > call.since+uint64(n.cfg.ElectionTicks)
 }
 
-// hasNoReports reports whether a peer will never report its progress, as in 0.2 and 0.3.
+// hasNoReports reports whether a peer will never report its progress, like members of releases 0.2
+// and 0.3.
 func (n *Node) hasNoReports(p *progress) bool {
 	return n.reportedFitness.Condition == 0 || p.hasFitness && p.fitness.Condition == 0
 }

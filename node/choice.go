@@ -9,12 +9,13 @@ const speedupMin = 3
 //
 //  1. A stalled leader gives way to any voter that is three times as fast. The comparison is
 //     relative: if a command or all disks are slow for every member, another leader gains nothing.
-//     A leader with a wrong state gives way to any voter that is not stalled.
-//  2. Otherwise the better rank wins, unless an operator has placed the leader. A priority is no
-//     reason to give way to a voter that is three times as slow, but [NeverLeads] is.
+//     A leader whose state has diverged gives way to any voter that is not stalled.
+//  2. Otherwise the better rank wins, unless an operator has chosen the leader. A lower priority
+//     does not make a leader give way to a voter that is more than three times as slow, but
+//     [NeverLeads] does.
 //
 // A leader that is not stalled ranks as fit. An election costs more than a delay that may be over
-// in a moment, and a leader that has to leave requests its transfer.
+// in a moment, and a leader that has to leave requests a transfer explicitly.
 func leadsBetter(voter, leader Fitness, isPlaced bool) bool {
 	voterDelay, leaderDelay := uint64(voter.DelayTicks), uint64(leader.DelayTicks)
 	if leader.Diverged {
@@ -28,12 +29,13 @@ func leadsBetter(voter, leader Fitness, isPlaced bool) bool {
 	return !isPlaced && voter.rank() < leader.rank() && isFastEnough
 }
 
-// rankBits is the size of a rank.
+// rankBits is the number of bits in a rank.
 const rankBits = 19
 
-// rank orders the members as leaders, and the best one has the lowest: fit, reluctant, never leads,
-// slow, stalled. Within each of these classes, the priority decides. The numbers of the classes
-// have gaps, because a succession compares them with those of members of release 0.4.
+// rank orders members by their suitability as the leader, and lower is better. The classes are, in
+// order: fit, reluctant, never leads, slow, stalled. Within a class, the priority decides. The
+// class numbers have gaps, because elections compare them with the numbers that members of release
+// 0.4 send.
 func (f Fitness) rank() uint64 {
 	class := 2 * uint64(min(max(f.Condition, ConditionFit), ConditionStalled)-ConditionFit)
 	if f.neverLeads() {

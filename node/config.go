@@ -10,33 +10,34 @@ import (
 type Config struct {
 	// ID identifies this member. It is required.
 	ID ID
-	// Seed initialises the node's random numbers. Use another seed for each member and each start.
-	// Otherwise the node may accept replies to requests from before a restart, so that reads are
-	// not linearizable. Members with the same seed may also time out at the same time again and
+	// Seed initialises the node's random numbers. Use a different seed for each member and each
+	// start. Otherwise the node may accept replies to requests from before a restart, so that reads
+	// are not linearizable. Members with the same seed may also time out at the same time again and
 	// again.
 	Seed uint64
 	// System is the name of this member's system in its certificate. It is empty without TLS.
 	System string
-	// Version is the version of this member's machine. The node fails if the committed
-	// [Configuration] has a higher one.
+	// Version is the version of this member's state machine. The node fails if the committed
+	// [Configuration] has a higher version.
 	Version uint32
-	// Bootstrap is the first configuration of a new group, with this member. It must be the same on
-	// all founders, and is written to an empty log as the first entry. Later it must not change,
-	// except for addresses, which have no effect, or it may be empty. A member that joins an
-	// existing group has none. A lone founder needs it until it has led once.
+	// Bootstrap is the first configuration of a new group, and includes this member. It must be the
+	// same on all founders, and is written to an empty log as the first entry. At later starts, it
+	// must either be empty or list the same members. Their addresses may differ, but do not replace
+	// the stored addresses. A member that joins an existing group leaves Bootstrap empty. A lone
+	// founder needs it until it has been the leader once.
 	Bootstrap Configuration
 
 	// ElectionTicks is the minimum election timeout. Each timeout is random, up to twice as long.
 	// After ElectionTicks without a quorum, a leader steps down. A leadership transfer fails after
-	// that time, and twice the delay in the target's [Fitness]. Default 10.
+	// ElectionTicks plus twice the delay in the target's [Fitness]. Default 10.
 	ElectionTicks int
 	// HeartbeatTicks is the heartbeat interval. It must be less than ElectionTicks. Default 2.
 	HeartbeatTicks int
 
-	// IdleHeartbeatTicks is the heartbeat interval while no connection is in doubt. It needs a
-	// caller that reports the loss of connections with [Unreachable], and silence with
-	// [PeerSilent]: otherwise a silent leader is replaced later. By default, HeartbeatTicks always
-	// applies.
+	// IdleHeartbeatTicks is the longer heartbeat interval that a leader uses while no connection
+	// problem is reported. The caller must report lost connections with [Unreachable], and silent
+	// peers with [PeerSilent]: otherwise it takes longer to replace a silent leader. By default,
+	// HeartbeatTicks always applies.
 	IdleHeartbeatTicks int
 
 	// DiskStallTicks is the maximum duration of a write. After that, the disk counts as stalled: a
@@ -47,18 +48,20 @@ type Config struct {
 	// CommandBytesMax limits one command. Default 1 MiB.
 	CommandBytesMax int
 	// UncommittedBytesMax limits the leader's own entries that are not committed, not durable, or
-	// that the machine has not received. Default 64 MiB.
+	// that the state machine has not received. Default 64 MiB.
 	UncommittedBytesMax int
-	// UnappliedBytesMax limits the entries between [Apply] and [MachineApplied]. One entry may
-	// exceed it. More committed entries wait in the log, and the leader rejects proposals. Default
-	// 64 MiB. [Unlimited] disables it.
+	// UnappliedBytesMax limits the size of the entries that were delivered with [Apply], but not
+	// yet confirmed with [MachineApplied]. One entry may exceed it. Beyond the limit, committed
+	// entries wait in the log, and the leader rejects proposals. Default 64 MiB. [Unlimited]
+	// disables it.
 	UnappliedBytesMax int
-	// MessageBytesMax limits the entries of one message. One entry may exceed it. Default 1 MiB.
+	// MessageBytesMax limits the size of the entries in one message. One entry may exceed it.
+	// Default 1 MiB.
 	MessageBytesMax int
 	// InflightMessagesMax limits the unacknowledged messages with entries to one follower. Default
 	// 256.
 	InflightMessagesMax int
-	// InflightBytesMax limits the entries of these messages. Default 16 MiB.
+	// InflightBytesMax limits the total size of the entries in these messages. Default 16 MiB.
 	InflightBytesMax int
 	// ReadsMax limits the waiting linearizable reads. Default 65536.
 	ReadsMax int
@@ -71,19 +74,19 @@ type Config struct {
 	// them, for followers that are slightly behind. [RequestCompaction] overrides it. Default 4096.
 	// A negative value means none.
 	RetainEntries int
-	// SnapshotBytes is the size of the applied entries after which a snapshot is due before
-	// SnapshotEntries. If the last snapshot is larger, its size applies. Default 64 MiB, or
-	// [Unlimited] if SnapshotEntries is.
+	// SnapshotBytes is the size of applied entries that triggers a snapshot even before
+	// SnapshotEntries is reached. If the last snapshot is larger, its size is the threshold
+	// instead. Default 64 MiB, or [Unlimited] if SnapshotEntries is Unlimited.
 	SnapshotBytes int
-	// RetainBytes limits the size of the RetainEntries. Default 32 MiB, or [Unlimited] if
-	// RetainEntries is set.
+	// RetainBytes limits the total size of the entries that RetainEntries keeps. Default 32 MiB, or
+	// [Unlimited] if RetainEntries is set.
 	RetainBytes int
 	// SnapshotHoldEntries limits the number of entries that stay in the log because a member is
 	// receiving an older snapshot, or catching up after it. Default 1048576.
 	SnapshotHoldEntries int
 }
 
-// pauseMax limits a leader's pause, in ticks.
+// pauseMax limits a pause of the leader's heartbeats, in ticks.
 const pauseMax = 1 << 20
 
 // configLimit is a numeric field of [Config] with its default and its limits.

@@ -11,10 +11,10 @@ import (
 const configurationVersion = 2
 
 // Encode returns the data of a configuration entry: the version (1 byte), the group id (8 bytes,
-// big-endian), and the number of members. For each member follow its id, suffrage (1 byte),
-// incarnation, system and address. Numbers are unsigned varints of the shortest form. A string
-// follows its length. Version comes last, unless it is zero. Equal configurations
-// have equal encodings.
+// big-endian), and the number of members. Each member follows as its id, suffrage (1 byte),
+// incarnation, system and address. Numbers are unsigned varints of the shortest form. A string is
+// prefixed with its length. The field Version comes last, and is omitted if it is zero. Equal
+// configurations have equal encodings.
 func (c Configuration) Encode() []byte {
 	data := binary.BigEndian.AppendUint64([]byte{configurationVersion}, uint64(c.Group))
 	data = binary.AppendUvarint(data, uint64(len(c.Members)))

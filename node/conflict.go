@@ -2,13 +2,13 @@ package node
 
 import "fmt"
 
-// A group that has lost committed entries can elect a leader without them. A member that still has
-// them can then never follow, and its state differs from the group's for good. It must not answer
-// reads from that state, and both sides must report the conflict, although often only one of them
-// sees the evidence.
+// A group that has lost committed entries can elect a leader without them. A member that still
+// stores those entries can then never follow, and its state differs from the group's permanently.
+// The member must not answer reads from that state, and both sides must report the conflict,
+// although often only one of them sees the evidence.
 
-// A contradiction is the reason why a follower's committed entries are not those of its leader. The
-// zero value is none.
+// A contradiction describes how the log of leader by conflicts with this member's committed
+// entries. The zero value means that there is no conflict.
 type contradiction struct {
 	by     ID
 	detail string
@@ -16,12 +16,14 @@ type contradiction struct {
 
 func (n *Node) isContradicted() bool { return n.contradiction.by != None }
 
-// conflictsAt reports whether entry i is committed with another term than a message contains.
+// conflictsAt reports whether message m claims a term for entry i that contradicts the committed
+// entries. If so, it also calls contradict.
 func (n *Node) conflictsAt(m Message, i Index, claimed Term) bool {
 	if i > n.commit {
 		return false
 	}
-	// Terms never decrease, so the oldest known one is a limit for the compacted entries.
+	// Terms never decrease, so the oldest known term is an upper bound for the terms of compacted
+	// entries.
 	known := max(i, n.log.FirstIndex()-1)
 	term, ok := n.term(known)
 	switch {
@@ -37,8 +39,9 @@ func (n *Node) conflictsAt(m Message, i Index, claimed Term) bool {
 	return true
 }
 
-// conflictsWithReadIndex reports whether the leader's commit index shows that it lacks committed
-// entries. That index is never below an earlier commit, and its entry has the leader's term.
+// conflictsWithReadIndex reports whether the leader's commit index shows that the leader lacks
+// committed entries. A correct leader's read index is never below an earlier commit index, and its
+// entry has the leader's term.
 func (n *Node) conflictsWithReadIndex(m *ReadIndexReply) bool {
 	if !n.reads.isConfirmed(m.Batch) {
 		return false
@@ -65,14 +68,14 @@ func (n *Node) contradict(m Message, format string, args ...any) {
 }
 
 // reportContradiction reports the contradiction to the driver and to the leader. The reply rejects
-// index 0, at which all logs match. An older leader ignores it as late.
+// index 0, at which all logs match. A leader of an older release ignores the reply as stale.
 func (n *Node) reportContradiction(m Message) {
 	n.reportViolation(m, ConflictingEntry, "%s", n.contradiction.detail)
 	send(n, AppendEntriesReply{Header: n.replyTo(m), Commit: n.commit})
 }
 
-// onContradicted handles that reply on the leader. The next probe ends the contradiction if the
-// logs match after all.
+// onContradicted handles the reply of reportContradiction on the leader. The next probe ends the
+// contradiction if the logs match after all.
 func (n *Node) onContradicted(p *progress, m *AppendEntriesReply) {
 	n.reportViolation(m, ConflictingEntry, "has committed other entries than the leader, up to "+
 		"index %d, and serves no reads", m.Commit)
@@ -83,11 +86,12 @@ func (n *Node) onContradicted(p *progress, m *AppendEntriesReply) {
 }
 
 // onCommitBeyondLog handles a reply of a follower that has committed more than the leader's log
-// contains. The leader sends such a follower no entries, so it shows it the end of its log.
+// contains. The leader would send this follower no entries, so it sends an empty AppendEntries at
+// the end of its log, from which the follower can detect the conflict.
 func (n *Node) onCommitBeyondLog(m Message, commit Index) {
 	n.reportViolation(m, ConflictingEntry,
 		"has committed index %d, but the leader's log ends at %d", commit, n.last())
-	if _, ok := m.(*HeartbeatReply); ok { // any other reply may be the answer to this message
+	if _, ok := m.(*HeartbeatReply); ok { // avoids a loop: other replies may answer this message
 		send(n, AppendEntries{Header: n.replyTo(m), PrevIndex: n.last(), PrevTerm: n.lastTerm()})
 	}
 }

@@ -2,14 +2,16 @@ package node
 
 import "slices"
 
-// misses reports whether a peer has reported that it has no connection to another. The bits of a
-// report mean nothing until the peer has the same configuration as this leader.
+// misses reports whether peer p has reported that it has no connection to other. The bits of a
+// report are positions in the configuration, so they count only once p has stored the leader's
+// newest configuration.
 func (n *Node) misses(p, other *progress) bool {
 	return p.fitness.Disconnected != 0 && p.match >= n.members.newest.index &&
 		n.hasBit(p.fitness.Disconnected, other.id)
 }
 
-// hasBit reports whether the bit of a member of the newest configuration is set.
+// hasBit reports whether bits contains member id. Bit k stands for Members[k] of the newest
+// configuration.
 func (n *Node) hasBit(bits uint64, id ID) bool {
 	k := slices.IndexFunc(n.members.newest.configuration.Members, func(m Member) bool {
 		return m.ID == id
@@ -17,8 +19,8 @@ func (n *Node) hasBit(bits uint64, id ID) bool {
 	return k >= 0 && bits&(1<<k) != 0
 }
 
-// areConnected reports whether neither of two peers misses the other. The report of one is enough,
-// because members of older releases send none.
+// areConnected reports whether neither peer has reported a missing connection to the other. One
+// report is enough to count them as disconnected, because members of older releases send none.
 func (n *Node) areConnected(a, b *progress) bool { return !n.misses(a, b) && !n.misses(b, a) }
 
 // reachesAllPeers reports whether a peer is connected to each member that answers this leader.
@@ -28,8 +30,8 @@ func (n *Node) reachesAllPeers(p *progress) bool {
 	})
 }
 
-// disconnectedVoters returns the number of voters that answer this leader, and are not connected
-// to another voter.
+// disconnectedVoters returns the number of voters that reply to this leader, but are not connected
+// to voter p.
 func (n *Node) disconnectedVoters(p *progress) (count int) {
 	if !n.members.voters.contains(p.id) { // there may be many learners
 		return 0

@@ -7,11 +7,13 @@ import (
 
 // A group that is recovered or restored supersedes the old one, whose members must stop serving.
 // The successor's id is derived from the old id, so each of its members recognizes a request of the
-// old group. It replies with a proof, which is another hash of the old id: a stranger can compute
-// neither. A member that receives the proof from a peer stops for good, and passes it on.
+// old group. The member replies with a proof, which is a second hash of the old id. Without the old
+// id, neither hash can be computed. A member that receives the proof from a peer stops permanently,
+// and passes the proof on.
 //
-// The successor only replies. So it stops the old group only if it runs where that group looks for
-// one of its members, and a drill at other addresses stops nothing.
+// The successor only replies, and never contacts the old group. It therefore stops the old group
+// only if it runs at the address of one of the old members. A restore drill at other addresses
+// stops nothing.
 
 // supersession records that a group has a successor, and which peer has proved that.
 type supersession struct {
@@ -20,7 +22,7 @@ type supersession struct {
 }
 
 // Successor returns the id for a group that continues with the data of g. The members of g stop
-// when they find that group in the place of a peer.
+// when a member of the new group answers at the address of one of their peers.
 func (g GroupID) Successor(random uint32) GroupID {
 	return GroupID(random)<<32 | g.hash("successor", random)>>32 | 1
 }
@@ -38,8 +40,9 @@ func (g GroupID) hash(purpose string, random uint32) GroupID {
 
 func (n *Node) isSuperseded() bool { return n.superseded.group != 0 }
 
-// handleDescent handles a request of the predecessor, or the proof of a successor. It reports
-// whether the message, which has another group id, was one of these.
+// handleDescent handles a message with a different group id if it is a request from the group that
+// this one has superseded, or the proof that this group has a successor. It reports whether the
+// message was either.
 func (n *Node) handleDescent(m Message) bool {
 	switch h := m.Head(); {
 	case n.group.isSuccessorOf(h.Group) && !isReply(m):
@@ -55,7 +58,8 @@ func (n *Node) handleDescent(m Message) bool {
 	return true
 }
 
-// supersede ends this member's part in its group. It keeps its log.
+// supersede permanently ends this member's participation in its group, and passes the proof on to
+// its peers. The member keeps its log.
 func (n *Node) supersede(by ID) {
 	n.superseded = supersession{n.group, by}
 	n.saveMemo()

@@ -2,9 +2,9 @@
 // pass each [Event] to [Node.Step], and execute the returned [Action] values in order. The
 // package's example commits a command on three nodes in this way.
 //
-// A node is the core of raftactor: a deterministic state machine without clock, disk, network or
-// goroutine. Its time passes only with a [Tick] whose Elapsed is at least 1. An empty Tick advances
-// nothing, so nodes that get only empty ones never elect a leader.
+// A node is the core of raftactor: a deterministic state machine that uses no clock, disk, network
+// or goroutine. Its time advances only through a [Tick] whose Elapsed is at least 1. Nodes that
+// receive only empty Ticks therefore never elect a leader.
 //
 //	        events                                     actions
 //	Tick, Receive, Propose,     +-----------+     Send, Sync, Apply,
@@ -23,7 +23,7 @@
 //
 // The node writes to its [Log], but never waits for it. The log stages a write: reads see it at
 // once, and it is durable after the next sync. [Sync] requests one. The actions after it in the
-// same step, which are votes and acknowledgements, wait for [Synced]. All others do not wait. So a
+// same step, which are votes and acknowledgements, wait for [Synced]. No other action waits, so a
 // leader and its followers write to their disks at the same time (§10.2.1). A driver may run
 // several syncs at once, and merge them.
 //
@@ -34,15 +34,16 @@
 //
 //   - give each node its own [Log], and call Step from one goroutine;
 //   - execute actions in order; only Sends may overtake each other, and only Sends wait for a Sync;
-//   - reply to each ReadEntries, TakeSnapshot, SendSnapshot and RestoreSnapshot with its event;
-//   - report the entries that the machine has applied with MachineApplied, or the node stops
+//   - reply to each ReadEntries, TakeSnapshot, SendSnapshot and RestoreSnapshot with the
+//     corresponding event;
+//   - report the entries that the state machine has applied with MachineApplied, or the node stops
 //     sending them;
 //   - call Step with a [Tick] regularly, after the messages that have arrived before it;
 //   - stop when Step returns an error or panics.
 //
-// A driver may also report a [Fitness]. Then a leader whose machine is stalled, or whose priority
-// is lower than that of a fit voter, transfers the leadership by itself. Five further events
-// are optional: [ApplyUnsynced], [ProbeDisk], [RollCall], [FollowersFull] and [PeersListening].
+// A driver may also report a [Fitness]. A leader then transfers the leadership by itself if its
+// state machine is stalled, or if a fit voter has a higher priority. Five further events are
+// optional: [ApplyUnsynced], [ProbeDisk], [RollCall], [FollowersFull] and [PeersListening].
 //
 // Section numbers (§) refer to Diego Ongaro's dissertation, "Consensus: Bridging Theory and
 // Practice" (2014).
@@ -54,26 +55,27 @@
 //
 // # Founding
 //
-// Most ways to lose data without a disk failure begin with a second founding of a group that exists
-// already: after a disk was emptied, a flag was copied, or the list of founders was edited. Four
-// rules prevent a second founding (founding.go):
+// Founding is the bootstrap of a new group by its initial members, the founders. Most ways to lose
+// data without a disk failure begin with a second founding of a group that already exists: after a
+// disk was emptied, a flag was copied, or the list of founders was edited. Four rules prevent a
+// second founding (founding.go):
 //
 //  1. A member whose log contains only the founding entry needs the votes of all founders to lead.
 //  2. The first leader's entry repeats the configuration, with the incarnations that have voted. An
 //     incarnation is one generation of a member's storage: an emptied directory begins a new one.
 //     From this entry on, only the listed incarnations count.
-//  3. The leader accepts no commands until all founders have that entry. Then it appends a random
-//     group id. A membership change also ends the founding, in case a founder is lost.
+//  3. The leader accepts no commands until all founders have stored that entry. Then it appends a
+//     random group id. A membership change also ends the founding, in case a founder is lost.
 //  4. Messages contain the group id. Members of different groups reject and report each other.
 //
 // A member that joins later also receives the first configurations, which may name its ID without
-// an incarnation. It must not take itself for that founder. A member therefore campaigns under
-// these configurations only if its storage has written the founding entry itself, and has not
-// joined the group since.
+// an incarnation. The new member must not mistake itself for the founder with that ID. A member
+// therefore campaigns under these configurations only if its storage has written the founding entry
+// itself, and has not joined the group since.
 //
-// The group id is also a secret, because a sender that knows it could become the group's leader. A
-// stranger that does not know the id gets no reply, since the reply would contain it (groupid.go).
-// The status that package actor reports has only a hash of the id.
+// The group id is also a secret, because a sender that knows it could become the group's leader. An
+// unknown sender never receives a reply that contains the id (groupid.go). The status that package
+// actor reports contains only a hash of the id.
 //
 // # Copies of a storage
 //
@@ -84,7 +86,7 @@
 // it runs on a copy. It keeps its data, but it neither votes nor acknowledges until the group has
 // removed it and added it again.
 //
-// While no leader knows what the member has acknowledged, three kinds of copy go undetected:
+// As long as no leader knows what the member has acknowledged, three kinds of copy go undetected:
 //
 //   - an image of a running member,
 //   - a copy that forms a majority with members that have seen none of its later starts,
@@ -92,26 +94,26 @@
 //
 // # Shortened logs
 //
-// A log that has lost its end has forgotten votes and acknowledgements, too. If its member voted, a
-// candidate without these entries could win. The node cannot notice that by itself, so it relies on
-// the store: package persist records its durable end in a second place, and does not open a log
-// that is shorter. After a repair, the member has a new incarnation, which votes only when it has
-// caught up. For a loss that the store misses, one rule remains: a member renews its incarnation if
-// a leader knows of an acknowledgement beyond its log.
+// A member whose log has lost its tail has forgotten votes and acknowledgements, too. If that
+// member voted, a candidate that lacks the lost entries could win. The node cannot notice that by
+// itself, so it relies on the store: package persist records its durable end in a second place, and
+// does not open a log that ends earlier. After a repair, the member has a new incarnation, which
+// votes only when it has caught up. For a loss that the store misses, one rule remains: a member
+// renews its incarnation if a leader knows of an acknowledgement beyond its log.
 //
-// If a leader without committed entries is elected all the same, a member that has them is
-// contradicted (conflict.go). It notices that in the leader's entries, or at the latest in the
-// index of a read. It then fails all reads, keeps its data, and answers each heartbeat with a
-// report of the conflict, so that the leader reports it, too. The majority keeps serving: one wrong
-// member must not stop a group.
+// A leader that lacks committed entries may be elected all the same. A member that still stores
+// those entries is then called contradicted (conflict.go). It detects the conflict in the leader's
+// entries, or at the latest in the index of a read. It then fails all reads, keeps its data, and
+// answers each heartbeat with a report of the conflict, so that the leader reports it, too. The
+// majority keeps serving, because a single faulty member must not stop a group.
 //
 // # The model
 //
 // The founding, incarnations and the treatment of damaged logs go beyond the dissertation, so its
 // proof does not cover them. model/storages.pml describes these rules for the model checker Spin,
-// which visits every state of three members with short logs. Each rule has a switch, and without
-// the rule, the checker finds a lost command or a second group. The script .ci/model runs both
-// kinds of check. Change the model together with these rules.
+// which visits every state of three members with short logs. Each rule can be switched off, and the
+// checker then finds a lost command or a second group. The script .ci/model runs both kinds of
+// check. Change the model together with these rules.
 //
 // # Recovered and restored groups
 //
@@ -119,47 +121,49 @@
 // begins with configurations of the old group. A member therefore takes its group id only from a
 // configuration that contains the member itself.
 //
-// Members of the old group may return after a recovery or a restore, and must not serve beside
-// their successor. Half of the new id is a hash of the old id, by which the successor recognizes
-// requests of the old group. It replies with a proof that stops the sender from serving
-// (descent.go, and docs/operating/recovery.md under "The old group"). The successor only replies,
-// and never calls the old group. A restore drill at other addresses gets no requests, and therefore
-// stops nothing. A superseded member keeps running, so that it can pass the proof on to old members
-// that return later.
+// Members of the old group may return after a recovery or a restore, and must not serve requests
+// alongside the new group, their successor. Half of the new id is a hash of the old id, by which
+// the successor recognizes requests of the old group. It replies with a proof that stops the sender
+// from serving (descent.go, and docs/operating/recovery.md under "The old group"). The successor
+// only replies, and never calls the old group. A restore drill at other addresses gets no requests,
+// and therefore stops nothing. A superseded member keeps running, so that it can pass the proof on
+// to old members that return later.
 //
 // # Elections
 //
-// An election timeout makes writes wait, even if the leader is known to be gone. When a leader's
-// process ends, and when members start, the members therefore agree on one candidate at once
-// (succession.go), and writes resume within milliseconds. A leader that is merely silent still gets
-// its timeout, because silence does not prove that a process has ended.
+// Waiting for an election timeout would delay writes even if the leader is known to be gone. When a
+// leader's process ends, and when members start, the members therefore agree on one candidate at
+// once (succession.go), and writes resume within milliseconds. A leader that is merely silent still
+// gets its timeout, because silence does not prove that a process has ended.
 //
-// Among candidates with equal logs and ranks, the lowest random number succeeds the leader. During
-// an upgrade, older members should win, because they may be unable to read the snapshots of newer
-// ones. Older releases draw their numbers from the whole range, and this release draws from the top
-// of it. The preference thus needs no new message.
+// Among candidates with equal logs and ranks, the candidate that draws the lowest random number
+// becomes the next leader. During an upgrade, older members should win, because they may be unable
+// to read the snapshots of newer ones. Older releases draw their numbers from the whole range, and
+// this release draws from the top of it. The preference thus needs no new message.
 //
 // On slow disks, writing the votes takes longer than the election timeout, and each election would
 // be replaced by the next one before it could end. A vote therefore counts until its term has a
-// leader, even after the attempt has timed out, and so does the candidate's own one. A voter also
-// rejects pre-votes while its own disk suggests that votes are still being written (slowvote.go).
+// leader, even after the attempt has timed out, and so does the candidate's vote for itself. A
+// voter also rejects pre-votes while its own disk suggests that votes are still being written
+// (slowvote.go).
 //
 // # Replacing a leader
 //
-// A leader whose machine or disk hangs still sends heartbeats, which prevent an election. Such a
-// leader transfers the leadership by itself (handover.go). One function of two members' fitness
-// decides to whom (choice.go). It has no cases for combinations of faults: in measurements, they
-// saved no time in any single fault. A new rule has to improve a row with one fault in the matrix
-// of internal/suites/matrixtest.
+// A leader whose state machine or disk hangs still sends heartbeats, which prevent an election. The
+// leader therefore transfers the leadership by itself (handover.go). A single function, which
+// compares the fitness of two members, chooses the target (choice.go). It has no special cases for
+// combinations of faults: in measurements, those cases saved no time in any single fault. A new
+// rule has to improve a single-fault row in the matrix of internal/suites/matrixtest.
 //
 // The member with the newest log may be the only one that can be elected, whatever its priority is.
 // A low priority therefore delays no campaign beyond the usual range of election timeouts.
 // Priorities act after the election, when the leader transfers the leadership to a fit voter with a
 // higher priority.
 //
-// A network may deliver heartbeats and lose entries, so that the leader stays and commits nothing.
-// A timeout cannot detect this fault, because one large entry on a slow link may take any time. The
-// leader steps down only after repeated losses of entries without progress (blocked.go).
+// A network may deliver heartbeats and lose entries, so that the leader remains in place but
+// commits nothing. A timeout cannot detect this fault, because one large entry on a slow link may
+// take any time. The leader steps down only after repeated losses of entries without progress
+// (blocked.go).
 //
 // The balancer must not move a leader that an operator has chosen, so the new leader has to know
 // why it was elected. [TimeoutNow] has no room for another field. One bit of its transfer number
@@ -168,10 +172,10 @@
 // # Pauses of heartbeats
 //
 // With many groups, heartbeats prove again and again that the same few processes are alive. The
-// transport can show this once for each pair of systems. Leaders therefore pause their heartbeats,
-// busy or not, until the transport reports a problem (pause.go), and no member has to wake up
-// between requests. A leader also pauses while one voter is down: that voter asks for votes when it
-// returns, which ends the pause.
+// transport can check this once for each pair of actor systems. Leaders therefore pause their
+// heartbeats, whether they are busy or idle, until the transport reports a problem (pause.go). No
+// member then has to wake up between requests. A leader also pauses while one voter is down,
+// because that voter asks for votes when it returns, which ends the pause.
 //
 // # Membership changes
 //
@@ -182,11 +186,11 @@
 // A leader notices the loss of a voter late, and could meanwhile remove another voter that the
 // majority needs. A [RollCall] collects fresh replies first, which takes several steps. Existing
 // drivers expect the reply to a change in the same step. The roll call is therefore an event of its
-// own, which the driver repeats until the replies are in.
+// own, which the driver repeats until the replies have arrived.
 //
 // # Full disks
 //
-// Followers report the room on their disks, but these reports are always late. A leader may thus
+// Followers report their free disk space, but these reports are always late. A leader may thus
 // append an entry that no majority can store, and no later entry could be committed either. After
 // [FollowersFull], the leader removes its uncommitted entries and starts a new term
 // (fullfollowers.go). The removal is safe, because to the other members it looks like a crash
@@ -195,8 +199,9 @@
 // # Versions
 //
 // A member cannot run a program that is older than the version in the group's configuration, and
-// that version never falls. It therefore rises only when a command needs it, and not as soon as all
-// members are upgraded (version.go). Until that command, a release can be rolled back.
+// that version never decreases. The version is therefore raised only when a command needs it, and
+// not as soon as all members are upgraded (version.go). Until that command, a release can be rolled
+// back.
 //
 // # Known gaps
 //
@@ -204,21 +209,21 @@
 //     No leader is elected, because members do not relay entries.
 //   - No leader is elected if the quorum needs a voter whose round trip exceeds the election
 //     timeout.
-//   - A leader is not replaced if it is partitioned from some voters, and the disks of the others
-//     hang or are full. Commands wait, although another voter may reach a working quorum. A
-//     transfer to that voter helps.
+//   - A leader is not replaced if it is partitioned from some voters, and the disks of the
+//     remaining voters hang or are full. Commands wait, although another voter may reach a working
+//     quorum. A transfer to that voter helps.
 //   - A leader whose network flaps may stay the leader if each outage lasts a second or less.
 //     Commands wait during the outages. A transfer or a shorter election timeout helps.
 //   - If exactly half of the voters have full disks, and the leader restarts within seconds, no new
 //     leader can commit, so reads time out, too. Reads may also wait if a new leader has an
 //     uncommitted command for which no quorum has space.
 //   - The leader accepts a removal that makes the quorum depend on a disk that is slow or nearly
-//     full, and any change while the quorum already depends on a full disk or a slow link. Only
-//     raftctl warns.
+//     full, and accepts any change while the quorum already depends on a full disk or a slow link.
+//     Only raftctl warns.
 //   - If the state machines of all voters are stalled, a removal times out. A forced removal times
 //     out, too, but takes effect.
 //   - A member that joins again with its old ID soon after its removal, or whose leader is lost
-//     during the join, may report REMOVED. It has to be added again, best with a new ID.
+//     during the join, may report REMOVED. It has to be added again, preferably with a new ID.
 package node
 
 // # Where to start
@@ -234,11 +239,13 @@ package node
 //   - Who should lead, priorities: choice.go (leadsBetter).
 //   - Whether a handover can succeed: handover.go.
 //   - When an entry is committed: commit.go, quorum.go, durability.go.
-//   - A leader that lacks committed entries: conflict.go, /internal/engine/health/membership/conflicts.go,
+//   - A leader that lacks committed entries: conflict.go,
+//     /internal/engine/health/membership/conflicts.go,
 //     /internal/engine/health/membership/exclusion.go.
 //   - Elections, succession of a stopped leader: election.go, succession.go.
-//   - Founding, moved or removed members: founding.go, /internal/engine/health/membership/founding.go,
-//     /internal/engine/shared/peers/addresses.go, /internal/engine/health/membership/removal.go.
+//   - Founding, moved or removed members: founding.go,
+//     /internal/engine/health/membership/founding.go, /internal/engine/shared/peers/addresses.go,
+//     /internal/engine/health/membership/removal.go.
 //   - Lost or copied storage: incarnation.go, starts.go, memo.go,
 //     /internal/engine/health/membership/incarnation.go.
 //   - Sending snapshots: install.go, /internal/engine/snapshots/transfers.go,

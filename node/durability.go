@@ -5,14 +5,15 @@ import "slices"
 // A syncTracker records which writes of the log are durable. All writes of a step share one
 // sequence number.
 type syncTracker struct {
-	// seq is the newest number, requested the newest one in a Sync, and synced the newest one whose
-	// writes are durable. If seq is higher than requested, this step has written to the log.
+	// seq is the newest sequence number, requested is the newest number that a Sync has requested,
+	// and synced is the newest number whose writes are durable. If seq is higher than requested,
+	// the current step has written to the log.
 	seq, requested, synced uint64
 	// durable is the highest index up to which the current log is durable.
 	durable Index
 	// pending are the steps whose writes are not durable, oldest first.
 	pending ring[pendingSync]
-	// hardSeq is the number of the newest hard state.
+	// hardSeq is the sequence number of the last write of the hard state.
 	hardSeq uint64
 	// stalled is the last reported state of the disk. stalledSince is the time of the write that
 	// stalled it.
@@ -20,8 +21,8 @@ type syncTracker struct {
 	stalledSince uint64
 }
 
-// A pendingSync describes the log after the writes of one step. A truncation lowers last, so that a
-// late write does not make newer entries durable.
+// A pendingSync describes the log after the writes of one step. A truncation lowers last, so that
+// the completion of an old sync does not mark the replacing entries as durable.
 type pendingSync struct {
 	seq  uint64
 	last Index

@@ -7,21 +7,23 @@ import (
 
 // An EntryBuffer contains consecutive entries in memory. A [Log] keeps its last entries in it.
 //
-// The entries are in chunks. So appending moves no entries, and releasing frees whole chunks.
-// Entries that [EntryBuffer.Slice] has returned are never overwritten. An EntryBuffer is not safe
-// for concurrent use.
+// The entries are stored in chunks, so appending moves no entries, and releasing frees whole
+// chunks. Entries that [EntryBuffer.Slice] has returned are never overwritten. An EntryBuffer is
+// not safe for concurrent use.
 type EntryBuffer struct {
-	// first is the index of the first entry, and next that of the next one to append.
+	// first is the index of the first entry, and next is the index that the next appended entry
+	// gets.
 	first, next Index
-	// chunks are not empty. Releasing removes entries from the first one.
+	// No chunk is empty. Release removes entries from the first chunk.
 	chunks [][]Entry
 	bytes  int
-	// released is the size of the entries that have left the first chunk, which keeps them in
-	// memory.
+	// released is the size of the entries that were removed from the first chunk, but that its
+	// backing array still keeps in memory.
 	released int
 }
 
-// Released entries stay in memory up to half of the size of the others, within these limits.
+// Release copies the first chunk once the released entries exceed half the size of the remaining
+// entries. These constants bound that threshold.
 const releasedBytesMin, releasedBytesMax = 16 << 10, 4 << 20
 
 // Reset removes all entries. The next entry has index first.
@@ -61,8 +63,8 @@ func (b *EntryBuffer) At(i Index) *Entry {
 	return &chunk[i-chunk[0].Index]
 }
 
-// Slice returns entries from lo up to, but without hi, which must exist. The result ends at the end
-// of a chunk, and at bytesMax bytes unless it is one entry.
+// Slice returns entries from the range [lo, hi), which must exist. It stops at the end of a chunk,
+// and before exceeding bytesMax, but always returns at least one entry.
 func (b *EntryBuffer) Slice(lo, hi Index, bytesMax int) []Entry {
 	chunk := b.chunks[b.chunk(lo)]
 	chunk = chunk[lo-chunk[0].Index:]

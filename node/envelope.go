@@ -15,27 +15,30 @@ type PeerEnvelope struct {
 	Ack   *SnapshotAck
 	// Checksum covers the results of a block of commands. It may be nil.
 	Checksum *ResultChecksum
-	// Room is a report or a question about the room on a disk. It may be nil.
+	// Room is a report of free disk space, or a request for one. It may be nil.
 	Room *DiskRoom
 	// Stopped reports that From was stopped, or that its process has ended. The transport creates
-	// this envelope, and delivers it after all others from From. Silence is no reason for it.
+	// this envelope, and delivers it after all others from From. A member that is merely silent
+	// must not be reported as stopped.
 	Stopped bool
 }
 
 // IgnoreDeadLetterLogging keeps the envelope out of Proto.Actor's logs.
 func (*PeerEnvelope) IgnoreDeadLetterLogging() {}
 
-// DiskRoom is a follower's report of its room for commands, or the leader's request for one. From
-// the leader, one without WantedBytes reports in IsFull whether it refuses commands. If a transport
-// drops it, the leader also accepts commands that its followers cannot store.
+// DiskRoom is a follower's report of its free disk space for commands, or the leader's request for
+// a report. If the leader sends it without WantedBytes, IsFull reports whether the leader is
+// rejecting commands. If a transport drops these messages, the leader also accepts commands that
+// its followers cannot store.
 type DiskRoom struct {
 	// WantedBytes is the size of a command that the leader could not accept, or zero in a report.
 	WantedBytes int64
 	// FreeBytes is the size of the commands that the follower can accept.
 	FreeBytes int64
-	// HasDropped reports that the follower has dropped entries or a snapshot, and waits for room.
+	// HasDropped reports that the follower has dropped entries or a snapshot, and is waiting for
+	// disk space.
 	HasDropped bool
-	// IsFull reports that the follower's store cannot make the room that is wanted.
+	// IsFull reports that the follower's store cannot free the requested space.
 	IsFull bool
 }
 
@@ -59,18 +62,18 @@ type ForwardedRequest interface {
 	TooLarge()
 }
 
-// SnapshotChunk is a part of a snapshot. One without data at offset 0 only offers the snapshot, or
-// asks how much of it has arrived.
+// SnapshotChunk is a part of a snapshot. A chunk without data at offset 0 only offers the snapshot,
+// or asks how much of it has arrived.
 type SnapshotChunk struct {
 	// Snapshot is the leader's offer of the snapshot. The receiver ignores its handle.
 	Snapshot *InstallSnapshot
 	// Transfer numbers the sender's attempts.
 	Transfer uint64
-	// Data starts at Offset. The whole data has Size bytes.
+	// Data starts at Offset. Size is the total size of the snapshot's data.
 	Offset, Size int64
 	Data         []byte
-	// Checksum is the CRC-32C of the whole data, in the last chunk. For compressed data, it starts
-	// from 1.
+	// Checksum is the CRC-32C of all the data, and is set in the last chunk. For compressed data,
+	// the CRC's initial value is 1.
 	Checksum uint32
 	// CompressedSize is the size of the compressed data that the receiver may ask for, or zero. A
 	// transport passes on either both this field and [SnapshotAck].WantsCompressed, or neither.
@@ -81,18 +84,20 @@ type SnapshotChunk struct {
 func (*SnapshotChunk) IgnoreDeadLetterLogging() {}
 
 // ResultChecksum is the CRC-32C of the results of the commands in a block of the log. Members
-// compare theirs.
+// compare their checksums to detect divergence.
 type ResultChecksum struct {
-	// Group is the id of the group, and Incarnation that of the member's storage.
+	// Group is the id of the group, and Incarnation identifies the sender's storage.
 	Group       GroupID
 	Incarnation Incarnation
-	// Program identifies the member's program. Another version of it may return other results.
+	// Program identifies the member's program. A different version of the program may return
+	// different results.
 	Program uint32
-	// First and Last are the indexes of the block. First is one lower if the block has a retry.
+	// First and Last are the indexes of the block. First is one lower if the block contains a
+	// retried command.
 	First, Last Index
 	Checksum    uint32
-	// Comparison, unless it is zero, replaces the block. Then First and Last are zero, so that an
-	// older release ignores the checksum.
+	// Comparison, if it is not zero, is sent instead of a block's checksum. First and Last are then
+	// zero, so that an older release ignores the message.
 	Comparison Comparison
 }
 
@@ -111,26 +116,27 @@ type Subject uint8
 const (
 	// SubjectState is a hash of the machine's state.
 	SubjectState Subject = iota + 1
-	// SubjectSkipped is 0 if the machine has got the command, and 1 otherwise.
+	// SubjectSkipped is 0 if the state machine has received the command at the index, and 1
+	// otherwise.
 	SubjectSkipped
 	// SubjectHashRequest has no value. It asks for the hash of the state at an index, whatever that
-	// costs. Without an index, it asks the leader to name one. Releases up to 0.5 ignore it.
+	// costs. Without an index, it asks the leader to choose an index. Releases up to 0.5 ignore it.
 	SubjectHashRequest
-	// SubjectOutvoted has no value. It reports that results alone have outvoted the sender.
-	// Only release 0.6 sends and heeds it.
+	// SubjectOutvoted has no value. It reports that the sender was outvoted by a comparison of
+	// results only, not of states. Only release 0.6 sends and handles it.
 	SubjectOutvoted
 )
 
 // SnapshotAck is the reply to a chunk.
 type SnapshotAck struct {
 	Transfer uint64
-	// Received is the number of received bytes from the start.
+	// Received is the number of contiguous bytes received, counted from offset 0.
 	Received int64
 	// Done reports that the receiver has stored the snapshot's file, or does not need it.
 	Done bool
 	// Failed reports that the receiver has stopped the transfer.
 	Failed bool
-	// ChunksMax is the number of chunks in flight for which the receiver has room. Zero means 8.
+	// ChunksMax is the number of chunks in flight that the receiver can buffer. Zero means 8.
 	ChunksMax uint32
 	// WantsCompressed asks for the compressed data that the sender has offered.
 	WantsCompressed bool

@@ -1,24 +1,29 @@
 package node
 
-// NeverLeads is the priority of a voter that passes each leadership on if it can.
+// NeverLeads is the priority of a voter that hands the leadership over whenever it is elected, if
+// another voter can take it.
 const NeverLeads = -1
 
-// Fitness reports how well this member can lead. It holds until the next one. The driver measures
-// and judges, and the node compares: followers send their fitness to the leader, which transfers
-// the leadership to a voter that does better. Without this event, only a stalled disk counts.
+// Fitness reports how well this member can lead. It stays in effect until the next Fitness event.
+// The driver measures the fitness, and the node compares it: followers send their fitness to the
+// leader, which transfers the leadership to a fitter voter. Without this event, the node considers
+// only whether its disk is stalled.
 type Fitness struct {
 	Condition Condition
-	// Priority orders the fit members: the highest one leads. It is at least [NeverLeads].
+	// Priority orders the fit members: the member with the highest priority leads. It is at least
+	// [NeverLeads].
 	Priority int16
-	// DelayTicks is the time by which the member's machine or disk is late. A follower reports its
-	// recent maximum, so that it does not seem fast just after a command that is slow everywhere.
+	// DelayTicks is the time by which the member's state machine or disk lags. A follower reports
+	// its recent maximum, so that it does not seem fast just after a command that is slow
+	// everywhere.
 	DelayTicks uint32
 	// DiskStalled reports that the cause of [ConditionStalled] is a disk that hangs or is full, so
-	// that the member stores no commands. Otherwise the cause is its machine.
+	// that the member stores no commands. Otherwise the cause is its state machine.
 	DiskStalled bool
-	// Diverged reports that a cause of [ConditionStalled] is a machine with a wrong state. The
-	// member then campaigns after all others, and accepts no transfer. As the leader, it gives way
-	// to any voter that is not stalled, and waits for no successor to get ahead of it.
+	// Diverged reports that a cause of [ConditionStalled] is a state machine whose state has
+	// diverged. The member then campaigns after all others, and accepts no transfer. As the leader,
+	// it gives way to any voter that is not stalled, without waiting for that voter to get ahead of
+	// it.
 	Diverged bool
 	// Disconnected has bit k set if there is no connection to Members[k] of this member's newest
 	// configuration. Followers exchange no messages, so only the transport knows whether they could
@@ -26,22 +31,22 @@ type Fitness struct {
 	Disconnected uint64
 }
 
-// A Condition is the state of a member's machine and disk. Higher values are worse.
+// A Condition is the state of a member's state machine and disk. Higher values are worse.
 type Condition uint8
 
 // The conditions. Zero counts as fit. A leader sees it for a member that reports no fitness, as in
 // older releases.
 const (
-	// ConditionFit: the member leads if no fit one has a higher priority.
+	// ConditionFit means that the member leads unless another fit member has a higher priority.
 	ConditionFit Condition = iota + 1
-	// ConditionReluctant: the member works, but gets the leadership only from a leader that must
-	// give way.
+	// ConditionReluctant means that the member works, but receives the leadership only from a
+	// leader that must give way.
 	ConditionReluctant
-	// ConditionSlow: the member may stall soon. As a leader, it keeps its knowledge of the others
-	// current.
+	// ConditionSlow means that the member may stall soon. As a leader, it does not pause its
+	// heartbeats while it has unapplied entries, so that it knows the followers' current fitness.
 	ConditionSlow
-	// ConditionStalled: the member does not serve in time. As a leader, it gives way to a much
-	// faster voter.
+	// ConditionStalled means that the member does not serve in time. As a leader, it gives way to a
+	// much faster voter.
 	ConditionStalled
 )
 
@@ -52,7 +57,8 @@ func (c Condition) String() string {
 
 func (f Fitness) neverLeads() bool { return f.Priority <= NeverLeads }
 
-// fitness returns the driver's report, with what the node knows of the disk.
+// fitness returns the driver's last report, changed to stalled if the node sees that the disk is
+// stalled.
 func (n *Node) fitness() Fitness {
 	f := n.reportedFitness
 	if n.isDiskStalled() {
@@ -62,8 +68,8 @@ func (n *Node) fitness() Fitness {
 	return f
 }
 
-// setFitness handles a [Fitness]. A leader that pauses would not ask for seconds, so a follower
-// announces a new condition by itself.
+// setFitness handles a [Fitness]. A leader that pauses its heartbeats would not ask for several
+// seconds, so a follower announces a new condition by itself.
 func (n *Node) setFitness(f Fitness) {
 	f.Condition = max(f.Condition, ConditionFit) // zero would mean that there is no report
 	isNews := f.Condition != n.reportedFitness.Condition ||
@@ -95,8 +101,8 @@ func (n *Node) announcedDelay() uint32 {
 	return n.reportedFitness.DelayTicks
 }
 
-// recordFitness records the fitness in a follower's reply. A better leader need not wait for the
-// next heartbeat.
+// recordFitness records the fitness in a follower's reply. If the news makes a voter the better
+// leader, the next heartbeat becomes due at once.
 func (n *Node) recordFitness(p *progress, m *HeartbeatReply) {
 	if m.Round == 0 && m.Fitness.Condition == 0 { // a reply to an earlier term
 		return

@@ -58,10 +58,11 @@ func (n *Node) rejectAppend(m *AppendEntries) {
 	})
 }
 
-// handleHeartbeat confirms the leader.
+// handleHeartbeat adopts the leader's commit index, and replies if the heartbeat belongs to a
+// round.
 func (n *Node) handleHeartbeat(m *Heartbeat) {
 	n.commit = max(n.commit, m.Commit)
-	if m.Round == 0 { // it travels with the entries, so its pause may have ended
+	if m.Round == 0 { // queued with the entries, so its Pause may be out of date
 		return
 	}
 	n.election.elapsed = -int(min(m.Pause, pauseMax))
@@ -74,8 +75,8 @@ func (n *Node) handleHeartbeat(m *Heartbeat) {
 	n.sendHeartbeatReply(n.replyTo(m), m.Round)
 }
 
-// sendHeartbeatReply sends a reply that depends on the term only. So it waits until the term is
-// durable, but not for entries.
+// sendHeartbeatReply sends a reply that depends only on the term. The reply therefore waits until
+// the term is durable, but not for entries.
 func (n *Node) sendHeartbeatReply(h Header, round uint64) {
 	reply := HeartbeatReply{
 		Header: h, Round: round, Commit: n.commit, Version: n.cfg.Version,

@@ -1,15 +1,16 @@
 package node
 
-// A leader learns the room on its followers' disks with a delay. So it may append a command that no
-// majority can store. No later entry could be committed either: no change of members, no deletion,
-// and not the first entry of the next term, without which there are no reads.
+// A leader learns of its followers' free disk space with a delay, so it may append a command that
+// no majority can store. No later entry could be committed either: no membership change, no
+// deletion, and not even the first entry of the next term, which reads need.
 //
-// So the leader ends its term, and removes its uncommitted entries. That is safe for the entries of
-// its own term. No other leader has counted its copies, so the removal equals a crash before they
-// were durable. As after a crash, a follower that has got them may still commit them.
+// The leader therefore ends its term, and removes its uncommitted entries. That is safe for the
+// entries of its own term. No other leader has counted this member's copies, so the removal is
+// equivalent to a crash before they became durable. As after a crash, a follower that has received
+// the entries may still commit them.
 
-// onFollowersFull frees the group of entries that it cannot commit. The leader stays if no
-// successor could commit an entry either: it may still serve reads, and elections take room.
+// onFollowersFull gets rid of entries that the group cannot commit. The leader keeps leading if no
+// successor could commit an entry either: it may still serve reads, and elections use disk space.
 func (n *Node) onFollowersFull() {
 	switch {
 	case n.role != Leader || n.commit == n.last():
@@ -20,8 +21,9 @@ func (n *Node) onFollowersFull() {
 	}
 }
 
-// restartAtCommit removes the uncommitted entries, and transfers the leadership to this member's
-// next term. An open election could be won by a follower that has these entries.
+// restartAtCommit removes the uncommitted entries, and campaigns for the next term as if the
+// leadership were transferred to this member. An ordinary election could be won by a follower that
+// stores the removed entries.
 func (n *Node) restartAtCommit() {
 	wouldVote := func(id ID) bool {
 		return id == n.id || n.isResponsive(id) && n.leaderState.progress(id).match <= n.commit

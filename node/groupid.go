@@ -5,9 +5,9 @@ import "fmt"
 // newGroupID returns a random group id, which is never zero.
 func (n *Node) newGroupID() GroupID { return GroupID(n.rng.next() | 1) }
 
-// updateGroup sets the group id when a configuration is committed. Only one with this member
-// counts: the log of a group that was recovered begins with configurations of the old group.
-// The node fails if its machine is too old for the commands that may follow.
+// updateGroup sets the group id when a configuration is committed. Only a configuration that
+// contains this member counts: the log of a group that was recovered begins with configurations of
+// the old group. The node fails if its state machine is too old for the commands that may follow.
 func (n *Node) updateGroup(c Configuration) {
 	if c.Version > n.cfg.Version {
 		n.fail("checking the version", fmt.Errorf("this program has version %d, and the group "+
@@ -19,15 +19,16 @@ func (n *Node) updateGroup(c Configuration) {
 	}
 }
 
-// isOfGroup reports whether the sender is a known peer, or knows the group id. An old log may lack
-// all present members.
+// isOfGroup reports whether the sender is a known peer, or knows the group id. The id is needed
+// because an outdated log may list none of the current members.
 func (n *Node) isOfGroup(h *Header) bool {
 	return n.isKnownPeer(h.From) || h.Group != 0 && h.Group == n.group
 }
 
 // acceptGroup reports whether a message comes from this group, or from a member that does not know
-// its group id. A stranger that does not know it gets no reply: from one, it would learn the id. A
-// founder with only the founding entry learns from a group id that the group exists.
+// its group id. An unknown sender without the id is ignored, because a reply would reveal the id.
+// If this member does not know the id yet, a message with a group id shows that the group already
+// exists.
 func (n *Node) acceptGroup(m Message) bool {
 	group := m.Head().Group
 	if n.isSuperseded() {

@@ -6,16 +6,17 @@ import (
 	"slices"
 )
 
-// A leader whose machine or disk hangs still sends heartbeats, so no follower would replace it.
-// And an election knows nothing of priorities. So the leader looks for a better one in each tick,
-// and begins a transfer by itself. leadsBetter decides who is better, and this file makes sure that
-// the transfer can succeed.
+// A leader whose state machine or disk hangs still sends heartbeats, so no follower would replace
+// it. Elections also do not enforce priorities. The leader therefore looks for a better leader on
+// each tick, and begins a transfer by itself. leadsBetter decides which voter is better, and this
+// file checks that the transfer can succeed.
 
 // handOverWaitMax limits the wait between transfers to a voter, in election timeouts.
 const handOverWaitMax = 128
 
-// A handOverBackoff delays the next transfer after one that may have been in vain: each attempt
-// holds up commands, and may cost an election. It outlasts the leadership.
+// A handOverBackoff delays the next transfer to a voter after a failed one, because each attempt
+// holds up commands and may cost an election. The backoff persists even if this member stops
+// leading.
 type handOverBackoff struct{ until, ticks uint64 }
 
 // handOver begins a transfer if another voter should lead.
@@ -28,8 +29,9 @@ func (n *Node) handOver() {
 	}
 }
 
-// successor returns the best of the voters that should lead instead of this member, or nil. Group
-// and term decide between equals, so that the groups of a process do not all move to the same one.
+// successor returns the best of the voters that should lead instead of this member, or nil. The
+// group id and the term break ties, so that the groups of a process do not all move to the same
+// voter.
 func (n *Node) successor() *progress {
 	own := n.fitness()
 	return n.bestVoter(uint64(n.group)>>32+uint64(n.hardState.Term), func(p *progress) bool {
@@ -46,13 +48,13 @@ func (n *Node) canTakeOver(p *progress, own Fitness) bool {
 		return false
 	case own.Condition >= ConditionStalled:
 		return own.Diverged || n.isAhead(p)
-	default: // a priority is no reason to cut a member off
+	default: // priority alone does not justify a leader that reaches fewer members
 		return own.neverLeads() || n.reachesAllPeers(p)
 	}
 }
 
-// isAhead reports whether a voter has done the work at which this leader is stuck, if there is any.
-// One that has only just received it has no delay either.
+// isAhead reports whether a voter has completed the work on which this leader is stuck, if there is
+// any. A low delay does not prove that: the voter may have only just received the work.
 func (n *Node) isAhead(p *progress) bool {
 	applied := p.applied
 	if p.fitness.Condition == 0 {
@@ -62,8 +64,9 @@ func (n *Node) isAhead(p *progress) bool {
 		n.machine.applied == n.last()
 }
 
-// bestVoter returns the best leader among the responsive voters that pass a test, or nil. Among
-// equals, it prefers the longest log. Then it takes the first one from an offset on.
+// bestVoter returns the best leader among the responsive voters for which passes returns true, or
+// nil. Among voters of equal rank, it prefers the longest log, and then the first one in the list
+// of peers, starting at offset.
 func (n *Node) bestVoter(offset uint64, passes func(*progress) bool) (best *progress) {
 	peers := n.leaderState.peers
 	for k := range peers {
@@ -101,8 +104,9 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) error {
 	return nil
 }
 
-// needsThisLeader reports whether a member is catching up by a snapshot, and does not follow
-// closely yet. Another leader has another snapshot, and may lack the entries after this one.
+// needsThisLeader reports whether a member is catching up by a snapshot, and is still far behind. A
+// new leader would have a different snapshot, and may have compacted the entries that follow this
+// leader's snapshot.
 func (n *Node) needsThisLeader(p *progress) bool {
 	return n.isCatchingUpBySnapshot(p) &&
 		(p.state == snapshotting || p.match < n.leaderState.ends[0])

@@ -6,7 +6,7 @@ func (n *Node) broadcastHeartbeat() {
 	n.startRound(nil)
 }
 
-// startRound starts a heartbeat round with one peer, or with all if that is nil.
+// startRound starts a heartbeat round with the peer only, or with all peers if only is nil.
 func (n *Node) startRound(only *progress) {
 	l := n.leaderState
 	l.round++
@@ -30,8 +30,8 @@ func (n *Node) startRound(only *progress) {
 	n.confirmReads()
 }
 
-// ticksUntilHeartbeat returns the time until the next heartbeat. In a pause, a peer that is late
-// gets one earlier, because a message may be lost.
+// ticksUntilHeartbeat returns the time until the next heartbeat. During a pause, the heartbeat is
+// due earlier if a peer's reply is overdue, because a message may have been lost.
 func (n *Node) ticksUntilHeartbeat() int {
 	l := n.leaderState
 	if l.pause == 0 {
@@ -49,8 +49,9 @@ func (n *Node) ticksUntilHeartbeat() int {
 	return due
 }
 
-// TicksUntilDue returns the number of ticks after which the node has something to do, unless there
-// is another event. The caller may collect these ticks, and pass them before that event.
+// TicksUntilDue returns the number of ticks after which the node has something to do, unless
+// another event arrives first. The caller may accumulate that many ticks, and must pass them to the
+// node before the next event.
 func (n *Node) TicksUntilDue() int {
 	due := 1
 	switch {

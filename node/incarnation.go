@@ -2,13 +2,13 @@ package node
 
 // A member that lost its storage does not remember its votes and acknowledgements. Therefore its
 // new [Incarnation] must not vote or acknowledge in place of the old one. The configuration names
-// the incarnations of all voters. For a learner, the leader uses the last one that it heard from,
-// until the learner is promoted.
+// the incarnations of all voters. For a learner, the leader uses the last incarnation that it heard
+// from, until the learner is promoted.
 
 // peerIncarnation returns the incarnation that the group expects of a member, or zero.
 func (n *Node) peerIncarnation(id ID) Incarnation {
 	if p := n.leaderState.progress(id); p != nil {
-		return p.incarnation // another one must not acknowledge in its place
+		return p.incarnation // a different incarnation must not acknowledge in its place
 	}
 	m, _ := n.members.newest.configuration.Member(id)
 	return m.Incarnation
@@ -32,8 +32,9 @@ func (n *Node) checkIncarnation(m Message) bool {
 }
 
 // forgetSilentLearner forgets the incarnation of a learner that does not reply, if the
-// configuration does not name it: the learner may have a new one. Its snapshot and the entries
-// after that stay, because the silence may only be an outage. A new incarnation rejects them.
+// configuration does not name it: the learner may have a new one. The leader keeps the learner's
+// snapshot transfer and the entries after the snapshot, because the silence may be a temporary
+// outage. A new incarnation would reject them.
 func (n *Node) forgetSilentLearner(p *progress) {
 	if p.incarnation == 0 || n.isActive(p) {
 		return
@@ -49,7 +50,7 @@ func (n *Node) forgetSilentLearner(p *progress) {
 }
 
 // acceptIncarnation reports whether a message is for this incarnation of the member. A leader's
-// message for another incarnation, or for a newer start, shows that this member's votes and
+// message for a different incarnation, or for a newer start, shows that this member's votes and
 // acknowledgements do not count.
 func (n *Node) acceptIncarnation(m Message) bool {
 	h := m.Head()
@@ -80,7 +81,7 @@ func (n *Node) renewIncarnation(peer ID, reason string) {
 	emit(n, StorageOutdated{Peer: peer, Reason: reason})
 }
 
-// reportIncarnationMismatch reports that the sender expects another incarnation, once per term.
+// reportIncarnationMismatch reports that the sender expects a different incarnation, once per term.
 func (n *Node) reportIncarnationMismatch(sender *Header) {
 	if sender.Term != n.mismatchTerm {
 		n.mismatchTerm = sender.Term

@@ -29,8 +29,8 @@ func (n *Node) snapshotProgressed(id ID) {
 	}
 }
 
-// snapshotSent continues after the snapshot, or after match if the snapshot failed. It starts with
-// a probe, since the member's reply may be lost.
+// snapshotSent resumes replication after the snapshot's last entry, or after match if the transfer
+// failed. It starts with a probe, since the member's reply may be lost.
 func (n *Node) snapshotSent(id ID, ok bool) {
 	p := n.leaderState.progress(id)
 	if p == nil || p.state != snapshotting {
@@ -47,8 +47,8 @@ func (n *Node) snapshotSent(id ID, ok bool) {
 	p.paused = true
 }
 
-// answerIfCovered replies to an offer if this member does not need the snapshot: the log contains
-// its last entry.
+// answerIfCovered replies to the offer of a snapshot that this member does not need, because its
+// log already contains the snapshot's last entry. It reports whether it has replied.
 func (n *Node) answerIfCovered(m *InstallSnapshot) bool {
 	if m.Meta.Index > n.commit {
 		term, ok := n.term(m.Meta.Index)

@@ -33,12 +33,13 @@ type Log interface {
 	FirstIndex() Index
 	// LastIndex returns the index of the last entry, or FirstIndex()-1 if there is none.
 	LastIndex() Index
-	// Term returns the term of an entry, also if the entry is not in memory, for FirstIndex()-1 <=
+	// Term returns the term of an entry, even if the entry is not in memory, for FirstIndex()-1 <=
 	// i <= LastIndex(). The term of index 0 is 0.
 	Term(i Index) (Term, error)
-	// Entries returns entries from lo up to, but without hi, for FirstIndex() <= lo < hi <=
-	// LastIndex()+1. It returns at least one entry, and may return fewer than requested. At most
-	// one entry exceeds bytesMax. It does not wait for a disk, but returns [ErrNotInMemory].
+	// Entries returns entries from the range [lo, hi), for FirstIndex() <= lo < hi <=
+	// LastIndex()+1. It returns at least one entry, and may return fewer than requested. The result
+	// exceeds bytesMax only if it is a single entry. Entries never waits for the disk: it returns
+	// [ErrNotInMemory] instead.
 	Entries(lo, hi Index, bytesMax int) ([]Entry, error)
 	// Configurations returns the configuration entries after Snapshot().Index, in order.
 	Configurations() ([]Entry, error)
@@ -49,8 +50,9 @@ type Log interface {
 	Truncate(from Index) error
 	// SetHardState replaces the hard state.
 	SetHardState(s HardState) error
-	// SetCommit records the commit index. This is no staged write: the value becomes durable with
-	// the next writes, or soon after the last one. It never decreases, and is at most LastIndex.
+	// SetCommit records the commit index. Unlike the staged writes, it needs no sync: the value
+	// becomes durable with the next writes, or soon after the last one. It never decreases, and is
+	// at most LastIndex.
 	SetCommit(i Index)
 	// SetIncarnation gives the storage a new incarnation.
 	SetIncarnation(i Incarnation) error
@@ -67,7 +69,8 @@ type Log interface {
 // last returns the index of the last entry.
 func (n *Node) last() Index { return n.log.LastIndex() }
 
-// term returns the term of entry i, or of the one before the first. ok is false for all others.
+// term returns the term of entry i, which must be in the log or directly precede its first entry.
+// Otherwise ok is false.
 func (n *Node) term(i Index) (term Term, ok bool) {
 	if i+1 < n.log.FirstIndex() || i > n.last() {
 		return 0, false

@@ -5,9 +5,9 @@ import (
 	"fmt"
 )
 
-// A MemoLog is a [Log] that also keeps the node's memo: its knowledge about other members, which is
-// in no entry. With any other Log, a node forgets at a restart which starts of its peers it has
-// seen, that its group was superseded, and that it is [Outvoted].
+// A MemoLog is a [Log] that also keeps the node's memo: a small record of local knowledge that is
+// not part of any entry. With any other Log, a node forgets at a restart which starts of its peers
+// it has seen, that its group was superseded, and that it is [Outvoted].
 type MemoLog interface {
 	// Memo returns the last memo, or nil. The caller does not modify it.
 	Memo() []byte
@@ -30,7 +30,7 @@ type memoStart struct {
 	Start       Start
 }
 
-// A memoVerdict follows the starts in the memo of an outvoted member.
+// A memoVerdict follows the memoStarts if the member is outvoted.
 type memoVerdict struct {
 	Group   GroupID
 	Verdict Outvoted

@@ -1,21 +1,22 @@
 package node
 
-// Outvoted is the driver's verdict that a majority of the voters contradicts this member's state
-// machine. The zero value ends it.
+// Outvoted is the driver's verdict that this member's state machine has diverged from a majority of
+// the voters. The zero value clears the verdict.
 //
-// The driver of such a member sends no snapshots, so others can catch up only from its log. The
-// node therefore removes entries only for an urgent [RequestCompaction]. A restart does not correct
-// a state, so a [MemoLog] keeps the verdict, until [Recover] founds a new group.
+// The driver of an outvoted member sends no snapshots, so others can catch up only from its log.
+// The node therefore removes entries only for an urgent [RequestCompaction]. A restart does not
+// correct a state, so a [MemoLog] keeps the verdict, until [Recover] founds a new group.
 type Outvoted struct {
-	// Index is that of the state, or the last one of the block of results.
+	// Index is the index at which the states were compared, or the last index of the compared block
+	// of results.
 	Index Index
-	// ByResults reports that only results were compared. Checksum is then that of the majority.
+	// ByResults reports that only results were compared. Checksum is then the majority's checksum.
 	// Only release 0.6 gives such a verdict.
 	ByResults bool
 	Checksum  uint32
 }
 
-// Outvoted returns the present verdict, which may be from before the start, or zero.
+// Outvoted returns the current verdict, which may date from before a restart, or the zero value.
 func (n *Node) Outvoted() Outvoted { return n.outvoted }
 
 func (n *Node) setOutvoted(verdict Outvoted) {

@@ -1,15 +1,16 @@
 package node
 
-// A transport that reports lost connections and silent peers shows that a process is alive, once
-// for all groups. While it reports nothing, a leader pauses: it sends few heartbeats, busy or not,
-// and all members wait long for each other. So a group costs nothing between its requests, and a
-// shortage of CPU causes no election. Any report ends the pause, and the usual timeouts apply.
+// A transport that reports lost connections and silent peers monitors each process once for all
+// groups. As long as it reports no problem, a leader pauses its heartbeats: it sends them only
+// rarely, whether it is busy or idle, and all members extend their timeouts. A group then costs
+// nothing between requests, and a shortage of CPU causes no election. Any report ends the pause,
+// and the usual timeouts apply again.
 
-// nextPause returns the pause after the next heartbeat. The leader only pauses if all members have
-// replied since the last pause has ended, and follow its log. It does not wait for a voter that is
-// down: that asks for votes when it returns, which ends the pause. But two such voters may be
-// founders that return without their disks. They ask only each other, and would found a second
-// group unless they hear a heartbeat first.
+// nextPause returns the length of the pause after the next heartbeat, or zero. The leader pauses
+// only if all members have replied since the last pause ended, and are replicating its log. One
+// voter may be down, because it asks for votes when it returns, which ends the pause. Two voters
+// may not: they could be founders that return with empty disks. They would ask only each other for
+// votes, and found a second group unless they hear a heartbeat first.
 func (n *Node) nextPause() int {
 	l, votersDown := n.leaderState, 0
 	mayPause := n.cfg.IdleHeartbeatTicks > n.cfg.HeartbeatTicks && n.canServeReads() &&
@@ -30,13 +31,15 @@ func (n *Node) nextPause() int {
 	return n.cfg.IdleHeartbeatTicks
 }
 
-// mayMissEmptyFounder reports whether this member leads, and a peer that is down could start as an
-// empty founder without asking it for a vote. Such a peer asks only at the addresses of the
-// founders. A leader that has joined does not know which peers are founders.
+// mayMissEmptyFounder reports whether this member leads, and a peer that is down could restart as a
+// founder with an empty disk without this leader noticing. An empty founder asks for votes only at
+// the addresses in its list of founders, which may not include this leader. A leader that joined
+// the group later does not know which peers are founders.
 func (n *Node) mayMissEmptyFounder() bool {
 	for k, m := range n.members.newest.configuration.Members {
 		if n.listening&(1<<k) != 0 && n.isPeerDown(m.ID) {
-			// The peer may have the first list of founders, or the present one.
+			// The peer may be configured with the original list of founders, or with the current
+			// one.
 			return !n.isListedIn(n.log.Founders()) || !n.isListedIn(n.cfg.Bootstrap)
 		}
 	}
@@ -57,7 +60,8 @@ func (n *Node) onPeersListening(e *PeersListening) {
 	}
 }
 
-// announcedPause returns the pause for which the followers wait. It has room for a late heartbeat.
+// announcedPause returns the pause that heartbeats announce to the followers. It is longer than the
+// real pause, to allow for a late heartbeat.
 func (n *Node) announcedPause() uint64 { return uint64(n.leaderState.pause * 3 / 2) }
 
 // endPause returns to the usual heartbeats, until all members have replied.
@@ -67,11 +71,11 @@ func (n *Node) endPause() {
 		return
 	}
 	n.setPause(0)
-	l.sinceHeartbeat = n.cfg.HeartbeatTicks // the next tick sends one
+	l.sinceHeartbeat = n.cfg.HeartbeatTicks // the next tick sends a heartbeat
 }
 
-// setPause sets the pause after the next heartbeat. After a long one, the members have an election
-// timeout to reply.
+// setPause sets the length of the pause after the next heartbeat. If the pause becomes shorter,
+// each active peer gets a full election timeout to reply.
 func (n *Node) setPause(pause int) {
 	for _, p := range n.leaderState.peers {
 		if pause < n.leaderState.pause && n.isActive(p) {
@@ -87,8 +91,9 @@ func (n *Node) resign() {
 	n.stepDown()
 }
 
-// revokePause keeps the followers of a leader that is about to step down from waiting for the end
-// of its pause. There may be no next leader, or one that does not reach all of them.
+// revokePause cancels the announced pause of a leader that is about to step down, so that its
+// followers do not wait for the pause to end. No new leader may be elected, or the new leader may
+// not reach all of them.
 func (n *Node) revokePause() {
 	if n.role == Leader && n.leaderState.isPauseAnnounced {
 		n.setPause(0)
@@ -110,8 +115,8 @@ func (n *Node) isPeerDown(id ID) bool {
 	return p != nil && p.isDown
 }
 
-// onPeerSilent ends a pause. A follower continues as if it had missed heartbeats during the
-// silence, and leaves a live leader at least a heartbeat interval.
+// onPeerSilent ends a pause. A follower advances its election timer as if it had missed heartbeats
+// during the silence, but leaves a live leader at least one heartbeat interval to respond.
 func (n *Node) onPeerSilent(e *PeerSilent) {
 	switch {
 	case n.isPeerDown(e.Peer):
@@ -122,8 +127,8 @@ func (n *Node) onPeerSilent(e *PeerSilent) {
 	}
 }
 
-// doubtLeader lets at least so many ticks of a follower's election timeout have passed. It requests
-// a read index, for which a live leader sends a heartbeat.
+// doubtLeader advances a follower's election timer to at least elapsed ticks. It also requests a
+// read index, which makes a live leader send a heartbeat.
 func (n *Node) doubtLeader(elapsed int) {
 	if n.election.elapsed < elapsed {
 		n.election.elapsed = elapsed
@@ -131,8 +136,9 @@ func (n *Node) doubtLeader(elapsed int) {
 	}
 }
 
-// onCampaign ends a pause because a member asks for votes. It has missed the pause, or it is the
-// leader that has announced it.
+// onCampaign ends a pause when a member asks for pre-votes. On a leader, the sender has evidently
+// missed the announcement of the pause. On a follower, the pause ends if the sender is the leader
+// that announced it.
 func (n *Node) onCampaign(m *PreVote) {
 	switch {
 	case n.role == Leader && n.leaderState.progress(m.From) != nil:

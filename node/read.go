@@ -5,7 +5,8 @@ package node
 // request at a time for all its reads. Rounds and requests have numbers, so that late replies
 // confirm nothing.
 
-// reads are the reads of this member that wait, and on the leader also requests from followers.
+// reads contains this member's pending reads. On the leader, it also contains the pending requests
+// of followers.
 type reads struct {
 	queue ring[read]
 	// unsent is the number of reads at the end of the queue that wait for the next round.
@@ -13,14 +14,14 @@ type reads struct {
 	// request is the number of a follower's newest request. It starts at a random value, so that
 	// late replies from before a restart have no effect.
 	request uint64
-	// sinceRequest is in ticks.
+	// sinceRequest is the number of ticks since the follower's last request.
 	sinceRequest int
 }
 
 type read struct {
 	// reply is the header of the reply to a follower. Its To is None for this member's own read.
 	reply Header
-	// id identifies the own read or the follower's request.
+	// id identifies this member's own read or the follower's request.
 	id uint64
 	// round is the leader's heartbeat round, or the follower's request.
 	round uint64
@@ -36,7 +37,7 @@ func (r *reads) startRound(round uint64, commit Index) {
 	r.unsent = 0
 }
 
-// isConfirmed reports whether the first read has one of the rounds up to round.
+// isConfirmed reports whether a confirmation of round covers the oldest pending read.
 func (r *reads) isConfirmed(round uint64) bool {
 	return r.queue.count > r.unsent && r.queue.at(0).round <= round
 }
@@ -56,7 +57,7 @@ func (n *Node) handleReadIndexRequest(m *ReadIndexRequest) {
 	if n.role == Leader && m.Batch == 0 { // the follower doubts this leader
 		n.endPause()
 	}
-	// The follower repeats a request without a reply.
+	// The request may be dropped, because the follower repeats it if no reply arrives.
 	if n.role == Leader && n.reads.queue.count < n.cfg.ReadsMax {
 		n.addRead(read{reply: n.replyTo(m), id: m.Batch})
 	}
@@ -80,9 +81,10 @@ func (n *Node) confirmNextReads() {
 	}
 }
 
-// readPartner returns the one peer that confirms the next reads, or nil for all. In a pause, no
-// message is known to be lost, and one of two other voters is enough. If it is late, the heartbeat
-// after a heartbeat interval confirms the reads.
+// readPartner returns the single peer that is asked to confirm the next reads, or nil to ask all
+// peers. During a pause, no message is known to be lost, so a group of three voters asks only one
+// follower, which completes the majority. If its reply is late, a heartbeat to all peers follows
+// after one heartbeat interval, and confirms the reads.
 func (n *Node) readPartner() (partner *progress) {
 	l, voters := n.leaderState, n.members.voters
 	if l.pause == 0 || len(voters) != 3 || !voters.contains(n.id) {
@@ -116,7 +118,8 @@ func (n *Node) retryReads(elapsed int) {
 	}
 }
 
-// readRetryTicks is longer in a pause, in which no message is known to be lost.
+// readRetryTicks returns how long a follower waits before it repeats its request. It waits longer
+// during a pause of heartbeats, in which no message is known to be lost.
 func (n *Node) readRetryTicks() int {
 	if n.election.elapsed < 0 {
 		return n.cfg.ElectionTicks
@@ -124,7 +127,8 @@ func (n *Node) readRetryTicks() int {
 	return n.cfg.HeartbeatTicks
 }
 
-// failReads fails all reads after a change of the leader. Followers fail theirs themselves.
+// failReads fails this member's own reads after a change of the leader. It drops the requests of
+// followers, which fail their reads themselves.
 func (n *Node) failReads() {
 	for n.reads.queue.count > 0 {
 		if r := n.reads.queue.pop(); r.reply.To == None {
@@ -160,7 +164,8 @@ func (n *Node) handleReadIndexReply(m *ReadIndexReply) {
 	if m.From != n.leader || m.Batch > n.reads.request || n.conflictsWithReadIndex(m) {
 		return
 	}
-	// Heartbeats commit only what this member has acknowledged, which would wait for its disk.
+	// Advance the commit index here. Heartbeats commit only the entries that this member has
+	// acknowledged, so the read would otherwise wait for the local disk.
 	n.commit = max(n.commit, min(m.Index, n.matched))
 	for n.reads.isConfirmed(m.Batch) {
 		emit(n, ReadReady{ID: n.reads.queue.pop().id, Index: m.Index})

@@ -5,7 +5,7 @@ import "fmt"
 // receive validates a message and handles it.
 func (n *Node) receive(m Message) {
 	if n.isPeerDown(m.Head().From) {
-		n.endPause() // it has returned
+		n.endPause() // the peer is back
 	}
 	if !n.checkMessage(m) {
 		return
@@ -32,7 +32,8 @@ func (n *Node) receive(m Message) {
 			n.handleHeartbeatReply(p, m)
 		}
 	case *InstallSnapshot:
-		// The snapshot would replace entries that only this member may have.
+		// A contradicted member accepts no snapshot: it would replace entries that may exist only
+		// here.
 		if !n.isContradicted() && !n.answerIfCovered(m) {
 			emit(n, AcceptSnapshot{Message: m})
 		}
@@ -156,7 +157,7 @@ func (n *Node) checkRequest(m Message) bool {
 	h := m.Head()
 	switch m := m.(type) {
 	case *PreVote:
-		return true // its term is not in effect
+		return true // a pre-vote does not change the term
 	case *RequestVote:
 		if h.Term > n.hardState.Term && n.hasLiveLeader() && !n.isTransferElection(m) {
 			return true // handleRequestVote rejects it, without adopting the term
@@ -172,12 +173,14 @@ func (n *Node) checkRequest(m Message) bool {
 	return true
 }
 
-// checkLeader follows the sender of a leader's message, unless its term is over or the message
-// contradicts the known leader or the committed entries.
+// checkLeader reports whether to handle a message that only leaders send, and if so makes this
+// member a follower of the sender. It rejects the message if its term is stale, if the sender was
+// reported as stopped, or if it contradicts the known leader or the committed entries.
 func (n *Node) checkLeader(m Message) bool {
 	h := m.Head()
 	if h.Term < n.hardState.Term {
-		// The sender may lead this term when the reply arrives, so the reply confirms nothing.
+		// Report the newer term. The reply has no round, so it confirms nothing even if the sender
+		// leads the newer term by the time the reply arrives.
 		send(n, HeartbeatReply{Header: n.replyTo(m)})
 		return false
 	}
@@ -189,7 +192,7 @@ func (n *Node) checkLeader(m Message) bool {
 		n.resetElectionTimer()
 	}
 	n.recordJoining(h)
-	n.election.elapsed = min(n.election.elapsed, 0) // in a pause, the leader sends nothing
+	n.election.elapsed = min(n.election.elapsed, 0) // negative during a pause of heartbeats
 	return true
 }
 

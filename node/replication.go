@@ -27,7 +27,7 @@ func (n *Node) sendNext(p *progress) bool {
 		return false
 	}
 	entries, err := n.log.Entries(p.next, n.last()+1, n.cfg.MessageBytesMax)
-	if err == ErrNotInMemory { //nolint:errorlint // documented to be returned as it is
+	if err == ErrNotInMemory { //nolint:errorlint // documented to be returned unwrapped
 		p.readPending = true
 		emit(n, ReadEntries{
 			Requester: p.id, Lo: p.next, Hi: n.last() + 1, BytesMax: n.cfg.MessageBytesMax,
@@ -64,7 +64,7 @@ func (n *Node) sendProbe(p *progress, prevTerm Term) {
 	if p.next <= n.last() {
 		found, err := n.log.Entries(p.next, p.next+1, probeBytesMax)
 		switch {
-		case err == ErrNotInMemory: //nolint:errorlint // documented to be returned as it is
+		case err == ErrNotInMemory: //nolint:errorlint // documented to be returned unwrapped
 		case err != nil:
 			n.fail("reading an entry to send", err)
 			return
@@ -131,9 +131,10 @@ func (n *Node) onAcknowledged(p *progress, match Index) {
 	}
 }
 
-// nextIndexAfterRejection returns the highest index before which the logs may match. The hint
-// excludes the follower's entries with higher terms than requested. This leader's entries with
-// higher terms than the hint cannot match either.
+// nextIndexAfterRejection returns the highest index before which the logs may match. The follower's
+// hint already skips its entries whose terms are higher than the request's PrevTerm. The leader
+// also skips its own entries whose terms are higher than HintTerm, because they cannot match
+// either.
 func (n *Node) nextIndexAfterRejection(m *AppendEntriesReply) Index {
 	hint := min(m.HintIndex, m.Rejected-1)
 	if hint+1 < n.log.FirstIndex() {
@@ -162,7 +163,7 @@ func (n *Node) entriesRead(e *EntriesRead) {
 	}
 	if prevTerm, held := n.term(p.next - 1); held && e.Lo == p.next {
 		if len(e.Entries) == 0 {
-			return // the next sign of life starts another attempt
+			return // the member's next reply starts another attempt
 		}
 		if n.matchesLog(e) {
 			n.sendEntries(p, prevTerm, e.Entries)
@@ -171,8 +172,8 @@ func (n *Node) entriesRead(e *EntriesRead) {
 	n.replicateTo(p)
 }
 
-// matchesLog reports whether the log still contains the entries. The last one does not prove it:
-// the log may have changed during the read, so that only the first ones are old.
+// matchesLog reports whether the log still contains the entries. Checking only the last entry is
+// not enough: the log may have changed during the read, so that only the first entries are stale.
 func (n *Node) matchesLog(e *EntriesRead) bool {
 	for i := range e.Entries {
 		entry := &e.Entries[i]
@@ -184,8 +185,9 @@ func (n *Node) matchesLog(e *EntriesRead) bool {
 	return len(e.Entries) > 0
 }
 
-// onUnsent takes back the entries for which the transport had no room. That is no loss: if the
-// leader sent all entries in flight again, the copies would keep the transport full for ever.
+// onUnsent marks the entries that a full transport has dropped as unsent. It does not treat them as
+// a loss: the leader would then send all entries in flight again, and the duplicates would keep the
+// transport full forever.
 func (n *Node) onUnsent(m *AppendEntries) {
 	p := n.leaderState.progress(m.To)
 	if p != nil && p.state == replicating && m.Term == n.hardState.Term && m.PrevIndex+1 < p.next {
@@ -193,8 +195,8 @@ func (n *Node) onUnsent(m *AppendEntries) {
 	}
 }
 
-// unreachable stops sending entries to a peer that does not receive them. After its next sign of
-// life, the leader sends a probe.
+// unreachable stops sending entries to a peer that does not receive them. After the peer's next
+// reply, the leader sends a probe.
 func (n *Node) unreachable(id ID) {
 	switch {
 	case n.isPeerDown(id):

@@ -1,12 +1,13 @@
 package node
 
 // roundTrips times the heartbeats to a peer, one round at a time. A steady stream of replies keeps
-// a leader in office, however late each one is. But a candidate and a new leader need their first
-// reply within an election timeout, so a peer with a longer round trip is of no use in a failover.
+// a leader from stepping down, however late each reply is. But a candidate and a new leader need
+// their first reply within an election timeout, so a peer with a longer round trip is of no use in
+// a failover.
 type roundTrips struct {
-	// round is being timed, or zero. It began at sentAt, on the leader's clock.
+	// round is the round that is being timed, or zero. It began at sentAt, on the leader's clock.
 	round, sentAt uint64
-	// late counts the latest timed rounds in a row that took too long.
+	// late is the number of consecutive timed rounds, up to the latest, that took too long.
 	late int
 }
 
@@ -29,16 +30,18 @@ func (r *roundTrips) onReply(round, now, limitTicks uint64) {
 	r.round = 0
 }
 
-// areLong reports whether the delay lasts. One late reply may come from a process that was paused.
+// areLong reports whether the delay is persistent. A single late reply may come from a process that
+// was paused.
 func (r *roundTrips) areLong() bool { return r.late > 1 }
 
-// mayBeLong reports whether the last reply was late, or the next one is. That is reason enough to
-// delay a step that cannot be undone.
+// mayBeLong reports whether the last reply was late, or the outstanding reply is already overdue.
+// That is reason enough to delay a step that cannot be undone.
 func (r *roundTrips) mayBeLong(now, limitTicks uint64) bool {
 	return r.late > 0 || r.round != 0 && now-r.sentAt >= limitTicks
 }
 
-// roundTripTicksMax leaves a quarter of an election timeout for syncs and the error of the ticks.
+// roundTripTicksMax returns the longest round trip that is acceptable for an election. It leaves a
+// quarter of an election timeout for syncs and for the imprecision of ticks.
 func (n *Node) roundTripTicksMax() uint64 {
 	return uint64(n.cfg.ElectionTicks - n.cfg.ElectionTicks/4)
 }

@@ -2,9 +2,9 @@ package node
 
 // On slow disks, an election takes longer than the election timeout: the candidate writes its vote,
 // and then the voters write theirs. The members that have written first would begin the next
-// election before this one can end. So a member refuses pre-votes while its own disk suggests that
-// votes are still being written. It must not grant them later instead: the grants would arrive
-// together with the votes, and depose the winner.
+// election before this one can end. A member therefore rejects pre-votes while its own disk
+// suggests that votes are still being written. It must not grant them later instead: the grants
+// would arrive together with the votes, and depose the winner.
 
 // voteWaitMax limits the wait for the disks of others, in election timeouts: after a stalled write,
 // and in a transfer to a slow voter.
@@ -16,9 +16,10 @@ func (n *Node) awaitsVotes() bool {
 	return n.termLeader == None && (isWritingVote || n.clock < n.election.votesDue)
 }
 
-// extendElection runs in each tick in which the term or the vote is not durable. The other voters
-// probably need as long for their writes. The timer waits for them only until the disk stalls, so
-// that a member whose disk alone has hung campaigns soon after. It reports whether the timer waits.
+// extendElection runs on each tick while the term or the vote is not durable. The other voters
+// probably need just as long for their writes, so it holds the election timer. Once the disk counts
+// as stalled, the timer runs again, so that the member campaigns soon if only its own disk was
+// hanging. extendElection reports whether it has held the timer.
 func (n *Node) extendElection(ticks int) bool {
 	if !n.isDiskStalled() {
 		n.election.elapsed -= ticks

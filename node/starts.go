@@ -8,17 +8,19 @@ type peerStart struct {
 	lastContact uint64
 	// system is the name of the peer's system, or empty without TLS.
 	system string
-	// oldLeads counts the election timeouts in which an earlier start has acted as the leader,
-	// since this member had a leader or a message of the newest start. oldLeadAt is the last one.
+	// oldLeads counts the election timeouts in which an older start of this storage has sent
+	// messages as the leader. A live leader or a message from the newest start resets the count.
+	// oldLeadAt is the time of the last increment.
 	oldLeads  int
 	oldLeadAt uint64
 }
 
-// oldLeadsMax is more than late messages explain.
+// oldLeadsMax is the value of oldLeads that delayed messages can no longer explain.
 const oldLeadsMax = 8
 
-// leadsOnOldCopy records a message of a leader with an earlier start than the known one. It reports
-// whether these go on for so long that a process must run on an old copy of the storage.
+// leadsOnOldCopy records a message from a leader whose start is older than the newest known start.
+// It reports whether these messages have continued for so long that the sender must be running on
+// an old copy of the storage.
 func (n *Node) leadsOnOldCopy(known *peerStart) bool {
 	if n.hasLiveLeader() {
 		known.oldLeads = 0
@@ -49,9 +51,10 @@ func (n *Node) peerStart(of Incarnation) *peerStart {
 	return nil
 }
 
-// acceptStart reports whether a message comes from the newest known start of the sender's
-// storage. Otherwise the message is late, or the sender uses a copy or an old backup. Such a sender
-// learns that from the header of a heartbeat, or of the reply to its [PreVote].
+// acceptStart reports whether a message comes from the newest known start of the sender's storage.
+// Otherwise the message is late, or the sender uses a copy or an old backup. A sender with an
+// outdated start learns of the newer start from the header of a heartbeat, or of the reply to its
+// [PreVote].
 func (n *Node) acceptStart(m Message) bool {
 	h := m.Head()
 	_, preVote := m.(*PreVote)
@@ -90,7 +93,7 @@ func (n *Node) acceptStart(m Message) bool {
 	case *PreVote:
 		send(n, PreVoteReply{Header: n.replyTo(m), Round: m.Round})
 	case *HeartbeatReply:
-		if m.Round != 0 && n.peerIncarnation(h.From) == 0 { // heartbeats to it contain no start
+		if m.Round != 0 && n.peerIncarnation(h.From) == 0 { // heartbeats to it carry no ToStart
 			n.sendHeader(n.replyTo(m))
 		}
 	}
@@ -100,8 +103,8 @@ func (n *Node) acceptStart(m Message) bool {
 // isRestart reports whether the storage had an earlier start, after which it may have been copied.
 func (s Start) isRestart() bool { return s.Number() > 1 }
 
-// rememberStart makes a peer's new start durable. The peer may have missed this member's start
-// while it was down.
+// rememberStart makes a peer's new start durable. It also makes this member announce its own start
+// again, which the peer may have missed while it was down.
 func (n *Node) rememberStart(s Start) {
 	if s.isRestart() {
 		n.isStartAnnounced = false
@@ -109,8 +112,9 @@ func (n *Node) rememberStart(s Start) {
 	}
 }
 
-// announceStart sends a voter's start to the other followers, once the leader has accepted it. They
-// get no other messages from it, and must recognize an old copy when the leader is gone.
+// announceStart sends this voter's start to the other followers, once the leader has accepted it.
+// Followers otherwise exchange no messages, but they need the start to recognize an old copy of
+// this storage when the leader is gone.
 func (n *Node) announceStart(leader *Header) {
 	if n.isStartAnnounced || leader.ToStart != n.start || !n.start.isRestart() {
 		return

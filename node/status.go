@@ -16,23 +16,23 @@ type Status struct {
 	LeaderDelayTicks uint32
 	// FirstIndex and LastIndex describe the log. Snapshot is the index of its snapshot.
 	FirstIndex, LastIndex, Snapshot Index
-	// Applied is the highest index that the machine has received. MachineApplied is the highest
-	// index that it has applied.
+	// Applied is the highest index that the state machine has received. MachineApplied is the
+	// highest index that it has applied.
 	Commit, Applied, MachineApplied Index
 	// Durable is the highest index up to which the log is durable.
 	Durable Index
 	// Applicable is the highest index that the machine may receive: Commit after [ApplyUnsynced],
 	// and otherwise at most Durable.
 	Applicable Index
-	// UnsyncedTicks is the age of the oldest write that is not durable, and UnsyncedSeq its number.
-	// Both are zero if all writes are durable.
+	// UnsyncedTicks is the age of the oldest write that is not durable, and UnsyncedSeq is its
+	// sequence number. Both are zero if all writes are durable.
 	UnsyncedTicks uint64
 	UnsyncedSeq   uint64
 	// Configuration is the newest one in the log, which is in effect, committed or not.
 	Configuration Configuration
 	// ConfigurationIndex is the index of its entry.
 	ConfigurationIndex Index
-	// ReachedVersion is that of [Node.ReachedVersion].
+	// ReachedVersion is the result of [Node.ReachedVersion].
 	ReachedVersion uint32
 	// TransferTarget is the target of a leadership transfer in progress, or None.
 	TransferTarget ID
@@ -46,19 +46,19 @@ type Status struct {
 	// Peers are the other members and those that were removed recently, on the leader. They are
 	// valid until the next call of [Node.Status].
 	Peers []PeerStatus
-	// ReplicationStalled reports that this leader's entries have reached no majority for ten
-	// election timeouts, or that it has stepped down because they were lost. It ends with a commit,
-	// or with another leader.
+	// ReplicationStalled reports that this leader's entries have reached no majority for eight
+	// election timeouts, or that it has stepped down because they were lost. It is cleared when the
+	// member commits an entry or follows another leader.
 	ReplicationStalled bool
 	// AwaitedVoter is a voter that is catching up, if this leader's next commit waits only for such
-	// voters, or None. That is no stall.
+	// voters, or None. This wait does not count as a stall.
 	AwaitedVoter ID
 	// SupersededBy is the peer that has proved that the group has a [GroupID.Successor], or None.
 	// A superseded member keeps its log, but never leads, follows or votes again.
 	SupersededBy ID
 	// ContradictedBy is the leader whose log lacks entries that this member has committed, or None.
-	// Such a member keeps its log, accepts no snapshot, and fails each [ReadIndex], until it leads,
-	// or the log of a leader matches its committed entries.
+	// A contradicted member keeps its log, accepts no snapshot, and fails each [ReadIndex], until
+	// it leads, or the log of a leader matches its committed entries.
 	ContradictedBy ID
 }
 
@@ -68,19 +68,21 @@ type PeerStatus struct {
 	// State is "probe", "replicate" or "snapshot".
 	State       string
 	Match, Next Index
-	// InflightMessages and InflightBytes are unacknowledged.
+	// InflightMessages and InflightBytes measure the messages with entries that the member has not
+	// acknowledged.
 	InflightMessages, InflightBytes int
-	// Paused reports that the leader waits for the reply to a probe.
+	// Paused reports that the leader is waiting before it sends more entries: for the reply to a
+	// probe, or for room in the transport.
 	Paused bool
 	// TicksSinceContact is the time since the leader last heard from the member, or since it became
 	// the leader. It does not include a pause in which the leader sends nothing.
 	TicksSinceContact uint64
-	// Active reports that the leader counts on the member. In a pause, that outlasts a long silence,
-	// because the transport would report a loss.
+	// Active reports that the leader considers the member alive. During a pause of heartbeats, it
+	// stays true through a long silence, because the transport would report a lost connection.
 	Active bool
 	// Removed reports that the member was removed and is being informed.
 	Removed bool
-	// Fitness is the last one that the member has reported, or zero.
+	// Fitness is the last fitness that the member has reported, or zero.
 	Fitness Fitness
 	// DisconnectedVoters is the number of voters that answer the leader, and have no connection to
 	// this voter.

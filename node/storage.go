@@ -11,27 +11,28 @@ var ErrInUse = errors.New("raft: storage in use: stop the other actor of this me
 // A Storage is the durable state of one member: a log and snapshots. The driver uses it; the node
 // uses only the log. Unless stated otherwise, only the goroutine that calls [Node.Step] uses it.
 //
-// A wrapper of the library's storages keeps their further abilities with a method Unwrap() Storage.
+// A wrapper around one of the library's storages should have a method Unwrap() Storage, so that the
+// optional features of the wrapped storage remain available.
 type Storage interface {
 	// Log returns the node's log.
 	Log() Log
 	// Sync makes the staged writes of the log durable. It returns true if they are durable already.
-	// Otherwise it returns without waiting for the disk, and later calls done with seq, or with
-	// that of a later Sync: one call may answer several. The call may come from any goroutine, even
+	// Otherwise it returns without waiting for the disk, and later calls done with seq, or with the
+	// seq of a later Sync: one call may answer several. The call may come from any goroutine, even
 	// before Sync has returned. done does not block. An error is final.
 	Sync(seq uint64, done func(seq uint64, err error)) bool
-	// ReadEntries reads entries from the disk, from lo up to, but without hi. It returns at least
-	// one entry, and at most one exceeds bytesMax. The result is empty if the entries were
+	// ReadEntries reads entries in the range [lo, hi) from the disk. It returns at least one entry,
+	// and exceeds bytesMax only with a single entry. The result is empty if the entries were
 	// compacted or truncated. An error is final. ReadEntries may wait for the disk. Any goroutine
 	// may call it.
 	ReadEntries(lo, hi Index, bytesMax int) ([]Entry, error)
-	// CreateSnapshot creates a new snapshot. Any goroutine may call it and use the result. An
-	// error, also of the [SnapshotWriter], concerns only this snapshot, for example because the
-	// disk is full.
+	// CreateSnapshot creates a new snapshot. Any goroutine may call it and use the result. An error
+	// from it or from the [SnapshotWriter], such as a full disk, affects only this snapshot.
 	CreateSnapshot(meta SnapshotMeta) (SnapshotWriter, error)
 	// OpenSnapshot opens a durable snapshot. Any goroutine may call it and use the result. The
-	// snapshot is readable until it is closed, even if a newer one has replaced it. If an error,
-	// also of the [SnapshotReader], matches syscall.EBADMSG, the snapshot counts as damaged.
+	// snapshot is readable until it is closed, even if a newer one has replaced it. If an error
+	// from OpenSnapshot or from the [SnapshotReader] matches syscall.EBADMSG, the snapshot counts
+	// as damaged.
 	OpenSnapshot(meta SnapshotMeta) (SnapshotReader, error)
 	// DropSnapshot deletes a durable snapshot that the log does not use. It does not wait for the
 	// disk. The store deletes all other unused snapshots when it opens again.
@@ -45,7 +46,7 @@ type Storage interface {
 	// this member has no pending writes. The call may come from any goroutine, even before
 	// OnFailure has returned. failed does not block.
 	OnFailure(failed func(err error))
-	// Stats returns the size of the storage. Any goroutine may call it, also after Close. It does
+	// Stats returns the size of the storage. Any goroutine may call it, even after Close. It does
 	// not wait for the disk.
 	Stats() StorageStats
 	// Close closes the storage. Staged writes without a sync may be lost. Close does not wait for
@@ -61,7 +62,8 @@ type StorageStats struct {
 	// DiskBytes is the size of the store's file system, and DiskFreeBytes its free space. Both are
 	// zero if they are unknown.
 	DiskBytes, DiskFreeBytes int64
-	// DiskNearlyFull reports whether the store is about to lack room for its log or its snapshots.
+	// DiskNearlyFull reports whether the store is about to run out of space for its log or its
+	// snapshots.
 	DiskNearlyFull bool
 }
 

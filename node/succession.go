@@ -3,16 +3,17 @@ package node
 // When a leader stops, its followers elect another leader at once, instead of after an election
 // timeout. Members that start do the same. They may all send pre-votes at the same time. To avoid a
 // split vote, they agree on one candidate: the one with the most up-to-date log, and among equals
-// the one with the lowest number, which has its rank and then random bits. It campaigns when all
-// others have granted it their pre-votes. If one of them does not reply within a heartbeat
-// interval, a majority is enough. The order of the candidates still holds then, because on a slow
-// route they have not even heard of each other.
+// the one with the lowest round number, which consists of the member's rank followed by random
+// bits. That member campaigns when all others have granted it their pre-votes. If one of them does
+// not reply within a heartbeat interval, a majority is enough. The candidates keep yielding to each
+// other after that, because on a slow route they may not have heard from each other yet.
 
-// roundMin is the least number of a member. Older releases draw from the whole range, so
-// their members succeed a leader first: they may not be able to read the snapshots of this one.
+// roundMin is the lowest round number that this release draws. Older releases draw from the whole
+// range, so their members almost always win the succession. That is intended, because they may be
+// unable to read this release's snapshots.
 const roundMin = 0xFFFF << 48
 
-// drawRound returns the number of a pre-vote.
+// drawRound returns the round number for a new pre-vote.
 func (n *Node) drawRound() uint64 {
 	const randomBits = 48 - rankBits
 	return roundMin | n.reportedFitness.rank()<<randomBits | n.rng.next()>>(64-randomBits)
@@ -33,14 +34,16 @@ func (n *Node) onPeerStopped(peer ID) {
 	}
 }
 
-// yieldTo reports whether the sender succeeds the leader rather than this member.
+// yieldTo reports whether the sender is a better candidate than this member. If so, this member
+// abandons its own attempt.
 func (n *Node) yieldTo(m *PreVote) bool {
 	precedes := !n.isUpToDate(m.LastTerm, m.LastIndex)
 	if m.LastIndex == n.last() && m.LastTerm == n.lastTerm() {
 		precedes = n.election.round < m.Round
 	}
 	if precedes {
-		n.sendPreVote(m.From) // it may have rejected an earlier one, when it still had a leader
+		// Ask again: the sender may have rejected the first request while it still had a leader.
+		n.sendPreVote(m.From)
 		return false
 	}
 	n.stepDown()

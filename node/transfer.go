@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// transfer is a leadership transfer in progress (§3.10). It may end after the leadership, when the
-// next leader is known.
+// transfer is a leadership transfer in progress (§3.10). It may outlast this member's leadership,
+// and then ends when the next leader is known.
 type transfer struct {
 	// target is the new leader, or None without a transfer.
 	target ID
@@ -22,11 +22,13 @@ type transfer struct {
 	automatic bool
 }
 
-// Flags in the number of a transfer. Members of older releases repeat the number, and ignore them.
+// Flags in the number of a transfer. Members of older releases pass the number on unchanged, and
+// ignore the flags.
 const (
-	// transferPlaces: the transfer places the leader.
+	// transferPlaces marks a transfer with the purpose TransferPlaces.
 	transferPlaces = 1 << 62
-	// transferInsists: the leader knows that the target is set never to lead, and needs it anyway.
+	// transferInsists means that the leader knows that the target's priority is NeverLeads, and
+	// needs the target to take over anyway.
 	transferInsists = 1 << 61
 )
 
@@ -89,7 +91,7 @@ func (n *Node) transferAfterRemoval() {
 func (n *Node) beginTransfer(t transfer, purpose TransferPurpose) {
 	target := n.leaderState.progress(t.target)
 	t.id = n.transfer.id&^(transferPlaces|transferInsists) + 1
-	// A slow disk has to finish one sync, and make another for its vote.
+	// A target with a slow disk needs two delays: to finish its current sync, and to sync its vote.
 	timeout := uint64(n.cfg.ElectionTicks)
 	t.deadline = n.clock + timeout + min(2*uint64(target.fitness.DelayTicks), voteWaitMax*timeout)
 	if purpose == TransferPlaces {
@@ -115,16 +117,18 @@ func (n *Node) sendTimeoutNow() {
 	}
 }
 
-// mayHaveLog is false for a voter that replies and lacks entries. Its disk may be too full for
-// them. This leader can give such entries up, but a successor cannot (fullfollowers.go).
+// mayHaveLog returns false only for a voter that replies but lacks entries. The voter's disk may be
+// too full to store them. This leader can discard those entries, but a successor could not
+// (fullfollowers.go).
 func (n *Node) mayHaveLog(id ID) bool {
 	return !n.isResponsive(id) || n.leaderState.progress(id).match == n.last()
 }
 
 // handleTimeoutNow asks the leader to confirm the transfer, because the message may be old: it must
 // not depose a healthy leader. After the confirmation, the member campaigns. A member that does not
-// vote, or whose log differs from the leader's, ignores the message. So does one that never leads,
-// unless the leader insists, and one with a wrong state.
+// vote, or whose log differs from the leader's, ignores the message. A member whose state has
+// diverged ignores it, too, as does a member with the priority NeverLeads unless the leader
+// insists.
 func (n *Node) handleTimeoutNow(m *TimeoutNow) {
 	if m.LastIndex == n.last() && n.members.voters.contains(n.id) && n.mayCampaign() &&
 		!n.reportedFitness.Diverged &&

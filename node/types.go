@@ -35,9 +35,9 @@ const termJumpMax = 1 << 40
 type Incarnation uint64
 
 // Start identifies one start of a member's storage within an incarnation. The upper half is the
-// number of the start, and the lower half is random. So the other members recognise a member that
-// uses a copy of its storage or an old backup: its start is older than the newest known one, or has
-// the same number and another random part. Zero means unknown.
+// number of the start, and the lower half is random. This lets the other members recognise a member
+// that uses a copy of its storage or an old backup: its start is older than the newest known one,
+// or has the same number and a different random part. Zero means unknown.
 type Start uint64
 
 // NewStart combines the number of a start with a random value.
@@ -56,7 +56,7 @@ const (
 	// EntryCommand contains a command of the application.
 	EntryCommand EntryKind = iota + 1
 	// EntryEmpty contains nothing. A new leader appends one, since only an entry of its own term
-	// can commit those of earlier terms (§3.6.2, §6.4).
+	// can commit entries of earlier terms (§3.6.2, §6.4).
 	EntryEmpty
 	// EntryConfiguration contains an encoded [Configuration].
 	EntryConfiguration
@@ -104,7 +104,8 @@ type HardState struct {
 	Term Term
 	// Vote is the candidate for which this member has voted in Term, or None.
 	Vote ID
-	// VoteIncarnation is the candidate's incarnation. Another one would be another candidate.
+	// VoteIncarnation is the candidate's incarnation. A different incarnation counts as a different
+	// candidate.
 	VoteIncarnation Incarnation
 }
 

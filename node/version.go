@@ -1,12 +1,13 @@
 package node
 
-// A group has two versions. The leader sends the one that all members have reached with its
-// heartbeats. It falls when a release is rolled back. The one in the configuration rises only when
-// a command needs it, and never falls.
+// A group tracks two versions of its state machine. The reached version is the lowest version that
+// the members run. The leader sends it with its heartbeats, and it decreases when a release is
+// rolled back. The configuration's version increases only when a command needs it, and never
+// decreases.
 
-// lowestVersion returns the lowest version of the voters and the running learners. A member that
-// has not replied to this leader has the version that the last leader knew of. isKnown is false
-// while such a member may still reply.
+// lowestVersion returns the lowest version of the voters and the running learners. For a member
+// that has not replied to this leader, it assumes the reached version that the previous leader
+// announced. isKnown is false while one of these members may still reply.
 func (n *Node) lowestVersion() (version uint32, isKnown bool) {
 	version, isKnown = n.cfg.Version, true
 	for _, m := range n.members.newest.configuration.Members {
@@ -21,7 +22,8 @@ func (n *Node) lowestVersion() (version uint32, isKnown bool) {
 	return version, isKnown
 }
 
-// updateReachedVersion has the next tick announce a change of the lowest version.
+// updateReachedVersion recomputes the reached version. If it has changed, the next tick sends a
+// heartbeat that announces it.
 func (n *Node) updateReachedVersion() {
 	if version, _ := n.lowestVersion(); version != n.reachedVersion {
 		n.reachedVersion = version
@@ -42,8 +44,9 @@ func (n *Node) requireVersion(version uint32) {
 	}
 }
 
-// isVersionAwaited reports whether a member holds its commands back until the configuration has its
-// version, as older releases do. Such a command never reaches the leader.
+// isVersionAwaited reports whether a member holds its commands back until the configuration reaches
+// the member's version, as older releases do. Those commands never reach the leader, so they cannot
+// trigger a RequireVersion.
 func (n *Node) isVersionAwaited() bool {
 	for _, p := range n.leaderState.peers {
 		if p.awaitsVersion && p.version > n.members.newest.configuration.Version {
@@ -54,7 +57,7 @@ func (n *Node) isVersionAwaited() bool {
 }
 
 // ReachedVersion returns the version that all voters have reached, as far as this member knows. It
-// is at least that of the configuration.
+// is at least the configuration's version.
 func (n *Node) ReachedVersion() uint32 {
 	return max(n.reachedVersion, n.members.newest.configuration.Version)
 }
