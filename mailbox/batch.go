@@ -7,7 +7,7 @@ import "slices"
 //
 // An element is a message as it was posted: bare, or in an *actor.MessageEnvelope if it has a
 // sender or a header. [actor.UnwrapEnvelope], [actor.UnwrapEnvelopeMessage] and
-// [actor.UnwrapEnvelopeSender] accept either. The actor's context knows only the batch. So Sender,
+// [actor.UnwrapEnvelopeSender] accept either. The actor's context knows only the batch, so Sender,
 // Respond, Forward, Stash and ReenterAfter are of no use in a turn: reply to the element's sender
 // instead.
 //

@@ -25,7 +25,7 @@
 //	          +--> system -------------------> Receive, one by one, first
 //
 // A sender never waits. If a lane is full, the mailbox drops the message (Peer) or replies to its
-// sender at once (Request). A turn takes the waiting messages of each lane, up to a limit. So no
+// sender at once (Request). A turn takes the waiting messages of each lane, up to a limit, so no
 // lane starves another.
 //
 // # Compared with Proto.Actor's own mailbox
@@ -39,9 +39,10 @@
 //     such as Touch) arrive alone: after all earlier requests and before all later ones.
 //     RequestsMax limits the number of AutoRespond messages.
 //   - Elements of a batch keep their envelope, with sender and headers.
-//   - A panic goes to the supervisor, with the message. If that is a batch, it is a copy that stays
-//     valid. A restarted or resumed actor continues with the queued messages. The rest of the
-//     failed batch is lost. An actor that must reply to it recovers in its own Receive.
+//   - A panic goes to the supervisor, with the message. For a batch, the supervisor gets a copy
+//     that stays valid. A restarted or resumed actor continues with the queued messages. The rest
+//     of the failed batch is lost. An actor that must reply to the rest has to recover from the
+//     panic in its own Receive.
 //
 // These things differ:
 //

@@ -1,8 +1,8 @@
 package mailbox
 
 // A laneQueue holds the messages of one lane, in two buffers: senders append to one while turns
-// take messages from the other. When that one is used up, the buffers are exchanged. So a turn
-// takes many messages at the price of one, and allocates nothing in steady state.
+// take messages from the other. When the second buffer is used up, the two are swapped. A turn thus
+// takes many messages with one lock acquisition, and allocates nothing in steady state.
 type laneQueue struct {
 	messagesMax, bytesMax int // constant after RegisterHandlers
 
@@ -24,8 +24,8 @@ type buffer struct {
 	bytes    []int
 }
 
-// exclusive is the size of a message that is delivered alone, after all earlier messages of its
-// lane and before all later ones.
+// exclusive is the special size that marks a message that is delivered alone, after all earlier
+// messages of its lane and before all later ones.
 const exclusive = 0
 
 // hasRoom reports whether the lane accepts a message. An empty lane accepts a message of any size.
@@ -40,8 +40,9 @@ func (q *laneQueue) push(message any, bytes int) {
 	q.bytes += bytes
 }
 
-// take borrows the next message if it is exclusive, or else those up to an exclusive one: at most
-// messagesMax, and at most bytesMax bytes unless it is one message. They are valid until release.
+// take borrows the next message if it is exclusive. Otherwise it borrows the messages before the
+// next exclusive one, up to messagesMax messages and bytesMax bytes. A single message may exceed
+// bytesMax. The result is valid until release is called.
 func (q *laneQueue) take(messagesMax, bytesMax int) (messages []any, isExclusive bool) {
 	sizes := q.sizes()
 	n, bytes := 0, 0
@@ -59,13 +60,13 @@ func (q *laneQueue) take(messagesMax, bytesMax int) (messages []any, isExclusive
 	return q.taking.messages[q.delivered:q.borrowed:q.borrowed], isExclusive
 }
 
-// release ends the loan of the messages that take has returned.
+// release clears the messages that take has returned, so that they can be garbage collected.
 func (q *laneQueue) release() {
 	clear(q.taking.messages[q.delivered:q.borrowed])
 	q.delivered = q.borrowed
 }
 
-// smallCap is the number of messages for which a buffer always keeps its memory.
+// smallCap is the capacity, in messages, up to which a buffer is always reused.
 const smallCap = 1024
 
 // sizes returns the sizes of the next messages. It exchanges the buffers if taking is used up.
@@ -73,7 +74,7 @@ func (q *laneQueue) sizes() []int {
 	if q.delivered == len(q.taking.messages) && len(q.posted.messages) > 0 {
 		empty := buffer{q.taking.messages[:0], q.taking.bytes[:0]}
 		if cap(empty.messages) > max(smallCap, 4*len(q.taking.messages)) {
-			empty = buffer{} // it has grown in a burst
+			empty = buffer{} // free a buffer that a burst has enlarged
 		}
 		q.posted, q.taking = empty, q.posted
 		q.delivered, q.borrowed = 0, 0

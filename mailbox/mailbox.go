@@ -52,7 +52,7 @@ type owner interface {
 func New(options Options) actor.MailboxProducer {
 	options = options.withDefaults()
 	return func() actor.Mailbox {
-		wakeup := make(chan struct{}, 1) // at most one token, from the post that ends the idle time
+		wakeup := make(chan struct{}, 1) // at most one token, from the post that wakes the mailbox
 		return newMailbox(options, func(m *Mailbox, parked bool) {
 			if parked { // a new goroutine would take 10 µs longer (BenchmarkWakeup)
 				wakeup <- struct{}{}
@@ -63,8 +63,8 @@ func New(options Options) actor.MailboxProducer {
 	}
 }
 
-// serve runs turns until the actor has stopped. If one ends the goroutine by runtime.Goexit,
-// another goroutine continues, so that the actor can still stop.
+// serve runs turns until the actor has stopped. If a turn calls runtime.Goexit, a new goroutine
+// takes over, so that the actor can still stop.
 func (m *Mailbox) serve(wakeup <-chan struct{}) {
 	isInTurn := false
 	defer func() {
@@ -85,8 +85,8 @@ func (m *Mailbox) serve(wakeup <-chan struct{}) {
 	}
 }
 
-// FromContext returns the mailbox of the actor that has this context. It panics if the actor has
-// another kind of mailbox.
+// FromContext returns the mailbox of the actor that has this context. It panics if the actor has a
+// different kind of mailbox.
 func FromContext(ctx actor.ExtensionContext) *Mailbox {
 	return ctx.Get(extensionID).(extension).mailbox
 }
@@ -112,9 +112,9 @@ func newMailbox(options Options, run func(*Mailbox, bool)) *Mailbox {
 }
 
 // Intercept makes the mailbox call f with every request, on the sender's goroutine, before it
-// queues the request. If f returns true, it has answered the request, and the mailbox drops it. So
-// an actor can answer requests without a turn, from state that it has published. f must not block.
-// The mailbox does not call f after the actor has stopped.
+// queues the request. If f returns true, it has answered the request, and the mailbox drops it. An
+// actor can thus answer requests without a turn, from state that it has published. f must not
+// block. The mailbox does not call f after the actor has stopped.
 func (m *Mailbox) Intercept(f func(request any, sender *actor.PID) bool) { m.intercept.Store(&f) }
 
 // PostUserMessage queues a message, or rejects it. Proto.Actor calls it.
@@ -153,9 +153,9 @@ func (m *Mailbox) PostUserMessage(posted any) {
 	}
 }
 
-// lockWithSpin locks mu, but yields a few times before it waits. A mutex with many waiters passes
-// from one to the next, which costs a goroutine switch per message. With 8 senders, a message takes
-// about 100 ns, and 300 ns with mu.Lock alone (BenchmarkSend).
+// lockWithSpin locks mu, but yields a few times before it waits. A contended mutex is handed from
+// one waiter to the next, which costs a goroutine switch per message. With 8 senders, a message
+// takes about 100 ns, and 300 ns with mu.Lock alone (BenchmarkSend).
 func (m *Mailbox) lockWithSpin() {
 	for range 4 {
 		if m.mu.TryLock() {
@@ -198,7 +198,8 @@ func (m *Mailbox) reject(lane Lane, posted any, stopped bool, owner owner) {
 		if reply != nil && sender == nil {
 			m.deadLetter(owner, posted)
 		} else if reply != nil && owner != nil {
-			defer func() { _ = recover() }() // some processes panic on any message
+			// Some implementations of actor.Process panic on any message.
+			defer func() { _ = recover() }()
 			header := actor.UnwrapEnvelopeHeader(posted)
 			if m.options.EchoesHeaders && header != nil && header.Length() > 0 {
 				reply = &actor.MessageEnvelope{Header: header.ToMap(), Message: reply}

@@ -20,7 +20,7 @@ const (
 	Request Lane = iota
 	// Control is the lane for ticks and completions. It is not limited, and never drops a message.
 	Control
-	// Peer is the lane for messages that their protocol repeats after a loss. It is limited in
+	// Peer is the lane for messages that the sender retransmits if they are lost. It is limited in
 	// bytes. When it is full, the mailbox drops a new message (Options.Dropped).
 	Peer
 
@@ -43,8 +43,8 @@ func (l Lane) String() string {
 // Unlimited disables a limit.
 const Unlimited = math.MaxInt
 
-// MessageBytesMin is the least size of a message. So a limit on bytes also limits the number of
-// messages.
+// MessageBytesMin is the minimum size at which a message is counted. A limit on bytes therefore
+// also limits the number of messages.
 const MessageBytesMin = 64
 
 // Defaults for the limits in Options.
@@ -79,18 +79,19 @@ type Options struct {
 	// MiB.
 	BatchBytesMax int
 
-	// DeadLetter makes a message to a stopped actor a dead letter. By default, the event handlers
-	// of the actor system run on the sender's goroutine.
+	// DeadLetter handles a message that cannot be delivered, such as a message to a stopped actor.
+	// By default, the message goes to the actor system's dead letters, whose event handlers run on
+	// the posting goroutine.
 	DeadLetter func(system *actor.ActorSystem, to *actor.PID, message any)
 
 	// Overloaded returns the reply to a request that the mailbox rejects because the lane is full.
 	// Nil means no reply. If there is a reply but no sender, the request becomes a dead letter.
 	Overloaded func(request any) (reply any)
-	// Reply sends the result of Overloaded. By default, the sender's own goroutine does, which
-	// blocks if the sender has a full bounded mailbox.
+	// Reply sends the result of Overloaded. By default, the reply is sent on the posting goroutine,
+	// which blocks if the sender has a full bounded mailbox.
 	Reply func(system *actor.ActorSystem, to *actor.PID, reply any)
-	// EchoesHeaders has Reply get the result in an envelope with a copy of the request's headers,
-	// if there are any.
+	// EchoesHeaders wraps the reply in an envelope with a copy of the request's headers, if there
+	// are any, before it is passed to Reply.
 	EchoesHeaders bool
 	// Dropped is called for each peer message that the mailbox drops because the lane is full.
 	Dropped func(message any)

@@ -24,7 +24,7 @@ type Scheduler struct {
 	Trace func(self *actor.PID, message any)
 
 	mu    sync.Mutex
-	ready []*Mailbox // guarded by mu; those with work, in the order in which they received it
+	ready []*Mailbox // guarded by mu; the mailboxes with work, in the order in which they got it
 }
 
 // New returns a producer of mailboxes with lanes, as [New] does. It panics if the options are
@@ -62,8 +62,8 @@ func (s *Scheduler) Len() int {
 	return len(s.ready)
 }
 
-// Step runs one turn of the i-th runnable actor. If the actor has more work, it becomes the last
-// one.
+// Step runs one turn of the i-th runnable actor. If the actor has more work, it moves to the end of
+// the runnable actors.
 func (s *Scheduler) Step(i int) {
 	s.mu.Lock()
 	m := s.ready[i]

@@ -86,7 +86,7 @@ func (m *Mailbox) deliver(t turn) {
 func (m *Mailbox) finishTurn(t turn) {
 	if reason := recover(); reason != nil {
 		if t.kind == batchMessage {
-			t.message = m.batch.clone() // supervisors keep it
+			t.message = m.batch.clone() // supervisors retain the message
 		}
 		m.invoker.EscalateFailure(reason, t.message)
 	}

@@ -3,9 +3,10 @@ package timer
 import "time"
 
 // A Manual source is a clock that a test advances. It calls subscribers on the goroutine that
-// advances it. Those that are due at the same time are called in the order of Subscribe.
+// advances it. Subscribers that are due at the same time are called in the order of Subscribe.
 //
-// Only one goroutine at a time may advance the clock, and no call may.
+// Only one goroutine at a time may advance the clock, and a subscriber must not advance it during a
+// call.
 type Manual struct {
 	schedule schedule
 	now      time.Duration // guarded by schedule.mu
@@ -23,8 +24,8 @@ func (m *Manual) Subscribe(interval time.Duration, tick func(elapsed int)) *Subs
 	return m.schedule.add(m.now, interval, tick)
 }
 
-// Now returns the time since the source was created. During a call, it is the instant that was due,
-// except after Jump.
+// Now returns the time since the source was created. While Advance calls a subscriber, Now returns
+// the time at which that call was due.
 func (m *Manual) Now() time.Duration {
 	m.schedule.mu.Lock()
 	defer m.schedule.mu.Unlock()

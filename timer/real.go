@@ -59,7 +59,7 @@ func (r *Real) run() {
 	r.schedule.mu.Lock()
 	defer r.schedule.mu.Unlock()
 	if r.running {
-		return // a call takes too long
+		return // an earlier run is still calling subscribers
 	}
 	r.running = true
 	r.schedule.runDue(time.Since(r.start))

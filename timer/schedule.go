@@ -55,6 +55,6 @@ func (s *schedule) runDue(now time.Duration) {
 
 func (s *schedule) call(subscription *Subscription, elapsed int) {
 	s.mu.Unlock()
-	defer s.mu.Lock() // also if a test ends in the call
+	defer s.mu.Lock() // even if the call ends the goroutine, as t.Fatal does
 	subscription.tick(elapsed)
 }

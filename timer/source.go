@@ -23,7 +23,8 @@ type Subscription struct {
 }
 
 // Cancel ends the subscription. One call that is already due may still run. Like [time.Timer.Stop],
-// it does not wait for that. So it never blocks, and a call may use it. Cancel may be called again.
+// Cancel does not wait for that call. It therefore never blocks, and a subscriber may use it during
+// a call. Cancel may be called again.
 func (s *Subscription) Cancel() {
 	s.schedule.mu.Lock()
 	defer s.schedule.mu.Unlock()
