@@ -13,25 +13,25 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// KeepCopy copies the files of a store to a new directory below it, and returns its path. The copy
-// can be opened like the store. The caller has locked the directory. After an error, for example
-// because the disk is full, there is no copy. Snapshots never change, so their copies are hard
-// links if possible. [SpaceForCopy] returns the space that the rest needs.
+// KeepCopy copies the files of a store to a new subdirectory, and returns its path. The copy can be
+// opened like the store. The caller must have locked the directory. After an error, for example
+// because the disk is full, there is no copy. Snapshots never change, so they are hard-linked if
+// possible. [SpaceForCopy] returns the space that the other files need.
 func KeepCopy(dir string) (copy string, err error) {
 	return setAside(vfs.OS{}, filepath.Clean(dir), nil, false)
 }
 
-// RepairedFile is a file in the directory of a repaired store. A member that has lost its data must
-// not found its group again: the data may be in the directories of other members, or in the former
-// files.
+// RepairedFile is the name of a marker file in the directory of a repaired store. It keeps a member
+// that has lost its data from bootstrapping its group again: the data may still exist on other
+// members, or in the files that the repair has set aside.
 const RepairedFile = "repaired"
 
-// asidePrefix and a number are the name of a directory with former files of a store.
+// asidePrefix, followed by a number, names a subdirectory with files that were set aside.
 const asidePrefix = "old-"
 
-// setAside keeps the files of a store in a new directory below it: it copies all but those in
-// moved, and then moves these in order. If copying fails, nothing has changed. For a repair, the
-// [RepairedFile] is durable before the store loses a file.
+// setAside preserves the files of a store in a new subdirectory. It first copies all files except
+// those in moved, and then moves the files in moved, in order. If copying fails, nothing has
+// changed. For a repair, the [RepairedFile] is durable before any file is moved.
 func setAside(fs vfs.FS, dir string, moved []string, isRepair bool) (aside string, err error) {
 	files, err := storeFiles(fs, dir)
 	if err != nil {
@@ -44,7 +44,7 @@ func setAside(fs vfs.FS, dir string, moved []string, isRepair bool) (aside strin
 	if err != nil {
 		return "", err
 	}
-	number := 1 // above all others, so that the numbers are in the order of time
+	number := 1 // above all existing numbers, so that the order is chronological
 	for _, name := range names {
 		var taken int
 		if _, err := fmt.Sscanf(name, asidePrefix+"%d", &taken); err == nil {

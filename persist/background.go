@@ -7,9 +7,9 @@ import (
 	"example.com/raftactor/internal/platform/descriptors"
 )
 
-// background runs slow operations on files beside the writer.
+// background runs slow operations on files concurrently with the writer.
 type background struct {
-	// synchronous: the caller runs them. Never changed.
+	// synchronous makes start run each operation on the caller's goroutine. It is constant.
 	synchronous bool
 
 	mu      sync.Mutex
@@ -30,8 +30,8 @@ func (b *background) start(f func()) {
 	}
 }
 
-// stop waits for all operations, and starts no further ones: the directory may belong to another
-// store then.
+// stop waits for all operations, and prevents new ones, because another store may own the directory
+// afterwards.
 func (b *background) stop() {
 	b.mu.Lock()
 	b.stopped = true
@@ -49,15 +49,17 @@ func (s *Store) dropSnapshot(name string) {
 	})
 }
 
-// prepareSpare prepares the file for the next segment, unless there is one of so many bytes.
+// prepareSpare prepares the file for the next segment, unless a spare of at least the given size
+// exists.
 func (s *Store) prepareSpare(bytes int64) {
 	s.background.start(func() {
 		err := s.pool.prepareUnless(bytes)
-		if isFull(err) { // there may be room when the segment is needed
+		if isFull(err) { // there may be space by the time the segment is needed
 			s.logger.Warn("no space for the next segment of the log", "dir", s.dir, "error", err)
 			return
 		}
-		if err != nil && !descriptors.AreLacking(err) { // only the end of the store ends that wait
+		// A lack of descriptors is reported only if the store has ended during the wait.
+		if err != nil && !descriptors.AreLacking(err) {
 			s.fail(fmt.Errorf("persist: preparing the next segment: %w", err))
 		}
 	})

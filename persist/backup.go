@@ -13,9 +13,9 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// A Backup is an open backup of a group. The reader has the data of a snapshot of the group: the
-// sessions of its clients, and the state of its machine. The data is plain, also if the file is
-// compressed.
+// A Backup is an open backup of a group. The reader returns the data of a snapshot of the group:
+// the sessions of its clients, and the state of its state machine. The data is uncompressed, even
+// if the file is compressed.
 type Backup struct {
 	node.SnapshotReader
 	// Group is the name of the group.
@@ -30,7 +30,8 @@ type Backup struct {
 //	...
 //	err = persist.WriteBackup(w, group, meta, io.NewSectionReader(r, 0, r.Size()))
 //
-// A file is a complete backup only after WriteBackup has returned nil. It needs little memory.
+// A file is a complete backup only after WriteBackup has returned nil. WriteBackup needs little
+// memory.
 func WriteBackup(w io.Writer, group string, meta node.SnapshotMeta, state io.Reader) error {
 	h := snapshot.Header{Salt: rand.Uint64(), Owner: backupOwner(group), Meta: meta}
 	if err := snapshot.Write(w, h, state); err != nil {
@@ -42,8 +43,9 @@ func WriteBackup(w io.Writer, group string, meta node.SnapshotMeta, state io.Rea
 // backupOwner is the owner in all backups of a group: they belong to no member.
 func backupOwner(group string) snapshot.Owner { return snapshot.Owner{Group: group, Key: 1, ID: 1} }
 
-// OpenBackup opens a backup. It reads all of it first: if anything is damaged or missing, the error
-// matches [ErrDamaged], and for a newer version [ErrVersion].
+// OpenBackup opens a backup, and first reads all of it. If anything is damaged or missing, the
+// error matches [ErrDamaged]. If a newer version has written the backup, the error matches
+// [ErrVersion].
 func OpenBackup(name string) (*Backup, error) {
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("persist: the backup %s is a directory, a pipe or a device: want "+
@@ -69,7 +71,7 @@ func OpenBackup(name string) (*Backup, error) {
 	return nil, fmt.Errorf("persist: reading the backup %s: %w", name, err)
 }
 
-// packerOf returns the program that has packed a file, or "".
+// packerOf returns the name of the compression or archive program that has created a file, or "".
 func packerOf(file io.ReaderAt) string {
 	const tarMagicOffset = 257
 	start := make([]byte, 512)

@@ -8,12 +8,13 @@ import (
 	"example.com/raftactor/persist/internal/format"
 )
 
-// A writeBatch has records that are written at once, and the members that wait for them. It belongs
-// to the member that fills it, then to the queue, and then to the writer.
+// A writeBatch contains records that are written together, and the members that wait for them. It
+// belongs to the member that fills it, then to the queue, and then to the writer.
 type writeBatch struct {
 	recordBuffer
 	waiters []waiter
-	// isWatermark: the batch has nothing that a member has promised, so its loss is no damage.
+	// isWatermark reports that the batch contains only commit indexes, on which no promise of a
+	// member depends. Losing it therefore does not count as damage.
 	isWatermark bool
 }
 
@@ -41,8 +42,8 @@ func (b *writeBatch) free() {
 	writeBatches.Put(b)
 }
 
-// addWaiter adds a member whose records end the batch. A member that submits several times in a row
-// is notified only of the last time.
+// addWaiter adds a waiter for the records at the end of the batch. If a member submits several
+// times in a row, its waiters are merged, and only its last callback is called.
 func (b *writeBatch) addWaiter(w waiter) {
 	w.end = len(b.records())
 	if n := len(b.waiters); n > 0 && b.waiters[n-1].member == w.member {
@@ -56,8 +57,8 @@ func (b *writeBatch) addWaiter(w waiter) {
 	b.waiters = append(b.waiters, w)
 }
 
-// A writeQueue has the batches that members have submitted and the writer has not taken. Mostly
-// there is one, which grows while the one before it is written.
+// A writeQueue contains the batches that members have submitted and the writer has not taken yet.
+// Usually there is at most one, which grows while the previous batch is being written.
 type writeQueue struct {
 	mu      sync.Mutex
 	batches []*writeBatch // guarded by mu
@@ -65,11 +66,12 @@ type writeQueue struct {
 	overflowedAt time.Time
 }
 
-// smallSubmissionBytes is the most that may pass a backlog.
+// smallSubmissionBytes is the size of the largest submission that may overtake a backlog.
 const smallSubmissionBytes = 64 << 10
 
-// batchFor returns the queued batch that takes a member's records, or nil if they need a new one.
-// pending has the member's last records. The caller holds mu.
+// batchFor returns the queued batch to which a member's staged records should be added, or nil if
+// they need a new batch. pending is the batch with the member's previous records. The caller holds
+// mu.
 //
 // Members that catch up can queue seconds of writes. A small submission therefore joins the
 // earliest batch that keeps the order of its member's records. The backlog still advances with each
@@ -90,8 +92,8 @@ func (q *writeQueue) batchFor(staged, pending *writeBatch, bytesMax int) *writeB
 	return nil
 }
 
-// submit adds the staged records of a member to a queued batch, and returns it. staged is nil if
-// the member only waits. The caller holds the member's mu.
+// submit adds the staged records of a member to a queued batch, and returns that batch. staged is
+// nil if the member only waits. The caller holds the member's mu.
 func (s *Store) submit(staged *writeBatch, w waiter) (batch *writeBatch, err error) {
 	q := &s.queue
 	q.mu.Lock()

@@ -6,8 +6,8 @@ import (
 	"example.com/raftactor/persist/internal/format"
 )
 
-// BindCluster binds the store to a cluster. If it belongs to another one, the error is
-// [ErrClusterMismatch].
+// BindCluster binds the store to a cluster. If the store already belongs to a different cluster,
+// the error is [ErrClusterMismatch].
 func (s *Store) BindCluster(cluster string) error {
 	s.clusterMu.Lock()
 	defer s.clusterMu.Unlock()

@@ -28,8 +28,9 @@ func (s *Store) releaseSegments() {
 	})
 }
 
-// oldestNeededSegment returns the number of the oldest segment with an entry, or of the newest one.
-// After most snapshots, the first members that it visits show that nothing has changed.
+// oldestNeededSegment returns the number of the oldest segment that contains a live entry, or of
+// the newest segment if none does. It stops as soon as one member needs the oldest segment. After
+// most snapshots, it therefore visits only a few members.
 func (s *Store) oldestNeededSegment() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -45,9 +46,10 @@ func (s *Store) oldestNeededSegment() uint64 {
 	return oldest
 }
 
-// segmentsWithinShare returns SegmentsMax, or the smaller number of the newest segments that take a
-// third of the room which the log could fill. A repair or a recovery copies the log on its volume,
-// so it must stay below half of that room, also while it grows during a snapshot.
+// segmentsWithinShare returns how many segments the log should keep: SegmentsMax, or fewer if they
+// would take more than a third of the space available to the log. A repair or a recovery copies the
+// log within its volume, so the log must stay below half of that space, even while it grows during
+// a snapshot.
 func (s *Store) segmentsWithinShare(room *room) int {
 	if room.TotalBytes == 0 {
 		return s.opts.SegmentsMax
@@ -66,9 +68,10 @@ func (s *Store) segmentsWithinShare(room *room) int {
 	return s.opts.SegmentsMax
 }
 
-// requestCompaction asks members to release their entries in segments that are too old. When room
-// is short, these are all but the newest, unless the member's snapshot would only fill the disk.
-// When commands lack room, any snapshot is worth one attempt: the state may have become smaller.
+// requestCompaction asks members to release their entries in segments that are too old. When space
+// is short, every segment but the newest is too old, unless the member's snapshot would not fit on
+// the disk. When there is no space even for commands, any snapshot is worth one attempt, because
+// the state may have become smaller.
 func (s *Store) requestCompaction() {
 	segments, room := s.wal.segments, s.room.Load()
 	lacksRoom, withinShare := s.lacksRoom(), s.segmentsWithinShare(room)
@@ -97,7 +100,8 @@ func (s *Store) requestCompaction() {
 			through = entries[i].first - 1
 		}
 		if through > m.state.snapshot.Index {
-			// The state may have grown, and a snapshot cannot use the room in segments.
+			// Reserve space for the snapshot, with a margin: the state may have grown, and a
+			// snapshot cannot use the space that is preallocated in segments.
 			bytes := max(room.snapshots.sizes[snapshot], m.snapshotBytes.Load())
 			bytes += bytes/4 + 2*s.opts.SegmentBytes
 			s.logRoom.keptBytes.Store(max(s.logRoom.keptBytes.Load(), bytes))

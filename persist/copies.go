@@ -7,13 +7,13 @@ import (
 	"example.com/raftactor/persist/internal/format"
 )
 
-// copies are copies of a member's entries in newer segments. When they are complete, they replace
-// the entries, so that old segments can be released. A truncation, a release or a snapshot
-// meanwhile ends the copying.
+// copies tracks the copying of a member's entries to newer segments. When the copies are complete,
+// they replace the originals, so that old segments can be released. A truncation, a compaction or
+// the installation of a snapshot aborts the copying.
 type copies struct {
 	entries entryIndex
-	// next and last are the indices of the next copy and of the last one. next is zero if no copy
-	// is expected.
+	// next and last are the indexes of the next and of the last entry to be copied. next is zero if
+	// no copying is in progress.
 	next, last node.Index
 }
 
@@ -25,8 +25,8 @@ func (s *state) startCopies(r format.Record) error {
 	if c.First <= s.compactedIndex || c.First > c.Last || c.Last > s.last {
 		return fmt.Errorf("copying entries %d to %d: %v", c.First, c.Last, &s.logState)
 	}
-	// In the first segment, copies may begin in the middle: the entries before were released since,
-	// or are copied again later.
+	// The oldest remaining segment may begin in the middle of a copying. The entries that precede
+	// it have been released since, or are copied again later.
 	if c.First != s.copies.next || c.Last != s.copies.last {
 		s.copies = copies{next: c.First, last: c.Last}
 	}

@@ -11,15 +11,16 @@ import (
 
 // A CopySpace is the space that [KeepCopy] or [Repair] needs on the volume of a store.
 type CopySpace struct {
-	// NeededBytes is the size of the copies of the log, with a little room to open the store
+	// NeededBytes is the size of the copies of the log, plus a little space to open the store
 	// afterwards. Snapshots need none, unless the file system has no hard links.
 	NeededBytes int64
-	// FreeBytes includes the spare segments of the store, which give way to the copy. It is
-	// negative if it is unknown.
+	// FreeBytes includes the spare segments of the store, which are deleted to make space for the
+	// copy. It is negative if it is unknown.
 	FreeBytes int64
 }
 
-// Check returns an error if the volume is known to lack the space. It matches [syscall.ENOSPC].
+// Check returns an error if the volume is known to lack the space. The error matches
+// [syscall.ENOSPC].
 func (c CopySpace) Check() error {
 	if c.FreeBytes < 0 || c.NeededBytes <= c.FreeBytes {
 		return nil

@@ -12,7 +12,8 @@ import (
 // write, a failed open leaves no doubt about the content of the disk, so it need not be final. To
 // the members, the wait looks like a disk that hangs.
 //
-// ReadDir does not wait: only the monitor needs it in a running store, and asks again.
+// ReadDir does not wait: in a running store, only the monitor calls it, and the monitor retries by
+// itself.
 type patientVolume struct {
 	vfs.Volume
 	// store is nil during the recovery, which returns the error to the caller of Open.
@@ -24,8 +25,8 @@ type patientVolume struct {
 // descriptorWarningInterval is the time between two warnings.
 const descriptorWarningInterval = time.Minute
 
-// withPatience returns a file system that waits for descriptors after begin has been called. One
-// that no other code uses stays as it is.
+// withPatience returns a file system that waits for descriptors after begin has been called. A file
+// system that is not a [vfs.Volume], such as a simulated one, is returned unchanged.
 func withPatience(fs vfs.FS) (_ vfs.FS, begin func(*Store)) {
 	volume, isShared := fs.(vfs.Volume)
 	if !isShared {
@@ -59,7 +60,8 @@ func (v *patientVolume) open(
 	return file, err
 }
 
-// mayWait reports whether the store runs, and logs that it waits.
+// mayWait reports whether the store is still running. If so, it logs a rate-limited warning about
+// the wait.
 func (v *patientVolume) mayWait() bool {
 	s := v.store.Load()
 	if s == nil || s.isEnding() {

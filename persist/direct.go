@@ -8,19 +8,21 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// A small write through the page cache, with its sync, costs half as much CPU again as a direct
-// one. But large writes and all reads are faster with the cache, and open(2) advises against mixing
-// the two kinds. So a segment is in one of two modes. It is written directly after a series of
-// small batches without a read, and returns to the cache before the next read or large batch.
+// A small write through the page cache, including its sync, costs 50% more CPU than a direct write.
+// But large writes and all reads are faster with the cache, and open(2) advises against mixing
+// direct and cached I/O. A segment is therefore in one of two modes. It switches to direct writes
+// after a series of small batches without a read, and back to the page cache before the next read
+// or large batch.
 //
 // The sync is the same in both modes, so durability does not depend on the mode.
 
 // directAfterDefault is the length of that series. Each switch drops the segment from the cache.
 const directAfterDefault = 64
 
-// directWrites is the mode of a segment.
+// directWrites tracks whether a segment uses direct writes or the page cache.
 type directWrites struct {
-	// after is the length of the series. With zero, the segment never switches. Constant.
+	// after is the number of small batches after which the segment switches to direct writes. Zero
+	// means never. It is constant.
 	after int
 
 	mu sync.Mutex
@@ -28,9 +30,10 @@ type directWrites struct {
 
 	// writer is nil while the segment uses the page cache.
 	writer vfs.DirectWriter
-	// series counts the small batches since the last read or large one.
+	// series counts the small batches since the last read or large batch.
 	series int
-	// isUnsupported: the file system has no tested direct I/O for these batches.
+	// isUnsupported reports that direct I/O is unavailable or untested on this file system, or that
+	// it has rejected a write.
 	isUnsupported bool
 }
 
@@ -59,7 +62,8 @@ func (g *logSegment) readAt(data []byte, at int64) error {
 	return err
 }
 
-// write writes a batch directly, or has the segment use the cache for it.
+// write writes a batch directly if the segment is in that mode and the batch is small. If isWritten
+// is false, the caller must write the batch through the page cache.
 func (d *directWrites) write(blocks []byte, at int64) (isWritten bool, err error) {
 	if len(blocks) > vfs.DirectBytesMax {
 		return false, d.end()
@@ -77,7 +81,8 @@ func (d *directWrites) write(blocks []byte, at int64) (isWritten bool, err error
 	return true, err
 }
 
-// beginIfDue takes a file that is synced, and has no reader.
+// beginIfDue switches to direct writes if the series of small batches is long enough. The file must
+// be synced, and no read may be in progress.
 func (d *directWrites) beginIfDue(file vfs.File) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -88,7 +93,7 @@ func (d *directWrites) beginIfDue(file vfs.File) {
 	}
 }
 
-// end returns to the page cache, after the write that may be in progress.
+// end switches back to the page cache. It waits for a direct write that is in progress.
 func (d *directWrites) end() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -11,17 +11,17 @@
 // # Promises
 //
 // Acknowledged writes survive the end of the process at any instruction, and the loss of power.
-// Other writes are complete or absent, in order. Damaged data is never returned, and a log that has
-// lost its end does not open; FORMAT.md lists the four exceptions. A failed write of the log is
-// final: the store rejects all writes, and every member fails, until the store is opened again. A
-// failed snapshot affects nothing else.
+// Unacknowledged writes survive either completely or not at all, and in order. Damaged data is
+// never returned, and a log that has lost its end does not open; FORMAT.md lists the four
+// exceptions. A failed write of the log is final: the store rejects all writes, and every member
+// fails, until the store is opened again. A failed snapshot affects nothing else.
 //
 // # Errors of Open
 //
 //   - [ErrLocked]: another store uses the directory.
 //   - [*DamageError]: durable data is damaged. Nothing has been changed. raftctl wal verify shows
-//     more, and [Repair] makes the store usable again. A torn end of the log after a crash is no
-//     damage: it is dropped and reported.
+//     more, and [Repair] makes the store usable again. A torn write at the end of the log after a
+//     crash does not count as damage: it is dropped and reported.
 //   - [ErrVersion], [ErrClusterMismatch], or an error of the disk.
 //
 // # On disk
@@ -31,7 +31,7 @@
 //	DIR/0000000000000001.wal  segments of the log
 //	DIR/*.spare               files that become segments
 //	DIR/snapshots/*.snap      snapshots
-//	DIR/old-1                 former files, which [Repair] or [KeepCopy] has kept
+//	DIR/old-1                 files that [Repair] or [KeepCopy] has set aside
 //
 // FORMAT.md describes every byte. [Inspect] and [Dump] read a store without changing it; the
 // command raftctl prints the result.
@@ -42,21 +42,22 @@
 //
 // # One log
 //
-// A sync costs the same for the writes of one group as for those of a thousand. All groups
-// therefore share one log and one stream of syncs (writer.go).
+// A sync costs about the same whether it covers the writes of one group or of a thousand. All
+// groups therefore share one log and one stream of syncs (writer.go).
 //
 // On Linux with ext2, ext3, ext4 or XFS, small batches bypass the page cache (direct.go).
 //
 // After a failed sync, the content of the disk is unknown, and a second sync that succeeds proves
 // nothing about the earlier data. A failed write or sync of the log is therefore final. Only the
-// next [Open] finds out what the disk has.
+// next [Open] finds out what is on the disk.
 //
-// A file that cannot be opened for lack of a descriptor raises no such doubt. The store waits until
-// one is free, without a limit, and its members see a disk that hangs (descriptors.go).
+// Failing to open a file because the process has run out of file descriptors leaves no such doubt.
+// The store waits indefinitely for a free descriptor, and to its members the disk appears to hang
+// (descriptors.go).
 //
-// After the end of a process, the last batch of the log may be readable although it exists only in
+// After a process has crashed, the last batch of the log may be readable although it exists only in
 // the page cache. Recovery therefore never continues in the old segment. It starts a new segment,
-// and writes the unproven records again (recovery.go).
+// and rewrites the records whose durability is unproven (recovery.go).
 //
 // A crash may interrupt the migration of a store from an older layout. The migration writes the
 // whole log into one new segment, verifies that segment, and then renames it (migration.go). A
@@ -65,26 +66,28 @@
 // # The end of the log
 //
 // Damage to the newest batches can look like a write that a crash has torn. A member that dropped
-// them would vote without entries that it has acknowledged, and one bad disk could then lose
-// committed commands. So the store records its durable end in a second file (endfile.go), and
-// refuses a log that is shorter, or whose end file is lost.
+// those batches would vote without entries that it has acknowledged, and one bad disk could then
+// lose committed commands. The store therefore records the durable end of the log in a second file,
+// the end file (endfile.go). It does not open if the log ends earlier, or if the end file is
+// missing.
 //
-// A second sync for each write would double its latency. The store therefore only writes the
-// record before it acknowledges a batch, and syncs the file once a second. After a power loss, the
-// record may be that much older, and damage to the batches of that second goes unnoticed. Doubting
-// every log after a power loss would close that window, but then no member could vote after a power
-// failure of the whole group.
+// A second sync for each write would double its latency. The store therefore writes the end file
+// before it acknowledges a batch, but syncs the file only once a second. After a power loss, the
+// recorded end may thus be up to a second old, and damage to the batches of that second goes
+// unnoticed. Distrusting every log after a power loss would close that gap, but then no member
+// could vote after a power failure of the whole group.
 //
 // # Snapshots and room
 //
-// The store keeps only one snapshot for each member, and no older one to fall back on, because a
-// snapshot was read back before it replaced the log. If a machine still cannot decode its snapshot,
-// only a log that is complete from index 1 can replace it.
+// The store keeps only one snapshot for each member, and no older one to fall back on, because each
+// snapshot is read back before it replaces the log. If a state machine nevertheless cannot decode
+// its snapshot, only a log that is complete from index 1 can rebuild the state.
 //
-// A write that finds no room holds up all members, so the store keeps a last reserve for elections,
-// membership changes, deletions and restarts (logroom.go). This reserve has no room for a snapshot.
-// A larger reserve would reject commands on volumes that are nearly full and still work. If a
-// backup finds no room for a snapshot, the member streams it from the machine instead.
+// A write that finds the disk full blocks all members, so the store keeps a last reserve of space
+// for elections, membership changes, deletions and restarts (logroom.go). This reserve is too small
+// for a snapshot. A larger reserve would reject commands on volumes that are nearly full but still
+// work. If there is no space for the snapshot that a backup needs, the member streams the snapshot
+// directly from the state machine instead.
 //
 // # Known gaps
 //
@@ -96,10 +99,10 @@
 //     to it hangs. A follower that is far behind then waits for the next leader.
 //   - On Windows, the store may fail if another program, such as a virus scanner, keeps one of its
 //     files open for more than two seconds.
-//   - Before Windows 11, the store rejects a group whose name begins with that of a device and a
-//     dot, as "aux.users" does. In a directory from another system, Windows may not find the ID
-//     file or the tombstones of a group whose name is that of a device, or ends with a dot. A
-//     backup moves such groups.
+//   - Before Windows 11, the store rejects a group whose name begins with a reserved device name
+//     and a dot, such as "aux.users". In a directory that was copied from another system, Windows
+//     may not find the ID file or the tombstones of a group whose name is a device name, or ends
+//     with a dot. Use a backup to move these groups.
 package persist
 
 // # Where to start

@@ -19,22 +19,23 @@ const endSyncInterval = time.Second
 
 // An endFile records how far the log is durable, so that recovery can distinguish a damaged end of
 // the log from a torn one. The writer overwrites it between the sync of a batch and the
-// acknowledgement. The file is thus never ahead of the log, and needs no sync of its own for that:
-// the page cache keeps it when the process ends, and after a power loss an older record is still
-// true.
+// acknowledgement. The file is thus never ahead of the log, and the acknowledgement need not wait
+// for its sync: the page cache preserves the record if the process ends, and after a power loss an
+// older record is still a valid lower bound.
 type endFile struct {
 	// file is nil until recovery has opened it.
 	file vfs.File
 	// buffer is owned by the writer.
 	buffer [format.EndBytes]byte
-	// isDirty: the file has been written since its last sync began.
+	// isDirty reports that the file has been written since its last sync began.
 	isDirty atomic.Bool
 	// syncer is the goroutine that syncs the file. It ends after the writer.
 	syncer sync.WaitGroup
 }
 
-// openEndFile prepares the end file for the next segment, whose creation makes its name durable.
-// found is nil if the log has had no end file so far.
+// openEndFile opens or creates the end file before the next segment begins. The directory sync for
+// that segment also makes the end file's name durable. found is nil if the log has had no end file
+// so far.
 func (s *Store) openEndFile(found *replay.EndFile) error {
 	name := filepath.Join(s.dir, format.EndName)
 	var err error
@@ -52,8 +53,8 @@ func (s *Store) openEndFile(found *replay.EndFile) error {
 	return nil
 }
 
-// create makes the file. It replaces that of an interrupted attempt, whose name may never become
-// durable.
+// create creates the file. It first removes a file that an interrupted attempt has left, because
+// that file's name might never become durable.
 func (e *endFile) create(disk vfs.FS, name string, storeID uint64) (err error) {
 	if err := e.close(); err != nil {
 		return err
@@ -114,7 +115,7 @@ func (s *Store) recordEnd() error {
 	return nil
 }
 
-// syncEndFile makes the newest record durable. It may run beside the writer.
+// syncEndFile makes the newest record durable. It may run concurrently with the writer.
 func (s *Store) syncEndFile() {
 	if s.failure() != nil || !s.endFile.isDirty.Swap(false) {
 		return

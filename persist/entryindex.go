@@ -7,10 +7,10 @@ import (
 	"example.com/raftactor/node"
 )
 
-// runBytesMax limits a run: reading an entry means reading its run.
+// runBytesMax limits the size of a run, because reading one entry requires reading its whole run.
 const runBytesMax = 64 << 10
 
-// A run is a number of consecutive entries of one term whose records are contiguous in a segment.
+// A run is a sequence of consecutive entries of one term whose records are contiguous in a segment.
 type run struct {
 	first   node.Index
 	term    node.Term
@@ -19,8 +19,9 @@ type run struct {
 	bytes   int64 // of all records, including those truncated since
 }
 
-// An entryIndex has the positions and terms of a member's entries. Its size depends on the number
-// of batches, not of entries, if these are small. Each run ends where the next one begins.
+// An entryIndex stores the positions and terms of a member's entries. For small entries, its size
+// grows with the number of batches, not with the number of entries. Each run ends where the next
+// one begins.
 type entryIndex []run
 
 // append adds an entry after the last one.

@@ -11,7 +11,7 @@ import (
 
 // Errors of [Open], [Inspect] and the methods of [Store].
 var (
-	// ErrLocked means that another store uses the directory, in this process or another one.
+	// ErrLocked means that another store uses the directory, in this or a different process.
 	ErrLocked = errors.New("persist: another store uses the directory; stop that one first")
 	// ErrClosed means that the store is closed.
 	ErrClosed = errors.New("persist: the store is closed")
@@ -21,17 +21,17 @@ var (
 	ErrNoStore = errors.New("persist: no store")
 	// ErrVersion means that a newer version has written the store.
 	ErrVersion = format.ErrVersion
-	// ErrClusterMismatch means that the store belongs to another cluster.
+	// ErrClusterMismatch means that the store belongs to a different cluster.
 	ErrClusterMismatch = errors.New("persist: the store belongs to another cluster")
 )
 
-// A DamageError reports damaged data: it was durable, and is not as it was written. It has the
-// directory Dir, the File in it, the Offset in bytes, a Detail, and the Members that may be
+// A DamageError reports data that was durable, but no longer reads as it was written. Its fields
+// are the directory Dir, the File in it, the Offset in bytes, a Detail, and the Members that may be
 // affected. It matches [ErrDamaged].
 type DamageError = format.DamageError
 
-// newDamageError reports damage to the user. names are those of all members, by key. If the keys of
-// the damage are unknown, all members may be affected.
+// newDamageError converts d to the error that the user sees. names maps the keys of all members to
+// their names. If d has no keys, or an unknown key, all members may be affected.
 func newDamageError(dir string, d *replay.Damage, names memberNames) *DamageError {
 	var members []MemberName
 	for _, key := range d.Keys {

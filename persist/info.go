@@ -20,14 +20,15 @@ type Inspection struct {
 	Batches, Records, Bytes int64
 	// Tail is the incomplete end of the log, or nil.
 	Tail *TailInfo
-	// Damage has the first damage of each segment, and damaged snapshots, in the order of reading.
+	// Damage lists the first damage in each segment, and the damaged snapshots, in the order in
+	// which they were read.
 	Damage []*DamageError
 	// Unreadable are the errors of failed reads.
 	Unreadable []error
 }
 
-// OK reports whether nothing is damaged or unreadable. A torn tail is no damage: it was never
-// acknowledged.
+// OK reports whether nothing is damaged or unreadable. A torn tail is not damage, because it was
+// never acknowledged.
 func (i *Inspection) OK() bool { return len(i.Damage) == 0 && len(i.Unreadable) == 0 }
 
 // SegmentInfo describes a segment.
@@ -38,11 +39,11 @@ type SegmentInfo struct {
 	Bytes int64
 	// Used is the part with data, including header and padding.
 	Used int64
-	// First and Last are the sequences of its first and last batch, or zero.
+	// First and Last are the sequence numbers of its first and last batch, or zero.
 	First, Last uint64
-	// BootID is the boot id of the machine when the segment was started.
+	// BootID is the boot id of the host when the segment was started.
 	BootID string
-	// Unused reports that the segment is not part of the log. The next store removes it.
+	// Unused reports that the segment is not part of the log. The next [Open] removes it.
 	Unused bool
 }
 
@@ -56,12 +57,12 @@ type MemberInfo struct {
 	// First and Last are the first and the last entry. Without entries, First is Last+1.
 	First, Last node.Index
 	// LastTerm is the term of the last entry. Time is the leader's clock when it proposed the
-	// newest entry that the member has had.
+	// newest entry that the member has ever stored.
 	LastTerm node.Term
 	Time     time.Time
 	// Commit is the last recorded commit index.
 	Commit node.Index
-	// Configuration is the newest one, which may not be committed.
+	// Configuration is the newest configuration, which may not be committed.
 	Configuration node.Configuration
 	// Snapshot is the index of the newest snapshot, or zero, and SnapshotFile its name.
 	Snapshot     node.Index
@@ -74,7 +75,8 @@ type MemberInfo struct {
 type SnapshotInfo struct {
 	File  string
 	Bytes int64
-	// Member is the member that needs the snapshot, or nil. The next store removes the others.
+	// Member is the member that needs the snapshot, or nil. The next [Open] removes snapshots that
+	// no member needs.
 	Member *MemberName
 	// Compressed reports whether the state is compressed. It is false for an incomplete file.
 	Compressed bool
@@ -82,25 +84,26 @@ type SnapshotInfo struct {
 
 // RecordInfo describes a record of the log.
 type RecordInfo struct {
-	// File, Segment and Offset are the position of the record, and Sequence is that of its batch.
+	// File, Segment and Offset are the position of the record, and Sequence is the sequence number
+	// of its batch.
 	File     string
 	Segment  uint64
 	Offset   int64
 	Sequence uint64
 	// Kind is the kind of the record: entry, truncate, hard-state and so on.
 	Kind string
-	// Member is the member of the record, or zero for records of the store. Incarnation is its
-	// first one.
+	// Member is the member of the record, or zero for records of the store. Incarnation is the
+	// member's first incarnation.
 	Member      MemberName
 	Incarnation node.Incarnation
-	// Index and Term are those of an entry, of the end of a truncation or a release, or of a
-	// snapshot, or zero.
+	// Index and Term identify the entry, the boundary of the truncation or compaction, or the
+	// snapshot that the record describes. They are zero for other records.
 	Index node.Index
 	Term  node.Term
-	// Bytes is the length of the record's body, or for an entry that of its data.
+	// Bytes is the length of the record's body, or, for an entry, the length of its data.
 	Bytes int
 	// Entry is the content of an entry record. Its data is valid only during the visit.
 	Entry node.Entry
-	// Detail has more about some kinds.
+	// Detail gives further information for some kinds of record.
 	Detail string
 }

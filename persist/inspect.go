@@ -16,15 +16,16 @@ import (
 )
 
 // Inspect reads the directory of a store and reports its content. It takes no lock and changes
-// nothing. It also works on a copy, on a damaged store, and on one that is in use. Then the batch
-// that is being written may look like a torn tail.
+// nothing. It also works on a copy, on a damaged store, and on a store that is in use. In the last
+// case, the batch that is being written may look like a torn tail.
 //
-// Whether a tail is torn or damaged depends on whether the machine has been restarted, so the
-// result is more precise on the machine of the store.
+// Whether a tail counts as torn or as damaged depends on whether the host has rebooted since the
+// write, so the result is more precise on the store's own host.
 func Inspect(dir string) (*Inspection, error) { return inspect(vfs.ForTools(dir), dir) }
 
-// inspect reads a store with faults twice: those of a store in use are elsewhere the second time,
-// since they come from segments that were released meanwhile.
+// inspect reads a store a second time if it finds faults, and reports only the faults that both
+// passes find. A store in use may show spurious faults in segments that were released during the
+// read, but not the same ones twice.
 func inspect(fs vfs.FS, dir string) (*Inspection, error) {
 	first, err := inspectOnce(fs, dir, nil)
 	if err != nil || first.OK() {
@@ -46,8 +47,8 @@ func common[E error](a, b []E) []E {
 	})
 }
 
-// Dump is Inspect, and calls visit with all records of the log in order. An error of visit ends it.
-// What a running store does meanwhile may look like damage.
+// Dump is like [Inspect], but also calls visit with each record of the log, in order. An error from
+// visit ends the dump. The concurrent changes of a running store may look like damage.
 func Dump(dir string, visit func(*RecordInfo) error) (*Inspection, error) {
 	return inspectOnce(vfs.ForTools(dir), dir, visit)
 }

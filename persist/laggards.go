@@ -2,10 +2,11 @@ package persist
 
 import "example.com/raftactor/persist/internal/format"
 
-// chooseLaggards chooses the members whose entries are copied to the newest segment, so that old
-// segments can be released: those that are not open, and after some more segments also those that
-// do not release their entries. The copies take at most half of the released bytes, or half a
-// segment.
+// chooseLaggards chooses the laggards: the members whose entries are copied to the newest segment,
+// so that old segments can be released. A member that is not open qualifies as soon as it keeps too
+// many segments alive. An open member qualifies a few segments later, if it still has not released
+// its entries. The copying starts only if the copies are at most half the size of the released
+// segments, or half a segment.
 func (s *Store) chooseLaggards() {
 	segments, room := s.wal.segments, s.room.Load()
 	segmentsMax := s.segmentsWithinShare(room)
@@ -37,8 +38,9 @@ func (s *Store) chooseLaggards() {
 	}
 }
 
-// canFinishCopies reports whether copies leave the last reserve, or are too small to matter for it.
-// A copy that ends half-way releases nothing, and has taken the room of the snapshots that would.
+// canFinishCopies reports whether copies of the given size leave the last reserve free, or are
+// small enough not to matter for it. A copying that stops halfway releases nothing, and has used up
+// the space for the snapshots that could have released segments.
 func (s *Store) canFinishCopies(bytes int64) bool {
 	reserve := lastReserve(s.opts.SegmentBytes)
 	return bytes <= reserve/8 || bytes <= s.usableBytes()+s.wal.restBytes()-reserve
@@ -50,7 +52,7 @@ func (s *Store) copySome() bool {
 	for ; len(s.laggards) > 0; s.laggards = s.laggards[1:] {
 		m := s.laggards[0]
 		batch, more, err := m.copyNext()
-		if err != nil { // the segments stay, and reading the entries fails too
+		if err != nil { // the segments are kept, and other reads of the entries fail, too
 			s.logger.Warn("cannot copy the entries in old segments",
 				"member", m.state.name.String(), "error", err)
 			continue
@@ -59,7 +61,7 @@ func (s *Store) copySome() bool {
 			continue
 		}
 		if !s.writeCopies(batch) {
-			s.laggards = nil // a later choice continues the copy
+			s.laggards = nil // a later chooseLaggards resumes the copying
 			return false
 		}
 		if !more {
@@ -72,8 +74,8 @@ func (s *Store) copySome() bool {
 }
 
 // writeCopies writes a batch of copies if it fits, and reports whether it has. The batch counts as
-// unwritten meanwhile. Otherwise a snapshot could take its room, and the writer would wait for
-// ever: only a later record releases the files that the snapshot replaces.
+// unwritten meanwhile. Otherwise a snapshot could take its space, and the writer would wait
+// forever, because only a later record releases the files that the snapshot replaces.
 func (s *Store) writeCopies(batch *writeBatch) bool {
 	bytes := batch.bytes()
 	if bytes > s.entryRoom() {
@@ -97,7 +99,7 @@ func (m *member) copyNext() (batch *writeBatch, more bool, err error) {
 		next = format.Copy{First: c.next, Last: c.last}
 	}
 	entries, err := m.readEntries(next.First, next.Last+1, m.store.opts.copyBytes, nil)
-	if err != nil || len(entries) == 0 { // none: they are about to be truncated
+	if err != nil || len(entries) == 0 { // no entries: they are about to be truncated
 		return nil, false, err
 	}
 	batch = newWriteBatch()

@@ -8,60 +8,66 @@ import (
 	"example.com/raftactor/persist/internal/format"
 )
 
-// A write that finds no room holds up the store, and with it all members. So the store keeps a last
-// reserve for the records of elections, changes of members, deletions and restarts. Members ask for
-// the room above it before they accept commands, and snapshots fail before they reach it.
+// A write that finds the disk full blocks the store, and with it all members. The store therefore
+// keeps a last reserve of space for the records of elections, membership changes, deletions and
+// restarts. Before they accept commands, members ask how much space is left beyond this reserve,
+// and snapshots fail before they would use it.
 //
-// The reserve is small on purpose. A volume that is nearly full may work for ever, as long as its
-// snapshots let the store reuse the log.
+// The reserve is small on purpose. A volume that is nearly full may work indefinitely, as long as
+// its snapshots let the store reuse the log.
 
 // lastReserve returns the size of that reserve. A restart with its election takes about 40 KiB.
 func lastReserve(segmentBytes int64) int64 {
 	return max(segmentBytes/2, min(2*segmentBytes, 256<<10), smallSegmentBytes)
 }
 
-// smallSegmentBytes is the usual least size of a shortened segment. Three of its blocks have no
-// entries.
+// smallSegmentBytes is the usual minimum size of a segment that was shortened for lack of space.
+// Three of its blocks are overhead, and store no entries.
 const smallSegmentBytes = 16 * format.BlockBytes
 
-// fullChecks is the number of the monitor's checks after which a shortage counts as lasting. Until
-// then, snapshots may end it.
+// fullChecks is the number of consecutive checks by the monitor after which a shortage of space
+// counts as persistent. Until then, snapshots may still free space.
 const fullChecks = 2
 
-// logRoom follows the room for the log between two measurements of the volume. Any goroutine uses
-// it.
+// logRoom tracks the space for the log between two measurements of the volume. It is safe for
+// concurrent use.
 type logRoom struct {
-	// restBytes is the room in the newest segment.
+	// restBytes is the unused space in the newest segment.
 	restBytes atomic.Int64
 	// unwrittenBytes is the size of the records that are staged, submitted or being copied.
 	unwrittenBytes atomic.Int64
-	// stalledBytes are the unwritten ones if no write has ended between the last two checks, and
-	// hasWritten reports whether one has ended since the last check.
+	// stalledBytes is the value of unwrittenBytes if no write has completed between the last two
+	// checks, and zero otherwise. hasWritten reports whether a write has completed since the last
+	// check.
 	stalledBytes atomic.Int64
 	hasWritten   atomic.Bool
 	// snapshotBytes counts all bytes that snapshots have written.
 	snapshotBytes atomic.Int64
-	// keptBytes is the room for which commands wait while a requested snapshot needs it. If a fast
-	// log took that room, no snapshot could release the log any more.
+	// keptBytes is the space that is reserved for a requested snapshot, and that new commands may
+	// not use. If a fast-growing log took that space, no snapshot could be written to release the
+	// log.
 	keptBytes atomic.Int64
-	// stuckChecks counts the checks in a row at which room was kept, and no snapshot had grown
-	// beyond checkedBytes. A machine that hangs must not hold up the commands of other groups.
+	// stuckChecks counts the consecutive checks at which space was reserved for a snapshot, but
+	// snapshotBytes had not grown. checkedBytes is snapshotBytes at the last check. After
+	// fullChecks, commands may use the reserved space, because a state machine that hangs must not
+	// block the commands of other groups.
 	stuckChecks, checkedBytes atomic.Int64
 	// wantedBytes is the size of the last command that did not fit, until it does.
 	wantedBytes atomic.Int64
-	// openSnapshots counts those that are being written. hasNewSnapshot: one was saved since the
-	// last check.
+	// openSnapshots counts the snapshots that are being written. hasNewSnapshot reports that a
+	// snapshot was saved since the last check.
 	openSnapshots  atomic.Int64
 	hasNewSnapshot atomic.Bool
-	// hasFailedSnapshot: a member may have a failedSnapshot.
+	// hasFailedSnapshot reports that a member may have a failedSnapshot.
 	hasFailedSnapshot atomic.Bool
-	// shortChecks counts the checks in a row that found too little room, and no remedy in progress.
+	// shortChecks counts the consecutive checks that found too little space while no snapshot was
+	// making progress.
 	shortChecks atomic.Int64
-	// hasHadRoom: a check has found room since the store was opened.
+	// hasHadRoom reports that a check has found space for commands since the store was opened.
 	hasHadRoom atomic.Bool
 }
 
-// usableBytes returns the room for new segments and snapshots, or a large number if it is unknown.
+// usableBytes returns the space for new segments and snapshots, or a large number if it is unknown.
 func (s *Store) usableBytes() int64 {
 	r := s.room.Load()
 	if r.TotalBytes == 0 {
@@ -70,14 +76,16 @@ func (s *Store) usableBytes() int64 {
 	return r.usable() - (s.logRoom.snapshotBytes.Load() - r.snapshotBytes)
 }
 
-// roomAbove returns the size of the records that fit without the use of a reserve. It is half of
-// the room, because a batch that exceeds the rest of a segment wastes that rest.
+// roomAbove returns the size of the records that fit without using the given reserve. That is half
+// of the remaining space, because a batch that does not fit into the rest of a segment wastes that
+// rest.
 func (s *Store) roomAbove(reserve int64) int64 {
 	return (s.usableBytes() + s.logRoom.restBytes.Load() - reserve) / 2
 }
 
-// commandRoom returns the room for new commands. Unwritten records count only while the disk hangs:
-// commands would otherwise wait for their room without an end, and without a reported cause.
+// commandRoom returns the space for new commands. Unwritten records are subtracted only while the
+// disk hangs. Without that, commands would wait for their space indefinitely, and no cause would be
+// reported.
 func (s *Store) commandRoom() int64 {
 	return s.roomAbove(lastReserve(s.opts.SegmentBytes)) - s.logRoom.stalledBytes.Load()
 }
@@ -89,21 +97,23 @@ func (l *logRoom) recordWritten(bytes int64) {
 	l.stalledBytes.Store(0)
 }
 
-// entryRoom returns the size of the largest batch of commands that a leader has accepted. They may
-// use a quarter of the reserve, because a follower that drops them falls behind.
+// entryRoom returns the maximum size of a batch of entries that a leader has already accepted.
+// These entries may use a quarter of the reserve, because a follower that drops them falls behind.
 func (s *Store) entryRoom() int64 {
 	rest := s.logRoom.restBytes.Load()
 	room := s.usableBytes() + rest - lastReserve(s.opts.SegmentBytes)/4*3
 	return max(min(rest, room), room-rest) - s.logRoom.unwrittenBytes.Load()
 }
 
-// lacksRoom reports whether there is no room for commands, or none for the last one that failed.
+// lacksRoom reports whether there is no space for commands at all, or too little for the last
+// command that did not fit.
 func (s *Store) lacksRoom() bool { return s.commandRoom() < max(1, s.logRoom.wantedBytes.Load()) }
 
-// isFull reports whether the store lacks room, and cannot make any.
+// isFull reports whether the store lacks space for commands, and cannot free any.
 func (s *Store) isFull() bool { return s.logRoom.shortChecks.Load() >= fullChecks && s.lacksRoom() }
 
-// checkLogRoom decides whether a shortage lasts. The monitor calls it after each measurement.
+// checkLogRoom decides whether a shortage of space is persistent. The monitor calls it after each
+// measurement.
 func (s *Store) checkLogRoom() {
 	l := &s.logRoom
 	wasFull := l.shortChecks.Load() >= fullChecks
@@ -137,7 +147,8 @@ func (s *Store) checkLogRoom() {
 }
 
 // beginWhenRoom begins a segment. If the reserve is used up, or another program has taken it, the
-// writer waits for room: nothing is damaged, and a failed store would also need a restart.
+// writer waits for space instead of failing. Nothing is damaged, and a failed store would need a
+// restart in addition to more space.
 func (s *Store) beginWhenRoom(end tip, bytes int64) error {
 	for next := s.wal.next; ; {
 		err := s.wal.begin(end, bytes)
@@ -165,16 +176,16 @@ func (s *Store) awaitCheck() bool {
 	return false
 }
 
-// remeasure measures a volume with little room after files were released, so that waiting commands
-// need not wait for the monitor.
+// remeasure measures the volume again if it is short of space. It is called after files were
+// released, so that waiting commands need not wait for the monitor's next check.
 func (s *Store) remeasure() {
 	if s.room.Load().isShort() {
 		s.monitor.measureRoom()
 	}
 }
 
-// MakeRoom frees a little of the room that the store holds in advance for its log, and reports
-// whether it had any. A store that has filled its volume leaves no free block, not even for the
+// MakeRoom frees some of the space that the store has preallocated for its log, and reports whether
+// there was any to free. A store that has filled its volume leaves no free block, not even for the
 // small file that records the deletion of a group.
 func (s *Store) MakeRoom() bool { return !s.isEnding() && s.pool.release() }
 
@@ -189,11 +200,12 @@ func (m *member) Room() (proposedBytes, replicatedBytes int64) {
 	return s.roomAbove(reserve) - s.logRoom.unwrittenBytes.Load(), s.entryRoom()
 }
 
-// NeedRoom has the store make room for a command, and reports whether it has given up.
+// NeedRoom asks the store to free space for a command of the given size. It reports whether the
+// store is full and cannot free any.
 func (m *member) NeedRoom(bytes int64) (isFull bool) {
 	s := m.store
 	if bytes <= s.commandRoom() {
-		return false // only until the unwritten records or a snapshot are written
+		return false // the shortage ends when the unwritten records or a snapshot are written
 	}
 	if s.logRoom.wantedBytes.Swap(bytes) == 0 {
 		s.needsRoom.Store(true)
@@ -202,16 +214,17 @@ func (m *member) NeedRoom(bytes int64) (isFull bool) {
 	return s.isFull()
 }
 
-// IsFull reports whether the store refuses commands until an operator makes room.
+// IsFull reports whether the store rejects commands until an operator frees space.
 func (m *member) IsFull() bool { return m.store.isFull() }
 
-// HasOpenedFull reports whether the store has had no room for commands since it was opened.
+// HasOpenedFull reports whether the store has had no space for commands since it was opened.
 func (m *member) HasOpenedFull() bool {
 	return !m.store.logRoom.hasHadRoom.Load() && m.store.lacksRoom()
 }
 
-// segmentBytesWithin returns the size of a new segment that leaves the last reserve, or else half
-// of the rest. Some room must be outside the newest segment, because a restart needs a new one.
+// segmentBytesWithin returns the size to which a new segment is limited so that the last reserve
+// stays free. If there is too little space for that, the segment takes at most half of what is
+// left. Some space must remain outside the newest segment, because a restart needs a new segment.
 func segmentBytesWithin(usableBytes, segmentBytes, least int64) int64 {
 	reserve := lastReserve(segmentBytes)
 	small := min(max(reserve/16, smallSegmentBytes), usableBytes/2)

@@ -17,9 +17,9 @@ type logState struct {
 	hard        node.HardState
 	commit      node.Index
 	snapshot    node.SnapshotMeta
-	// time is at least that of the snapshot and of each entry.
+	// time is at least the timestamp of the snapshot and of every entry.
 	time int64
-	// compactedIndex and compactedTerm are those of the last released entry.
+	// compactedIndex and compactedTerm identify the last released entry.
 	compactedIndex node.Index
 	compactedTerm  node.Term
 	// last is the index of the last entry.

@@ -38,13 +38,14 @@ type member struct {
 	// pending is the newest batch with records of this member, or for which it waits, or nil.
 	pending *writeBatch
 	// truncatedFrom is the lowest index of the submitted or staged truncations, or zero: durable
-	// entries from there on are not part of the log. truncations counts them.
+	// entries from there on are not part of the log. truncations is the number of these pending
+	// truncations.
 	truncatedFrom node.Index
 	truncations   int
 	// writtenCommit is the last commit index in a record, durable or not.
 	writtenCommit node.Index
 	open          bool
-	// failedSnapshot is the last one that found no room, or zero.
+	// failedSnapshot is the last snapshot that failed for lack of space, or zero.
 	failedSnapshot failedSnapshot
 	// onCompactionNeeded and onFailure are callbacks of the user, or nil.
 	onCompactionNeeded func(through node.Index)
@@ -107,8 +108,8 @@ func (m *member) submit(seq uint64, done func(uint64, error)) {
 	}
 }
 
-// write writes a record of the store, and waits until it is durable. The caller has acquired the
-// member.
+// write writes one of the store's own records, such as the creation or the deletion of the member,
+// and waits until it is durable. The caller has acquired the member.
 func (m *member) write(record func([]byte) []byte) error {
 	if err := m.log.stage(record); err != nil {
 		return err
@@ -123,7 +124,7 @@ func (m *member) write(record func([]byte) []byte) error {
 	return <-done
 }
 
-// beginWrite is write, but does not wait. The next Sync does.
+// beginWrite is like write, but does not wait. The member's next Sync waits for the record.
 func (m *member) beginWrite(record func([]byte) []byte) error {
 	if err := m.log.stage(record); err != nil {
 		return err
@@ -191,7 +192,7 @@ func (m *member) CreateSnapshot(meta node.SnapshotMeta) (node.SnapshotWriter, er
 	if err := m.store.failure(); err != nil {
 		return nil, err
 	}
-	m.store.remeasure() // the last figure may count the file of a snapshot that has failed
+	m.store.remeasure() // the last measurement may include the file of a failed snapshot
 	room := m.store.usableBytes()
 	w, err := m.store.snapshots.Create(m.state.owner(), meta)
 	if vfs.IsFull(err) {

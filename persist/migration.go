@@ -14,18 +14,19 @@ import (
 )
 
 // A migration replaces a log of the early layout by one segment of the current layout. The segment
-// has the highest number and no predecessor. So the moment at which it gets its name is the only
-// one that matters in a crash: before it the early log is untouched, and after it unused.
+// has the highest number and no predecessor. Only its rename therefore matters in a crash: before
+// the rename, the early log is untouched, and afterwards it is unused.
 //
 // Snapshots stay as they are: their reader knows both layouts.
 type migration struct {
 	fs  vfs.FS
 	dir string
-	// log is the early log, and members read their entries from its segments.
+	// log is the early log, from whose segments the members' entries are read.
 	log      *replay.Log
 	segments []*logSegment
 	members  []*member
-	// opening has the state of all members at the end of the log.
+	// opening is the new segment's first batch. It contains the state of all members at the end of
+	// the log.
 	opening   *recordBuffer
 	salt      uint64
 	copyBytes int
@@ -34,7 +35,8 @@ type migration struct {
 // migrationName is the file of the new segment until it is verified.
 const migrationName = "migration" + spareTemporarySuffix
 
-// migrate migrates the log if it has the early layout, and then returns its dropped tail, or nil.
+// migrate migrates the log if it has the early layout. It returns the torn tail that the migration
+// has dropped, or nil.
 func (s *Store) migrate() (*TailInfo, error) {
 	layout, err := replay.DetectLayout(s.opts.fs, s.dir)
 	if err != nil || !layout.IsEarly() {
@@ -63,7 +65,7 @@ func (s *Store) planMigration() (*migration, error) {
 	s.useMembers(members)
 	snapshots := snapshot.NewDir(fs, filepath.Join(s.dir, snapshotsDir), log.StoreID, nil)
 	faults := members.faults(log, snapshots, true)
-	if s.opts.repair { // the new log never names these members, so it needs no records
+	if s.opts.repair { // the new log omits these members, so it needs no delete records
 		faults = s.deleteDamaged(members, newRecordBuffer(), faults)
 	}
 	if len(faults) > 0 {
@@ -97,10 +99,12 @@ func (m *migration) run() error {
 		return err
 	}
 	if err := m.fs.SyncDir(m.dir); err != nil {
-		// A later sync may succeed without this name, so the next store must not build on it.
+		// A later directory sync may succeed without making this name durable, so the next Open
+		// must not rely on the file.
 		return errors.Join(err, m.fs.Remove(final))
 	}
-	// Recovery would remove them, too, but only after it has found room for its own segment.
+	// Recovery would remove the early segments, too, but only after it has found space for its own
+	// segment.
 	for _, g := range slices.Concat(m.log.Segments, m.log.Unused) {
 		if err := m.fs.Remove(m.path(g.Name)); err != nil {
 			return err
@@ -109,7 +113,7 @@ func (m *migration) run() error {
 	return nil
 }
 
-// removeSpares makes room. It also removes the file of an interrupted migration.
+// removeSpares frees the space of the spares. It also removes the file of an interrupted migration.
 func (m *migration) removeSpares() error {
 	names, err := m.fs.ReadDir(m.dir)
 	for _, name := range names {
@@ -147,8 +151,9 @@ func (m *migration) write() (end format.Position, err error) {
 	return end, m.finish(t)
 }
 
-// openEarlySegments also syncs them. Otherwise a power loss could undo both the renaming and the
-// newest early batch, after recovery has removed a snapshot that this batch replaces.
+// openEarlySegments opens and syncs the early segments. Otherwise a power loss could undo both the
+// renaming and the newest early batch, after recovery has removed a snapshot that this batch
+// replaces.
 func (m *migration) openEarlySegments() (err error) {
 	for _, g := range m.segments {
 		if g.file, err = m.fs.OpenWritable(m.path(g.name)); err != nil {
@@ -161,7 +166,8 @@ func (m *migration) openEarlySegments() (err error) {
 	return nil
 }
 
-// copyEntries writes all entries of a member as copies: the opening batch already counts them.
+// copyEntries writes all entries of a member as copies, because the opening batch already includes
+// them in the log's range.
 func (m *migration) copyEntries(t *tip, from *member) error {
 	next := format.Copy{First: from.state.compactedIndex + 1, Last: from.state.last}
 	for next.First <= next.Last {
@@ -182,8 +188,8 @@ func (m *migration) copyEntries(t *tip, from *member) error {
 	return nil
 }
 
-// finish writes a watermark, whose block later names the successor. The header comes last, because
-// it has the length of the file.
+// finish writes a watermark, whose block is later overwritten to name the next segment. The header
+// is written last, because it contains the length of the file.
 func (m *migration) finish(t *tip) error {
 	if err := t.write(newRecordBuffer()); err != nil {
 		return err

@@ -18,7 +18,8 @@ import (
 const monitorInterval = time.Second
 
 // A monitor notices changes that other programs make to the volume of a store. Writes do not reveal
-// them: a segment has its room in advance, and a deleted file accepts writes as long as it is open.
+// these changes: a segment's space is preallocated, and a deleted file accepts writes as long as it
+// is open.
 type monitor struct {
 	store  *Store
 	volume vfs.Volume
@@ -35,16 +36,17 @@ type monitor struct {
 
 // A snapshotListing describes the directory of snapshots. It is immutable.
 type snapshotListing struct {
-	// modified is the time of the directory, or zero if the listing must be repeated.
+	// modified is the modification time of the directory, or zero if the listing must be repeated.
 	modified time.Time
-	// sizes are those of the snapshots in use, by name, and bytes is their sum.
+	// sizes are the sizes of the snapshots in use, by name, and bytes is their sum.
 	sizes map[string]int64
 	bytes int64
 	// transientBytes is the size of the snapshots that are being written or deleted.
 	transientBytes int64
 }
 
-// newMonitor returns nil for a file system that only the store uses.
+// newMonitor returns nil for a file system that no other program can change, such as a simulated
+// one.
 func newMonitor(s *Store) *monitor {
 	volume, ok := s.opts.fs.(vfs.Volume)
 	if !ok {
@@ -73,7 +75,7 @@ func (m *monitor) run() {
 	}
 }
 
-// check fails a store that has lost a file, and makes room if there is little.
+// check fails the store if one of its files has disappeared, and frees space if space is short.
 func (m *monitor) check() {
 	s := m.store
 	err := m.checkOpenFiles()
@@ -92,7 +94,7 @@ func (m *monitor) check() {
 		s.needsRoom.Store(true)
 		s.wakeWriter()
 	}
-	if before.isShort() && !now.isShort() { // only a spare keeps its room from other programs
+	if before.isShort() && !now.isShort() { // a spare reserves its space against other programs
 		s.prepareSpare(s.opts.SegmentBytes)
 	}
 	if now.isLow() && !m.wasLow {
@@ -103,8 +105,8 @@ func (m *monitor) check() {
 	s.retrySnapshots()
 }
 
-// checkOpenFiles returns an error if the lock, the end file or a segment has lost its name, or if a
-// segment has lost its end.
+// checkOpenFiles returns an error if the lock, the end file or a segment was deleted, moved or
+// replaced, or if a segment was truncated.
 func (m *monitor) checkOpenFiles() error {
 	for _, g := range *m.store.wal.published.Load() {
 		if err := m.checkSegment(g); err != nil {
@@ -120,8 +122,8 @@ func (m *monitor) checkOpenFiles() error {
 	return nil
 }
 
-// checkSegment returns an error if a segment has lost its name or its end. The store itself changes
-// the size of a segment only during recovery, before there is a monitor.
+// checkSegment returns an error if a segment was deleted, moved, replaced or truncated. The store
+// itself changes the size of a segment only during recovery, before there is a monitor.
 func (m *monitor) checkSegment(g *logSegment) error {
 	g.mu.RLock() // the store releases a segment before it renames or reuses the file
 	defer g.mu.RUnlock()
@@ -138,8 +140,9 @@ func (m *monitor) checkSegment(g *logSegment) error {
 	return nil
 }
 
-// checkSnapshots lists the snapshots if their directory has changed. It returns an error if one in
-// use is missing. Other errors, such as too many open files, leave the work to the next check.
+// checkSnapshots lists the snapshots if their directory has changed. It returns an error if a
+// snapshot in use is missing. Other errors, such as too many open files, leave the work to the next
+// check.
 func (m *monitor) checkSnapshots() error {
 	dir := filepath.Join(m.dir, snapshotsDir)
 	info, err := m.volume.Stat(dir)
@@ -159,7 +162,8 @@ func (m *monitor) checkSnapshots() error {
 			return lostFileError(filepath.Join(snapshotsDir, name))
 		}
 	}
-	// The times of files are coarse: another change may follow with the same one.
+	// Modification times are coarse, so a further change may get the same time. Rely on the time
+	// only once it is old enough.
 	if listing.transientBytes == 0 && time.Since(info.ModTime()) > 2*time.Second {
 		listing.modified = info.ModTime()
 	}
@@ -185,7 +189,8 @@ func (m *monitor) listSnapshots(dir string, used map[string]bool) (*snapshotList
 	return listing, err
 }
 
-// measureRoom updates the room of the store, and returns it. It is safe for concurrent use.
+// measureRoom updates the store's measurement of its space, and returns it. It is safe for
+// concurrent use.
 func (m *monitor) measureRoom() *room {
 	m.measuring.Lock()
 	defer m.measuring.Unlock()
@@ -193,7 +198,7 @@ func (m *monitor) measureRoom() *room {
 		segmentBytes: m.store.opts.SegmentBytes, snapshots: *m.snapshots.Load(),
 		snapshotBytes: m.store.logRoom.snapshotBytes.Load(),
 	}
-	names, err := m.volume.ReadDir(m.dir) // without spares, the estimate is on the safe side
+	names, err := m.volume.ReadDir(m.dir) // if spares are missed, the estimate is on the safe side
 	if descriptors.AreLacking(err) {
 		r.spareBytes = m.store.room.Load().spareBytes
 	}
@@ -202,7 +207,7 @@ func (m *monitor) measureRoom() *room {
 			r.spareBytes += m.size(filepath.Join(m.dir, name))
 		}
 	}
-	// A spare may be growing, so the free space comes last. Zero means unknown.
+	// A spare may be growing, so the free space is measured last. Zero means unknown.
 	r.Space, _ = m.volume.Space(m.dir)
 	m.store.room.Store(r)
 	return r

@@ -21,15 +21,16 @@ const (
 
 // Open opens the store in a directory, and creates it if there is none. It returns when everything
 // is recovered and durable. The directory belongs to the store until Close. Errors are [ErrLocked],
-// [ErrClusterMismatch], [ErrVersion], a [*DamageError], or those of the disk. After the first four,
-// nothing in the directory has been changed.
+// [ErrClusterMismatch], [ErrVersion], a [*DamageError], or errors from the disk. After the first
+// four, nothing in the directory has been changed.
 //
 // Other files in the directory stay as they are. If a file of the open store is deleted, moved or
 // replaced, or a file of its log is truncated, the store fails after about a second. If the process
 // has no free file descriptor, the open store waits for one.
 //
-// Open migrates a store of release 0.4 or earlier, which cannot read the store afterwards. That is
-// safe against a crash at any point. A store of release 0.1 needs room for a copy of the log.
+// Open migrates a store that release 0.4 or earlier has written, and those releases cannot read it
+// afterwards. A crash at any point of the migration is safe. A store of release 0.1 needs space for
+// a copy of the log.
 func Open(dir string, opts Options) (*Store, error) {
 	s, err := open(dir, opts)
 	if err != nil {
@@ -103,7 +104,7 @@ func open(dir string, opts Options) (*Store, error) {
 	if s.monitor != nil {
 		s.monitor.check()
 	}
-	s.chooseLaggards() // now that the room is known
+	s.chooseLaggards() // the free space is known only now
 	return s, nil
 }
 

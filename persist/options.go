@@ -21,21 +21,23 @@ type Options struct {
 	ClusterID string
 	// Logger is the logger. Default: [hclog.Default].
 	Logger hclog.Logger
-	// SegmentBytes is the size of a segment of the log, a multiple of 4 KiB. There are at least
-	// two. It may change from one opening to the next. At least 16 KiB. Default 64 MiB, halved
-	// until the file system holds 16. If the file system has no room for 8 segments of a larger
-	// size, Open logs a warning and uses the default.
+	// SegmentBytes is the size of a segment of the log, a multiple of 4 KiB. It is at least 16 KiB,
+	// and may change from one opening to the next. A store uses at least two segments. The default
+	// is 64 MiB, halved until 16 segments fit on the file system. If SegmentBytes exceeds the
+	// default and there is no space for 8 segments of that size, Open logs a warning and uses the
+	// default.
 	SegmentBytes int64
-	// BatchBytesMax is about the largest write. In a backlog, small commands of other members may
-	// double it. Default 8 MiB, at most 1 GiB.
+	// BatchBytesMax is the approximate limit on the size of one write. In a backlog, small commands
+	// of other members may double it. Default 8 MiB, at most 1 GiB.
 	BatchBytesMax int
-	// RecentBytesMax is about the memory for the newest entries of all logs. Older ones are read
-	// from disk. Default 128 MiB, or an eighth of GOMEMLIMIT if that is less.
+	// RecentBytesMax is the approximate limit on the memory that caches the newest entries of all
+	// logs. Older entries are read from disk. Default 128 MiB, or an eighth of GOMEMLIMIT if that
+	// is less.
 	RecentBytesMax int
-	// SegmentsMax is the number of segments from which on members are asked to take a snapshot and
-	// release their entries in older ones. If they do not, or are not open, these entries are
-	// copied to the newest segment. That happens earlier if the log takes a third of the room that
-	// it could fill, and at once when room is short. Default 16.
+	// SegmentsMax is the number of segments beyond which members are asked to take a snapshot and
+	// release their entries in older segments. If a member does not, or is not open, its entries
+	// are copied to the newest segment. Compaction starts earlier if the log takes a third of the
+	// space available to it, and at once when space is short. Default 16.
 	SegmentsMax int
 
 	// copyBytes limits how much is copied at once, between two writes of members.
@@ -46,9 +48,9 @@ type Options struct {
 	random      func() uint64
 	// idle is nil outside of a simulation.
 	idle *idle.Gate
-	// synchronous: there are no goroutines. Tests write batch by batch.
+	// synchronous disables the store's goroutines, so that tests can write batch by batch.
 	synchronous bool
-	// repair: members with damaged data are deleted.
+	// repair makes recovery delete the members whose data is damaged.
 	repair bool
 }
 
@@ -63,7 +65,7 @@ const (
 	batchBytesMaxLimit = 1 << 30
 )
 
-// segmentBytesMin is the least size of a segment.
+// segmentBytesMin is the minimum size of a segment.
 const segmentBytesMin = 4 * format.BlockBytes
 
 // Validate reports all invalid options. It changes nothing.

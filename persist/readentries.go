@@ -8,7 +8,7 @@ import (
 	"example.com/raftactor/persist/internal/iobudget"
 )
 
-// entryBytes is about the memory of an entry without its data.
+// entryBytes is the approximate size in memory of an entry without its data.
 const entryBytes = 32
 
 // ReadEntries implements [node.Storage].

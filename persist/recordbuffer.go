@@ -6,7 +6,7 @@ import (
 	"example.com/raftactor/persist/internal/format"
 )
 
-// A recordBuffer has encoded records.
+// A recordBuffer contains encoded records.
 type recordBuffer struct {
 	// buffer begins with room for the header of a batch.
 	buffer []byte
@@ -27,7 +27,7 @@ func (b *recordBuffer) reserve(bytes int) {
 	b.buffer = slices.Grow(b.buffer, bytes+format.BlockBytes+format.BatchFooterBytes)
 }
 
-// add adds a record, which record appends.
+// add adds one record. The function record appends its encoding.
 func (b *recordBuffer) add(record func([]byte) []byte) {
 	b.buffer = record(b.buffer)
 	b.count++

@@ -18,20 +18,21 @@ import (
 
 // Recovery describes the recovery of a store when it was opened.
 type Recovery struct {
-	// Members and Segments are their numbers. Batches and Bytes count the batches and bytes read.
+	// Members and Segments are the numbers of members and segments found. Batches and Bytes count
+	// the batches and bytes read.
 	Members, Segments int
 	Batches, Bytes    int64
-	// Took is the duration.
+	// Took is the duration of the recovery.
 	Took time.Duration
 	// TailDropped is the dropped end of the log, or nil. It was not acknowledged, unless the disk
-	// has damaged a batch of the last second before a power loss.
+	// has damaged a batch that was written in the last second before a power loss.
 	TailDropped *TailInfo
 }
 
 // TailInfo describes an incomplete newest batch: the File, its Offset, and the Bytes and the
-// Sequence of the batch, as far as known. SameBoot reports whether the machine has been running
-// since. Then a kill or a failed write has torn the batch. Otherwise the machine has lost power, or
-// its boot id is unknown. If the store is in use, the batch may be being written.
+// Sequence of the batch, as far as known. SameBoot reports whether the host has not rebooted since
+// the write. If so, a kill or a failed write has torn the batch. Otherwise the host may have lost
+// power, or its boot id is unknown. If the store is in use, the batch may still be being written.
 type TailInfo = replay.Tail
 
 // recover reads the log, and starts a new segment. It changes nothing on disk before everything was
@@ -60,13 +61,14 @@ func (s *Store) recover() error {
 	s.snapshots.Random, s.snapshots.MakeRoom = s.opts.randomNonZero, s.pool.shrink
 	s.snapshots.TakeRoom, s.snapshots.Reads = s.takeSnapshotRoom, s.reads
 
-	// The new segment opens with the proven state and the unproven batch. They are one batch, since
-	// neither may exist without the other: the unproven records may have been acknowledged, and the
-	// entries that they release may be gone.
+	// The new segment opens with the state that is known to be durable, followed by the records of
+	// the last batch, whose durability is unproven. Both go into one batch, because neither may
+	// survive without the other: the unproven records may have been acknowledged, and the entries
+	// that they release may be gone.
 	s.useMembers(members)
 	opening, snapshots := s.checkpoint(), s.snapshotNames()
 	records, repeats := bytes.CutPrefix(unproven.records(), opening.records())
-	if repeats { // the unproven batch opened a segment itself
+	if repeats { // the unproven batch was itself the opening batch of a segment
 		unproven.count -= opening.count
 	}
 	offset := format.BlockBytes + format.BatchHeaderBytes + int64(len(opening.records()))
@@ -136,7 +138,7 @@ func (s *Store) deleteDamaged(
 	return others
 }
 
-// useMembers makes the recovered members those of the store.
+// useMembers replaces the store's members with the recovered members.
 func (s *Store) useMembers(recovered *recoveredMembers) {
 	s.system, s.members = newMember(s, recovered.state(0)), map[MemberName]*member{}
 	s.groups = map[string][]node.ID{}
@@ -146,14 +148,14 @@ func (s *Store) useMembers(recovered *recoveredMembers) {
 }
 
 // makeRoom deletes files that no recovery needs, since the disk may be full. Older unused segments
-// may be needed until the new one is durable: if a power loss tears the newest one, they are in
-// effect again.
+// may be needed until the new one is durable: if a power loss tears the newest segment, they are
+// part of the log again.
 func (s *Store) makeRoom(log *replay.Log, snapshots map[string]bool) error {
 	return errors.Join(s.snapshots.Init(), s.snapshots.RemoveOrphans(snapshots),
 		s.removeSegments(log.Unused, log.Newest))
 }
 
-// removeSegments removes those with a number above after.
+// removeSegments removes the segments whose number is higher than after.
 func (s *Store) removeSegments(segments []*replay.Segment, after uint64) error {
 	for _, g := range segments {
 		if g.Number <= after {
@@ -222,7 +224,8 @@ func (s *Store) startSegment(log *replay.Log, opening *recordBuffer) error {
 	if err != nil {
 		return err
 	}
-	// If they came back, they would replace the new segment if that was lost.
+	// The removals must be durable. If the removed segments reappeared after a crash, they would
+	// take the place of the new segment if it was lost.
 	if err := s.opts.fs.SyncDir(s.dir); err != nil {
 		return fmt.Errorf("persist: syncing the directory %s: %w", s.dir, err)
 	}

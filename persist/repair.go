@@ -20,27 +20,28 @@ import (
 type RepairPlan struct {
 	// Found is the damaged store.
 	Found *Inspection
-	// Moved are the files that the store loses: the damaged ones, and the older part of the log.
+	// Moved are the files that the repair moves out of the store: the damaged files, and the older
+	// part of the log.
 	Moved []string
-	// Kept are the members whose data is complete, and all others lose it. Lost has those of
-	// them that the log names before its first damaged place.
+	// Kept are the members whose data is complete. All other members lose their data. Lost lists
+	// those of them that the log mentions before the first damage.
 	Kept, Lost []MemberName
-	// Space is that for the copies of the other files. If it is missing, the repair fails before it
-	// changes anything.
+	// Space is the space needed to copy the other files. If the volume lacks it, the repair fails
+	// before it changes anything.
 	Space CopySpace
 }
 
 // IsNeeded reports whether the store is damaged.
 func (p *RepairPlan) IsNeeded() bool { return !p.Found.OK() }
 
-// Repair makes a damaged store usable again, if confirm agrees to the plan. The former files stay
-// in a new directory below that of the store, whose path is the result.
+// Repair makes a damaged store usable again, if confirm agrees to the plan. It keeps the store's
+// previous files in a new subdirectory, and returns the subdirectory's path.
 //
-// A segment of the log begins with the state of all members. So if a segment is damaged, the store
-// continues without this and all older ones. Members that need entries in them are deleted, and
-// those with a damaged snapshot, too. They start again from nothing, as new incarnations. If the
-// newest segment or the record of the log's end is damaged, that applies to all members: any of
-// them may have voted or acknowledged something that is lost.
+// Each segment of the log begins with the state of all members. If a segment is damaged, the store
+// can therefore continue without that segment and all older ones. Members that need entries in
+// those segments are deleted, and so are members with a damaged snapshot. They start again empty,
+// as new incarnations. If the newest segment or the record of the log's end is damaged, all members
+// are deleted, because any of them may have lost a vote or an acknowledged entry.
 func Repair(dir string, confirm func(*RepairPlan) bool) (aside string, err error) {
 	// The segment is small, because the disk may be almost full.
 	opts := Options{Logger: hclog.NewNullLogger(), SegmentBytes: 1 << 20, fs: vfs.Of(dir)}
@@ -49,7 +50,7 @@ func Repair(dir string, confirm func(*RepairPlan) bool) (aside string, err error
 
 func repair(dir string, opts Options, confirm func(*RepairPlan) bool) (aside string, err error) {
 	dir = filepath.Clean(dir)
-	plan, err := planRepair(opts.fs, dir) // before the lock makes a file
+	plan, err := planRepair(opts.fs, dir) // before locking, which creates a file
 	if err != nil {
 		return "", err
 	}
@@ -102,7 +103,7 @@ func planRepair(fs vfs.FS, dir string) (*RepairPlan, error) {
 			return nil, err
 		}
 	}
-	slices.Sort(p.Moved) // the oldest segments first: a store ignores those before a missing one
+	slices.Sort(p.Moved) // oldest segments first: a store ignores segments before a gap
 	affected := map[MemberName]bool{}
 	for _, d := range rest.Damage {
 		for _, name := range d.Members {
@@ -123,8 +124,8 @@ func planRepair(fs vfs.FS, dir string) (*RepairPlan, error) {
 	return p, err
 }
 
-// damagedFiles returns the files that must go because of the damage in a store. There are none if
-// the damage is only that data of some members is missing.
+// damagedFiles returns the files that a repair must remove from a store. It returns none if the
+// only damage is that some members' data is missing.
 func damagedFiles(found *Inspection, files []string) (damaged []string, err error) {
 	names := make([]string, 0, len(found.Damage)+len(found.Unreadable))
 	for _, d := range found.Damage {
@@ -155,7 +156,7 @@ func damagedFiles(found *Inspection, files []string) (damaged []string, err erro
 	return slices.Compact(damaged), nil
 }
 
-// withoutFiles is the file system after the files in a plan were moved.
+// withoutFiles shows the file system as it would be after the files in a plan were moved.
 type withoutFiles struct {
 	vfs.FS
 	dir  string

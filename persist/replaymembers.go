@@ -14,14 +14,16 @@ import (
 
 // recoveredMembers are the members as recorded in a log. [Open] and [Inspect] share them.
 type recoveredMembers struct {
-	// states are by key; key 0 is the store's own. names also has the members read before damage.
+	// states are indexed by key, and key 0 is the store's own state. names also contains the
+	// members that were read before any damage.
 	states map[node.Incarnation]*state
 	names  memberNames
-	// segments are those with batches, oldest first, without files.
+	// segments are the segments that contain batches, oldest first. Their files are not open.
 	segments []*logSegment
-	// sequence is that of the last batch.
+	// sequence is the sequence number of the last batch.
 	sequence uint64
-	// isEarly: the log has the early layout. Its hard states have the earlyCommits.
+	// isEarly reports that the log has the early layout, whose hard state records include the
+	// commit index. earlyCommits collects these indexes.
 	isEarly      bool
 	earlyCommits map[node.Incarnation]node.Index
 	// onRecord is called after each record. It may be nil.
@@ -36,14 +38,15 @@ func newRecoveredMembers() *recoveredMembers {
 func (m *recoveredMembers) read(fs vfs.FS, dir string, isEarly bool) (*replay.Log, error) {
 	m.isEarly, m.earlyCommits = isEarly, map[node.Incarnation]node.Index{}
 	log, err := replay.Read(fs, dir, m.apply)
-	// An early hard state may come before the entries that it commits, so it counts only now.
+	// An early hard state may come before the entries that it commits, so its commit index is
+	// applied only now.
 	for key, s := range m.states {
 		s.commit = max(s.commit, min(m.earlyCommits[key], s.last))
 	}
 	return log, err
 }
 
-// state returns the state with a key, and creates it.
+// state returns the state with a key, and creates it if necessary.
 func (m *recoveredMembers) state(key node.Incarnation) *state {
 	s := m.states[key]
 	if s == nil {
@@ -65,8 +68,8 @@ func (m *recoveredMembers) sorted() []*state {
 	return all
 }
 
-// apply applies the records of a batch. If batches before it are missing because of damage, it is
-// the first one of a segment, which has the state of every member.
+// apply applies the records of a batch. If batches before it are missing because of damage, the
+// batch is the first of a segment, and contains the state of every member.
 func (m *recoveredMembers) apply(b *replay.Batch) error {
 	if b.Header.Sequence != m.sequence+1 {
 		clear(m.states)
@@ -84,7 +87,7 @@ func (m *recoveredMembers) apply(b *replay.Batch) error {
 	return nil
 }
 
-// applyRecords applies records, the first of which is at a position.
+// applyRecords applies records, the first of which is at the given position.
 func (m *recoveredMembers) applyRecords(records []byte, at position, b *replay.Batch) error {
 	for len(records) > 0 {
 		r, rest, err := format.Split(records)
@@ -120,7 +123,7 @@ func (m *recoveredMembers) applyRecord(r format.Record, at position) error {
 	} else if !s.isNamed && r.Key != 0 {
 		return fmt.Errorf("record of kind %v for an unknown member", r.Kind)
 	}
-	if r.IsMet() { // only configurations name the incarnations of peers now
+	if r.IsMet() { // obsolete: configurations now record the incarnations of peers
 		_, _, _, err := r.Summarize()
 		return err
 	}
@@ -130,7 +133,8 @@ func (m *recoveredMembers) applyRecord(r format.Record, at position) error {
 	return s.apply(r, at)
 }
 
-// faults returns everything that is damaged or unreadable. all includes the state in snapshots.
+// faults returns everything that is damaged or unreadable. If all is true, it also verifies the
+// data of snapshots.
 func (m *recoveredMembers) faults(log *replay.Log, snapshots *snapshot.Dir, all bool) []error {
 	faults := log.Faults
 	if len(log.Segments) == 0 { // a store has a segment before its first snapshot

@@ -7,12 +7,12 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// freeBytesMax limits the free space in calculations. An elastic volume reports about the highest
-// int64, to which nothing can be added.
+// freeBytesMax limits the free space in calculations. An elastic volume reports nearly the maximum
+// int64, and adding to that would overflow.
 const freeBytesMax = 1 << 62
 
-// segmentsMin is the number of segments for which a volume must have room: the two of a new store,
-// the five of [room.comfortable], and one for snapshots.
+// segmentsMin is the number of segments for which a volume must have space: two for a new store,
+// five for [room.comfortable], and one for snapshots.
 const segmentsMin = 8
 
 // room is a measurement of the space on a store's volume. It is immutable. The zero value means
@@ -23,7 +23,7 @@ type room struct {
 	spareBytes   int64
 	segmentBytes int64
 	snapshots    snapshotListing
-	// snapshotBytes is that of [logRoom] before the measurement.
+	// snapshotBytes is the value of logRoom.snapshotBytes before the measurement.
 	snapshotBytes int64
 }
 
@@ -31,28 +31,32 @@ type room struct {
 func (r *room) usable() int64 { return min(r.FreeBytes, freeBytesMax) + r.spareBytes }
 
 // reserve returns the space that the store should always have: for two more segments, and for the
-// next snapshots, which are written before the old ones are deleted. On a large volume that would
-// leave an operator no time, so it is at least a twentieth of the volume, up to 1 GiB.
+// next snapshots, which are written before the old ones are deleted. On a large volume, so small a
+// reserve would leave an operator no time to react, so it is at least a twentieth of the volume, up
+// to 1 GiB.
 func (r *room) reserve() int64 {
 	snapshots := max(0, r.snapshots.bytes-r.snapshots.transientBytes)
 	return max(2*r.segmentBytes+snapshots, min(r.TotalBytes/20, 1<<30))
 }
 
-// comfortable returns the reserve, and room for the log to grow while members take snapshots.
+// comfortable returns the reserve plus space for the log to grow while members take snapshots.
 func (r *room) comfortable() int64 { return r.reserve() + 3*r.segmentBytes }
 
-// isLow reports whether an operator has to make room.
+// isLow reports whether the disk is nearly full, so that an operator has to free space.
 func (r *room) isLow() bool { return r.TotalBytes > 0 && r.usable() < r.reserve() }
 
-// isShort reports whether the store should keep as little log as it can.
+// isShort reports whether space is so short that the store should keep its log as small as
+// possible.
 func (r *room) isShort() bool { return r.TotalBytes > 0 && r.usable() < r.comfortable() }
 
-// hasCostlySpares reports whether several spares take space that the volume lacks.
+// hasCostlySpares reports whether the volume is short of free space while spares take more than one
+// segment's worth.
 func (r *room) hasCostlySpares() bool {
 	return r.TotalBytes > 0 && r.FreeBytes < r.comfortable() && r.spareBytes > r.segmentBytes
 }
 
-// fits reports whether so many bytes can be written without taking the log's next segment.
+// fits reports whether the given number of bytes can be written without using the space for the
+// log's next segment.
 func (r *room) fits(bytes int64) bool {
 	return r.TotalBytes == 0 || bytes <= max(r.FreeBytes, r.usable()-r.segmentBytes)
 }
@@ -72,9 +76,9 @@ func segmentBytesFor(fs vfs.FS, dir string) int64 {
 }
 
 // fitSegmentBytes returns the size of segments in a directory, for the option SegmentBytes. A
-// segment gets all its room at once, so one that is too large would fill the volume. The default
-// replaces it. That depends only on the size of the volume: a shortage that passes must not leave
-// the store with tiny segments.
+// segment is preallocated in full, so segments that are too large would fill the volume, and the
+// default is used instead. The default depends only on the size of the volume, so that a temporary
+// shortage does not leave the store with tiny segments.
 func fitSegmentBytes(fs vfs.FS, dir string, option int64) int64 {
 	standard := segmentBytesFor(fs, dir)
 	if option == 0 || option > standard && !hasRoomForSegments(fs, dir, option) {

@@ -6,11 +6,12 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// Salvage calls visit with the records of all intact batches in order, also after damage, and gap
-// where batches are missing. Only records of the kind member have a Member. The Index of a
-// checkpoint is that of the last released entry. It changes nothing.
+// Salvage calls visit with the records of all intact batches in order, including batches after
+// damage, and calls gap wherever batches are missing. Only records of the kind member have Member
+// set. For a checkpoint record, Index is the index of the last released entry. Salvage changes
+// nothing.
 func Salvage(dir string, gap func(), visit func(*RecordInfo) error) error {
-	layout, _ := replay.DetectLayout(vfs.OS{}, dir) // the readable parts decide
+	layout, _ := replay.DetectLayout(vfs.OS{}, dir) // the readable files determine the layout
 	var chain uint32
 	return replay.Salvage(vfs.OS{}, dir, func(b *replay.Batch) (err error) {
 		if b.Header.Previous != chain {

@@ -15,43 +15,45 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// Endings of files that become segments. A file gets the ending .spare when its length is durable.
-// Before that, while it is filled with zeros, it ends with .tmp.
+// Suffixes of spares, the preallocated files that become segments. A file ends with .tmp while it
+// is being filled with zeros, and with .spare once its length is durable.
 const (
 	spareSuffix          = ".spare"
 	spareTemporarySuffix = ".tmp"
 )
 
 // isScratchName reports whether a store gives this name to a file whose content does not matter.
-// The ending alone does not decide that: the directory may have files of the application.
+// The suffix alone is not enough, because the directory may also contain files of the application.
 var isScratchName = regexp.MustCompile(
 	`^(new-\d+\.(tmp|spare)|[0-9a-f]{16}\.spare|migration\.tmp)$`).MatchString
 
-// sparesMax is the number of spares. A group that takes a snapshot releases several segments at
-// once, and needs as many until the next one: five with the default number of entries between them,
-// of 4 KiB each.
+// sparesMax is the maximum number of spares. A group that takes a snapshot releases several
+// segments at once, and needs as many until its next snapshot. With entries of 4 KiB and the
+// default number of entries between snapshots, that is five segments.
 const sparesMax = 8
 
-// zeroBytes is the amount of zeros written at once. The log may have to wait for as much.
+// zeroBytes is the amount of zeros written at once. A write of the log may have to wait behind that
+// many bytes.
 const zeroBytes = 1 << 20
 
 var zeros [zeroBytes]byte
 
 // A segmentPool prepares the files that become segments, so that the log never waits for a file to
-// grow. A sync takes two thirds of the time if the file has zeros already, and even less if it was
-// used before.
+// grow. A sync takes two thirds of the time if the file is already filled with zeros, and even less
+// if it was used before.
 type segmentPool struct {
 	fs   vfs.FS
 	dir  string
 	size int64
-	// hurry: a caller waits, so no more zeros are written. Without it, closing a store took 400 ms
-	// instead of 10 ms.
+	// hurry is set while a caller waits for the pool, and makes fill stop writing zeros. Without
+	// it, closing a store took 400 ms instead of 10 ms.
 	hurry atomic.Bool
 
 	mu locks.Mutex // held while a file is synced
 	// Guarded by mu.
 
-	// throttled: a log is being written at the same time.
+	// throttled reports that the log is being written at the same time, so that fill syncs in
+	// pieces.
 	throttled bool
 	ready     []spare
 }
@@ -61,8 +63,8 @@ type spare struct {
 	size int64
 }
 
-// init finds the spares of an earlier store. It is called before all other methods. Next is the
-// number of the next segment.
+// init finds the spares that an earlier run of the store has left. It is called before all other
+// methods. next is the number of the next segment.
 func (p *segmentPool) init(next uint64) error {
 	names, err := p.fs.ReadDir(p.dir)
 	if err != nil {
@@ -81,9 +83,9 @@ func (p *segmentPool) init(next uint64) error {
 	return p.fs.SyncDir(p.dir) // on disk, a spare may still have the name of a segment
 }
 
-// usableBytes returns the size of a spare, or 0 if it cannot be used. It cannot if it has the
-// header of a segment that exists or is yet to come: then it was taken, and a crash has undone the
-// renaming. Until it has a new header, it would be mistaken for that segment.
+// usableBytes returns the size of a spare, or 0 if it cannot be used. A spare is unusable if it
+// contains the header of an existing or future segment. That happens if the spare was taken, and a
+// crash has undone its renaming. Until it got a new header, it would be mistaken for that segment.
 func (p *segmentPool) usableBytes(name string, names []string, next uint64) int64 {
 	if !strings.HasSuffix(name, spareSuffix) {
 		return 0
@@ -109,7 +111,7 @@ func (p *segmentPool) usableBytes(name string, names []string, next uint64) int6
 // prepare makes a spare if there is none.
 func (p *segmentPool) prepare() error { return p.prepareUnless(segmentBytesMin) }
 
-// prepareUnless makes a spare unless there is one of so many bytes.
+// prepareUnless makes a spare unless there is a spare of at least the given size.
 func (p *segmentPool) prepareUnless(bytes int64) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -119,8 +121,8 @@ func (p *segmentPool) prepareUnless(bytes int64) error {
 	return p.build(segmentBytesMin)
 }
 
-// build makes a spare with room for least bytes. It is smaller than usual if the disk is almost
-// full.
+// build creates a spare that is no smaller than least. The spare is smaller than usual if the disk
+// is almost full.
 func (p *segmentPool) build(least int64) error {
 	for size := max(p.size, least); ; size = max(format.RoundUp(size/2), least) {
 		if err := p.create(size); !isFull(err) || size == least {
@@ -155,15 +157,16 @@ func (p *segmentPool) create(size int64) error {
 	return nil
 }
 
-// errDirSync is final, even if the disk is full: a segment may have got its name before.
+// errDirSync marks a failed directory sync, which is final even if the cause is a full disk: the
+// sync may also have covered the new name of a segment.
 var errDirSync = errors.New("syncing the directory")
 
 // isFull reports whether a spare could not be made because the disk is full.
 func isFull(err error) bool { return vfs.IsFull(err) && !errors.Is(err, errDirSync) }
 
-// fill writes zeros. While a log is being written, it syncs each piece: otherwise the log would
-// wait for the whole file. Without a log, one sync is enough: a new store opens in 80 ms instead of
-// 400 ms.
+// fill writes zeros. While a log is being written, it syncs each piece, because the log would
+// otherwise wait for the whole file to be flushed. Without a log, one sync is enough: a new store
+// opens in 80 ms instead of 400 ms.
 func (p *segmentPool) fill(f vfs.File, size int64) error {
 	for at := int64(0); at < size; at += zeroBytes {
 		if p.hurry.Load() {
@@ -187,7 +190,8 @@ func (p *segmentPool) shrink() bool {
 	return p.removeSpares(1)
 }
 
-// removeSpares is called with mu held, as are leaveReserve and shorten.
+// removeSpares removes the oldest spares until only kept of them remain, and reports whether it has
+// removed any. It is called with mu held, as are leaveReserve and shorten.
 func (p *segmentPool) removeSpares(kept int) bool {
 	before := len(p.ready)
 	for len(p.ready) > kept && p.fs.Remove(p.path(p.ready[0].name)) == nil {
@@ -196,7 +200,8 @@ func (p *segmentPool) removeSpares(kept int) bool {
 	return len(p.ready) < before
 }
 
-// leaveReserve shortens a spare that would take the store's last reserve with it.
+// leaveReserve shortens a spare that is about to become a segment, if it would otherwise use up the
+// store's last reserve.
 func (p *segmentPool) leaveReserve(taken *spare, least int64) error {
 	volume, ok := p.fs.(vfs.Volume)
 	if !ok {
@@ -208,7 +213,8 @@ func (p *segmentPool) leaveReserve(taken *spare, least int64) error {
 		r.spareBytes += s.size
 	}
 	size := segmentBytesWithin(r.usable(), p.size, least)
-	if r.TotalBytes == 0 || size >= taken.size || r.LacksInodes { // no new file could use the room
+	// Without free inodes, no new file could use the space that shortening frees.
+	if r.TotalBytes == 0 || size >= taken.size || r.LacksInodes {
 		return nil
 	}
 	return p.shorten(taken, size)
@@ -223,10 +229,12 @@ func (p *segmentPool) shorten(s *spare, size int64) error {
 	return errors.Join(f.Truncate(size), f.Sync(), f.Close())
 }
 
-// releasedBytesMax limits what a spare gives up at once, because another program may take it.
+// releasedBytesMax limits how much space a spare releases at once, because another program may take
+// that space.
 const releasedBytesMax = 1 << 20
 
-// release frees a spare, or up to half of the last one. It reports whether it has.
+// release frees space by removing all spares but one, or else by shortening the last spare by up to
+// half. It reports whether it has freed any.
 func (p *segmentPool) release() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -241,8 +249,8 @@ func (p *segmentPool) release() bool {
 	return size < last.size && p.shorten(last, size) == nil
 }
 
-// take opens a spare with room for least bytes under a new name, which is not durable yet. It makes
-// one if necessary.
+// take renames a spare that is no smaller than least, and opens it. The new name is not durable
+// yet. take creates a spare if necessary.
 func (p *segmentPool) take(name string, least int64) (vfs.File, error) {
 	p.hurry.Store(true)
 	defer p.hurry.Store(false)
@@ -252,7 +260,7 @@ func (p *segmentPool) take(name string, least int64) (vfs.File, error) {
 	i := slices.IndexFunc(p.ready, func(s spare) bool { return s.size >= least })
 	if i < 0 {
 		err := p.build(least)
-		if isFull(err) && p.removeSpares(0) { // they are too small, and take the room
+		if isFull(err) && p.removeSpares(0) { // the spares are too small, and occupy the space
 			err = p.build(least)
 		}
 		if err != nil {
@@ -281,7 +289,7 @@ func (p *segmentPool) recycle(name string, size int64) error {
 	if err := p.fs.Rename(p.path(name), p.path(recycled)); err != nil {
 		return err
 	}
-	if err := p.fs.SyncDir(p.dir); err != nil { // it is a segment as long as it has the name of one
+	if err := p.fs.SyncDir(p.dir); err != nil { // it remains a segment until the rename is durable
 		return err
 	}
 	p.ready = append(p.ready, spare{recycled, size})

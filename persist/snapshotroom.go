@@ -5,7 +5,8 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// takeSnapshotRoom reports whether a part of a snapshot leaves the log its room, and counts it.
+// takeSnapshotRoom reports whether a snapshot may write the given number of bytes without taking
+// the space that the log needs. If so, it counts the bytes.
 func (s *Store) takeSnapshotRoom(bytes int64) bool {
 	fits := func() bool {
 		overflow := max(0, 2*s.logRoom.unwrittenBytes.Load()-s.logRoom.restBytes.Load())
@@ -20,15 +21,16 @@ func (s *Store) takeSnapshotRoom(bytes int64) bool {
 	return true
 }
 
-// A failedSnapshot has found no room. Another attempt is in vain until the state changes, or there
-// is more room than that.
+// A failedSnapshot describes a snapshot that failed for lack of space. Another attempt is pointless
+// until the state changes, or until more than roomBytes are available.
 type failedSnapshot struct {
 	index     node.Index
 	roomBytes int64
 }
 
-// recordFailedSnapshot records that a snapshot has found no room, and has a file of so many bytes.
-// An operator may make room at any moment, so no more counts than the room at the snapshot's start.
+// recordFailedSnapshot records that a snapshot ran out of space, with fileBytes in its file. It
+// records at most the space that was available at the snapshot's start, because an operator may
+// have freed space since the failure.
 func (m *member) recordFailedSnapshot(index node.Index, roomAtStart, fileBytes int64) {
 	s := m.store
 	if s.monitor == nil {
@@ -57,9 +59,10 @@ func (m *member) hasMoreRoom() bool {
 	return m.store.usableBytes() > m.failedSnapshot.roomBytes+lastReserve(m.store.opts.SegmentBytes)
 }
 
-// retrySnapshots asks for the snapshots that have found no room, when there is more. Otherwise an
-// idle member would report its failure for ever. A member ignores the request while it is busy
-// with a snapshot, so each check repeats it until another one has ended.
+// retrySnapshots requests the snapshots that failed for lack of space again, once more space is
+// available. Otherwise an idle member would report its failure forever. A member ignores the
+// request while it is busy with a snapshot, so each check repeats the request until a new snapshot
+// has ended.
 func (s *Store) retrySnapshots() {
 	if !s.logRoom.hasFailedSnapshot.Swap(false) {
 		return
@@ -78,13 +81,14 @@ func (s *Store) retrySnapshots() {
 	}
 }
 
-// A trackedSnapshot is a snapshot that is being written. The store expects room from its end.
+// A trackedSnapshot is a snapshot that is being written. The store tracks it, because its
+// completion may free space.
 type trackedSnapshot struct {
 	node.SnapshotWriter
 	member             *member
 	index              node.Index
 	bytes, roomAtStart int64
-	// isOutOfRoom: a write has failed because the disk is full.
+	// isOutOfRoom reports that a write has failed because the disk is full.
 	isOutOfRoom, hasEnded bool
 }
 

@@ -19,13 +19,14 @@ type stagedLog struct {
 	staged *writeBatch
 	// countedBytes is the part of staged that the store counts as unwritten.
 	countedBytes int
-	// entries are the last entries. Those before are durable.
+	// entries caches the last entries. All earlier entries are durable.
 	entries node.EntryBuffer
 }
 
 var _ node.Log = (*stagedLog)(nil)
 
-// reset begins with the durable state. Commit index and time may be newer in memory.
+// reset restarts the log from the durable state. It keeps the commit index and the time if their
+// values in memory are newer.
 func (l *stagedLog) reset(s *state) {
 	commit, time := max(l.commit, s.commit), max(l.time, s.time)
 	*l = stagedLog{logState: s.logState, member: l.member, key: s.key}
@@ -81,7 +82,7 @@ func (l *stagedLog) Entries(lo, hi node.Index, bytesMax int) ([]node.Entry, erro
 	return l.entries.Slice(lo, hi, bytesMax), nil
 }
 
-// stage stages a record, which record appends.
+// stage stages one record. The function record appends its encoding.
 func (l *stagedLog) stage(record func([]byte) []byte) error {
 	if err := l.member.store.failure(); err != nil {
 		return err
@@ -94,7 +95,8 @@ func (l *stagedLog) stage(record func([]byte) []byte) error {
 	return nil
 }
 
-// countStaged adds the records that were staged since its last call to the store's unwritten ones.
+// countStaged adds the bytes that were staged since its last call to the store's count of unwritten
+// bytes.
 func (l *stagedLog) countStaged() {
 	bytes := len(l.staged.records())
 	l.member.store.logRoom.unwrittenBytes.Add(int64(bytes - l.countedBytes))
@@ -222,7 +224,7 @@ func (l *stagedLog) Install(meta node.SnapshotMeta) error {
 	return l.stage(func(b []byte) []byte { return format.AppendInstall(b, l.key, meta) })
 }
 
-// invalid returns the error for an invalid call, or that of the store if it has failed.
+// invalid returns the error for an invalid call, or the store's error if the store has failed.
 func (l *stagedLog) invalid(err error) error {
 	return cmp.Or(l.member.store.failure(), fmt.Errorf("persist: %w", err))
 }

@@ -18,7 +18,7 @@ func (t *writeTimer) begin() { t.begun.Store(max(1, int64(time.Since(t.origin)))
 func (t *writeTimer) end() { t.begun.Store(0) }
 
 func (t *writeTimer) elapsed() time.Duration {
-	now := time.Since(t.origin) // first, so that a pause of the caller does not count
+	now := time.Since(t.origin) // read first, so that a suspension of the caller does not count
 	if begun := time.Duration(t.begun.Load()); begun != 0 {
 		return max(0, now-begun)
 	}
@@ -29,7 +29,8 @@ func (t *writeTimer) elapsed() time.Duration {
 // next write of any member would wait for that batch. The raft actor calls it for a status.
 func (m *member) WriteAge() time.Duration { return m.store.writeTimer.elapsed() }
 
-// HasBacklog reports whether the queue has had more than one batch during a wait that ends now.
+// HasBacklog reports whether the queue has contained more than one batch recently, that is, during
+// a wait of the given duration that ends now.
 func (m *member) HasBacklog(wait time.Duration) bool {
 	q := &m.store.queue
 	q.mu.Lock()

@@ -17,12 +17,14 @@ type state struct {
 	// key is the first incarnation of the member. It is zero for the state of the store itself.
 	key  node.Incarnation
 	name MemberName
-	// entries has the positions of the entries. Some at the start can be missing during recovery.
+	// entries stores the positions of the entries. During recovery, the positions of the first
+	// entries may be missing.
 	entries entryIndex
 	copies  copies
 	// copiedThrough is the last index of the newest complete copies, or zero.
 	copiedThrough node.Index
-	// isNamed: the first record, with the name, was applied. deleted: the last one was.
+	// isNamed reports that the member's first record, which contains its name, was applied. deleted
+	// reports that its delete record was applied.
 	isNamed, deleted bool
 	// cluster is set in the state of the store.
 	cluster string
@@ -137,7 +139,7 @@ func (s *state) applyTruncate(r format.Record) error {
 	s.copies = copies{}
 	s.entries.truncate(from)
 	if s.last == s.compactedIndex {
-		s.entries = nil // the rest of a run was released
+		s.entries = nil // drop a run whose remaining entries are all released
 	}
 	return err
 }
@@ -154,8 +156,9 @@ func (s *state) applyCompact(r format.Record) error {
 	return s.logState.compact(c)
 }
 
-// checkpoint applies the state of the log at the start of a segment, or compares it with that of
-// the segments before.
+// checkpoint handles the checkpoint record at the start of a segment. If the state is still empty,
+// it adopts the record. Otherwise it checks that the record matches the state from earlier
+// segments.
 func (s *state) checkpoint(r format.Record) error {
 	c, err := r.Checkpoint()
 	if err != nil {
@@ -202,7 +205,8 @@ func (s *state) addCheckpoint(b *recordBuffer) {
 func (s *state) appendMember(b []byte) []byte { return format.AppendMember(b, s.key, s.name) }
 
 // oldestSegment returns the oldest segment with an entry. There must be one. The entries are in the
-// order of their segments, except that copies are in newer ones than the entries after them.
+// order of their segments, except that copied entries may be in newer segments than the entries
+// that follow them.
 func (s *state) oldestSegment() *logSegment {
 	oldest := s.entries[0].segment
 	if k := s.entries.upTo(s.copiedThrough); k < len(s.entries) &&
@@ -223,7 +227,7 @@ func (s *state) lastTerm() node.Term {
 // configuration returns the newest configuration.
 func (s *state) configuration() node.Configuration {
 	if n := len(s.configurations); n > 0 {
-		c, _ := node.DecodeConfiguration(s.configurations[n-1].Data) // a member validates it
+		c, _ := node.DecodeConfiguration(s.configurations[n-1].Data) // validated by the node
 		return c
 	}
 	return s.snapshot.Configuration

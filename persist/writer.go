@@ -94,7 +94,7 @@ func (s *Store) write(b *writeBatch) error {
 	s.writeTimer.begin()
 	defer s.writeTimer.end()
 	w := s.wal
-	if b.count == 0 && len(b.waiters) > 0 { // earlier batches are durable
+	if b.count == 0 && len(b.waiters) > 0 { // no records: the waiters need only earlier batches
 		return s.complete(b, position{})
 	}
 	if b.bytes() > math.MaxUint32 {
@@ -122,8 +122,9 @@ func (s *Store) write(b *writeBatch) error {
 	return s.complete(b, at)
 }
 
-// writeWatermark writes a batch with the commit indices that have changed. Its header proves that
-// the batch before it is durable, so that recovery has no doubt about the end of the log.
+// writeWatermark writes a watermark: a batch that contains only the commit indexes that have
+// changed. Its header proves that the batch before it is durable, so that recovery has no doubt
+// about the end of the log.
 func (s *Store) writeWatermark() {
 	b := newWriteBatch()
 	b.isWatermark = true
@@ -153,10 +154,11 @@ func (s *Store) writeWatermark() {
 	}
 }
 
-// rotate begins a new segment, with room for a batch of so many bytes.
+// rotate begins a new segment, with space for a batch of the given size.
 func (s *Store) rotate(room int64) error {
 	if s.monitor != nil {
-		if err := s.monitor.checkOpenFiles(); err != nil { // another store may be there now
+		// Another store may own the directory now, so check the files before creating a segment.
+		if err := s.monitor.checkOpenFiles(); err != nil {
 			return err
 		}
 	}
@@ -183,7 +185,7 @@ func (s *Store) rotate(room int64) error {
 }
 
 // prepareNext prepares the file for the next segment. It begins early, so that there is time to
-// fill the file slowly, and so that even the next batch finds it ready.
+// fill the file slowly, and so that the file can be ready even if the very next batch needs it.
 func (s *Store) prepareNext() {
 	s.nextPrepared = true
 	s.prepareSpare(segmentBytesMin)
