@@ -39,7 +39,8 @@ func (s *running) serve(raw net.Conn) {
 	}
 }
 
-// admit passes a connection to the link, or rejects it, or returns it as one of remoting.
+// admit authenticates a connection. It passes a raftactor connection to the link and returns nil,
+// returns a connection of Proto.Actor's remoting to the caller, and rejects any other.
 func (s *running) admit(raw net.Conn) (*admittedConn, error) {
 	c, err := s.authenticate(raw)
 	if err == nil && c.isLink() {
@@ -88,7 +89,8 @@ func (s *running) reject(raw net.Conn, err error) {
 	raw.Close()
 }
 
-// An authenticated connection is secured, and its first bytes are read.
+// An authenticated connection has completed the TLS handshake, if there is one, and its first bytes
+// have been read.
 type authenticated struct {
 	net.Conn
 	activity *link.Activity
@@ -96,7 +98,7 @@ type authenticated struct {
 	start    []byte
 }
 
-// isLink reports whether raftactor has dialed, as opposed to Proto.Actor's remoting.
+// isLink reports whether the other side is raftactor, as opposed to Proto.Actor's remoting.
 func (c *authenticated) isLink() bool { return string(c.start) == link.Preamble }
 
 // authenticate performs the TLS handshake, if there is TLS, and reads the first bytes. The caller

@@ -19,13 +19,14 @@ func splitAddress(address string) (host string, port uint16, err error) {
 	return host, uint16(number), nil
 }
 
-// isHost reports whether other systems can reach a host of this name.
+// isHost reports whether host names a specific host, as opposed to being empty or a wildcard
+// address such as 0.0.0.0.
 func isHost(host string) bool {
 	ip := net.ParseIP(host)
 	return host != "" && (ip == nil || !ip.IsUnspecified())
 }
 
-// checkAddress returns an error if an address is not that of another system.
+// checkAddress returns an error if other systems could not dial an address.
 func checkAddress(address string) error {
 	host, port, err := splitAddress(address)
 	switch {

@@ -31,8 +31,9 @@ func AuthorizeByRole(from Identity, r Request) error {
 		proto.MessageName(r.Message).Name(), from.Cluster)
 }
 
-// withoutStamps lets the program's Authorize see the commands of a value without the white space
-// after their JSON. The log needs that, so the request itself keeps it.
+// withoutStamps wraps the application's Authorize, so that it sees the commands of a replicated
+// value without their stamp, the white space that follows the JSON. The log needs the stamp, so the
+// request itself keeps it.
 func withoutStamps(
 	system *actor.ActorSystem, authorize func(Identity, Request) error,
 ) func(Identity, Request) error {

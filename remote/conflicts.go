@@ -15,7 +15,7 @@ import (
 	"example.com/raftactor/remote/internal/link"
 )
 
-// checkUsable returns an error if a further member or client cannot use the Remote.
+// checkUsable returns an error if an additional member or client cannot use the Remote.
 func (r *Remote) checkUsable(system *actor.ActorSystem, want Config) error {
 	s := r.latest.Load()
 	switch {
@@ -35,8 +35,8 @@ func (r *Remote) checkUsable(system *actor.ActorSystem, want Config) error {
 	return nil
 }
 
-// checkHonours returns an error if a further user of the connections wants other settings. Empty
-// ones accept the present ones.
+// checkHonours returns an error if an additional user of the connections wants different settings.
+// Settings that the user leaves empty match any value.
 func (c Config) checkHonours(want Config) error {
 	var listen error
 	if want.Listen != "" && !isSameListen(want.Listen, c.Listen) {
@@ -65,9 +65,10 @@ func (c Config) checkCommandBytes(want Config) error {
 	return nil
 }
 
-// tolerate logs a conflict, which may be nil, between the settings of a further user and those in
-// use. The first release has ignored such settings. It returns the conflict if the user has
-// patterns, which that release did not have, or if a member would be served without its guard.
+// tolerate decides whether a conflict between the settings of an additional user and the settings
+// in use is an error. conflict may be nil. Early releases ignored the later settings, so a conflict
+// is normally only logged. It is returned if the user has certificate patterns, which those
+// releases did not support, or if a member would run without the TLS checks that it has asked for.
 func (c Config) tolerate(system *actor.ActorSystem, want Config, conflict error) error {
 	hasPatterns := want.TLS != nil && want.TLS.accepted() != new(TLS).accepted()
 	isUnguarded := want.TLS != nil && want.Advertise != "" && !want.TLS.isEnforcedBy(c.TLS)
@@ -92,7 +93,8 @@ func isSameListen(a, b string) bool {
 		(x.IP.Equal(y.IP) || isAll(x.IP) && isAll(y.IP))
 }
 
-// checkSameTrust returns an error if want names other certificates, or none instead of some.
+// checkSameTrust returns an error if want asks for different certificates or patterns than those in
+// use, or for Insecure while TLS is in use.
 func (c Config) checkSameTrust(want Config) error {
 	switch {
 	case want.TLS != nil && want.Insecure:
@@ -138,8 +140,8 @@ func (t *TLS) isSame(other *TLS) bool {
 		slices.EqualFunc(a.Certificate.Certificate, b.Certificate.Certificate, bytes.Equal)
 }
 
-// isEnforcedBy reports whether connections with other certificates, which may be nil, check their
-// peers against the same authorities and the same cluster as t would.
+// isEnforcedBy reports whether connections that use the settings in used, which may be nil, check
+// their peers against the same CAs and the same cluster as t would.
 func (t *TLS) isEnforcedBy(used *TLS) bool {
 	if used == nil {
 		return false

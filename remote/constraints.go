@@ -12,13 +12,13 @@ import (
 	"strings"
 )
 
-// The name constraints of an authority limit the names that it may certify. Package x509 compares
-// each alternative name with the constraints of its own type, and does not look at the subject. But
-// a pattern matches the text of any name: a common name may pass for a host, and a DNS name for an
-// IP address. So a name must also satisfy the constraints of the type that its pattern asks for,
-// and an IP address always those on addresses.
+// The name constraints of a CA limit the names that it may certify. Package x509 compares each
+// alternative name with the constraints of its own type, and does not look at the subject. But a
+// pattern matches the text of any name: a common name may pass for a host, and a DNS name for an IP
+// address. A name must therefore also satisfy the constraints for the type that its pattern
+// implies, and an IP address must always satisfy the constraints on IP addresses.
 
-// isPermitted reports whether all authorities of one of the chains may certify a name that has
+// isPermitted reports whether all CAs in at least one of the chains may certify a name that has
 // matched a pattern.
 func isPermitted(chains [][]*x509.Certificate, pattern, name string) bool {
 	return slices.ContainsFunc(chains, func(chain []*x509.Certificate) bool {
@@ -30,14 +30,15 @@ func isPermitted(chains [][]*x509.Certificate, pattern, name string) bool {
 	})
 }
 
-// permits reports whether an authority may certify a name. The form of the pattern decides which
+// permits reports whether a CA may certify a name. The form of the pattern decides which
 // constraints apply: those on IP addresses for 10.0.0.* or fd00:1:*, on URIs for spiffe://db/* or
 // urn:db:*, and on email addresses for db@example.com. None apply to other text with a space, a
 // colon or a slash. Any other pattern is for DNS names.
 func permits(ca *x509.Certificate, pattern, name string) bool {
 	name = strings.TrimRight(strings.ToLower(name), ".") // a final dot names the same host
 	literal := strings.ToLower(wildcard.ReplaceAllString(pattern, ""))
-	// Any text can be a zone, so an address with one can only be refused.
+	// An IPv6 zone can be any text, so an address with a zone is checked in a way that can only
+	// reject it, never permit it.
 	withoutZone, _, _ := strings.Cut(name, "%")
 	ip, bare := net.ParseIP(name), net.ParseIP(withoutZone)
 	if bare != nil && !permitsIP(ca, bare) ||
@@ -55,7 +56,7 @@ func permits(ca *x509.Certificate, pattern, name string) bool {
 			return strings.EqualFold(c, name) || isInDomain(domain, c)
 		}
 		return satisfies(ca.PermittedEmailAddresses, ca.ExcludedEmailAddresses, contains)
-	case strings.ContainsAny(literal, " :/"): // such as "Billing Service", which is no host
+	case strings.ContainsAny(literal, " :/"): // such as "Billing Service", not a host
 		return true
 	}
 	contains := func(domain string) bool { return isInDomain(name, domain) }
@@ -66,23 +67,23 @@ func permits(ca *x509.Certificate, pattern, name string) bool {
 		!slices.ContainsFunc(ca.ExcludedDNSDomains, covers)
 }
 
-// satisfies reports whether a name is in no excluded subtree and, if any are permitted, in one of
-// those.
+// satisfies reports whether a name is in no excluded subtree and, if there are permitted subtrees,
+// in one of them.
 func satisfies[T any](permitted, excluded []T, contains func(T) bool) bool {
 	return (len(permitted) == 0 || slices.ContainsFunc(permitted, contains)) &&
 		!slices.ContainsFunc(excluded, contains)
 }
 
-// isInDomain reports whether a name in lower case is in a domain. One that begins with a dot has
-// only the names below it.
+// isInDomain reports whether a name in lower case is in a domain. A domain that begins with a dot
+// contains only its subdomains.
 func isInDomain(name, domain string) bool {
 	domain = strings.ToLower(domain)
 	return domain == "" || name == domain ||
 		strings.HasSuffix(name, "."+strings.TrimPrefix(domain, "."))
 }
 
-// hasPlainHost reports whether a pattern sees the host of a URI that package x509 has checked. The
-// host of spiffe://dev?.prod/db is dev.
+// hasPlainHost reports whether the text that a pattern treats as a URI's host is the host that
+// package x509 has checked. For example, the real host of spiffe://dev?.prod/db is dev.
 func hasPlainHost(name string) bool {
 	_, rest, _ := strings.Cut(name, "://")
 	seen, _, _ := strings.Cut(rest, "/")
@@ -107,7 +108,7 @@ func isAddressPattern(pattern, literal string) bool {
 
 var (
 	addressForm = regexp.MustCompile(`^(\d*(\.\d*){3}|([\da-f]{0,4}:)+[\da-f.]*)$`)
-	// ipv6Form does not match "db:*": the IPv6 address of a host begins with four digits.
+	// ipv6Form does not match "db:*", because the IPv6 address of a host begins with four digits.
 	ipv6Form = regexp.MustCompile(`(?i)^(([\da-f?]|\[[^]]*]){4}|[\da-f]{1,4}\*):|::`)
 )
 
@@ -124,8 +125,9 @@ var nameConstraintsID = asn1.ObjectIdentifier{2, 5, 29, 30}
 // directoryNameTag is the type of the subtrees that constrain a subject.
 const directoryNameTag = 4
 
-// permitsSubject reports whether an authority may certify the subject of a certificate. Package
-// x509 ignores such constraints, unless they are critical: then it rejects the authority.
+// permitsSubject reports whether a CA may certify the subject of a certificate. Package x509
+// ignores constraints on the subject, unless they are marked critical, in which case it rejects the
+// CA.
 func permitsSubject(ca, leaf *x509.Certificate) bool {
 	isConstraints := func(e pkix.Extension) bool { return e.Id.Equal(nameConstraintsID) }
 	k := slices.IndexFunc(ca.Extensions, isConstraints)

@@ -8,10 +8,10 @@ import (
 	"google.golang.org/grpc/credentials"
 )
 
-// grpcCredentials authenticate the connections of gRPC, and take those of other Remotes away from
-// it.
+// grpcCredentials authenticate gRPC's connections. On a shared port, they also divert the
+// connections of other Remotes from gRPC to the link.
 type grpcCredentials struct {
-	credentials.TransportCredentials // insecure ones, for the methods that do not matter here
+	credentials.TransportCredentials // insecure credentials, for the remaining methods
 	remote                           *Remote
 }
 
@@ -47,7 +47,8 @@ func (g grpcCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.Au
 	return c, newAuthInfo(c.identity), nil
 }
 
-// An admittedConn is a connection of Proto.Actor's remoting. It repeats its first bytes.
+// An admittedConn is a connection of Proto.Actor's remoting. Read first returns the bytes that
+// admit has already consumed.
 type admittedConn struct {
 	*authenticated
 	closed func() // called by Close
@@ -78,8 +79,8 @@ func (g grpcCredentials) ClientHandshake(ctx context.Context, address string, ra
 	return c, newAuthInfo(id), err
 }
 
-// checkCluster returns an error for a certificate of another cluster. An authority may sign for
-// many.
+// checkCluster returns an error for a certificate of a different cluster. One CA may sign for many
+// clusters.
 func (r *Remote) checkCluster(id Identity) error {
 	if r.cfg.TLS != nil && id.Cluster != r.cfg.ClusterID {
 		return fmt.Errorf("the certificate is for cluster %q, want %q", id.Cluster, r.cfg.ClusterID)

@@ -24,13 +24,14 @@
 // TLS is mutual. A certificate names its owner with a URI: raft://CLUSTER/SYSTEM for a system with
 // members, raft://CLUSTER for a client. A group records the system of each voter, and no other
 // system can speak for that member. [Config].Authorize decides about each request to the members'
-// port; by default, clients can use a group, and only members' systems can administer it. When
-// the certificate files change, new connections use the new ones. Package certs creates
-// a CA and certificates.
+// port; by default, clients can use a group, and only members' systems can administer it. When the
+// certificate files change, new connections use the new certificates. Package certs creates a CA
+// and certificates.
 //
 // # Events
 //
-// The event stream of the actor system has [PeerReachable], [PeerUnreachable] and [PeerRefused].
+// The package publishes [PeerReachable], [PeerUnreachable] and [PeerRefused] on the event stream of
+// the actor system.
 //
 // # Proto.Actor's remoting
 //
@@ -38,21 +39,22 @@
 // or on one port: see [New]. Systems that only have remoting then reach the members on either port.
 // Package remoting is a different transport, whose members talk through remoting itself.
 //
-// At the members' port, shared or not, remoting can use a group, but never administer it. A port
-// that remoting has for itself knows neither [Config].TLS nor Authorize: each sender that reaches
-// it can administer the groups, read their snapshots, and stop their members. Share the port, or
-// give remoting mutual TLS with a CA that certifies only trusted processes.
+// On the members' port, whether it is shared or not, a sender with remoting can use a group, but
+// never administer it. A port that belongs to remoting alone enforces neither [Config].TLS nor
+// Authorize: any sender that reaches it can administer the groups, read their snapshots, and stop
+// their members. Share the port, or give remoting mutual TLS with a CA that certifies only trusted
+// processes.
 //
-// Remoting changes the system's address at its start without a lock, which the race detector
-// reports if actors are already running. Without remoting, the first raftactor.Open with a port
-// does the same.
+// When remoting starts, it changes the actor system's address without a lock, which the race
+// detector reports if actors are already running. Without remoting, the first raftactor.Open with a
+// port does the same.
 //
 // # Duties of a sender with plain remoting
 //
 // To survive failures, a system that has only remoting must do the work of a raft.Client itself:
 //
-//   - A killed member sends no last message, so Watch the member. After Terminated, continue at
-//     another one: repeat the unanswered commands, and subscribe after the last index that has
+//   - A killed member sends no last message, so Watch the member. After Terminated, switch to
+//     another member: repeat the unanswered commands, and subscribe after the last index that has
 //     arrived. Ignore an Applied with a lower index.
 //   - A frozen member keeps its connections open, so Terminated never comes. Add
 //     grpc.WithKeepaliveParams to remote.WithDialOptions, with a Time of 10 s and a Timeout of 5 s.
@@ -75,9 +77,9 @@
 //     above the sender's limit breaks the connection for replies, and is then replaced by a
 //     Rejected with TOO_LARGE.
 //
-// On a shared port, a member applies a request only once it has a connection back to the sender.
-// After 3 s without one, it drops the request, and logs "message dropped" with the remedy. If the
-// connection comes up later, the sender gets UNREACHABLE.
+// On a shared port, a member applies a request only once it has a connection back to the sender. If
+// it has no connection after 3 s, it drops the request, and logs "message dropped" with the remedy.
+// If the connection comes up later, the sender gets UNREACHABLE.
 //
 // If remoting has its own port and TLS settings, processes that use this package or
 // raftactor.Connect should dial the member's address, and not remoting's port.
@@ -92,18 +94,18 @@
 // permissions in one place.
 //
 // Plain remoting gets its replies on a connection that the member's system dials, so a request can
-// arrive although no reply can. The filter rejects such a request before it has an effect
-// (replypaths.go). It could answer a client's certificate that names no host by not verifying the
-// host. But all messages to an address share that connection, also those of the application, so any
-// client could then pass for any host.
+// arrive even though no reply can be delivered. The filter rejects these requests before they have
+// an effect (replypaths.go). If a client's certificate names no host, the member's system could
+// still reply by skipping the verification of the host. But all messages to an address share that
+// connection, including the application's, so any client could then impersonate any host.
 //
-// All members and clients of an actor system share its connections, but each raftactor.Open or
-// raftactor.Connect brings settings of its own. The first call decides. Release 0.2 ignored the
+// All members and clients of an actor system share its connections, but each call of raftactor.Open
+// or raftactor.Connect brings its own settings. The first call decides. Release 0.2 ignored the
 // settings of later calls, and programs that rely on this must still start. A conflict is therefore
-// only a warning, with two exceptions (conflicts.go). It is an error if the later call has patterns
-// for the names in certificates, which 0.2 did not have. And a member that asks for TLS never gets
-// connections without it, or with other authorities or another cluster: peers that its options
-// exclude could then change its state.
+// only a warning, with two exceptions (conflicts.go). First, it is an error if the later call has
+// patterns for the names in certificates, which 0.2 did not support. Second, a member that asks for
+// TLS never gets connections without TLS, with different CAs or for a different cluster, because
+// peers that its options exclude could then change its state.
 //
 // A CA's name constraints limit the names that it may certify. Go checks each name only against the
 // constraints of its own type, and never checks the subject. But a pattern matches the text of any

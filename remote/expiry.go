@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// checkExpiry sets or clears the problem of a certificate in the last quarter of its time.
+// checkExpiry reports a problem while the certificate is in the last quarter of its lifetime, and
+// clears the problem otherwise.
 func (s *running) checkExpiry(current *TLS) {
 	c := s.expiring.Load()
 	if time.Until(c.NotAfter) >= c.NotAfter.Sub(c.NotBefore)/4 {
@@ -28,8 +29,9 @@ func (s *running) checkExpiry(current *TLS) {
 	}
 }
 
-// firstToExpire returns the certificate that ends the validity of this system's chain. Of several
-// chains, the one that lasts longest counts. The certificates have been validated.
+// firstToExpire returns the certificate of this system's chain that expires first. If there are
+// several chains, it uses the chain that stays valid longest. The certificates have already been
+// validated.
 func (t *TLS) firstToExpire() *x509.Certificate {
 	leaf, _ := t.leaf()
 	chains, err := t.chains(leaf, t.intermediates(), x509.ExtKeyUsageClientAuth)

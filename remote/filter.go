@@ -27,23 +27,26 @@ type filteredStream struct {
 	running  *running
 	from     string // the address
 	identity Identity
-	// hasWaitedInVain: a sender could not be dialed. The stream does not wait for one again,
-	// because that holds up its other messages.
+	// hasWaitedInVain reports that remoting has failed to dial a sender in time. The stream does
+	// not wait for a reply path again, because the wait holds up its other messages.
 	hasWaitedInVain bool
-	// hasEarlySender: a sender was spawned before its remoting.
+	// hasEarlySender reports that the stream has seen a sender that was spawned before its remoting
+	// started.
 	hasEarlySender bool
 	batch          batchState
 }
 
-// A batchState has what the filter has found out about the present batch. Most of its messages are
-// requests of one type to one member, and each of these checks costs as much as their decoding.
+// A batchState caches what the filter has found out about the current batch. Most messages in a
+// batch are requests of one type to one member, and repeating the checks would cost as much as
+// decoding the messages.
 type batchState struct {
 	// lastRequest is nil before the first request to a member. member is the receiver.
 	lastRequest *remote.MessageEnvelope
 	member      *actor.PID
-	// replyAddress is an address that replies reach, or empty.
+	// replyAddress is an address that replies are known to reach, or empty.
 	replyAddress string
-	// hasKept: remoting will deliver an earlier message, which no later one may overtake.
+	// hasKept reports that an earlier message of the batch was left for remoting to deliver. The
+	// filter must then not deliver later messages itself, because they would overtake it.
 	hasKept bool
 }
 
@@ -115,7 +118,7 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 	if err != nil {
 		return fmt.Errorf("%.100q is not a type of this program", name)
 	}
-	if !async.IsLocal(f.running.system, target) { // never another system, by way of this one
+	if !async.IsLocal(f.running.system, target) { // never relay to another system
 		target.Address = f.running.portAddress()
 	}
 	_, isSystem := kind.Zero().Interface().(actor.SystemMessage)
@@ -132,7 +135,7 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 	case isHub && !isMember && name == "actor.Terminated":
 		return nil
 	case isSystem && target.Id == "eventstream":
-		return errHandled // it ignores them; members send them to pace their messages
+		return errHandled // members send these as pacing markers; they need no delivery
 	case f.running.gateway != nil:
 		return fmt.Errorf("%s for %.100q: this port only takes requests to members", name,
 			target.Id)
@@ -143,7 +146,7 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 		return nil
 	case f.running.cfg.Insecure && clientNames.MatchString(target.Id) &&
 		(name.Parent() == link.MessagePackage || name == "actor.Terminated"):
-		return nil // from a member that only remoting reaches
+		return nil // from a member that is reachable only through remoting
 	default:
 		return fmt.Errorf("%s for %.100q: other systems must not send this to internal actors",
 			name, target.Id)
@@ -172,8 +175,8 @@ func (f *filteredStream) watch(name protoreflect.FullName, watched *actor.PID, d
 	return nil
 }
 
-// isValidSystemMessage reports whether a system message names an actor, if it has to. Otherwise its
-// receiver would panic.
+// isValidSystemMessage reports whether a system message contains the PID that its type requires.
+// Otherwise its receiver would panic.
 func isValidSystemMessage(name protoreflect.FullName, e *remote.MessageEnvelope) bool {
 	watch, terminated := &actor.Watch{}, &actor.Terminated{}
 	switch name {
@@ -224,7 +227,7 @@ func senderOf(b *remote.MessageBatch, e *remote.MessageEnvelope) *actor.PID {
 	}
 	sender := b.Senders[e.Sender-1]
 	if sender.RequestId == e.SenderRequestId {
-		return sender // the batch's messages share it, and so the process that it finds
+		return sender // shared within the batch, along with its cached process
 	}
 	return &actor.PID{Address: sender.Address, Id: sender.Id, RequestId: e.SenderRequestId}
 }

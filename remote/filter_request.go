@@ -14,14 +14,16 @@ import (
 	"example.com/raftactor/remote/internal/link"
 )
 
-// retryAfterMs is the pause that the filter advises while a member or a connection is missing.
+// retryAfterMs is the retry delay that the filter suggests while a member or a connection is
+// missing.
 const retryAfterMs = 100
 
 // errNoReplyPath is the error of a request whose reply would be lost.
 var errNoReplyPath = errors.New("remoting cannot connect to this address for the reply")
 
-// checkRequest returns an error if a raft actor must not get a request, and rejects it. If it
-// can, it delivers a valid one itself, so that remoting need not decode it again.
+// checkRequest checks a request to a raft actor. If the request must not be delivered, it returns
+// an error, and sends a rejection to the sender if it can. It delivers a valid request itself if
+// that keeps the order, so that remoting need not decode the request again.
 func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageEnvelope) error {
 	name, target := b.TypeNames[e.TypeId], f.batch.member
 	if e.SerializerId != 0 {
@@ -60,7 +62,8 @@ func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageE
 	return errHandled
 }
 
-// deliver sends a request to its member, in the way of the server that has the stream.
+// deliver sends a request to its member in the same way as the stream's server would: the gateway,
+// or Proto.Actor's remoting.
 func (f *filteredStream) deliver(request *actor.MessageEnvelope) {
 	if system := f.running.system; f.running.gateway != nil {
 		async.Post(system, f.batch.member, request)
@@ -69,7 +72,7 @@ func (f *filteredStream) deliver(request *actor.MessageEnvelope) {
 	}
 }
 
-// pidBytes returns the memory that a PID holds. It may be nil.
+// pidBytes returns the memory that a PID holds. pid may be nil.
 func pidBytes(pid *actor.PID) int {
 	if pid == nil {
 		return 0
@@ -80,8 +83,9 @@ func pidBytes(pid *actor.PID) int {
 var errEarlySender = errors.New("its PID has no address: spawn the sender after its remoting " +
 	"has started")
 
-// warnOfEarlySender logs, once for the stream, that a sender counts as none. Such a sender has
-// never had a reply, so its program does not retry for the lack of one.
+// warnOfEarlySender logs, once per stream, that a sender's PID has no address, so that its requests
+// are handled as if they had no sender. This sender has never received a reply, so its program
+// cannot be retrying because of a missing reply.
 func (f *filteredStream) warnOfEarlySender() {
 	if !f.hasEarlySender {
 		f.hasEarlySender = true
@@ -117,8 +121,8 @@ func (f *filteredStream) checkReplyPath(request proto.Message, sender *actor.PID
 		errNoReplyPath, remedy)
 }
 
-// rejectionOf returns the reply to a request that has not passed the filter. Only missing rights
-// are DENIED: a sender does not try again after that.
+// rejectionOf returns the reply to a request that has not passed the filter. A missing member or
+// reply path must not be reported as DENIED, because a sender does not retry after DENIED.
 func rejectionOf(request proto.Message, reason error) *raftpb.Rejected {
 	rejected := link.Deny(request, reason)
 	switch {

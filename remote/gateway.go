@@ -15,9 +15,10 @@ import (
 	"example.com/raftactor/remote/internal/link"
 )
 
-// A gateway receives the messages of Proto.Actor's remoting on a port that is not shared with it.
-// So a PID with the address of this port also works from systems that only have remoting. Only
-// members can be reached. They reply by this system's remoting.
+// A gateway serves the protocol of Proto.Actor's remoting on the Remote's own port, when that port
+// is not shared with remoting. A PID with the address of this port therefore also works from
+// systems that only have remoting. Only members can be reached this way. They reply through this
+// system's remoting.
 type gateway struct {
 	remote.UnimplementedRemotingServer
 	running *running
@@ -26,7 +27,7 @@ type gateway struct {
 	conns    chan net.Conn
 }
 
-// serve passes a connection to the server, which starts with the first one.
+// serve passes a connection to the server, which starts with the first connection.
 func (g *gateway) serve(c *admittedConn) {
 	g.starting.Do(func() {
 		server := grpc.NewServer(g.running.serverOptions()...)
@@ -82,7 +83,7 @@ func (g *gateway) Receive(stream remote.Remoting_ReceiveServer) error {
 	}
 }
 
-// deliver sends a request, or the end of a subscriber, to its raft actor.
+// deliver sends a request, or a subscriber's Terminated, to its raft actor.
 func (g *gateway) deliver(b *remote.MessageBatch, e *remote.MessageEnvelope) {
 	message, err := remote.Deserialize(e.MessageData, b.TypeNames[e.TypeId], e.SerializerId)
 	if err != nil {

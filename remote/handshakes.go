@@ -6,8 +6,9 @@ import (
 	"sync"
 )
 
-// handshakes are connections that are not authenticated yet. Those that have started the handshake
-// have room of their own: so connections that send nothing do not keep members apart.
+// handshakes tracks the connections that are not authenticated yet. Connections that have started
+// the handshake have their own limit, so that a flood of silent connections cannot keep members
+// from connecting.
 type handshakes struct {
 	mu              sync.Mutex
 	silent, started connList // guarded by mu
@@ -48,7 +49,7 @@ func (h *handshakes) close() {
 	}
 }
 
-// A connList has up to handshakesMax connections, the oldest first.
+// A connList contains up to handshakesMax connections, the oldest first.
 type connList []hostConn
 
 type hostConn struct {
@@ -58,7 +59,8 @@ type hostConn struct {
 
 const handshakesMax = 256
 
-// add adds a connection. A full list evicts the oldest one of the host that has the most.
+// add adds a connection. If the list is full, it evicts the oldest connection of the host with the
+// most connections.
 func (l *connList) add(c net.Conn) {
 	host, _, _ := net.SplitHostPort(c.RemoteAddr().String())
 	if *l = append(*l, hostConn{c, host}); len(*l) <= handshakesMax {

@@ -11,8 +11,8 @@ import (
 // identityScheme is the scheme of the URI in a certificate.
 const identityScheme = "raft"
 
-// identityOf returns the identity in a certificate, which has exactly one. It takes the
-// certificate's verified chains.
+// identityOf returns the identity in a certificate, given the certificate's verified chains. A
+// certificate must have exactly one identity.
 func (t *TLS) identityOf(chains [][]*x509.Certificate) (id Identity, err error) {
 	c := chains[0][0]
 	for _, uri := range c.URIs {

@@ -14,9 +14,9 @@ func (s *running) listenAddress() string {
 	return s.listener.Addr().String()
 }
 
-// describeLoopback returns a warning if a host name in Listen has led to a loopback address, and
-// otherwise "". On Debian and Ubuntu, a host's own name means 127.0.1.1. That is no error, because
-// all members may be on one host.
+// describeLoopback returns a warning if a host name in Listen has resolved to a loopback address,
+// and otherwise "". On Debian and Ubuntu, a host's own name resolves to 127.0.1.1. That is not an
+// error, because all members may be on one host.
 func describeLoopback(listen, bound string) string {
 	host, _, _ := net.SplitHostPort(listen)
 	ip, port, _ := net.SplitHostPort(bound)

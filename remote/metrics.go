@@ -8,7 +8,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 )
 
-// meterTimeout is the time after which the start and the stop continue without the meter.
+// meterTimeout is how long starting and stopping wait for the metrics provider.
 const meterTimeout = 100 * time.Millisecond
 
 func awaitMeter(done <-chan struct{}) {
@@ -18,8 +18,8 @@ func awaitMeter(done <-chan struct{}) {
 	}
 }
 
-// exportMetrics exports the metrics until the Remote stops, if the actor system has a provider.
-// The provider may block or panic, so it has a goroutine.
+// exportMetrics exports the metrics until the Remote stops, if the actor system has a provider. The
+// provider may block or panic, so it is called on a separate goroutine.
 func (s *running) exportMetrics() {
 	provider := s.system.Config.MetricsProvider
 	if provider == nil {
@@ -61,7 +61,8 @@ func (s *running) registerMetrics(meter metric.Meter) (unregisters []func() erro
 }
 
 // exportCertificate registers the instruments of the certificate that expires first. An alert needs
-// its lifetime, too: a day is little for a certificate of a year, and all that a short one has.
+// the lifetime as well as the remaining time: one day left is alarming for a one-year certificate,
+// but normal for a short-lived one.
 func (s *running) exportCertificate(meter metric.Meter) (unregister func() error, err error) {
 	expiry, expiryErr := meter.Float64ObservableGauge("raftactor.tls.expiry", metric.WithUnit("s"),
 		metric.WithDescription("Time until the TLS certificate expires."))
@@ -71,7 +72,8 @@ func (s *running) exportCertificate(meter metric.Meter) (unregister func() error
 	if err := errors.Join(expiryErr, lifetimeErr); err != nil {
 		return nil, err
 	}
-	// The SDK ignores a callback among the options if an earlier Remote has created the instrument.
+	// Register the callback separately: the SDK ignores a callback in the instrument's options if
+	// an earlier Remote has already created the instrument.
 	registration, err := meter.RegisterCallback(func(_ context.Context, o metric.Observer) error {
 		c := s.expiring.Load()
 		o.ObserveFloat64(expiry, time.Until(c.NotAfter).Seconds())

@@ -44,16 +44,18 @@ var (
 type Remote struct {
 	cfg     Config
 	metrics link.Metrics
-	// hasOwnAuthorize: cfg.Authorize is the program's.
+	// hasOwnAuthorize reports that the application has set cfg.Authorize.
 	hasOwnAuthorize bool
 
-	// isShared: package raftactor has started it, and its last user stops it.
+	// isShared reports that package raftactor has started this Remote, and that its last user stops
+	// it.
 	isShared bool
-	// hasMemberTrust: it is shared, and its TLS or Insecure come from the options of a member.
+	// hasMemberTrust reports that the Remote is shared, and that its TLS or Insecure setting comes
+	// from the options of a member.
 	hasMemberTrust bool
 
 	starting sync.Mutex
-	latest   atomic.Pointer[running] // nil before the start; it filters a shared port after the end
+	latest   atomic.Pointer[running] // nil before the start; kept after Stop, for the filter
 	running  atomic.Pointer[running] // nil before the start, and after the end
 }
 
@@ -67,9 +69,9 @@ type running struct {
 	events       *async.Queue[any]
 	listener     net.Listener   // nil if Proto.Actor's remoting listens
 	gateway      *gateway       // nil without a listener
-	records      *logging.Queue // of logger
+	records      *logging.Queue // the queue behind logger
 	unregistered chan struct{}  // closed when the metrics are removed
-	users        int            // of package raftactor; guarded by the mutex of the remotes
+	users        int            // users in package raftactor; guarded by remotes.mu
 	loopbackNote string         // see describeLoopback
 	// replyPaths are the connections on which remoting replies, and remotingEvents keeps them
 	// current.
@@ -80,9 +82,9 @@ type running struct {
 	// remotingConns counts the connections of Proto.Actor's remoting.
 	remotingConns atomic.Int64
 	stopped       chan struct{}          // closed by Stop
-	problem       atomic.Pointer[string] // with the certificate
-	reloadProblem atomic.Pointer[string] // with the TLS files
-	peerProblem   atomic.Pointer[string] // with the certificates of connected peers
+	problem       atomic.Pointer[string] // a problem with the certificate
+	reloadProblem atomic.Pointer[string] // a problem with the TLS files
+	peerProblem   atomic.Pointer[string] // a problem with the certificates of peers
 	// expiring is the first certificate of the chain to expire. Nil without TLS.
 	expiring atomic.Pointer[x509.Certificate]
 }
@@ -91,8 +93,9 @@ type running struct {
 // an error, nothing is left running.
 //
 // The actor system may also have Proto.Actor's remoting, for its other actors: on a port of its
-// own, started before or after this, or on the same port; see [New]. Remoting changes the
-// system's address without a lock, so the race detector reports a start beside running actors.
+// own, started before or after this, or on the same port; see [New]. Remoting changes the system's
+// address without a lock, so the race detector reports a race if remoting starts while actors are
+// running.
 func Start(system *actor.ActorSystem, cfg Config) (*Remote, error) {
 	r, err := New(cfg)
 	if err != nil {
@@ -151,7 +154,7 @@ func (e *StartError) Unwrap() error { return e.Err }
 //	err = r.Attach(system) // before base.Start()
 //	base.Start()
 //
-// Use Start if the actor system has no remoting, or if that has another port.
+// Use Start if the actor system has no remoting, or if remoting uses a different port.
 func New(cfg Config) (*Remote, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -164,7 +167,8 @@ func New(cfg Config) (*Remote, error) {
 	return &Remote{cfg: cfg, hasOwnAuthorize: hasOwnAuthorize}, nil
 }
 
-// Attach starts the Remote in an actor system whose remoting has its [Remote.Options].
+// Attach starts the Remote in an actor system whose remoting was configured with its
+// [Remote.Options].
 func (r *Remote) Attach(system *actor.ActorSystem) error {
 	address := r.cfg.Advertise
 	orDefault(&address, r.cfg.Listen)
@@ -196,8 +200,9 @@ func (r *Remote) start(
 	s.logger = s.records.Named("remote")
 	s.loopbackNote = describeLoopback(r.cfg.Listen, s.listenAddress())
 	own, other := all.slot(address)
-	// The registry's address has no lock, and the clients of another Remote read it. So do closed
-	// clients, until their actors and connections have stopped.
+	// The registry's address is not protected by a lock, so change it only if no other Remote
+	// exists, whose clients would read it. Closed clients also read it until their actors and
+	// connections have stopped, so wait for them.
 	if listener != nil && other == nil && system.Address() == async.NoAddress {
 		persystem.AwaitStops(system)
 		system.ProcessRegistry.Address = address
@@ -250,8 +255,9 @@ func (r *Remote) start(
 	return nil
 }
 
-// send sends a message to an actor of the application, without waiting for it. A client gets it at
-// once: after [node.AddressUnreachable], it would no longer learn that a request was not delivered.
+// send sends a message to an actor of the application, without waiting for it. A client receives
+// the message synchronously, so that it arrives before [node.AddressUnreachable]. Otherwise the
+// client would not learn that a request was certainly not delivered.
 func (s *running) send(to *actor.PID, message any) {
 	process, _ := async.Find(s.system, to)
 	if direct, ok := process.(async.DirectProcess); ok {
@@ -264,9 +270,9 @@ func (s *running) send(to *actor.PID, message any) {
 // EventsDropped is published when the handlers of events were too slow, and events were dropped.
 type EventsDropped struct{ Count int }
 
-// Stop sends what waits, for half a second or until ctx is done, and then closes all connections.
-// Stop the members before. Proto.Actor's remoting on a shared port continues. Stop can be called
-// again. The error is always nil.
+// Stop sends the queued messages, for at most half a second or until ctx is done, and then closes
+// all connections. Stop the members first. Proto.Actor's remoting on a shared port keeps running.
+// Stop may be called again. The error is always nil.
 func (r *Remote) Stop(ctx context.Context) error {
 	s := r.running.Load()
 	if s == nil {
@@ -302,7 +308,7 @@ func (s *running) stop(ctx context.Context, all *remotes) {
 	s.records.Flush()
 }
 
-// stopTimeout limits the time of Stop, if another system does not read.
+// stopTimeout limits how long Stop waits for another system that does not read.
 const stopTimeout = 500 * time.Millisecond
 
 // Address returns the address at which other systems reach this one. It is empty if the Remote is

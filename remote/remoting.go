@@ -16,12 +16,12 @@ import (
 )
 
 // Options returns the options with which Proto.Actor's remoting shares its port with the Remote:
-// the certificates, and a filter. Without the filter, a malformed frame ends the process, and
-// anyone may stop raft actors. Options for gRPC's servers and clients that follow these replace
-// them.
+// the certificates, and a filter. Without the filter, a malformed frame crashes the process, and
+// anyone may stop raft actors. Any later options for gRPC's server or client replace these options.
 //
 // With these options, remoting also reconnects only once after a loss, and stops dialing a dead
-// process. Between hosts, add remoting.Prepare for its time limits, before or after them.
+// process. For connections between hosts, also add remoting.Prepare for its timeouts, either before
+// or after these options.
 func (r *Remote) Options() []remote.ConfigOption {
 	options := []remote.ConfigOption{
 		remote.WithServerOptions(r.serverOptions()...),
@@ -33,7 +33,8 @@ func (r *Remote) Options() []remote.ConfigOption {
 	return options
 }
 
-// setDialOptions replaces the dial options, and repeats an earlier remoting.Prepare.
+// setDialOptions replaces the dial options, and applies remoting.Prepare again if it was applied
+// before.
 func (r *Remote) setDialOptions(config *remote.Config) {
 	client := insecure.NewCredentials()
 	if r.cfg.TLS != nil {
@@ -58,7 +59,8 @@ func (r *Remote) serverOptions() []grpc.ServerOption {
 		grpc.MaxHeaderListSize(remotingHeaderBytesMax),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: remotingIdleMax}),
 		// Pings are the only way for plain remoting to notice a frozen member. By default, gRPC
-		// closes a connection that has more than one in five minutes, and zero means that default.
+		// closes a connection that pings more than once in five minutes, and a MinTime of zero
+		// means that default.
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{
 			MinTime: time.Nanosecond, PermitWithoutStream: true,
 		}),
@@ -67,11 +69,11 @@ func (r *Remote) serverOptions() []grpc.ServerOption {
 
 const (
 	// remotingIdleMax is the time after which a connection without a stream is closed. Remoting
-	// opens one at once.
+	// opens a stream at once.
 	remotingIdleMax = 10 * time.Second
-	// remotingFrameBytesMax limits the frames of Proto.Actor's remoting, and remotingPartsMax the
-	// messages, names and actors in one: an empty one needs 2 bytes in the frame, and a hundred in
-	// memory.
+	// remotingFrameBytesMax limits the frames of Proto.Actor's remoting, and remotingPartsMax
+	// limits the number of messages, names and PIDs in a frame. An empty part takes 2 bytes in the
+	// frame, but about a hundred in memory.
 	remotingFrameBytesMax = protoremote.FrameBytesMax
 	remotingPartsMax      = 1 << 14
 	// remotingPIDBytesMax limits the PIDs in a request, which the raft actor keeps.

@@ -13,15 +13,15 @@ import (
 // Proto.Actor's remoting does not reply on the connection of a request. It dials the sender's
 // address, and that can fail although the request has arrived: a firewall is in the way, or the
 // sender's certificate is not valid for its host. The sender would see only timeouts, and the group
-// would apply each of its retries. So the filter passes a request on only when remoting has a
-// connection for the reply.
+// would apply each of its retries. The filter therefore passes a request on only when remoting has
+// a connection for the reply.
 
 const (
 	// replyPathTimeout limits the wait for that connection, during which the sender's other
 	// messages wait, too. It allows for a second attempt, which remoting makes after 2 s.
 	replyPathTimeout = 3 * time.Second
-	// markerInterval is the time between the markers that make remoting dial.
-	// A connection that is ending loses them.
+	// markerInterval is the time between the markers that make remoting dial. They are repeated,
+	// because a connection that is closing loses them.
 	markerInterval = 250 * time.Millisecond
 )
 
@@ -31,7 +31,8 @@ type replyPaths struct {
 	system *actor.ActorSystem
 
 	mu sync.Mutex
-	// byAddress has a path until remoting loses its connection, or stops dialing. Guarded by mu.
+	// byAddress contains a path for each address until remoting loses the connection, or stops
+	// dialing. Guarded by mu.
 	byAddress map[string]*replyPath
 }
 
@@ -98,8 +99,9 @@ func (r *replyPaths) to(address string) *replyPath {
 	return path
 }
 
-// hasAddress reports whether a PID from another system names that system. The PID of an actor that
-// was spawned before its remoting has started does not, and would mean an actor of this system.
+// hasAddress reports whether a PID from another system contains that system's address. The PID of
+// an actor that was spawned before its remoting started has no address, and would be taken for an
+// actor of this system.
 func hasAddress(pid *actor.PID) bool {
 	return pid.GetAddress() != "" && pid.GetAddress() != async.NoAddress
 }

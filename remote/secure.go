@@ -21,7 +21,8 @@ func (s security) Client(ctx context.Context, c net.Conn, address string) (net.C
 ) {
 	config := s.config()
 	config.ServerName, _, _ = net.SplitHostPort(address)
-	// Package tls cannot verify a chain without a host, so verifyServer does that.
+	// Package tls cannot verify a chain without also checking the host, which members that are
+	// identified by a URI need not match. verifyServer verifies the chain instead.
 	config.InsecureSkipVerify = len(s.Members) > 0
 	var id Identity
 	config.VerifyConnection = func(state tls.ConnectionState) (err error) {
@@ -63,7 +64,8 @@ func (t *TLS) verifyServer(state tls.ConnectionState, host string) (id Identity,
 // message.
 func (t *TLS) server(ctx context.Context, c net.Conn, started func()) (net.Conn, Identity, error) {
 	config := t.config()
-	// During the handshake, so that the other system learns that its certificate is the cause.
+	// Check the identity during the handshake, so that the other system learns that its certificate
+	// is the reason for a rejection.
 	var id Identity
 	config.VerifyConnection = func(state tls.ConnectionState) (err error) {
 		id, err = t.identityOf(state.VerifiedChains)

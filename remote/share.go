@@ -13,19 +13,21 @@ import (
 	"example.com/raftactor/remote/internal/link"
 )
 
-// An actor system has one Remote of the application at most. Package raftactor uses that one, and
-// starts those that are missing: one with a port for the members, and one for clients. So clients
-// keep their connections while members come and go, and the last member frees its port.
+// An actor system has at most one Remote that the application has started. Package raftactor uses
+// that Remote if it can, and otherwise starts its own: one with a port for the members, and one
+// without a port for clients. Clients thus keep their connections while members come and go, and
+// the port is freed when the last member stops.
 
 // remotes are the running Remotes of an actor system.
 type remotes struct {
-	mu               locks.Mutex // held while one is started or stopped
-	members, clients *running    // guarded by mu; with a port, and without one
+	mu               locks.Mutex // held while a Remote is started or stopped
+	members, clients *running    // guarded by mu; the Remotes with and without a port
 }
 
 var sharedRemotes = persystem.NewSlot[remotes](nil)
 
-// slot returns the place for a Remote with an address, and the Remote of the other kind, or nil.
+// slot returns the field that stores a Remote with this address, which is empty for clients. It
+// also returns the Remote of the other kind, or nil.
 func (all *remotes) slot(address string) (own **running, other *running) {
 	if address == "" {
 		return &all.clients, all.members
@@ -33,7 +35,7 @@ func (all *remotes) slot(address string) (own **running, other *running) {
 	return &all.members, all.clients
 }
 
-// checkRoom returns an error if a Remote cannot start beside the others.
+// checkRoom returns an error if a Remote conflicts with the Remotes that are already running.
 func (all *remotes) checkRoom(r *Remote, address string) error {
 	own, other := all.slot(address)
 	switch {
@@ -53,8 +55,9 @@ func (all *remotes) checkRoom(r *Remote, address string) error {
 	return nil
 }
 
-// Share returns a transport for a configuration, and how to release it once. It is that of
-// the receiver's Remote or, if that is nil, one of the actor system. The address is in Advertise.
+// Share returns a transport for a configuration, and a function that releases it and must be called
+// once. The transport belongs to t's Remote or, if that is nil, to a shared Remote of the actor
+// system. want.Advertise is the member's address, or empty for a client.
 //
 // Only package internal/host calls it. It is a method of this type to stay out of the API.
 func (t transport) Share(system *actor.ActorSystem, want Config) (
@@ -86,8 +89,8 @@ func (t transport) Share(system *actor.ActorSystem, want Config) (
 	}, nil
 }
 
-// checkUser returns an error if a further member or client must not use the Remote. With isLenient,
-// other settings are only logged.
+// checkUser returns an error if an additional member or client must not use the Remote. With
+// isLenient, most conflicts between settings are only logged.
 func (r *Remote) checkUser(system *actor.ActorSystem, want Config, isLenient bool) error {
 	if err := r.checkUsable(system, want); err != nil {
 		return err
@@ -99,7 +102,8 @@ func (r *Remote) checkUser(system *actor.ActorSystem, want Config, isLenient boo
 	return conflict
 }
 
-// startShared starts a Remote that its last user stops. It has the settings of the other one.
+// startShared starts a Remote that its last user stops. It inherits the settings of the Remote
+// other, if that is not nil.
 func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *running) error {
 	cfg := want
 	if other != nil {
@@ -126,8 +130,8 @@ func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *r
 	return r.listen(system, all)
 }
 
-// stopUnused stops the shared Remotes without users. That for clients also carries the requests of
-// the members' system, so it is the last one.
+// stopUnused stops the shared Remotes without users. The Remote for clients also carries this
+// system's requests while it has members, so it stops last.
 func (all *remotes) stopUnused(ctx context.Context) {
 	for _, s := range []*running{all.members, all.clients} {
 		if s == nil {

@@ -7,29 +7,30 @@ import (
 	"fmt"
 )
 
-// TLS has the certificates for mutual TLS 1.3. The certificate of a system with members has the URI
-// raft://CLUSTER/SYSTEM, and the host of the system's address. That of a client has the URI
-// raft://CLUSTER. Members and Clients accept certificates without such a URI. A member's
-// certificate must be valid for servers and for clients. Set all fields before the first use.
+// TLS contains the certificates for mutual TLS 1.3. The certificate of a system with members must
+// contain the URI raft://CLUSTER/SYSTEM, and the host of the system's address. A client's
+// certificate must contain the URI raft://CLUSTER. To accept certificates without these URIs, set
+// Members and Clients. A member's certificate must be valid for both server and client
+// authentication. Set all fields before the first use.
 type TLS struct {
-	// Certificate is that of this system, with its private key.
+	// Certificate is this system's certificate, with its private key.
 	Certificate tls.Certificate
 	// Authorities sign the certificates of all systems.
 	Authorities *x509.CertPool
 
-	// Members are patterns for the certificates of systems with members, such as
-	// "db-*.example.com" or "spiffe://example.com/db/*". They apply to URIs, DNS names, IP
-	// addresses and the common name. A star stays within one label, or one segment of a URI. The
-	// first match is the name of the system. Unless that is a URI, the certificate must also be
-	// valid for the system's host. A name outside the name constraints of its issuer does not
-	// match.
+	// Members are patterns for the certificates of systems with members, such as "db-*.example.com"
+	// or "spiffe://example.com/db/*". They apply to URIs, DNS names, IP addresses and the common
+	// name. A star stays within one label, or one segment of a URI. The first name that matches
+	// becomes the name of the system. Unless that name is a URI, the certificate must also be valid
+	// for the system's host. A name outside the name constraints of its issuer does not match.
 	Members []string
-	// Clients are such patterns for clients. A certificate that matches no pattern is rejected.
+	// Clients are the corresponding patterns for the certificates of clients. A certificate that
+	// matches no pattern is rejected.
 	Clients []string
 	// Cluster is the cluster of the certificates that match a pattern. Default "raftactor".
 	Cluster string
-	// Shared allows systems to have the same name, as with one certificate for all. Each holder of
-	// such a certificate can then speak for all their members.
+	// Shared allows systems to have the same name, as with one certificate for all. Any holder of
+	// that certificate can then speak for the members of all these systems.
 	Shared bool
 
 	files *tlsFiles // nil unless LoadTLS has read them
@@ -127,8 +128,8 @@ func (t *TLS) verify(leaf *x509.Certificate, isServer bool) error {
 	return nil
 }
 
-// ownChains returns the chains of this system's certificate, or the certificate alone if it has
-// none: verify reports that.
+// ownChains returns the chains of this system's certificate, or just the certificate if it has no
+// valid chain, an error that verify reports.
 func (t *TLS) ownChains(leaf *x509.Certificate) [][]*x509.Certificate {
 	chains, err := t.chains(leaf, t.intermediates(), x509.ExtKeyUsageClientAuth)
 	if err != nil {
@@ -155,7 +156,8 @@ func (t *TLS) chains(leaf *x509.Certificate, others []*x509.Certificate, use x50
 	return leaf.Verify(t.verifyOptions(others, use))
 }
 
-// verifyOptions returns the options for a certificate that was sent with others.
+// verifyOptions returns the options for a certificate that was sent together with the intermediate
+// certificates in others.
 func (t *TLS) verifyOptions(others []*x509.Certificate, use x509.ExtKeyUsage) x509.VerifyOptions {
 	intermediates := x509.NewCertPool()
 	for _, c := range others {

@@ -30,7 +30,7 @@ const reloadInterval = time.Second
 
 // LoadTLS reads PEM files: this system's certificate with its chain, its private key, and the
 // certificates of the authorities. When the files change, new connections use the new contents, and
-// existing connections stay. If the new contents are invalid, the old ones stay in use.
+// existing connections stay. If the new contents are invalid, the old contents stay in use.
 func LoadTLS(certificateFile, keyFile, authoritiesFile string) (*TLS, error) {
 	f := &tlsFiles{names: [3]string{certificateFile, keyFile, authoritiesFile}}
 	if err := f.reload(); err != nil {
@@ -90,7 +90,8 @@ func (t *TLS) withNotes(err error) error {
 	return fmt.Errorf("%w; %s", err, strings.Join(t.notes, "; "))
 }
 
-// describeFiles returns the end of an error about the certificates, or "" if they have no files.
+// describeFiles returns a suffix for errors that names the certificate files, or "" if the
+// certificates were not loaded from files.
 func (t *TLS) describeFiles() string {
 	if t.files == nil {
 		return ""
@@ -118,12 +119,12 @@ func (t *TLS) current() *TLS {
 	return t.files.latest.Load()
 }
 
-// validateReloads has the contents of changed files validated for this system.
+// validateReloads arranges for reloaded files to be validated against this system's configuration.
 func (t *TLS) validateReloads(c Config) {
 	if t.files != nil {
 		t.files.mu.Lock()
 		defer t.files.mu.Unlock()
-		if t.files.validate == nil || c.Listen != "" { // members need more than clients
+		if t.files.validate == nil || c.Listen != "" { // a member's checks are stricter
 			t.files.validate = func(latest *TLS) error { return latest.validate(c) }
 		}
 	}
@@ -141,7 +142,7 @@ func (s *running) watchCertificate(current *TLS) {
 		if err := current.files.reload(); err == nil {
 			failures = 0
 			s.reloadProblem.Store(nil)
-		} else if failures++; failures >= 2 { // at first, only some files may be replaced
+		} else if failures++; failures >= 2 { // a first failure may be a partial update
 			const problem = "cannot reload the TLS files; the old ones stay in use"
 			s.reloadProblem.Store(new(fmt.Sprintf("%s: %v", problem, err)))
 			if failures%60 == 2 {

@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// defaultCluster is the default of TLS.Cluster, and that of "raftctl certs".
+// defaultCluster is the default of TLS.Cluster, and also the default of "raftctl certs".
 const defaultCluster = "raftactor"
 
-// identityByName returns the identity of a certificate without a URI of raftactor.
+// identityByName returns the identity of a certificate that has no raft:// URI.
 func (t *TLS) identityByName(chains [][]*x509.Certificate) (Identity, error) {
 	c, names := chains[0][0], namesOf(chains[0][0])
 	counts := func(pattern, name string) bool {
@@ -77,7 +77,7 @@ func firstMatch(patterns, names []string, fits func(pattern, name string) bool) 
 }
 
 // matches reports whether a name fits a pattern. A star stays within one segment of a URI, and
-// within one label of another name.
+// within one label of any other name.
 func matches(pattern, name string) bool {
 	if !isURI(pattern) {
 		if strings.Count(pattern, ".") != strings.Count(name, ".") {
@@ -99,8 +99,8 @@ func (t *TLS) validatePatterns() error {
 	return nil
 }
 
-// checkHost returns an error if a system must not be at a host. A member that is known by a URI may
-// be anywhere: SPIFFE certifies workloads, not hosts.
+// checkHost returns an error if a system's certificate is not valid for a host. A member that is
+// known by a URI may be anywhere: SPIFFE certifies workloads, not hosts.
 func checkHost(id Identity, host string) error {
 	if isURI(id.System) {
 		return nil

@@ -14,7 +14,8 @@ import (
 	"example.com/raftactor/remote/internal/link"
 )
 
-// namedPeersMax limits the peers that a problem names, because there may be thousands of clients.
+// namedPeersMax limits the number of peers that a problem report lists, because there may be
+// thousands of clients.
 const namedPeersMax = 3
 
 // A peerCheck finds the connected peers that reloaded authorities would reject. Their connections
@@ -22,7 +23,8 @@ const namedPeersMax = 3
 // The goroutine of watchCertificate owns it.
 type peerCheck struct {
 	loaded *TLS
-	// rejections has the result for each open connection, so that its chain is verified only once.
+	// rejections caches the result for each open connection, so that its chain is verified only
+	// once.
 	rejections map[net.Conn]error
 }
 
@@ -64,7 +66,7 @@ func (p *peerCheck) problem(connections []link.Connection) string {
 		p.loaded.files.names[2], peers, causes[names[0]])
 }
 
-// verify returns why the authorities would reject the peer's certificate, apart from its age. A
+// verify returns why the authorities would reject the peer's certificate, ignoring its expiry. A
 // connection may outlive its certificate: the peer has usually renewed its files since.
 func (p *peerCheck) verify(c link.Connection) error {
 	secured, ok := c.Conn.(*tls.Conn)

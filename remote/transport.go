@@ -84,13 +84,14 @@ func (t transport) ListenAddress() string {
 	return ""
 }
 
-// CheckRestart returns an error if the process could not start with its present TLS files.
+// CheckRestart returns an error if the process could not start with the current contents of its TLS
+// files.
 func (t transport) CheckRestart() error {
 	cfg := t.remote.cfg
 	if cfg.TLS == nil || cfg.TLS.files == nil {
 		return nil
 	}
-	cfg.System = "" // unlike a running process, a new one may have a new name
+	cfg.System = "" // a restarted process may have a new name
 	files := &tlsFiles{
 		names: cfg.TLS.files.names, validate: func(next *TLS) error { return next.validate(cfg) },
 	}
@@ -128,7 +129,7 @@ func (t transport) Register(group string, id node.ID, inbox node.Receiver) (node
 // Cluster returns the name of the cluster, to which a value binds its directory.
 func (t transport) Cluster() string { return t.remote.cfg.ClusterID }
 
-// ForgetFailure ends the reports about the failed member of a group that has been deleted.
+// ForgetFailure stops reporting a member's failure to clients, because its group has been deleted.
 func (t transport) ForgetFailure(group string) {
 	if s := t.remote.running.Load(); s != nil {
 		s.transport.ForgetFailure(group)
