@@ -88,8 +88,8 @@ func (t *Transport) checkRoom(c *conn) error {
 	return t.checkRoomLocked(c)
 }
 
-// checkRoomLocked returns an error if there are too many connections like one that another system
-// dials, or if its members have another address already.
+// checkRoomLocked returns an error if an incoming connection would exceed the limit for members or
+// clients, or if a system with the same name is already connected from a different address.
 func (t *Transport) checkRoomLocked(c *conn) error {
 	if c.isDialed {
 		return nil
@@ -116,10 +116,10 @@ func (t *Transport) checkRoomLocked(c *conn) error {
 	return nil
 }
 
-// isOfMembers reports whether the other system has members, or a certificate for them.
+// isOfMembers reports whether the other system has members, or a member's certificate.
 func (c *conn) isOfMembers() bool { return c.remote.address != "" || c.identity.System != "" }
 
-// isSuccessorOf reports whether a system has dialed c in place of other.
+// isSuccessorOf reports whether the other system has dialed c to replace the connection other.
 func (c *conn) isSuccessorOf(other *conn) bool {
 	return !c.isDialed && !other.isDialed && c.remote.kind != clientConn &&
 		c.remote.kind == other.remote.kind && c.remote.system == other.remote.system &&

@@ -3,17 +3,18 @@ package link
 // An actorMessage is a message between an actor or client and a raft actor in another system.
 type actorMessage struct {
 	kind actorMessageKind
-	// to is the receiver's name, and from that of the sender or the watcher, or empty. Both sides
-	// know each other by these names, and not by addresses. requestID belongs to the PID of the
-	// client's actor.
+	// to is the receiver's name, and from is the name of the sender or the watcher, or empty. Both
+	// sides know each other by these names, not by addresses. requestID is the RequestId in the PID
+	// of the requesting actor.
 	to, from  string
 	requestID uint32
 	// name is the full name of the protobuf message, and data the encoded message.
 	name string
 	data []byte
-	// headers are those of a request's envelope, which its reply repeats.
+	// headers are the headers of a request's envelope, which its reply repeats.
 	headers headers
-	// posted is the original on the side of the sender, in case remoting has to carry it.
+	// posted is the original message on the sender's side, kept in case it has to be sent through
+	// remoting instead.
 	posted any
 }
 

@@ -17,20 +17,20 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A caller is the process of all actors and clients in another system that send requests on one
-// connection. Their PIDs have its address.
+// A caller is the [actor.Process] that stands for all actors and clients of another system that
+// send requests on one connection. Locally, their PIDs have the caller's address.
 type caller struct {
 	conn    *conn
 	address string
 	// streaming is held by the subscription that waits for room in the queue.
 	streaming locks.Mutex
-	// receiver is that of the last request, or nil. The connection's reader owns it.
+	// receiver is the receiver of the last request, or nil. The connection's reader owns it.
 	receiver *actor.PID
 
 	mu sync.Mutex
-	// watchers are the actors here that watch one of the other system. Guarded by mu.
+	// watchers are the local actors that watch an actor of the other system. Guarded by mu.
 	watchers map[watch]*actor.PID
-	// readers are the streams with requests or replies that wait, by their names. Guarded by mu.
+	// readers are the streams that have pending requests or replies, by name. Guarded by mu.
 	readers map[string]*heldReader
 	closed  bool // guarded by mu
 }
@@ -46,7 +46,7 @@ func (t *Transport) addCaller(c *conn) *caller {
 	return r
 }
 
-// close reports the end of all the other system's actors.
+// close tells the local watchers that all actors of the other system have terminated.
 func (r *caller) close() {
 	t := r.conn.t
 	t.mu.Lock()
@@ -81,7 +81,7 @@ func (r *caller) receiveRequest(m *actorMessage) {
 	t := r.conn.t
 	member, name := t.memberNamed(m.to), m.to
 	if member != nil {
-		name = member.name // the message may be for any member of the group
+		name = member.name // the request may have named only the group
 	}
 	process, exists := t.cfg.Actors.ProcessRegistry.GetLocal(name)
 	switch {
@@ -106,8 +106,9 @@ func (r *caller) receiveRequest(m *actorMessage) {
 	}
 }
 
-// terminated reports the end of one of the caller's actors. The end of a subscriber goes to its
-// raft actor, which handles it on this goroutine: system messages have no limit.
+// terminated reports that one of the caller's actors has terminated. The end of a subscriber is
+// posted to its raft actor, which handles it on this goroutine. A system message would be queued
+// without a limit.
 func (r *caller) terminated(watcher, name string) {
 	t, message := r.conn.t, &actor.Terminated{Who: r.pid(name, 0)}
 	if member, ok := strings.CutSuffix(watcher, HubSuffix); ok {
@@ -117,8 +118,9 @@ func (r *caller) terminated(watcher, name string) {
 	}
 }
 
-// describeMissing returns the reason why a raft actor does not exist, with a few groups whose
-// status the caller may read. It returns nil if there are none, or if the group runs here.
+// describeMissing returns an error text for a raft actor that does not exist. The text lists a few
+// local groups whose status the caller may read. It returns nil if there are no such groups, or if
+// the requested group does run here.
 func (r *caller) describeMissing(name string) []byte {
 	const checkedMax, listedMax = 32, 5
 	t := r.conn.t
@@ -209,7 +211,7 @@ func (r *caller) SendSystemMessage(pid *actor.PID, message any) {
 	r.reply(m)
 }
 
-// forgetWatcher reports whether there was such a watch.
+// forgetWatcher removes a watch, and reports whether it existed.
 func (r *caller) forgetWatcher(w watch) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -218,5 +220,6 @@ func (r *caller) forgetWatcher(w watch) bool {
 	return exists
 }
 
-// Stop implements [actor.Process]. It does nothing: nothing here may stop the actor.
+// Stop implements [actor.Process]. It does nothing, because this system may not stop the other
+// system's actors.
 func (*caller) Stop(*actor.PID) {}

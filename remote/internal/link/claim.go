@@ -9,9 +9,10 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A claim shows that a member runs in another system than the configuration names, because its
-// storage has moved or its certificate has a new name. The proof needs the group id, which only the
-// members' storage has. It does not reveal the id, and is of no use to a third system.
+// A claim proves that a member runs in a different system than the configuration names, because its
+// storage has moved or its certificate has a new name. Computing the proof requires the group id,
+// which only the members' storage contains. The proof does not reveal the id, and a third system
+// cannot reuse it.
 type claim struct {
 	group    string
 	from, to node.ID
@@ -45,8 +46,8 @@ func (m *member) newClaim(to node.ID, wantsReply bool) *claim {
 	return &claim{m.group, m.id, to, string(proofOf(group, m.id, m.t.cfg.System)), wantsReply}
 }
 
-// mayRunIn reports whether a member may belong to a system. The system at its address may be
-// another one by now.
+// mayRunIn reports whether a member may belong to a system. A different system may have taken over
+// the member's address.
 func (m *member) mayRunIn(id node.ID, system string) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -55,7 +56,7 @@ func (m *member) mayRunIn(id node.ID, system string) bool {
 }
 
 // introduce reports whether a member may send an envelope on the connection. If the configuration
-// has another system for the sender or the receiver, it adds a claim to the frame.
+// names a different system for the sender or the receiver, it adds a claim to the frame.
 func (c *conn) introduce(f *coder, sender *member, to node.ID) bool {
 	isReceiver := sender.mayRunIn(to, c.identity.System)
 	if !isReceiver || !sender.mayRunIn(sender.id, c.t.cfg.System) {
@@ -66,14 +67,14 @@ func (c *conn) introduce(f *coder, sender *member, to node.ID) bool {
 	return isReceiver
 }
 
-// sendClaim sends a claim, which may be nil. A lost one is repeated with the next envelope.
+// sendClaim sends a claim, which may be nil. A lost claim is repeated with the next envelope.
 func (p *peer) sendClaim(cl *claim) {
 	if cl != nil {
 		p.outbound[controlConn].send(item{claim: cl, bytes: itemBytes}, false)
 	}
 }
 
-// receiveClaim records the system of the sending member, if the proof is right.
+// receiveClaim records the system of the sending member, if the proof is valid.
 func (c *conn) receiveClaim(cl *claim) {
 	m := c.t.member(cl.group, cl.to)
 	if m == nil {

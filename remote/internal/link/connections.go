@@ -6,7 +6,7 @@ import "net"
 type Connection struct {
 	// Conn is the secured connection. The transport owns it: do not read, write or close it.
 	Conn net.Conn
-	// System and Address are those of the other system. Address is empty if it only has clients.
+	// System and Address identify the other system. Address is empty if it only has clients.
 	System, Address string
 	// IsDialed is true if this system has dialed.
 	IsDialed bool

@@ -4,10 +4,10 @@ import "example.com/raftactor/node"
 
 // Followers exchange no messages, so a broken route between them would show only when they have to
 // elect a leader. But their systems keep control connections to each other. Members learn which of
-// these are missing, and report that to their leaders.
+// these connections are missing, and report that to their leaders.
 
-// disconnectedTicks is the time without a connection after which a peer is disconnected. A new dial
-// and a failover are over by then.
+// disconnectedTicks is the time without a connection after which a peer counts as disconnected. It
+// is long enough for a redial and a failover to finish.
 const disconnectedTicks = 2
 
 // Disconnected implements [hooks.Link].
@@ -18,7 +18,8 @@ func (m *member) Listening() uint64 {
 	return m.membersAt(func(p *peer) bool { return p.isListening })
 }
 
-// membersAt returns the bits of the other members whose systems match.
+// membersAt returns a bit set of the other members whose peers satisfy matches. Bit k stands for
+// Members[k] of the configuration.
 func (m *member) membersAt(matches func(*peer) bool) (bits uint64) {
 	m.mu.RLock()
 	members := m.configured.Members
@@ -37,8 +38,8 @@ func (m *member) membersAt(matches func(*peer) bool) (bits uint64) {
 // isDisconnected is called with the mutex of the transport.
 func (p *peer) isDisconnected() bool { return p.missedTicks >= disconnectedTicks }
 
-// updateConnectivity lets ticks pass for the peers that lack a connection, and notifies the members
-// of a change.
+// updateConnectivity adds ticks to the time for which each peer has lacked a connection, and
+// notifies the members of any change.
 func (t *Transport) updateConnectivity(ticks int) {
 	t.mu.Lock()
 	dialed, hasChanged := t.dialedPeersLocked(), false
@@ -50,7 +51,8 @@ func (t *Transport) updateConnectivity(ticks int) {
 			p.missedTicks = 0
 		}
 		hasChanged = hasChanged || p.isDisconnected() != wasDisconnected
-		// The loss is reported together with the disconnection, so that members wake only once.
+		// Report that a peer has stopped listening only together with its disconnection, so that
+		// members wake only once.
 		if isListening != p.isListening && (isListening || p.isDisconnected()) {
 			p.isListening, hasChanged = isListening, true
 		}
@@ -66,9 +68,9 @@ func (t *Transport) updateConnectivity(ticks int) {
 	}
 }
 
-// dialedPeersLocked returns the peers that have accepted a control connection, and whether they
-// have one in the other direction, too. It pairs the two by their process, because a system may
-// spell its address otherwise than a configuration.
+// dialedPeersLocked returns the peers to which this system has dialed a control connection, and for
+// each of them whether there is also a control connection in the other direction. It pairs the two
+// by process id, because a system may spell its own address differently from a configuration.
 func (t *Transport) dialedPeersLocked() map[*peer]bool {
 	accepted := map[uint64]bool{}
 	for c := range t.conns {

@@ -27,8 +27,8 @@ type (
 	PeerRefused struct{ Address, Reason string }
 )
 
-// setReachable reports that the peer is reached. A peer that refuses this system's members may
-// accept its clients.
+// setReachable records that the peer has been reached. A client connection does not clear a recent
+// refusal, because a peer that refuses this system's members may still accept its clients.
 func (p *peer) setReachable(kind connKind, system string) {
 	p.mu.Lock()
 	if kind == clientConn && p.refusal != "" && time.Since(p.refusedAt) < refusalAge {
@@ -44,8 +44,9 @@ func (p *peer) setReachable(kind connKind, system string) {
 	}
 }
 
-// reportFailure reports a failed attempt to connect. The open connections stay, and so does the
-// contact: after a certificate has expired, a group lives on them until the repair.
+// reportFailure reports a failed attempt to connect. While the control connection is open, the peer
+// still counts as reachable: after a certificate has expired, a group keeps working over the open
+// connections until the certificate is replaced.
 func (p *peer) reportFailure(reason error) {
 	if !p.outbound[controlConn].isConnected() {
 		p.setUnreachable(reason)
@@ -73,23 +74,24 @@ func (p *peer) setUnreachable(reason error) {
 	}
 }
 
-// Each deployment stops and starts all processes, so an absence deserves a warning only if it lasts
-// for absenceMax, or is the last of absencesMax that have each followed the one before within
-// twice that time. A release and its rollback, each with a canary, stay below that number.
+// Each deployment stops and starts all processes, so a peer's absence deserves a warning only if it
+// lasts for absenceMax, or if there have been absencesMax absences in a row, each beginning within
+// twice absenceMax of the previous one. A release and its rollback, each with a canary, stay below
+// that number.
 const (
 	absenceMax  = 30 * time.Second
 	absencesMax = 5
 )
 
-// An absence is the latest time in which a peer was unreachable.
+// An absence is the latest period in which a peer was unreachable.
 type absence struct {
 	since time.Time
-	// count includes the absences shortly before.
+	// count is the number of absences in quick succession, including this one.
 	count     int
 	hasWarned bool
 }
 
-// record records a failed attempt to connect, and reports whether it is the one to warn of.
+// record records a failed attempt to connect, and reports whether to log a warning for it.
 func (a *absence) record(isNew, isFault bool) (isWarning bool) {
 	if isNew {
 		if time.Since(a.since) > 2*absenceMax {
@@ -122,7 +124,7 @@ func (p *peer) reportRefusal(err error) {
 	}
 }
 
-// refusalAge is the time after which a reason that was not repeated does not apply any more.
+// refusalAge is the time after which a refusal that has not recurred is no longer reported.
 const refusalAge = 5 * refusedPause
 
 // Problems returns the current reasons for which messages do not reach other systems.

@@ -2,13 +2,14 @@ package link
 
 import "time"
 
-// A waitTimer measures how long the items of a flow wait. It times one item after the other, and
-// only in a backlog, so that most items need no reading of the clock.
+// A waitTimer measures how long the items of a flow wait in the queue. It times one item at a time,
+// and only during a backlog, so that most items do not require reading the clock.
 type waitTimer struct {
-	// since is the arrival of the item, or zero. ahead are the bytes up to its end.
+	// since is the time at which the timed item was queued, or zero. ahead is the number of queued
+	// bytes up to the end of that item.
 	since time.Time
 	ahead int
-	// last is the wait of the previous item.
+	// last is the waiting time of the previously timed item.
 	last time.Duration
 }
 

@@ -25,7 +25,7 @@ func (c *conn) deliver(e *node.PeerEnvelope, forwards []answer) {
 		message.Head().FromSystem = c.identity.System
 	}
 	if !m.isConfigured(e.From) {
-		c.declineForwards(forwards) // they are checked by members only
+		c.declineForwards(forwards) // accept forwarded requests from members only
 		forwards = nil
 	}
 	e.Forwards = slices.Grow(e.Forwards, len(forwards))
@@ -39,7 +39,8 @@ func (c *conn) deliver(e *node.PeerEnvelope, forwards []answer) {
 	}
 }
 
-// screen reports whether an envelope is for delivery, and reports a refusal.
+// screen reports whether an envelope may be delivered. It also reports a refusal to the log and to
+// the member.
 func (m *member) screen(e *node.PeerEnvelope, c *conn) bool {
 	s := m.receiver
 	isAdmitted, isVouched := true, false
@@ -99,8 +100,8 @@ func (m *member) isConfigured(id node.ID) bool {
 	return isConfigured
 }
 
-// hasMoved reports whether the sender of an envelope is a member that has moved to another address:
-// it knows the incarnation of the member's storage.
+// hasMoved reports whether the sender of an envelope is a member that has moved to a different
+// address. As evidence, the sender must know the incarnation of the member's storage.
 func hasMoved(e *node.PeerEnvelope, known node.Member, isAdmitted bool) bool {
 	if len(e.Messages) == 0 {
 		return isAdmitted

@@ -22,8 +22,9 @@ const (
 	refusedPause = time.Second
 )
 
-// dialPause returns the pause after so many failed attempts in a row. A process that is ending may
-// still accept a connection, and reset it. Only the next attempt shows its end.
+// dialPause returns the pause after the given number of consecutive failures. A process that is
+// exiting may still accept a connection and then reset it. Only the next attempt shows that the
+// process has ended, so that attempt follows at once.
 func dialPause(failures int, mayBeEnding bool) time.Duration {
 	if failures == 1 && mayBeEnding {
 		return 0
@@ -51,8 +52,8 @@ func (o *outbound) dialLocked() bool {
 	return o.running
 }
 
-// onReturn ends the pauses after attempts that found no process, because the peer has just dialed
-// this system. Otherwise the replies to its first requests would be dropped.
+// onReturn is called when the peer has just dialed this system. It ends the backoff after attempts
+// that found no process. Otherwise the replies to the peer's first requests would be dropped.
 func (p *peer) onReturn() {
 	p.lookups.endPause()
 	for kind := range p.outbound {
@@ -72,8 +73,8 @@ func (p *peer) onReturn() {
 
 // run dials, and serves the connections until there is no need for another one.
 func (o *outbound) run() {
-	var failures int     // since the last connection that has lasted
-	process := uint64(0) // of the last control connection, until it is known to have ended
+	var failures int     // since the last connection that stayed up
+	process := uint64(0) // the peer's process id, until it is known to have ended
 	for {
 		c, err := o.connect()
 		if o.relayByRemoting(err) {
@@ -105,7 +106,7 @@ func (o *outbound) run() {
 			if !o.isNeeded(0) {
 				return
 			}
-			continue // at once: a refusal shows that the process has ended
+			continue // redial at once: a refusal shows that the process has ended
 		}
 		if !isConnected && process != 0 && tcpdial.IsNoProcess(err) {
 			o.peer.processEnded(process)
@@ -130,7 +131,8 @@ func (o *outbound) run() {
 	}
 }
 
-// isNeeded reports whether run must dial again after a pause. Otherwise the next message starts it.
+// isNeeded reports whether run must dial again after a pause. If not, the next message starts run
+// again.
 func (o *outbound) isNeeded(pause time.Duration) bool {
 	isUsed := o.kind == controlConn && o.peer.isUsed()
 	o.mu.Lock()
@@ -161,7 +163,8 @@ func (t *Transport) dialRaw(ctx context.Context, address string, r resolver) (ne
 	return dial(ctx, address)
 }
 
-// dial connects to an address. The end of dialing does not end a handshake that has begun.
+// dial connects to an address. Cancelling the context dialing does not abort a handshake that has
+// begun.
 func (o *outbound) dial(dialing context.Context, address string, r resolver) (*conn, error) {
 	t := o.peer.t
 	t.metrics.dials.Add(1)

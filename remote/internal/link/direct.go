@@ -6,21 +6,24 @@ import (
 )
 
 // Waking the writer's goroutine costs more than a small write: the scheduler wakes a second thread,
-// which looks for work and goes back to sleep. So a member writes its own small frame if the writer
-// is idle. That write never waits, and leaves to the writer what the socket does not take.
+// which looks for work and goes back to sleep. A member therefore writes a small frame itself if
+// the writer is idle. This direct write never blocks: the writer sends any bytes that the socket
+// does not accept.
 //
-// Groups that share a connection must share frames and system calls, too. They leave all writes to
-// the writer.
+// Groups that share a connection should also share frames and system calls, so they leave all
+// writes to the writer.
 
 const (
-	// directBytesMax limits the items of such a frame. Larger frames gain nothing.
+	// directBytesMax limits the size of the items in a directly written frame. Larger frames gain
+	// nothing.
 	directBytesMax = lightBytes
-	// soloFramesMin is the number of frames in a row from one member after which it writes its own.
+	// soloFramesMin is the number of consecutive frames from one member after which that member may
+	// write directly.
 	soloFramesMin = 8
 )
 
-// recordSenders counts the frames in a row with the items of only one member. It reports whether
-// the present frame begins with another sender than the last one.
+// recordSenders counts the consecutive frames that contain the items of only one member. It reports
+// whether the current frame begins with a different sender than the previous frame.
 func (w *writer) recordSenders() (hasChanged bool) {
 	if len(w.items) == 0 {
 		return false
@@ -43,7 +46,8 @@ func (c *conn) borrow(i *item) *writer {
 	if w == nil || !w.mu.TryLock() {
 		return nil
 	}
-	// A frame is never larger than its items. The one that ends a step has to wait for the socket.
+	// A frame is never larger than the estimated size of its items. A frame that completes a pacing
+	// step has to wait for the socket, so it is left to the writer.
 	bytes := c.queue.size() + i.bytes
 	if w.lastSender != i.sender || w.soloFrames < soloFramesMin || bytes > directBytesMax ||
 		w.pace.bytes+bytes >= w.pace.stepBytes {
@@ -59,7 +63,7 @@ func (w *writer) writeAndReturn() {
 	if f := w.nextFrame(); f != nil {
 		w.recordFrame(len(f.data))
 		w.recordSenders()
-		// Only TLS can fail here. The writer meets the errors of the socket.
+		// Only TLS can fail here. Errors of the socket surface in the writer's goroutine.
 		if _, err := w.Write(f.frame()); err != nil {
 			w.close(err)
 		}
@@ -77,9 +81,10 @@ type promptSocket interface {
 	TryWrite([]byte) int
 }
 
-// A promptConn is below TLS, which cannot continue a partial write. While the writer is idle, it
-// keeps what the socket does not take, and wakes the writer. That includes the replies that TLS
-// writes on the reader's goroutine, because a member would have to wait for their lock.
+// A promptConn makes writes non-blocking while the writer is idle. It sits below TLS, which cannot
+// resume a partial write, so it buffers the bytes that the socket does not accept, and wakes the
+// writer to send them. This also applies to the replies that TLS writes on the reader's goroutine,
+// because a member would otherwise have to wait for the lock that TLS holds during that write.
 type promptConn struct {
 	conn   net.Conn
 	socket promptSocket
@@ -109,7 +114,7 @@ func (p *promptConn) Write(b []byte) (n int, err error) {
 	return len(b), nil
 }
 
-// beginIdle ends the writes that wait. p may be nil.
+// beginIdle makes writes non-blocking. p may be nil.
 func (p *promptConn) beginIdle() {
 	if p == nil {
 		return
@@ -119,7 +124,8 @@ func (p *promptConn) beginIdle() {
 	p.isWriterIdle = true
 }
 
-// endIdle writes the bytes that the socket has not taken since beginIdle. p may be nil.
+// endIdle makes writes blocking again, and writes the bytes that were buffered since beginIdle. p
+// may be nil.
 func (p *promptConn) endIdle() (err error) {
 	if p == nil {
 		return nil

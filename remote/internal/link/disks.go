@@ -2,12 +2,13 @@ package link
 
 import "example.com/raftactor/node"
 
-// A deployment that forgets the directory passes a rolling restart: each member returns empty, gets
-// the state from the others, and keeps it in memory. Such a member cannot know that it had a disk.
-// So members announce their disks to each other, remember them while they run, and tell a member
-// that returns with the same ID and address that it had one.
+// A deployment that forgets to configure the data directory survives a rolling restart unnoticed:
+// each member returns empty, gets the state from the others, and keeps it only in memory. The
+// member cannot know that it used to have a disk. Members therefore announce their disks to each
+// other, and remember the announcements while they run. When a member returns with the same ID and
+// address, the others tell it that it had a disk.
 
-// A diskNotice is what a member knows about its own storage, and about that of the receiver.
+// A diskNotice contains what a member knows about its own storage and about the receiver's storage.
 type diskNotice struct {
 	group string
 	// hasDisk is about the sender, and hadDisk about the receiver's address.
@@ -53,8 +54,9 @@ func (m *member) sendDiskNotice(p *peer, wantsReply bool) {
 	}
 }
 
-// receiveDiskNotice ignores the notices from addresses that the member does not know: those of a
-// namesake, or of a member that is not added yet. Adding it makes both sides send theirs.
+// receiveDiskNotice ignores notices from addresses that are not in the member's configuration. They
+// come from a different group with the same name, or from a member that has not been added yet.
+// When that member is added, both sides send their notices again.
 func (c *conn) receiveDiskNotice(n *diskNotice) {
 	for _, m := range c.t.membersOf(n.group) {
 		receiver := m.receiver
@@ -70,7 +72,8 @@ func (c *conn) receiveDiskNotice(n *diskNotice) {
 	}
 }
 
-// recordDisk remembers a disk at an address of the configuration, and reports whether it is one.
+// recordDisk records whether the member at an address has a disk. It reports whether the address is
+// in the configuration.
 func (m *member) recordDisk(address string, hasDisk bool) (isMember bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -2,7 +2,8 @@ package link
 
 import "example.com/raftactor/node"
 
-// The kinds of parts of an envelope, after those of messages. A message has the kind of its type.
+// The kinds of the parts of an envelope, other than messages. The kind of a message is its index in
+// newMessage.
 const (
 	partForward uint8 = iota + 64
 	partChunk
@@ -12,8 +13,8 @@ const (
 	partRoom
 )
 
-// AppendEnvelope encodes an envelope outside a frame, for package envelope. request returns each of
-// its count forwarded requests.
+// AppendEnvelope encodes an envelope outside a frame, for package envelope. The envelope has count
+// forwarded requests, and request returns the k-th of them.
 func AppendEnvelope(
 	b []byte, e *node.PeerEnvelope, count int, request func(k int) (number uint64, data []byte),
 ) []byte {

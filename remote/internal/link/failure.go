@@ -17,8 +17,8 @@ type failure struct {
 // failuresMax limits the groups whose failure a transport remembers.
 const failuresMax = 1 << 14
 
-// RecordFailure keeps the reason of the member's end for clients, until its group has a member here
-// again. The raft actor calls it before Leave.
+// RecordFailure stores the reason why the member has failed, so that clients can be told, until the
+// group has a member in this system again. The raft actor calls it before Leave.
 func (m *member) RecordFailure(reason error) {
 	described := rafterr.Describe(reason)
 	m.t.mu.Lock()
@@ -35,7 +35,8 @@ func (t *Transport) ForgetFailure(group string) {
 	delete(t.failures, group)
 }
 
-// failureOf returns why a raft actor has failed, or nil. It needs the right to a status.
+// failureOf returns why a raft actor has failed, or nil. It also returns nil if the caller may not
+// read the member's status.
 func (r *caller) failureOf(name string) *raftpb.Failure {
 	t := r.conn.t
 	n, _ := ParseName(name)
@@ -49,8 +50,8 @@ func (r *caller) failureOf(name string) *raftpb.Failure {
 	return f.reason
 }
 
-// replyMissing reports that there is no raft actor for a request. The fields of a failure travel in
-// the name of the message, which releases up to 0.4 ignore.
+// replyMissing reports that there is no raft actor for a request. The fields of a failure are
+// encoded in the message's name field, which releases up to 0.4 ignore.
 func (r *caller) replyMissing(request *actorMessage) {
 	reply := &actorMessage{
 		kind: undeliveredMessage, to: request.from, from: request.to, requestID: request.requestID,
@@ -64,7 +65,7 @@ func (r *caller) replyMissing(request *actorMessage) {
 	r.reply(reply)
 }
 
-// failureIn returns the failure that an undelivered message reports in fields, or nil.
+// failureIn returns the failure that is encoded in an undelivered message, or nil.
 func failureIn(m *actorMessage) *raftpb.Failure {
 	f := &raftpb.Failure{}
 	if m.name == "" || proto.Unmarshal([]byte(m.name), f) != nil {

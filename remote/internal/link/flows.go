@@ -7,12 +7,13 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A flowKey names the items that keep their order: those of one group, or the replies to one actor.
-// So no heartbeat, commit notice or goodbye overtakes the entries of its own group.
+// A flowKey identifies a flow: the items that must stay in order. These are the items of one group,
+// or the replies to one actor. No heartbeat, commit notice or stop notice therefore overtakes the
+// entries of its own group.
 type flowKey struct {
 	name string
-	// isAnswers: replies to forwarded requests may be large, and must not delay their group's
-	// votes.
+	// isAnswers marks a separate flow for the replies to forwarded requests. They may be large, and
+	// must not delay their group's votes.
 	isAnswers bool
 }
 
@@ -34,28 +35,29 @@ func (i *item) flowKey() flowKey {
 	return flowKey{name: i.answeredGroup, isAnswers: true}
 }
 
-// A flow has the waiting items of one key, from the index head on.
+// A flow contains the queued items of one key, which are items[head:].
 type flow struct {
 	key   flowKey
 	items []item
 	head  int
 	bytes int
-	// cutBytes is the part of the first item that has left in fragments.
+	// cutBytes is the part of the first item that has already been sent in fragments.
 	cutBytes int
 	wait     waitTimer
-	// next is the flow with the next turn, or the next unused one.
+	// next is the flow with the next turn, or the next flow in the free list.
 	next *flow
 }
 
-// flows are the items of a queue. The flows take turns, so that one with many items delays the
+// flows are the items of a queue. The flows take turns, so that a flow with many items delays the
 // others by one turn at most. The zero value is empty.
 type flows struct {
 	byKey map[flowKey]*flow
-	// first has the next turn, and last the last one. No flow between them is empty.
+	// first and last are the ends of the round-robin list, in which first has the next turn. No
+	// flow in the list is empty.
 	first, last *flow
 	unused      *flow
 	bytes       int
-	// isCutting has the size classes of which an item is leaving in fragments.
+	// isCutting reports for each size class whether an item is being sent in fragments.
 	isCutting [sizeClasses]bool
 }
 
@@ -64,13 +66,15 @@ const (
 	turnBytes = 16 << 10
 	// lightBytes is the size up to which a flow is in the light lane.
 	lightBytes = 2 << 10
-	// keptItemsMax limits the memory of an unused flow. The flow that leaves the queue empty is the
-	// next to be used, and keeps room for a burst of requests or replies.
+	// keptItemsMax limits the capacity that an unused flow keeps. The flow whose removal empties
+	// the queue is the next to be reused, so it may keep up to burstItemsMax, for a burst of
+	// requests or replies.
 	keptItemsMax, burstItemsMax = 256, 2048
 )
 
-// A lane has the flows of one size. Each lane has its own room in a frame, so many floods do not
-// hold up a group with little to send, and many such groups cannot starve a flood.
+// A lane is a class of flows: light flows have little queued data, and floods have much. Each lane
+// has its own share of a frame, so many floods cannot hold up a group with little to send, and many
+// light flows cannot starve a flood.
 type lane int
 
 const (
@@ -80,18 +84,19 @@ const (
 	lanes
 )
 
-// A quota is what the next frame may have.
+// A quota limits the content of the next frame.
 type quota struct {
-	// laneBytes is the room of each lane, which its last item may exceed.
+	// laneBytes is each lane's share of the frame, which its last item may exceed.
 	laneBytes int
 	// wholeBytes is the size above which an item is sent in fragments.
 	wholeBytes int
-	// holdsFloods: only the light lane may send.
+	// holdsFloods means that only the light lane may send.
 	holdsFloods bool
 }
 
-// hasRoom reports whether an item may wait. Beyond bytesMax, only a flow below its share may add
-// items, so a flood loses its own messages. An empty queue takes an item of any size.
+// hasRoom reports whether an item may be queued. Beyond bytesMax, only a flow below its fair share
+// may add items, so that a flood loses only its own messages. An empty queue accepts an item of any
+// size.
 func (fs *flows) hasRoom(i *item, bytesMax int) bool {
 	if fs.bytes == 0 || fs.bytes+i.bytes <= bytesMax {
 		return true
@@ -117,8 +122,9 @@ func (fs *flows) add(i *item) {
 	f.wait.onAdded(f.bytes)
 }
 
-// replaceChunks removes the waiting chunks of an earlier transfer to a member, and reports whether
-// the new one waits already. A sender repeats late chunks, which would make a slow link slower.
+// replaceChunks removes the queued chunks of an earlier transfer to the same member, and reports
+// whether the new chunk is already queued. A sender retransmits chunks that are late, and the
+// duplicates would make a slow link even slower.
 func (fs *flows) replaceChunks(f *flow, e *node.PeerEnvelope) (isWaiting bool) {
 	first := f.head + min(f.cutBytes, 1)
 	for k := len(f.items) - 1; k >= f.head; k-- {
@@ -157,14 +163,14 @@ func (fs *flows) pushBack(f *flow) {
 	fs.last = f
 }
 
-// take appends the items of a frame to taken: one, and further ones up to frameBytes. A flow that
-// has to wait keeps its place.
+// take appends the items for one frame to taken: at least one item if any may be sent, and further
+// items up to frameBytes. A flow that has to wait keeps its place in the list.
 func (fs *flows) take(taken []item, q quota) []item {
 	var used [lanes]int
 	if q.holdsFloods {
 		used[floodLane] = q.laneBytes
 	}
-	var skipped *flow // the last one that has to wait
+	var skipped *flow // the last flow that has to wait
 	for bytes := 0; bytes < frameBytes; {
 		f := fs.after(skipped)
 		if f == nil {
@@ -185,7 +191,7 @@ func (fs *flows) take(taken []item, q quota) []item {
 		if !isCut {
 			taken = f.take(taken, turn)
 		} else if taken = append(taken, fs.cut(f, max(turn, fragmentBytesMin))); f.cutBytes == 0 {
-			skipped = nil // one of them may have waited for the size class
+			skipped = nil // a skipped flow may have waited for this size class
 		}
 		size := before - f.bytes
 		f.wait.onTaken(size)
@@ -199,7 +205,7 @@ func (fs *flows) take(taken []item, q quota) []item {
 	return taken
 }
 
-// after returns the flow that follows another one, or the first one after nil.
+// after returns the flow that follows previous, or the first flow if previous is nil.
 func (fs *flows) after(previous *flow) *flow {
 	if previous == nil {
 		return fs.first
@@ -218,7 +224,8 @@ func (fs *flows) unlink(f, previous *flow) {
 	}
 }
 
-// cut returns the next part of a flow's first item. That stays in the flow until its last part.
+// cut returns the next fragment of a flow's first item. The item stays in the flow until its last
+// fragment is taken.
 func (fs *flows) cut(f *flow, bytesMax int) item {
 	part := f.items[f.head]
 	part.part = span{from: f.cutBytes, to: min(f.cutBytes+bytesMax, part.bytes)}
@@ -239,7 +246,7 @@ func (fs *flows) remove(f *flow) {
 	f.key, f.wait, f.next, fs.unused = flowKey{}, waitTimer{}, fs.unused, f
 }
 
-// all returns the items that have not begun to leave, each flow's in order.
+// all returns the items of which no fragment has been sent yet, in order within each flow.
 func (fs *flows) all() (items []item) {
 	for f := fs.first; f != nil; f = f.next {
 		items = append(items, f.items[f.head+min(f.cutBytes, 1):]...)
@@ -254,7 +261,7 @@ func (f *flow) lane() lane {
 	return floodLane
 }
 
-// take appends one item to taken, and further ones up to a size.
+// take appends one item to taken, and further items up to bytesMax.
 func (f *flow) take(taken []item, bytesMax int) []item {
 	end, bytes := f.head+1, f.items[f.head].bytes
 	for ; end < len(f.items) && bytes+f.items[end].bytes <= bytesMax; end++ {
@@ -270,7 +277,7 @@ func (f *flow) take(taken []item, bytesMax int) []item {
 func (f *flow) advance(head int) {
 	clear(f.items[f.head:head])
 	f.head = head
-	if rest := f.items[head:]; len(rest) <= head { // moving costs no more than the items have
+	if rest := f.items[head:]; len(rest) <= head { // amortized: moves no more than was removed
 		f.items, f.head = f.items[:copy(f.items, rest)], 0
 		clear(rest)
 	}

@@ -2,12 +2,13 @@ package link
 
 import "bytes"
 
-// On a narrow link, a single command or a chunk of a snapshot may take longer than an election
-// timeout. So an item that is larger than two steps travels in fragments, between which the other
-// groups have their turns.
+// On a slow link, a single command or snapshot chunk may take longer than an election timeout to
+// send. An item that is larger than two pacing steps is therefore sent in fragments, between which
+// the other groups take their turns.
 
-// A sizeClass has items of similar sizes. Each direction of a connection has at most one item of a
-// class in fragments. That limits the receiver's memory, and no item waits for a much larger one.
+// A sizeClass groups items of similar sizes. In each direction of a connection, at most one item of
+// each class is being sent in fragments at a time. That limits the receiver's memory, and no item
+// has to wait for a much larger one.
 type sizeClass uint8
 
 const sizeClasses = 3
@@ -16,13 +17,13 @@ func classOf(bytes int) sizeClass {
 	switch {
 	case bytes <= 48<<10:
 		return 0
-	case bytes <= frameBytes+itemBytes: // as a chunk of a snapshot
+	case bytes <= frameBytes+itemBytes: // fits a snapshot chunk
 		return 1
 	}
 	return 2
 }
 
-// A span is a part of an item, in the unit of its approximate size.
+// A span is a part of an item, measured against the item's approximate size, not its encoded size.
 type span struct{ from, to int }
 
 // A fragment is a part of an encoded item.
@@ -41,7 +42,8 @@ func (c *coder) fragment(f *fragment) {
 // fragmentBytesMin keeps a frame that is nearly full from causing tiny fragments.
 const fragmentBytesMin = 2 << 10
 
-// A cutter has the encoded rest of the items that a connection's writer sends in fragments.
+// A cutter stores, for each size class, the encoded bytes that remain of the item that is being
+// sent in fragments.
 type cutter [sizeClasses][]byte
 
 // addFragment adds the part of an item to a frame. It encodes the item at its first part.
@@ -61,14 +63,15 @@ func (c *cutter) addFragment(f *coder, i *item, encode func(*coder, *item)) {
 	}
 }
 
-// An assembly has the fragments that a connection's reader has received of an item.
+// An assembly collects the fragments of one item that a connection's reader has received so far.
 type assembly struct {
 	data bytes.Buffer
-	// isLarge: the item is a client's, and counts as a large frame.
+	// isLarge reports that the item comes from a client, and counts as a large frame.
 	isLarge bool
 }
 
-// receiveFragment handles an item after its last fragment. Items have the limits of frames.
+// receiveFragment collects a fragment, and handles the item once it is complete. The limits for
+// frames also apply to items.
 func (c *conn) receiveFragment(f *coder) {
 	var next fragment
 	if f.fragment(&next); f.failed || next.class >= sizeClasses {

@@ -14,8 +14,8 @@ const (
 	versionMax = 2
 )
 
-// Preamble is the start of each connection, in place of that of HTTP/2, so that both can use one
-// port. With TLS it follows the TLS handshake.
+// Preamble is the start of each connection, in place of the HTTP/2 preface, so that both protocols
+// can share a port. With TLS it follows the TLS handshake.
 const Preamble = "RAFTLINK"
 
 // The kinds of parts of a frame.
@@ -40,7 +40,7 @@ func (c *coder) encodePart(kind uint8, fields func()) {
 	c.end(s)
 }
 
-// partsMax limits the parts of a frame, because each part needs more memory than bytes.
+// partsMax limits the parts of a frame, because a decoded part takes more memory than its encoding.
 const partsMax = 1 << 16
 
 // decodeParts calls decode with each part of a frame or an envelope, until one is malformed.
@@ -78,19 +78,19 @@ func (c *coder) frame() []byte {
 type frameReader struct {
 	in       *bufio.Reader
 	bytesMax int
-	// keptBytesMax is the largest buffer that is used again. The writer has the same limit.
+	// keptBytesMax is the largest buffer that is reused. The writer has the same limit.
 	keptBytesMax int
 	limited      io.LimitedReader
 	buffer       bytes.Buffer
-	// readLarge reads a frame of more than smallBytesMax, unless it is nil.
+	// readLarge, if it is not nil, reads the frames that are larger than smallBytesMax.
 	readLarge func(length int) (*coder, error)
 }
 
 const (
 	readBufferBytes = 64 << 10
 	smallBytesMax   = 320 << 10 // more than any frame with several items
-	// A connection keeps its buffers for the next frame up to these sizes. One with entries needs
-	// room for a full message, which has a little more than 1 MiB.
+	// A connection keeps its buffers for the next frame up to these sizes. A connection for entries
+	// needs room for a full message, which is a little larger than 1 MiB.
 	keptBytesMax, keptEntriesBytesMax = 1 << 20, 2 << 20
 )
 

@@ -19,7 +19,7 @@ func (t *Transport) HandshakeTimeout() time.Duration {
 	return 2 * max(t.cfg.PeerTimeout, DefaultPeerTimeout)
 }
 
-// sendHello sends a hello or, after an error, the reason.
+// sendHello sends a hello or, if err is a [*RefusedError], the reason for the refusal.
 func (c *conn) sendHello(h *hello, err error) error {
 	var refused *RefusedError
 	if errors.As(err, &refused) {

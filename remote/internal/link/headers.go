@@ -6,7 +6,8 @@ import "example.com/raftactor/internal/platform/async"
 // headers exceed a limit travels without them.
 type headers []byte
 
-// headersBytesMax leaves two bytes for each length.
+// headersBytesMax limits the encoded headers. It allows two bytes for the length of each key and
+// value.
 const headersBytesMax = async.HeadersBytesMax + 4*async.HeadersMax
 
 func encodeHeaders(all map[string]string) headers {

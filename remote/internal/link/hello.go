@@ -5,17 +5,18 @@ import (
 	"time"
 )
 
-// A connKind is the kind of a connection. Each kind is a connection of its own, so that heartbeats
-// do not wait behind entries, and entries not behind snapshots.
+// A connKind is the kind of a connection. Each kind has its own connection, so that heartbeats do
+// not wait behind entries, nor entries behind snapshots.
 type connKind uint8
 
 const (
-	// controlConn has everything that is not on another one.
+	// controlConn carries everything that no other kind carries.
 	controlConn connKind = iota
-	// entriesConn has the entries, what must not overtake them, and forwarded requests.
+	// entriesConn carries entries, the messages that must not overtake them, and forwarded
+	// requests.
 	entriesConn
 	snapshotConn
-	// clientConn has the requests of clients and actors, and the replies.
+	// clientConn carries the requests of clients and actors, and the replies.
 	clientConn
 
 	connKinds
@@ -37,8 +38,8 @@ type hello struct {
 	versionMin, versionMax uint32
 	kind                   connKind
 	cluster, system        string
-	// address is the sender's own one, under which its members are known. It is empty if the system
-	// only has clients. dialed is the address that the sender has dialed.
+	// address is the sender's own address, under which its members are known. It is empty if the
+	// system only has clients. dialed is the address that the sender has dialed.
 	address, dialed string
 	// process is a random number that identifies the sender's process.
 	process uint64
@@ -46,7 +47,8 @@ type hello struct {
 	frameBytesMax uint32
 	// peerTimeoutMs is the sender's PeerTimeout. Older systems send none.
 	peerTimeoutMs uint32
-	// acceptsFragments: the sender also echoes marks. Releases before 0.4 do neither.
+	// acceptsFragments reports that the sender accepts fragments and echoes marks. Releases before
+	// 0.4 do neither.
 	acceptsFragments bool
 }
 

@@ -8,8 +8,8 @@ import (
 // An Identity is the verified identity of another system, from its certificate. It is empty without
 // TLS.
 type Identity struct {
-	// Cluster and System are those of the URI raft://CLUSTER/SYSTEM. System is empty for a client.
-	// Without such a URI, they are TLS.Cluster and the name that matches TLS.Members.
+	// Cluster and System come from the URI raft://CLUSTER/SYSTEM. System is empty for a client.
+	// Without that URI, they are TLS.Cluster and the name that matches TLS.Members.
 	Cluster, System string
 	// Certificate is the whole certificate, or nil without TLS.
 	Certificate *x509.Certificate

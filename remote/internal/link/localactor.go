@@ -8,12 +8,12 @@ import (
 	"example.com/raftactor/remote/internal/watches"
 )
 
-// A localActor is the process of an actor here under another PID than the registry's: with another
-// address of this system, or with id 0. It finds the actor for each message, because a PID keeps
-// its process.
+// A localActor is the process for a local actor that is addressed by a different PID than the
+// registry's: with another address of this system, or with member id 0. It looks the actor up for
+// each message, because a PID caches its process.
 type localActor struct{ router *router }
 
-// find returns the actor, and its own name.
+// find returns the actor, and the name under which it is registered.
 func (l localActor) find(pid *actor.PID) (actor.Process, string) {
 	name := pid.Id
 	if member, ok := ParseName(name); ok && member.ID == 0 {
@@ -34,8 +34,8 @@ func (l localActor) SendUserMessage(pid *actor.PID, message any) {
 	process.SendUserMessage(pid, message)
 }
 
-// SendSystemMessage implements [actor.Process]. Watches go to the table, which reports the end of
-// the actor with the PID that was watched.
+// SendSystemMessage implements [actor.Process]. Watches are recorded in the transport's table, so
+// that the Terminated message names the PID that was watched.
 func (l localActor) SendSystemMessage(pid *actor.PID, message any) {
 	process, name := l.find(pid)
 	if t := l.router.members.Load(); t != nil {
@@ -57,8 +57,8 @@ func (l localActor) Stop(pid *actor.PID) {
 	process.Stop(pid)
 }
 
-// A missingActor is like the process of dead letters, but it does not run the application's
-// handlers on the sender's goroutine.
+// A missingActor is like the dead letter process, but it does not run the application's handlers on
+// the sender's goroutine.
 type missingActor struct{ system *actor.ActorSystem }
 
 // SendUserMessage implements [actor.Process].

@@ -14,10 +14,11 @@ import (
 	"example.com/raftactor/internal/platform/tcpdial"
 )
 
-// A new leader dials further connections to its followers, and the name server may have been lost
-// together with the old leader. So while one connection to a peer is open, a further one goes to
-// the same IP address, and must reach the same process. No address is remembered beyond that,
-// because the address of a pod may pass to another cluster.
+// A new leader dials additional connections to its followers, and the name server may have failed
+// together with the old leader. While one connection to a peer is open, an additional connection
+// therefore goes to the same IP address without a lookup, and must reach the same process. No IP
+// address is cached beyond that, because the address of a pod may be reassigned to a different
+// cluster.
 
 var errOtherProcess = errors.New("another process has the IP address of the open connection")
 
@@ -58,7 +59,7 @@ func (p *peer) connectionByName() *conn {
 }
 
 // dialBeside connects to the process at the other end of an open connection. It gives up when that
-// connection ends, because the peer may have another IP address by then.
+// connection ends, because the peer may have a different IP address by then.
 func (o *outbound) dialBeside(open *conn) (*conn, error) {
 	ctx, cancel := context.WithCancel(o.peer.t.ctx)
 	defer cancel()
@@ -112,8 +113,8 @@ const (
 	lookupPauseMax = 2 * time.Second
 )
 
-// lookups is the resolver that all connections to one peer share. It repeats a failure without a
-// query until a pause has passed.
+// lookups is the resolver that all connections to one peer share. After a failure, it returns the
+// cached error until a backoff has passed.
 type lookups struct {
 	resolver resolver
 
@@ -122,7 +123,7 @@ type lookups struct {
 
 	failure  error // of the latest lookup
 	failedAt time.Time
-	// failures counts those in a row.
+	// failures counts the consecutive failures.
 	failures int
 }
 
@@ -146,7 +147,7 @@ func (l *lookups) LookupHost(ctx context.Context, host string) ([]string, error)
 	return ips, err
 }
 
-// endPause lets the next lookups follow each other quickly again.
+// endPause resets the backoff.
 func (l *lookups) endPause() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -162,8 +163,8 @@ func (l *lookups) lastFailure() error {
 
 func isFailedLookup(err error) bool { return errors.As(err, new(*net.DNSError)) }
 
-// Notes names the peers in the members' configurations that this system cannot look up. That is no
-// problem of this system: the name of a pod is missing during each of its restarts.
+// Notes names the peers in the members' configurations that this system cannot look up. This is a
+// note and not a problem, because a pod's name is missing during each of its restarts.
 func (t *Transport) Notes() (notes []string) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// A sender adds marks to its frames, and may limit the bytes that no echo has confirmed
-// (window.go). Only release 0.4 uses the offset of the light lane, and the time of arrival.
+// A sender adds marks to its frames, which the receiver echoes. The sender may limit the bytes that
+// no echo has confirmed yet (window.go). Only release 0.4 uses the offset of the light lane and the
+// time of arrival.
 
-// A mark is a position in each lane of a connection. Its times are in nanoseconds, and each is on
-// the clock of its own side.
+// A mark is a position in each lane of a connection. Its times are in nanoseconds, sentAt on the
+// sender's clock, and arrivedAt on the receiver's.
 type mark struct {
 	offsets           [lanes]int64
 	sentAt, arrivedAt int64
@@ -22,12 +23,13 @@ func (c *coder) mark(m *mark) {
 	c.size(&m.arrivedAt)
 }
 
-// An echo has the other side's last mark. A connection's reader and its writer use it.
+// An echo stores the last mark that the other side has sent. A connection's reader and its writer
+// use it.
 type echo struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
-	start time.Time // of this side's clock; zero before the first mark
+	start time.Time // the origin of this side's clock; zero before the first mark
 	last  mark
 	isDue bool
 	// shortestTransit includes the unknown difference between the clocks.
@@ -35,7 +37,8 @@ type echo struct {
 }
 
 // onMark records a mark. A system that is short of CPU reads every mark late, and the sender would
-// then send next to nothing. So such a system echoes the marks as if they had been prompt.
+// then send next to nothing. An overloaded system therefore echoes the marks as if they had arrived
+// promptly.
 func (e *echo) onMark(m mark, isShortOfCPU bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

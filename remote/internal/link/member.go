@@ -10,14 +10,14 @@ import (
 
 var _ hooks.Link = (*member)(nil)
 
-// A member is a registered one: a [node.Link].
+// A member is a registered member. It implements [node.Link].
 type member struct {
 	t     *Transport
 	group string
 	id    node.ID
 	name  string // of the raft actor
 	inbox node.Receiver
-	// receiver and silence are the optional abilities of inbox. Each may be nil.
+	// receiver and silence are the optional interfaces of inbox. Each may be nil.
 	receiver hooks.Receiver
 	silence  node.SilenceReceiver
 
@@ -25,12 +25,13 @@ type member struct {
 	mu         sync.RWMutex
 	hasLeft    bool               // guarded by mu
 	configured node.Configuration // guarded by mu
-	// moved has the addresses of members that differ from the configuration, or are not in it: the
-	// member has sent something from there. Guarded by mu.
+	// moved contains the addresses from which members have sent messages, if the configuration
+	// lists a different address or none. Guarded by mu.
 	moved map[node.ID]string
-	// claimed has the systems that members have proven with a [claim]. Guarded by mu.
+	// claimed contains the systems that members have proven with a [claim]. Guarded by mu.
 	claimed map[node.ID]string
-	// disks has the last member that has had a disk at each address. Guarded by mu.
+	// disks records, for each address, the last member that has announced a disk there. Guarded by
+	// mu.
 	disks map[string]node.ID
 }
 
@@ -55,8 +56,9 @@ func (m *member) Send(to node.ID, address string, e *node.PeerEnvelope) {
 	m.split(e, int(p.outbound[entriesConn].queue.pieceBytes.Load()), func(
 		kind connKind, part *node.PeerEnvelope,
 	) bool {
-		// A leader whose certificate has expired lives on its old connections, and a follower may
-		// have none for entries yet. Forwarded requests need no order with other messages.
+		// A leader whose certificate has expired accepts no new connections, and a follower may not
+		// have an entries connection to it yet. Forwarded requests need no order relative to other
+		// messages, so they can use the control connection.
 		if len(part.Forwards) > 0 && len(part.Messages) == 0 && p.outbound[kind].isRefused() {
 			p.outbound[kind].dialNow()
 			kind = controlConn
@@ -160,7 +162,7 @@ func (m *member) Leave() {
 	m.t.unregister(m)
 }
 
-// addresses returns the other members' addresses in other systems.
+// addresses returns the addresses of the members that run in other systems.
 func (m *member) addresses() map[node.ID]string {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

@@ -23,7 +23,7 @@ var newMessage = [...]func() node.Message{
 	13: func() node.Message { return new(node.ReadIndexReply) },
 }
 
-// message codes the fields of a message, and returns its kind.
+// message encodes or decodes the fields of a message, and returns its kind.
 func (c *coder) message(m node.Message) (kind uint8) {
 	h := m.Head()
 	uvarint(c, &h.Term)
@@ -106,7 +106,7 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		uvarint(c, &m.Index)
 		return 13
 	default:
-		panic("link: unknown kind of message") // node has added one
+		panic("link: unknown kind of message") // package node has a new message type
 	}
 }
 
@@ -121,9 +121,9 @@ func (c *coder) fitness(f *node.Fitness) {
 	}
 }
 
-// entries codes the entries of a message. Their terms and times are differences to the entry
-// before. Decoded entries share one copy of their data, since a log keeps them for long, and the
-// buffer of the connection is reused.
+// entries encodes or decodes the entries of a message. Each term and time is stored as the
+// difference from the previous entry. Decoded entries share one copy of their data, because a log
+// keeps them for a long time, and the connection's buffer is reused.
 func (c *coder) entries(m *node.AppendEntries) {
 	count := uint64(len(m.Entries))
 	uvarint(c, &count)
@@ -150,8 +150,8 @@ func (c *coder) entries(m *node.AppendEntries) {
 	}
 }
 
-// entryBytesMin is the size of the smallest encoded entry. It limits the memory for a number of
-// entries that a peer names.
+// entryBytesMin is the size of the smallest encoded entry. It bounds the number of entries that a
+// peer can claim, and thus the memory allocated for them.
 const entryBytesMin = 4
 
 func (c *coder) snapshotMeta(m *node.SnapshotMeta) {

@@ -6,17 +6,19 @@ import (
 	"time"
 )
 
-// A network with a wrong MTU drops large packets, and TCP repeats them in vain. A connection then
-// falls silent at its first large frame, or in a handshake with TLS, and the next one does the
-// same. Heartbeats are small, so all members look healthy. The dialer therefore counts such stalls,
-// and reports them if another connection with the peer has outlasted them all.
+// A network with a wrong MTU drops large packets, and TCP retransmits them in vain. A connection
+// then falls silent at its first large frame, or in a handshake with TLS, and so does the next
+// connection. Heartbeats are small, so all members look healthy. The dialer therefore counts these
+// stalls, and reports them if another connection with the peer has stayed up through all of them.
 const (
-	// Each route passes a packet with safeFrameBytes, and none passes one above jumboFrameBytes.
+	// A frame of safeFrameBytes fits into one packet on every route, and a frame above
+	// jumboFrameBytes on none.
 	safeFrameBytes, jumboFrameBytes = 1200, 9000
-	// stallsMin is the number of stalls in a row that are no chance.
+	// stallsMin is the number of consecutive stalls that rules out coincidence.
 	stallsMin = 3
-	// Durations in peer timeouts. A frame has arrived if its connection lasts for arrivalTimeouts.
-	// Without further large frames, a report ends after stallAgeTimeouts.
+	// Durations in peer timeouts. A frame counts as delivered if its connection stays up for
+	// arrivalTimeouts after the write. Without further large frames, a report ends after
+	// stallAgeTimeouts.
 	arrivalTimeouts, stallAgeTimeouts = 3, 30
 )
 
@@ -26,7 +28,7 @@ type largestFrame struct {
 	writtenAt time.Time
 }
 
-// stalls are those of consecutive connections of one kind.
+// stalls records the stalls of consecutive connections of one kind.
 type stalls struct {
 	count       int
 	first, last time.Time
@@ -41,7 +43,8 @@ func (c *conn) recordFrame(bytes int) {
 	}
 }
 
-// largestFrame returns the handshake until there is a large frame.
+// largestFrame returns the largest frame written so far. Until there is a large frame, it returns
+// size zero and the time of the handshake.
 func (c *conn) largestFrame() largestFrame {
 	if f := c.largest.Load(); f != nil {
 		return *f
@@ -56,7 +59,8 @@ func (c *conn) hasDelivered(bytes int) bool {
 	return f.bytes >= bytes && time.Since(f.writtenAt) > arrivalTimeouts*timeout
 }
 
-// disproves reports whether the connection has delivered what stalled, since the first stall.
+// disproves reports whether the connection has, since the first stall, delivered the kind of data
+// that stalled: a frame of that size, or a handshake.
 func (c *conn) disproves(s stalls) bool {
 	if s.bytes == 0 {
 		return c.openedAt.After(s.first)
@@ -91,8 +95,9 @@ func (o *outbound) countStall(c *conn, reason error) {
 }
 
 // stallsPersistLocked reports whether the stalls are recent, no connection has disproved them, and
-// they were no outage. The stalled kind of connection may not be needed again, so all connections
-// with the peer count. It is called with the mutexes of the transport and the outbound.
+// an older connection has survived them, which rules out an outage. The stalled kind of connection
+// may not be needed again, so all connections with the peer count. It is called with the mutexes of
+// the transport and the outbound.
 func (o *outbound) stallsPersistLocked() bool {
 	t := o.peer.t
 	if time.Since(o.stalls.last) > stallAgeTimeouts*t.cfg.PeerTimeout {

@@ -17,13 +17,13 @@ type outbound struct {
 	peer  *peer
 	kind  connKind
 	queue *queue
-	// returned has a token when the pause before the next attempt is to end.
+	// returned receives a token to end the pause before the next attempt early.
 	returned chan struct{}
 
 	mu      sync.Mutex
 	running bool      // a goroutine dials or serves the connection; guarded by mu
 	conn    *conn     // guarded by mu
-	used    time.Time // guarded by mu; of the last message
+	used    time.Time // guarded by mu; the time of the last message
 	retryAt time.Time // guarded by mu; after a failed attempt
 	failure error     // guarded by mu; why there is no connection
 	stalls  stalls    // guarded by mu
@@ -104,8 +104,8 @@ func (o *outbound) close() {
 	}
 }
 
-// lose drops what waits, and reports the loss. After a failed attempt, the queue rejects further
-// messages until the next one.
+// lose drops the queued items, and reports the loss of the connection. If an attempt to connect has
+// failed, the queue rejects further items until the next attempt.
 func (o *outbound) lose(reason error, hasFailed bool) {
 	p := o.peer
 	o.mu.Lock()

@@ -21,8 +21,8 @@ type item struct {
 	// answeredGroup is the group of the member that answers.
 	answeredGroup string
 	message       *actorMessage
-	// reply is the content of message, or nil if that is encoded. The writer encodes one reply at a
-	// time, so that the subscribers of a command share its memory.
+	// reply is the content of message, or nil if message is already encoded. The writer encodes one
+	// reply at a time, so that the subscribers of a command share its memory.
 	reply proto.Message
 	// bytes is the approximate size in memory.
 	bytes int
@@ -67,17 +67,19 @@ type queue struct {
 
 	// pieceBytes is the size above which senders split their entries, or zero. The writer sets it.
 	pieceBytes atomic.Int64
-	// finishing: the writer ends when the queue is empty. It is set with mu.
+	// finishing makes the writer end once the queue is empty. It is set with mu held.
 	finishing atomic.Bool
 
 	mu     sync.Mutex
 	flows  flows // guarded by mu
 	closed bool  // guarded by mu
-	// coalescing wakes the writer for items that may wait for others. Guarded by mu.
+	// coalescing is the timer that wakes the writer for non-urgent items that no urgent item has
+	// followed. Guarded by mu.
 	coalescing   *time.Timer
 	isCoalescing bool // guarded by mu
-	// patientAt is the time of the first item without urgency since the last urgent one, or zero.
-	// followed counts how many times in a row an urgent one came soon after. Guarded by mu.
+	// patientAt is the time of the first non-urgent item since the last urgent item, or zero.
+	// followed counts how many times in a row an urgent item has followed within coalesceTime.
+	// Guarded by mu.
 	patientAt time.Time
 	followed  int
 }
@@ -85,8 +87,9 @@ type queue struct {
 const (
 	// coalesceTime is how long an item that is not urgent waits for others.
 	coalesceTime = time.Millisecond
-	// followedMin is the number of times that such a wait must have been worth it. Until then,
-	// nothing waits: the followers of a quiet group would only apply its commands later.
+	// followedMin is the number of times in a row that waiting would have paid off before items do
+	// wait. Until then, nothing waits, because in a quiet group the wait would only make the
+	// followers apply commands later.
 	followedMin = 16
 )
 
@@ -103,7 +106,8 @@ func (q *queue) put(i item, isUrgent bool) bool {
 	return isQueued
 }
 
-// add is put, but leaves it to the caller to have a due item written.
+// add is like put, but does not wake the writer. If isDue is true, the caller must see to it that
+// the item is written.
 func (q *queue) add(i *item, isUrgent bool) (isQueued, isDue bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -138,8 +142,8 @@ func (q *queue) mayWait(isUrgent bool) bool {
 	return !isUrgent && q.followed == followedMin
 }
 
-// isShort reports whether a flow would have half a turn at most with further bytes, and the queue
-// has much room.
+// isShort reports whether a flow, with the given additional bytes, would fill at most half a turn,
+// and the queue is nearly empty.
 func (q *queue) isShort(key flowKey, bytes int) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -188,7 +192,7 @@ func (q *queue) first() item {
 	return item{}
 }
 
-// drain removes all items. A closed queue rejects further ones.
+// drain removes all items. If closed is true, the queue then rejects further items.
 func (q *queue) drain(closed bool) []item {
 	q.mu.Lock()
 	defer q.mu.Unlock()

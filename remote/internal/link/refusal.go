@@ -19,8 +19,8 @@ func refuse(format string, args ...any) error {
 	return &RefusedError{Reason: shorten(fmt.Sprintf(format, args...))}
 }
 
-// CertificateRefusal returns an error as a [*RefusedError] if one side rejects the other one's
-// certificate.
+// CertificateRefusal converts err to a [*RefusedError] if it means that one side has rejected the
+// other's certificate. It returns other errors unchanged.
 func CertificateRefusal(err error) error {
 	var expired x509.CertificateInvalidError
 	var invalid *tls.CertificateVerificationError

@@ -39,7 +39,7 @@ func (t *Transport) rejectNil(to *actor.PID, posted any) {
 		fmt.Sprintf("%T is nil", request)))
 }
 
-// lostReply returns the rejection that takes the place of a reply. The request may have had its
+// lostReply returns the rejection that takes the place of a reply. The request may have taken
 // effect.
 func lostReply(reply proto.Message, code raftpb.Code, format string, args ...any) *raftpb.Rejected {
 	return NewRejected(reply, code, raftpb.Outcome_UNKNOWN, fmt.Sprintf(format, args...))
@@ -53,8 +53,8 @@ func (c *conn) replyTooLarge(reply proto.Message, size int) *raftpb.Rejected {
 // forwardedRejected is the first byte of a Rejected as the reply to a forwarded request.
 const forwardedRejected = 4
 
-// rejectTooLarge reports an item that the other side does not accept. A rejection takes the place
-// of a reply in the frame.
+// rejectTooLarge handles an item that exceeds the other side's limit. If the item is a reply, it
+// puts a rejection into the frame instead.
 func (c *conn) rejectTooLarge(f *coder, i *item, size int) {
 	switch {
 	case i.reply != nil:

@@ -116,7 +116,7 @@ func (c *conn) receiveReply(m *actorMessage) {
 	switch {
 	case m.to == "":
 		t.metrics.drop(dropUnexpected, 1)
-	case m.kind == undeliveredMessage: // without a target: the system can be reached
+	case m.kind == undeliveredMessage: // no Target, because the system is reachable
 		for _, to := range p.takeReceivers(m.to, m.requestID) {
 			t.replyUndelivered(to, nil, raftpb.Code_STOPPED, string(m.data), failureIn(m))
 		}

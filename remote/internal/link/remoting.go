@@ -14,8 +14,9 @@ import (
 )
 
 // A member's PID may have the address of a port that only Proto.Actor's remoting serves. If this
-// system has remoting, too, the messages still arrive. Without TLS, remoting carries them. With TLS
-// it must not, so it only asks the member for the address of its own port.
+// system has remoting, too, the messages still arrive. Without TLS, remoting carries them. With
+// TLS, remoting must not carry them, so it is used only to ask the member for the address of its
+// raftactor port.
 
 var errRemoting = errors.New("this is a port of Proto.Actor's remoting: use the address that the " +
 	"member has in its group, or start remoting in this system; raftctl cannot reach members " +
@@ -40,8 +41,8 @@ func (t *Transport) HasRemoting() bool {
 	return exists
 }
 
-// relayByRemoting passes the messages of the queue to remoting for a while, if a failed attempt
-// calls for that. It reports whether it has done so.
+// relayByRemoting passes the messages of the queue to remoting for a while, if the attempt to
+// connect has failed because the port belongs to remoting. It reports whether it has done so.
 func (o *outbound) relayByRemoting(failure error) bool {
 	p, t := o.peer, o.peer.t
 	if o.kind != clientConn || t.cfg.Security != nil || !errors.Is(failure, errRemoting) {
@@ -66,7 +67,8 @@ func (o *outbound) relayByRemoting(failure error) bool {
 	return true
 }
 
-// sendBy sends a message by another process, which also takes over its watch or subscription.
+// sendBy sends a message through a different process, which also takes over its watch or
+// subscription.
 func (p *peer) sendBy(process actor.Process, m *actorMessage) {
 	to := actor.NewPID(p.address, m.to)
 	if m.kind == userMessage {

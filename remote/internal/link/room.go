@@ -7,12 +7,12 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A full queue drops chunks, and closes the connection of a client. Snapshots, backups and large
-// answers could fill any queue. So each of these streams has a share, and produces its next part
-// only while less than that waits.
+// A full queue drops snapshot chunks, or closes the connection if it leads to a client. Snapshots,
+// backups and large answers could fill a queue of any size. Each of these streams therefore gets a
+// share of the queue, and produces its next part only while less than its share is queued.
 
-// shareOf returns the bytes that each of so many streams may have in a queue. If each exceeds its
-// share by a part of that size, half of the queue is still left.
+// shareOf returns the bytes that each stream may have in a queue, given the number of streams. Even
+// if each stream exceeds its share by a part of the same size, half of the queue remains free.
 func (t *Transport) shareOf(streams int) int {
 	const bytesMin = 4 << 10
 	return max(t.cfg.QueueBytesMax/(4*(streams+1)), bytesMin)
@@ -46,18 +46,19 @@ func (m *member) ChunkRoom(to node.ID, address string) int {
 }
 
 const (
-	// readersMax, heldMax and heldBytesMax limit the readers of a transport, the held requests of
-	// each, and the size of one. Further requests are not held.
+	// readersMax limits the number of readers of a transport, heldMax the number of held requests
+	// per reader, and heldBytesMax the size of a held request. Requests beyond these limits are
+	// delivered at once.
 	readersMax, heldMax, heldBytesMax = 1 << 10, 2 * stream.InflightMax, 256
 	// unansweredMax limits the parts that a member produces for a reader at a time. A request that
 	// has no reply after answerTimeout no longer counts.
 	unansweredMax, answerTimeout = 4, time.Second
-	// roomInterval is the time between two looks at a queue in which parts wait.
+	// roomInterval is the polling interval for a queue that still contains a reader's parts.
 	roomInterval = 5 * time.Millisecond
 )
 
-// A heldReader has the requests of a [stream.Reader] that wait for room for their replies. Its
-// fields are guarded by the mutex of its caller.
+// A heldReader holds back the requests of a [stream.Reader] until the queue has room for their
+// replies. Its fields are guarded by the mutex of its caller.
 type heldReader struct {
 	// deliveries pass the requests to the member, in this order.
 	deliveries []func()
@@ -104,7 +105,8 @@ func (r *caller) onReaderReply(name string) {
 	}
 }
 
-// serveReader delivers the requests of a reader, until nothing of it waits or the connection ends.
+// serveReader delivers the requests of a reader, until it has no pending requests or replies, or
+// until the connection ends.
 func (r *caller) serveReader(name string, h *heldReader) {
 	defer r.conn.t.readers.Add(-1)
 	for {
@@ -134,7 +136,8 @@ func (r *caller) serveReader(name string, h *heldReader) {
 }
 
 // nextDelivery takes a reader's next request if there is room. It removes a reader that is done.
-// The limit for replies is that of all clients together, so the share counts all their readers.
+// The limit for replies applies to all clients together, so the share is based on the readers of
+// all clients.
 func (r *caller) nextDelivery(name string, h *heldReader) (next func(), hasBacklog, isDone bool) {
 	t := r.conn.t
 	r.mu.Lock()

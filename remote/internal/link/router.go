@@ -11,9 +11,9 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// Actors and clients send to raft actors in other systems by PID, as to those in their own. The
-// messages travel on a clientConn, which the sender's system dials. The replies use the same
-// connection, so that the sender's system needs no port.
+// Actors and clients send to raft actors in other systems by PID, just as they do to local raft
+// actors. The messages travel on a clientConn, which the sender's system dials. The replies use the
+// same connection, so that the sender's system needs no port.
 //
 //	client system                    member system
 //	sender ─> remoteActor ─────────> caller ─> raft actor
@@ -21,8 +21,8 @@ import (
 //
 // In the member's system, the sender has a PID with the address of its caller.
 
-// A router finds the processes of PIDs with other addresses than the registry's. It lives as long
-// as its actor system, because a PID keeps its process while transports come and go.
+// A router finds the processes of PIDs whose addresses differ from the registry's. It lives as long
+// as its actor system, because a PID caches its process while transports come and go.
 type router struct {
 	system *actor.ActorSystem
 	// next is the resolver whose place the router has taken, or nil.
@@ -36,8 +36,8 @@ type router struct {
 
 var routers = persystem.NewSlot(newRouter)
 
-// newRouter returns the router of an actor system. It is the first resolver there: that of
-// Proto.Actor's remoting claims all addresses.
+// newRouter returns the router of an actor system. It installs the router as the first resolver,
+// because the resolver of Proto.Actor's remoting claims all addresses.
 func newRouter(system *actor.ActorSystem) *router {
 	r, registry := &router{system: system}, system.ProcessRegistry
 	if len(registry.RemoteHandlers) == 0 {
@@ -127,8 +127,9 @@ func (r *router) route(pid *actor.PID) actor.Process {
 	return missingActor{r.system}
 }
 
-// transportTo returns the transport for requests to an address, or nil. That of the clients lives
-// longer, but watches and subscriptions must stay with their connection.
+// transportTo returns the transport for requests to an address, or nil. The clients' transport is
+// preferred, because it lives longer. But existing watches and subscriptions must stay on their
+// connection, and the members' transport may accept larger frames.
 func (r *router) transportTo(address string) *Transport {
 	members, clients := r.members.Load(), r.clients.Load()
 	switch {

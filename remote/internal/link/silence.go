@@ -6,7 +6,7 @@ import "example.com/raftactor/node"
 // place, once for all groups.
 
 // silenceTicks is the number of ticks without a keepalive after which members learn of the silence.
-// One is normal, because the ticks of two systems drift.
+// One silent tick is normal, because the ticks of two systems drift.
 const silenceTicks = 2
 
 // sendsHeartbeats reports whether the connection needs a keepalive in every tick.

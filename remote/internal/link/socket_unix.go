@@ -10,12 +10,13 @@ import (
 )
 
 // A tcpSocket waits by means of TCP_NOTSENT_LOWAT. The option alone is not enough: Linux adds up to
-// 64 KiB to its last packet without a look at the limit. But poll honors it.
+// 64 KiB to its last packet without checking the limit. However, poll does honor the limit.
 type tcpSocket struct {
 	raw syscall.RawConn
 	// bytesMax is the present limit, or zero.
 	bytesMax int
-	// unwritten is the argument and the result of try, which is tryWrite without an allocation.
+	// unwritten is the argument and the result of try. try is the method value tryWrite, cached to
+	// avoid an allocation per call.
 	unwritten []byte
 	try       func(fd uintptr) bool
 }
@@ -34,11 +35,11 @@ func socketOf(c net.Conn) socket {
 }
 
 // AwaitSent implements [socket]. The next write reports an error of the connection. If the kernel
-// lacks the option, the backlog is in the socket, and all else works.
+// lacks the option, the backlog builds up in the socket, but everything else works.
 func (s *tcpSocket) AwaitSent(bytesMax int) {
 	_ = s.raw.Write(func(fd uintptr) (isDone bool) {
 		if bytesMax != s.bytesMax {
-			s.bytesMax = bytesMax // Linux reports room below half of the option's value
+			s.bytesMax = bytesMax // Linux reports POLLOUT below half of the option's value
 			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, 2*bytesMax)
 		}
 		ready, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, 0)

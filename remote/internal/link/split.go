@@ -6,9 +6,10 @@ import (
 	"example.com/raftactor/node"
 )
 
-// split passes on the parts of an envelope for each kind of connection. A part has frameBytes at
-// most, or one message or request. After one that was not sent, there are no more of its kind.
-// Unless pieceBytes is zero, it limits the parts, too, and the entries in a message.
+// split divides an envelope into parts by kind of connection, and passes each part to send. A part
+// contains at most frameBytes, or a single message or request. Once send has failed for a part, the
+// remaining parts of that kind are dropped. If pieceBytes is not zero, it also limits the size of
+// the parts, and of the entries in one message.
 func (m *member) split(
 	e *node.PeerEnvelope, pieceBytes int, send func(connKind, *node.PeerEnvelope) bool,
 ) {
@@ -67,8 +68,9 @@ func (m *member) split(
 	}
 }
 
-// splitEntries replaces each large AppendEntries by consecutive ones, between which other groups
-// have their turns. Each has one entry, and further ones up to pieceBytes.
+// splitEntries replaces each large AppendEntries with several consecutive messages, between which
+// other groups can take their turns. Each contains at least one entry, and further entries up to
+// pieceBytes.
 func splitEntries(messages []node.Message, pieceBytes int) []node.Message {
 	for i := 0; i < len(messages); i++ {
 		whole, ok := messages[i].(*node.AppendEntries)
@@ -103,8 +105,9 @@ func connFor(m node.Message) connKind {
 	return controlConn
 }
 
-// isCommitNotice reports whether a message only has the commit index. Under load, entries follow
-// within microseconds, and it shares their frame. A frame of its own would wake both processes.
+// isCommitNotice reports whether a message carries only the commit index. Under load, entries
+// follow within microseconds, and the notice shares their frame. A frame of its own would wake both
+// processes.
 func isCommitNotice(m node.Message) bool {
 	h, ok := m.(*node.Heartbeat)
 	return ok && h.Round == 0

@@ -11,9 +11,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A subscription is that of an actor here at a member of a peer. The member knows the subscriber as
-// the sender. So this side copies the replies to the real senders, and ends the subscription when
-// the connection ends. The peer's mutex guards it.
+// A subscription tracks a local actor's subscription at a member of a peer. The member sees the
+// subscriber as the sender of the requests. This side therefore copies the replies to the real
+// senders. It also ends the subscription when the connection ends. The peer's mutex guards it.
 type subscription struct {
 	subscriber *actor.PID
 	member     MemberName
@@ -21,12 +21,13 @@ type subscription struct {
 	number uint32
 	// next is the first index that the subscriber has not received.
 	next uint64
-	// starters wait for the reply to their Subscribe, and enders for that to their Unsubscribe.
+	// starters wait for the reply to their Subscribe, and enders wait for the reply to their
+	// Unsubscribe.
 	starters, enders []*actor.PID
 
 	isSent   bool // it belongs to the current connection
 	isEnding bool // an Unsubscribe is in flight
-	// lost has replaced a command that could not be delivered, or is nil.
+	// lost is the rejection that arrived in place of a command that could not be delivered, or nil.
 	lost *raftpb.Rejected
 }
 
@@ -97,7 +98,7 @@ func (p *peer) takeReceivers(name string, requestID uint32) []*actor.PID {
 	return receivers
 }
 
-// deliverReply sends a message of a member to the actors that wait for it.
+// deliverReply sends a message of a member to the actors that are waiting for it.
 func (p *peer) deliverReply(name string, requestID uint32, message proto.Message, h headers) {
 	var receivers []*actor.PID
 	var unsubscribe *actorMessage
@@ -146,7 +147,7 @@ func (p *peer) advance(name string, s *subscription, message proto.Message) (
 			p.removeSubscription(name, s)
 			return s.receivers(), message
 		}
-		s.lost, s.isEnding = m, true // it replaces a message of the stream
+		s.lost, s.isEnding = m, true // it stands for a lost message of the stream
 	}
 	return append(receivers, s.subscriber), message
 }
@@ -167,7 +168,7 @@ func (p *peer) endSubscriptions() {
 	}
 }
 
-// forgetSubscriber removes the subscriptions at a member of an actor that has terminated.
+// forgetSubscriber removes the subscriptions that a terminated actor had at a member.
 func (p *peer) forgetSubscriber(name string, member MemberName) {
 	p.mu.Lock()
 	ended := p.takeSubscriptions(name,

@@ -29,7 +29,7 @@ type Config struct {
 	Cluster, System, Address string
 	// IsNameShared allows several systems to have the same name.
 	IsNameShared bool
-	// Security authenticates connections. Nil: they are plain TCP connections.
+	// Security authenticates connections. If it is nil, they are plain TCP connections.
 	Security Security
 	// Authorize returns an error if another system must not send a request to a raft actor.
 	Authorize func(Identity, Request) error
@@ -59,13 +59,13 @@ type Security interface {
 }
 
 // A Transport connects the members in this actor system with those in others, and clients with raft
-// actors. Each system dials the others, and sends only on the connections that it has dialed. So
+// actors. Each system dials the others, and sends only on the connections that it has dialed, so
 // there is never a choice between two connections. The replies to clients are the exception.
 //
 // All methods are safe for concurrent use. The locks are taken in this order: Transport, peer,
-// outbound, queue. A member may be called with its own lock.
+// outbound, queue. A member's inbox is called with that member's lock held.
 type Transport struct {
-	// Watches are those of other systems on the raft actors here.
+	// Watches are the watches that other systems have on the local raft actors.
 	Watches *watches.Table
 
 	cfg     Config
@@ -76,7 +76,7 @@ type Transport struct {
 	ctx     context.Context // done after Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
-	// resolver is the system's, except in tests.
+	// resolver is the system resolver, except in tests.
 	resolver resolver
 	// laggingTicks is the number of ticks for which this process still counts as short of CPU.
 	laggingTicks atomic.Int64
@@ -92,7 +92,8 @@ type Transport struct {
 	warnings      map[warning]int // guarded by warningsMu
 	warningsStart time.Time       // guarded by warningsMu
 
-	// misnamed has the system that the configuration names for a *member, if that is not this one.
+	// misnamed maps a *member to the system that its configuration names for it, if that is not
+	// this system.
 	misnamed sync.Map
 
 	mu sync.RWMutex
@@ -103,7 +104,7 @@ type Transport struct {
 	peers   map[string]*peer // by address
 	conns   map[*conn]struct{}
 	callers map[string]*caller // by address
-	// groups has the members of each group. Id 0 means the first one.
+	// groups lists the members of each group. ID 0 refers to the first of them.
 	groups   map[string][]*member
 	failures map[string]failure // by group
 }
@@ -114,7 +115,7 @@ type memberKey struct {
 }
 
 // New returns a transport, which connects to other systems when they are needed. An actor system
-// has one with an address and one without at most.
+// has at most two transports: one with an address, and one without.
 func New(cfg Config) *Transport {
 	t := &Transport{
 		cfg: cfg, process: rand.Uint64() | 1, metrics: cfg.Metrics,
@@ -130,10 +131,11 @@ func New(cfg Config) *Transport {
 	return t
 }
 
-// CommandBytesMin is the size of the commands that each transport carries.
+// CommandBytesMin is the command size that every transport supports.
 const CommandBytesMin = FrameBytesMin - 1<<20
 
-// frameBytesMax fits the 32 bits of a hello, and any int, also if commands are unlimited.
+// frameBytesMax returns the size of the largest frame that this system accepts. It fits into the
+// hello's 32 bits and into any int, even if commands are unlimited.
 func (t *Transport) frameBytesMax() int {
 	const commandBytesMax = math.MaxInt32 - 1<<20
 	return max(FrameBytesMin, min(t.cfg.CommandBytesMax, commandBytesMax)+1<<20)
@@ -150,7 +152,8 @@ func (t *Transport) spawn(run func()) bool {
 	return true
 }
 
-// Close sends what waits, and closes all connections. It takes until ctx is done at most.
+// Close sends the queued messages, and closes all connections. It returns at the latest when ctx is
+// done.
 func (t *Transport) Close(ctx context.Context) {
 	defer t.Watches.Close()
 	defer t.router.remove(t)
@@ -184,8 +187,8 @@ func (t *Transport) Close(ctx context.Context) {
 	}
 }
 
-// addConn adds a connection. It replaces the one of the same kind that the other system has dialed
-// before: that one is lost.
+// addConn adds a connection. If the other system has dialed a connection of the same kind before,
+// that connection must be broken, and is closed.
 func (t *Transport) addConn(c *conn) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -250,7 +253,8 @@ func (t *Transport) member(group string, id node.ID) *member {
 	return t.members[memberKey{group, id}]
 }
 
-// membersBeside returns at most count members, or none if the group has one here.
+// membersBeside returns up to count members of other groups. It returns none if group itself has a
+// member here.
 func (t *Transport) membersBeside(group string, count int) (some []*member) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

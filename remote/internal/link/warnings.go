@@ -13,8 +13,8 @@ import (
 	"example.com/raftactor/internal/platform/printable"
 )
 
-// In each warningInterval, a message is logged warningsMax times at most, sourceWarningsMax times
-// for one source, and once for one source and reason.
+// In each warningInterval, a message is logged at most warningsMax times in total, at most
+// sourceWarningsMax times per source, and once per source and reason.
 const (
 	warningInterval   = 10 * time.Second
 	warningsMax       = 64
@@ -24,8 +24,8 @@ const (
 // A warning is the key of a count. Empty fields stand for all values.
 type warning struct{ message, source, reason string }
 
-// WarnRejected logs that a connection was rejected. Systems try again and again, so it logs each
-// host and reason once in a while. It reports whether it has logged this one.
+// WarnRejected logs that a connection was rejected. Systems try again and again, so the records are
+// rate-limited per host and reason. It reports whether it has logged this rejection.
 func (t *Transport) WarnRejected(from net.Addr, err error) (isNew bool) {
 	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) ||
 		oserror.Is(err, syscall.ECONNRESET, syscall.EPIPE) {
@@ -76,7 +76,7 @@ func (t *Transport) mayWarn(message, source, reason string) bool {
 	return true
 }
 
-// shorten makes the text of another system fit for a log record or a status.
+// shorten truncates and sanitizes text from another system for use in a log record or a status.
 func shorten(text string) string {
 	const bytesMax = 512
 	text = printable.Shorten(text, bytesMax)

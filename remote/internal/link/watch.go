@@ -18,7 +18,7 @@ func (p *peer) addWatch(w watch) {
 	p.watches[w] = struct{}{}
 }
 
-// removeWatch reports whether there was such a watch.
+// removeWatch removes a watch, and reports whether it existed.
 func (p *peer) removeWatch(w watch) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -46,8 +46,8 @@ func (t *Transport) terminated(watcher string, who *actor.PID, why actor.Termina
 	}
 }
 
-// endWatch reports that a raft actor has stopped. An older peer names the member itself, even if
-// the watch was for any member of its group.
+// endWatch reports that a raft actor has stopped. A peer of an older release names the member
+// itself, even if the watch was for any member of its group.
 func (p *peer) endWatch(watcher, watched string) {
 	member, _ := ParseName(watched)
 	for _, name := range []string{watched, MemberName{Group: member.Group}.String()} {
@@ -58,8 +58,8 @@ func (p *peer) endWatch(watcher, watched string) {
 	}
 }
 
-// watchSubscriber starts or ends the watch of a member on its subscriber. Only actors here are
-// watched: a future would take the Watch for its reply.
+// watchSubscriber starts or ends the watch of a member on its subscriber. Only real local actors
+// are watched, because a future would mistake the Watch for its reply.
 func (p *peer) watchSubscriber(m *actorMessage) {
 	subscriber, hub := p.t.localPID(m.to, 0), actor.NewPID(p.address, m.from)
 	process, exists := async.Find(p.t.cfg.Actors, subscriber)

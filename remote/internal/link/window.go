@@ -7,25 +7,27 @@ import (
 )
 
 // A proxy, such as a sidecar, acknowledges bytes that it has only buffered. The pace then sees a
-// fast link, and the messages of all groups wait in the proxy behind the backlog of one. So if
-// groups share a connection, the writer adds marks to their floods, which the other system echoes.
+// fast link, and the messages of all groups wait in the proxy behind the backlog of one group. If
+// groups share a connection, the writer therefore adds marks to their bulk traffic (the floods),
+// and the other system echoes the marks.
 //
 // An echo is late if it takes much longer than the round trip that TCP measures. Neither a router's
 // queue nor a retransmission makes all echoes late, so on a direct route TCP alone limits the bytes
-// in flight. If all echoes are late for a while, the floods get a window for their unconfirmed
-// bytes. Timely echoes widen it again, as in TCP's slow start.
+// in flight. If all echoes are late for a while, a window limits the unconfirmed bytes of the
+// floods. Timely echoes widen it again, as in TCP's slow start.
 const (
-	// An echo is timely within so many round trips, and timelySlack.
+	// An echo is timely if it arrives within timelyRoundTrips round trips plus timelySlack.
 	timelyRoundTrips, timelySlack = 4, 50 * time.Millisecond
-	// latePeriods is the number of such times for which echoes must be late.
+	// latePeriods is the number of these periods for which echoes must keep being late before the
+	// window shrinks.
 	latePeriods = 4
 
 	markBytes, windowBytesMin = 16 << 10, 64 << 10
 )
 
-// A timedSocket is a [socket] that knows its round trip. Only such a socket gets a window.
+// A timedSocket is a [socket] that knows its round trip. Only a timedSocket gets a window.
 type timedSocket interface {
-	// RoundTrip returns TCP's present estimate, which ends at the first proxy.
+	// RoundTrip returns TCP's current estimate, which covers only the path to the first proxy.
 	RoundTrip() time.Duration
 }
 
@@ -33,15 +35,17 @@ type timedSocket interface {
 // writer use it.
 type window struct {
 	socket timedSocket
-	start  time.Time // of the marks' clock
+	start  time.Time // the origin of the marks' clock
 
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// firstFlow names the first group on the connection. isShared: there has been another one.
+	// firstFlow names the first group on the connection. isShared reports that a second group has
+	// used the connection.
 	firstFlow string
 	isShared  bool
-	// These are offsets in the floods. Invariant: confirmed <= marked <= sent.
+	// These are byte offsets into the traffic of the floods. Invariant: confirmed <= marked <=
+	// sent.
 	confirmed, marked, sent int64
 	// bytesMax is zero until echoes are late.
 	bytesMax int64
@@ -52,7 +56,8 @@ type window struct {
 	lateOffset int64
 }
 
-// newWindow returns nil if a connection needs or allows none. Its handshake has just ended.
+// newWindow returns nil if a connection does not need or support a window. It is called right after
+// the handshake.
 func (c *conn) newWindow() *window {
 	socket, isTimed := socketOf(c.activity.Conn).(timedSocket)
 	hasCommands := c.remote.kind == entriesConn || c.remote.kind == clientConn
@@ -75,7 +80,8 @@ func (w *window) limit(q quota) quota {
 
 func (w *window) isFull() bool { return w.bytesMax > 0 && w.sent-w.confirmed >= w.bytesMax }
 
-// onFrame counts a frame that has items, and may have floods. It returns a mark if one is due.
+// onFrame counts a frame that contains items, and that was allowed to contain floods. It returns a
+// mark if one is due.
 func (w *window) onFrame(items []item, bytes int) (m mark, isDue bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -106,7 +112,8 @@ func (w *window) onEcho(m mark) (wasFull bool) {
 	w.shortest = min(w.shortest, took)
 	timely := timelyRoundTrips*max(w.shortest, w.socket.RoundTrip()) + timelySlack
 	switch late := now - w.lateSince; {
-	// A system that is short of CPU echoes late, too. But then it has read all that was sent.
+	// A system that is short of CPU echoes late, too. But it then echoes the newest mark, which
+	// shows that there is no backlog.
 	case took <= timely || offset == w.marked:
 		w.lateSince = 0
 		if w.bytesMax > 0 && w.sent-w.confirmed >= w.bytesMax/2 {
