@@ -11,7 +11,7 @@ import (
 // ErrDamaged matches every [*DamageError].
 var ErrDamaged = errors.New("persist: damaged")
 
-// A DamageError reports damaged data: it was durable, and is not as it was written.
+// A DamageError reports data that was durable, but no longer reads as it was written.
 type DamageError struct {
 	// Dir is the directory of the store, and File the name in it.
 	Dir, File string
@@ -29,7 +29,7 @@ func (e *DamageError) Error() string {
 		affected = strings.Trim(fmt.Sprint(e.Members), "[]")
 	}
 	running := ""
-	if filepath.Ext(e.File) == ".snap" { // the member's machine may have the only good copy
+	if filepath.Ext(e.File) == ".snap" { // the member's state machine may be the only good copy
 		running = "If the member is running, do not stop it, but propose any command: it then " +
 			"replaces the snapshot. "
 	}
@@ -41,8 +41,8 @@ func (e *DamageError) Error() string {
 		e.Dir, e.File, e.Offset, e.Detail, affected, running)
 }
 
-// Is reports whether target is [ErrDamaged] or EBADMSG, the error of file systems for a wrong
-// checksum. A member recognizes damage by the latter, because it does not import the store.
+// Is reports whether target is [ErrDamaged] or EBADMSG, which file systems return for a wrong
+// checksum. A member recognizes damage by EBADMSG, because it does not import the store.
 func (e *DamageError) Is(target error) bool {
 	return target == ErrDamaged || target == syscall.EBADMSG
 }

@@ -8,8 +8,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// The early layout is that of release 0.1. It has the version number, the segments and the
-// batches of the current layout, but other bodies in some records. It is only read.
+// The early layout is the layout of release 0.1. It has the same version number, segments and
+// batches as the current layout, but some records have different bodies. The store reads this
+// layout, but never writes it.
 
 // Lengths in the early layout.
 const (
@@ -18,8 +19,8 @@ const (
 	metBytes              = 16
 )
 
-// IsMet reports whether the record names the incarnation of a peer. The early layout uses the
-// number of [KindCommit] for that.
+// IsMet reports whether the record is a "met" record of the early layout, which names the
+// incarnation of a peer. It has the same kind number as [KindCommit] has now.
 func (r Record) IsMet() bool { return r.IsEarly && r.Kind == KindCommit }
 
 // KindName returns the name of the record's kind in its layout.
@@ -67,8 +68,9 @@ func (r Record) summarizeMet() (detail string, err error) {
 	return fmt.Sprintf("peer=%d incarnation=%016x", d.uint(), d.uint()), nil
 }
 
-// earlyEntry parses an entry, which has no time. A configuration gets the current encoding. That
-// depends on nothing but the entry, so the logs of a group still match.
+// earlyEntry parses an entry of the early layout, which has no time. A configuration is converted
+// to the current encoding. The conversion depends only on the entry, so the logs of a group still
+// match.
 func (r Record) earlyEntry() (node.Entry, error) {
 	if len(r.Body) < earlyEntryHeaderBytes {
 		return node.Entry{}, fmt.Errorf("%w: %v: too short", ErrRecord, r.Kind)
@@ -85,8 +87,8 @@ func (r Record) earlyEntry() (node.Entry, error) {
 	return e, nil
 }
 
-// DecodeEarlyConfiguration decodes and validates a configuration of the early layout. It has no
-// group id, no names of systems and no version of the machine.
+// DecodeEarlyConfiguration decodes and validates a configuration of the early layout. That layout
+// has no group id, no system names and no state machine version.
 func DecodeEarlyConfiguration(data []byte) (c node.Configuration, err error) {
 	d := decoder{b: data}
 	if version := d.uvarint(); version != 1 {

@@ -6,11 +6,13 @@ import (
 )
 
 // EndName is the name of the end file, which records how far the log is durable. It sorts before
-// the segments, so that a copy in the order of names does not get a newer end than its log.
+// the segments, so that a tool that copies a running store in name order never gets an end file
+// that is ahead of the log.
 const EndName = "0000000000000000.end"
 
-// The layout of the end file. Its first block is written once, with an [End] of no batch, and
-// therefore survives every crash. Its second block begins with the current End, in two sectors.
+// The layout of the end file. Its first block is written once, with an [End] that names no batch,
+// and therefore survives every crash. Its second block begins with two copies of the current End,
+// in separate sectors.
 const (
 	EndFileBytes = 2 * BlockBytes
 	// EndOffset and EndBytes are the part of the file that is overwritten.
@@ -28,7 +30,7 @@ const (
 // An End states that the log of a store was durable up to a batch.
 type End struct {
 	StoreID uint64
-	// Segment and Sequence are those of the batch, or zero.
+	// Segment and Sequence identify the batch. They are zero if there is none.
 	Segment, Sequence uint64
 }
 
@@ -42,7 +44,7 @@ func (e End) Put(b []byte) {
 	binary.LittleEndian.PutUint32(b[36:], Checksum(b[:36]))
 }
 
-// PutCopies writes both copies of the record to b, which has [EndBytes].
+// PutCopies writes both copies of the record to b, whose length is [EndBytes].
 func (e End) PutCopies(b []byte) {
 	e.Put(b)
 	copy(b[EndCopyBytes:], b[:endRecordBytes])

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Version of the layout. It differs from versionWithoutEndFile only in that the store has an end
-// file.
+// Version is the version of the layout. It differs from versionWithoutEndFile only in that the
+// store has an end file.
 const Version = 2
 
 const versionWithoutEndFile = 1
@@ -40,7 +40,7 @@ var (
 	ErrVersion = errors.New("persist: written by a newer version; use that one")
 )
 
-// A Position is the position after a batch: its sequence, and the checksum of its header.
+// A Position is the position after a batch: its sequence number, and the checksum of its header.
 type Position struct {
 	Sequence uint64
 	Chain    uint32
@@ -54,11 +54,11 @@ type SegmentHeader struct {
 	// Salt is random for each use of a file. The checksum of each batch includes it, so that older
 	// content of the file, or data of a user, is not mistaken for a batch.
 	Salt uint64
-	// Predecessor is the number of the segment before this one, or zero. Its data after End is
-	// invalid.
+	// Predecessor is the number of the segment before this one, or zero. The predecessor's data
+	// after End is invalid.
 	Predecessor uint64
 	End         Position
-	// BootID is the boot id of the machine when the segment was started.
+	// BootID is the boot id of the host when the segment was started.
 	BootID string
 	// Bytes is the length of the file while the segment is the newest one.
 	Bytes uint64
@@ -109,9 +109,9 @@ func ParseSegmentHeader(b []byte) (SegmentHeader, error) {
 	}, nil
 }
 
-// A BatchHeader begins a batch: records that are written at once.
+// A BatchHeader begins a batch: records that are written together.
 type BatchHeader struct {
-	// PayloadBytes and PayloadChecksum are length and checksum of the records.
+	// PayloadBytes and PayloadChecksum are the length and the checksum of the records.
 	PayloadBytes    uint32
 	PayloadChecksum uint32
 	// Sequence is the number of the batch in the store, across segments.
@@ -119,9 +119,9 @@ type BatchHeader struct {
 	// Segment and Offset are the position of the batch.
 	Segment uint64
 	Offset  uint64
-	// Durable is the highest durable sequence when this batch was written.
+	// Durable is the highest sequence number that was durable when this batch was written.
 	Durable uint64
-	// Previous is the checksum of the header before this one, maybe in another segment.
+	// Previous is the checksum of the previous batch's header, which may be in another segment.
 	Previous uint32
 	// Records is the number of records.
 	Records uint32
@@ -201,8 +201,8 @@ func parseBatch(b []byte, magic uint32, salt uint64) (BatchHeader, uint32, error
 	}, sum, nil
 }
 
-// batchChecksum returns the checksum of a header without its checksum field. It continues from the
-// halves of the salt, as if they were the checksum of data before the header.
+// batchChecksum returns the checksum of a header without its checksum field. Its initial value is
+// the XOR of the two halves of the salt.
 func batchChecksum(b []byte, salt uint64) uint32 {
 	sum := crc32.Update(uint32(salt)^uint32(salt>>32), castagnoli, b[:4])
 	return crc32.Update(sum, castagnoli, b[8:BatchHeaderBytes])

@@ -8,8 +8,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// RecordBytes returns the length of the record at the start of b, including its header, if b has
-// the header.
+// RecordBytes returns the length of the record at the start of b, including its header. It reports
+// false if b is shorter than a header.
 func RecordBytes(b []byte) (int64, bool) {
 	if len(b) < RecordHeaderBytes {
 		return 0, false
@@ -29,7 +29,7 @@ func Next(b []byte) (Record, []byte, error) {
 	return Split(b)
 }
 
-// Split is [Next] without the checksum, for verified data.
+// Split is like [Next], but skips the checksum. It is for data that was verified before.
 func Split(b []byte) (Record, []byte, error) {
 	length, ok := RecordBytes(b)
 	switch {
@@ -50,7 +50,7 @@ func (r Record) Member() (Member, error) {
 	return m, d.end(r.Kind)
 }
 
-// Entry parses a [KindEntry]. The data is part of the body.
+// Entry parses a [KindEntry]. The entry's data aliases the record's body.
 func (r Record) Entry() (node.Entry, error) {
 	if r.IsEarly {
 		return r.earlyEntry()
@@ -179,7 +179,7 @@ func (d *decoder) snapshot() node.SnapshotMeta {
 	return meta
 }
 
-// configuration decodes the rest.
+// configuration decodes the rest of the body as a configuration.
 func (d *decoder) configuration() (c node.Configuration) {
 	switch {
 	case d.err != nil || len(d.b) == 0:
@@ -192,7 +192,7 @@ func (d *decoder) configuration() (c node.Configuration) {
 	return c
 }
 
-// end returns the error of a body that must have been read to its end.
+// end returns an error if decoding has failed, or if bytes of the body are left over.
 func (d *decoder) end(kind Kind) error {
 	if d.err == nil && len(d.b) > 0 {
 		d.err = fmt.Errorf("%d bytes too long", len(d.b))

@@ -56,8 +56,8 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind(%d)", uint8(k))
 }
 
-// RecordHeaderBytes is the length of a record before its body, and EntryHeaderBytes that of the
-// body of an entry before its data.
+// RecordHeaderBytes is the length of a record before its body, and EntryHeaderBytes is the length
+// of an entry record's body before the entry's data.
 const (
 	RecordHeaderBytes = 20
 	EntryHeaderBytes  = 25
@@ -71,7 +71,7 @@ type Record struct {
 	Kind Kind
 	// Key is the first incarnation of the member, or zero for records of the store.
 	Key node.Incarnation
-	// Body is part of the parsed data.
+	// Body aliases the parsed data.
 	Body []byte
 	// IsEarly makes the methods parse the body in the early layout. The caller sets it.
 	IsEarly bool
@@ -87,7 +87,7 @@ func (m Member) String() string { return fmt.Sprintf("%s/%d", m.Group, m.ID) }
 
 // Checkpoint is the body of a [KindCheckpoint].
 type Checkpoint struct {
-	// Through and ThroughTerm are index and term of the last released entry.
+	// Through and ThroughTerm are the index and the term of the last released entry.
 	Through     node.Index
 	ThroughTerm node.Term
 	// Last is the index of the last entry.
@@ -97,14 +97,14 @@ type Checkpoint struct {
 
 // Copy is the body of a [KindCopy].
 type Copy struct {
-	// First is the index of the next entry record, and Last that of the last copy, maybe in a later
-	// batch.
+	// First is the index of the next entry record. Last is the index of the last entry to be
+	// copied, which may be in a later batch.
 	First, Last node.Index
 }
 
 // Compaction is the body of a [KindCompact].
 type Compaction struct {
-	// Through and ThroughTerm are index and term of the last released entry.
+	// Through and ThroughTerm are the index and the term of the last released entry.
 	Through     node.Index
 	ThroughTerm node.Term
 	Snapshot    node.SnapshotMeta

@@ -6,9 +6,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Summarize describes a record for people. Index and term are those of an entry, of the end of a
-// truncation or a release, or of a snapshot, or zero. The detail has more about some kinds. The
-// error is that of a body that is invalid for the kind.
+// Summarize describes a record for people. index and term identify the entry, the boundary of the
+// truncation or compaction, or the snapshot that the record describes, and are otherwise zero.
+// detail gives further information for some kinds. err reports a body that is invalid for the kind.
 func (r Record) Summarize() (index node.Index, term node.Term, detail string, err error) {
 	switch r.Kind {
 	case KindMember:

@@ -1,9 +1,9 @@
 // Package iobudget bounds the background I/O of a store, so that the log comes first on its volume.
 //
-// The members of a store often have the same work at once: snapshots when the log is full, and
-// reads for a backup or for a new process. A network volume has a limited rate, and serves requests
-// in their order. Each write of the log would therefore wait for a request of every member: for
-// seconds, with 100 groups.
+// The members of a store often do the same work at the same time: they take snapshots when the log
+// is full, and read for a backup or for a new process. A network volume has a limited throughput,
+// and serves requests in order. Without a budget, each write of the log would wait behind a request
+// from every member, which takes seconds with 100 groups.
 //
 // A store has one budget for new snapshots, and one for reads. A read may serve a state machine
 // that commands wait for, so it must not wait for its turn behind all snapshots.
@@ -13,8 +13,8 @@ import "example.com/raftactor/internal/platform/locks"
 
 const (
 	// BytesMax is the most that a budget has in flight, unless one operation is larger. A sync of
-	// the log waits for it: with 8 MiB, the 99th percentile of proposals was 18 ms while 1 GB was
-	// written, with 1 MiB 6 ms, and 2 ms without a snapshot.
+	// the log has to wait behind these bytes: with 8 MiB, the 99th percentile of proposals was 18
+	// ms while 1 GB was written, with 1 MiB 6 ms, and 2 ms without a snapshot.
 	BytesMax = 1 << 20
 	// OperationsMax is the number of small operations that share BytesMax. Their time is mostly the
 	// volume's latency, which they can overlap.
@@ -33,9 +33,9 @@ type Budget struct {
 // New returns a budget that is not in use.
 func New() *Budget { return &Budget{shares: make(chan struct{}, OperationsMax)} }
 
-// Run waits until an operation on so many bytes fits the budget, and runs it. The operation must
-// wait only for the disk, and never for a state machine or the network. The caller must hold no
-// lock that the log's writer needs.
+// Run waits until an operation on the given number of bytes fits the budget, and runs it. The
+// operation must wait only for the disk, and never for a state machine or the network. The caller
+// must hold no lock that the log's writer needs.
 func (b *Budget) Run(bytes int64, operation func() error) error {
 	if b == nil {
 		return operation()

@@ -17,8 +17,8 @@ type Batch struct {
 	Chain uint32
 	// Payload is valid until the visitor returns.
 	Payload []byte
-	// Durable reports whether later writes prove that the batch is durable. Only the newest one may
-	// not be.
+	// Durable reports whether later writes prove that the batch is durable. Only the newest batch
+	// can lack that proof.
 	Durable bool
 }
 
@@ -35,9 +35,9 @@ func (b *Batch) successor() uint64 {
 // A batchFault describes an invalid batch.
 type batchFault struct {
 	detail string
-	// header is nil if it is invalid itself.
+	// header is nil if the header itself is invalid.
 	header *format.BatchHeader
-	// neverTorn: a crash cannot cause this, so it is always damage.
+	// neverTorn reports that a crash cannot cause this fault, so it is always damage.
 	neverTorn bool
 }
 
@@ -49,7 +49,8 @@ func newFault(h format.BatchHeader, neverTorn bool, text string, args ...any) *b
 type cursor struct {
 	segment *Segment
 	file    *readAhead
-	// offset is that of the next batch, and position the end of the batch before.
+	// offset is the offset of the next batch, and position is the position after the previous
+	// batch.
 	offset   int64
 	position format.Position
 }
@@ -63,8 +64,8 @@ func (c *cursor) header(b []byte, offset int64) (format.BatchHeader, uint32, err
 	return h, sum, err
 }
 
-// next reads the next batch and moves behind it, or returns its fault. The batch is valid until the
-// next call.
+// next reads the next batch and advances past it, or returns its fault. The batch is valid until
+// the next call.
 func (c *cursor) next(b *Batch) (*batchFault, error) {
 	all, err := c.file.bytes(c.offset, format.BatchHeaderBytes)
 	if err != nil {
@@ -132,8 +133,8 @@ func (c *cursor) damage(f *batchFault, reason string) error {
 	return &Damage{c.segment.Name, c.offset, f.detail + reason, c.readableKeys(f)}
 }
 
-// readableKeys returns the keys of the records in an invalid batch. A damaged key may be one that
-// no member has. The result is nil if records may be missing.
+// readableKeys returns the keys of the records in an invalid batch. A damaged key may match no
+// member. The result is nil if records may be missing.
 func (c *cursor) readableKeys(f *batchFault) []node.Incarnation {
 	if f.header == nil {
 		return nil

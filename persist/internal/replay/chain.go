@@ -71,7 +71,8 @@ func (r *reader) readHeader(s *Segment) error {
 	return nil
 }
 
-// errTooShort is always damage: a file has its full size before it gets a segment's name.
+// errTooShort always indicates damage, because a file has its full size before it gets a segment's
+// name.
 var errTooShort = errors.New("the file is shorter than a header")
 
 func (r *reader) open(s *Segment) error {
@@ -83,8 +84,9 @@ func (r *reader) find(number uint64) int {
 	return slices.IndexFunc(r.all, func(s *Segment) bool { return s.Number == number })
 }
 
-// findNewest returns the index of the newest segment in effect, or -1. Newer segments prove that
-// the log is durable up to known.
+// findNewest returns the index of the newest segment that is in effect, which means that it is part
+// of the log, or -1. known is the position up to which newer segments prove that the log is
+// durable.
 func (r *reader) findNewest() (newest int, known format.Position) {
 	for i, s := range slices.Backward(r.all) {
 		if s.headerErr != nil {
@@ -100,13 +102,14 @@ func (r *reader) findNewest() (newest int, known format.Position) {
 		}
 		if err := r.scan(&run); err != nil {
 			if errors.Is(err, errUnreadable) {
-				// Open may read it next time, but it could not undo this conclusion.
+				// Record the failed read. A later Open might read the segment, but could not undo
+				// what this Open concludes from the failure.
 				r.addFault(err)
 			}
 			return i, known
 		}
-		// The next older segment may not be the predecessor, but a segment with nothing but an
-		// opening batch in doubt.
+		// The next older segment is not necessarily the predecessor. It may be a segment that
+		// contains only an opening batch of unproven durability.
 		known = s.Header.End
 	}
 	return -1, known
@@ -114,9 +117,10 @@ func (r *reader) findNewest() (newest int, known format.Position) {
 
 var errSegmentInUse = errors.New("the segment is in effect")
 
-// checkTornHeader returns an error unless the creation of a segment was interrupted. That leaves no
-// batch, since the first one is written after the header is durable. It may leave the header of an
-// older segment whose file was reused.
+// checkTornHeader returns an error for a segment with an invalid header, unless an interrupted
+// creation of the segment explains the header. An interrupted creation leaves no batch, because the
+// first batch is written only after the header is durable. It may leave the header of an older
+// segment whose file was reused.
 func (r *reader) checkTornHeader(s *Segment) error {
 	former := s.Header.Segment
 	if errors.Is(s.headerErr, errTooShort) || former > s.Number || r.find(former) >= 0 {

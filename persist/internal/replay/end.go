@@ -9,27 +9,29 @@ import (
 	"example.com/raftactor/persist/internal/format"
 )
 
-// LostLog is the file in the [Damage] of a store without segments.
+// LostLog is the file name in the [Damage] of a store without segments.
 const LostLog = "*" + format.SegmentSuffix
 
 // An EndFile is the end file of a log, as found on disk.
 type EndFile struct {
 	// End is the newest valid record.
 	End format.End
-	// IsFirstValid reports whether the first block is valid, on which a power loss falls back.
+	// IsFirstValid reports whether the file's first block is valid. Recovery falls back on that
+	// block if a power loss has torn the second one.
 	IsFirstValid bool
 }
 
-// endRecords are the valid records in an end file, of any store.
+// endRecords are the valid records in an end file, regardless of their store id.
 type endRecords struct {
-	// first has that of the first block, and copies those of the second one.
+	// first contains the record of the first block, and copies contains the records of the second
+	// block.
 	first, copies []format.End
 	// err is the reason why the file could not be read, or nil.
 	err error
 }
 
-// readEnd reads the end file. That comes before the log, so that the log of a store in use is at
-// least as new.
+// readEnd reads the end file. It is read before the log, so that the log of a store in use is at
+// least as new as the end file.
 func (r *reader) readEnd() (found endRecords) {
 	name := filepath.Join(r.log.Dir, format.EndName)
 	if found.err = r.file.open(r.fs, name); found.err != nil {
@@ -54,7 +56,8 @@ func (r *reader) readEnd() (found endRecords) {
 }
 
 // checkEnd returns a [*Damage] unless the end file proves that the log is complete. Zeros or other
-// bytes over the newest batches look like the unused rest of a segment, so the log alone cannot.
+// bytes over the newest batches look like the unused rest of a segment, so the log alone cannot
+// prove that.
 func (r *reader) checkEnd(found endRecords) error {
 	l := r.log
 	if len(l.Segments) == 0 {
@@ -88,8 +91,8 @@ func (r *reader) checkEnd(found endRecords) error {
 	return nil
 }
 
-// checkNoLog returns a [*Damage] if a directory without a segment in effect has had one. An end
-// file without a valid record stems from an interrupted creation of the store.
+// checkNoLog returns a [*Damage] if no segment is in effect, but the end file shows that there was
+// a log. An end file without a valid record stems from an interrupted creation of the store.
 func (r *reader) checkNoLog(found endRecords) error {
 	if found.err != nil && !errors.Is(found.err, fs.ErrNotExist) {
 		return found.err
@@ -102,7 +105,7 @@ func (r *reader) checkNoLog(found endRecords) error {
 	return nil
 }
 
-// lostSegmentDamage reports that the segment of the recorded end is not in effect. It was once.
+// lostSegmentDamage reports that the segment that the end file names is no longer in effect.
 func (r *reader) lostSegmentDamage(end format.End) error {
 	r.log.Tail = nil // it was not torn
 	evidence := fmt.Sprintf("%s records batch %d in segment %d", format.EndName, end.Sequence,
@@ -113,8 +116,8 @@ func (r *reader) lostSegmentDamage(end format.End) error {
 	return r.segmentDamage(end.Segment, evidence)
 }
 
-// newestEnd returns the newest record of a store, and reports whether there is one. Otherwise the
-// record names no batch.
+// newestEnd returns the newest record of a store, and reports whether there is one. If there is
+// none, the result names no batch.
 func newestEnd(records []format.End, storeID uint64) (newest format.End, isFound bool) {
 	newest.StoreID = storeID
 	for _, end := range records {

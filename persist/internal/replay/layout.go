@@ -9,7 +9,8 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// A Layout describes which segments in a directory have the early layout. The zero value is none.
+// A Layout describes which segments in a directory have the early layout. The zero value means that
+// none do.
 type Layout struct {
 	// firstCurrent is the lowest number of a segment that may have the current layout.
 	firstCurrent uint64
@@ -19,15 +20,15 @@ type Layout struct {
 func (l Layout) IsEarly() bool { return l.firstCurrent == math.MaxUint64 }
 
 // IsEarlySegment reports whether a segment has the early layout. A crash at the end of a migration
-// leaves such segments, unused, beside a log of the current layout.
+// leaves unused early segments next to a log of the current layout.
 func (l Layout) IsEarlySegment(number uint64) bool { return number < l.firstCurrent }
 
 // DetectLayout distinguishes the layouts by their records, since both have version 1. It uses only
 // batches with valid checksums, so damage cannot make one layout look like the other. It stops at
 // the first record that proves the current layout, which is usually in the first batch.
 //
-// The error has the failed reads that may hide such a record. Then the result is that of the
-// readable parts.
+// The error lists the failed reads that may hide such a record. The returned layout is then based
+// on the readable parts.
 func DetectLayout(fs vfs.FS, dir string) (Layout, error) {
 	r := &reader{fs: fs, log: &Log{Dir: dir}}
 	if err := r.readHeaders(); err != nil {
@@ -50,8 +51,8 @@ func DetectLayout(fs vfs.FS, dir string) (Layout, error) {
 
 var errCurrentLayout = errors.New("the segment has the current layout")
 
-// evidence has the kinds of records found so far that are valid in only one layout. Entries count
-// only if no other record decides, because they consist mostly of the user's data.
+// evidence records which kinds of records have been found that are valid in only one layout.
+// Entries count only if no other record decides, because they consist mostly of the user's data.
 type evidence struct{ earlyRecord, earlyEntry, currentEntry bool }
 
 // add returns errCurrentLayout if the batch proves that layout.
@@ -72,7 +73,8 @@ func (e *evidence) add(b *Batch) error {
 	return nil
 }
 
-// layout returns the result for evidence from the segments before a number.
+// layout returns the layout that the evidence indicates for the segments whose numbers are below
+// before.
 func (e evidence) layout(before uint64) Layout {
 	if !e.currentEntry && e.earlyEntry || e.earlyRecord {
 		return Layout{firstCurrent: before}

@@ -25,7 +25,8 @@ type Log struct {
 	// StoreID is zero if there is no segment.
 	StoreID uint64
 	// Durable is the newest position that later writes prove to be durable. A new segment continues
-	// there. DurableSegment has it, up to the offset DurableEnd. It is nil if nothing is proven.
+	// there. DurableSegment is the segment that contains this position, and DurableEnd is its
+	// offset. DurableSegment is nil if nothing is proven.
 	Durable        format.Position
 	DurableSegment *Segment
 	DurableEnd     int64
@@ -48,14 +49,14 @@ type Segment struct {
 	Header format.SegmentHeader
 	// headerErr is the reason why the header is invalid, or nil.
 	headerErr error
-	// First and Last are the sequences of the first and the last batch, and End is the offset after
-	// it.
+	// First and Last are the sequence numbers of the first and the last batch, and End is the
+	// offset after the last batch.
 	First, Last uint64
 	End         int64
 }
 
-// Damage describes damaged data in a file. Keys are those of the members whose records are in the
-// damaged batch. Without keys, any member may be affected.
+// Damage describes damaged data in a file. Keys are the keys of the members whose records are in
+// the damaged batch. Without keys, any member may be affected.
 type Damage struct {
 	File   string
 	Offset int64
@@ -83,8 +84,9 @@ type reader struct {
 // Read reads the log in a directory, and calls visit with each batch in order. It changes nothing.
 // A [*Damage] from visit is treated like one that Read finds itself; any other error ends reading.
 //
-// A segment comes into effect with its first batch, which also repeats the batch in doubt at the
-// end of its predecessor. Until the first batch is whole, the predecessor is the newest segment.
+// A segment comes into effect, and thus becomes part of the log, with its first batch. That batch
+// also repeats the last batch of the predecessor, if its durability is unproven. Until the first
+// batch is complete, the predecessor is the newest segment.
 func Read(fs vfs.FS, dir string, visit func(*Batch) error) (*Log, error) {
 	r := &reader{fs: fs, bootID: fs.BootID(), log: &Log{Dir: dir}}
 	ends := r.readEnd()

@@ -57,7 +57,7 @@ func (r *readAhead) bytes(offset, n int64) ([]byte, error) {
 	return r.buf[at : at+n : at+n], nil
 }
 
-// fill reads at least n bytes at an offset. It keeps those that have been read.
+// fill reads at least n bytes at an offset. It reuses the bytes that are already buffered.
 func (r *readAhead) fill(offset, n int64) error {
 	want := min(max(n, readAheadBytes), r.size-offset)
 	var kept []byte
@@ -88,7 +88,7 @@ func readError(file string, offset int64, err error) error {
 	return fmt.Errorf("persist: %w %s at offset %d: %w", errUnreadable, file, offset, err)
 }
 
-// blocks calls visit with all blocks from an offset on, until it returns true.
+// blocks calls visit with all blocks from an offset on, until visit returns true.
 func (r *readAhead) blocks(from int64, visit func(offset int64, block []byte) bool) error {
 	for offset := from; offset < r.size; offset += format.BlockBytes {
 		block, err := r.bytes(offset, format.BlockBytes)

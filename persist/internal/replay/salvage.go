@@ -7,7 +7,8 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// Salvage calls visit with every whole batch in a directory in order, also after damage.
+// Salvage calls visit with every intact batch in a directory in order, including batches after
+// damage.
 func Salvage(fs vfs.FS, dir string, visit func(*Batch) error) error {
 	r := &reader{fs: fs, log: &Log{Dir: dir}}
 	if err := r.readHeaders(); err != nil {
@@ -21,7 +22,7 @@ func Salvage(fs vfs.FS, dir string, visit func(*Batch) error) error {
 	return nil
 }
 
-// salvage calls visit with every whole batch of a segment.
+// salvage calls visit with every intact batch of a segment.
 func (r *reader) salvage(g *Segment, visit func(*Batch) error) (err error) {
 	if g.headerErr != nil {
 		return nil

@@ -5,11 +5,12 @@ import "example.com/raftactor/persist/internal/format"
 // A scan reads one segment.
 type scan struct {
 	segment *Segment
-	// newest: read to the end of the log. Otherwise read to end.
+	// newest reports that this is the newest segment, which is read to the end of the log. Other
+	// segments are read up to end.
 	newest bool
 	// end is a position that a newer segment names, or zero.
 	end format.Position
-	// durable is the sequence up to which all batches were durable.
+	// durable is the sequence number up to which all batches are known to have been durable.
 	durable uint64
 	onBatch func(*Batch) error
 }

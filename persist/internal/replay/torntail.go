@@ -18,13 +18,13 @@ type Tail struct {
 	// Bytes is the length of the batch, as far as the file reaches.
 	Bytes    int64
 	Sequence uint64
-	// SameBoot reports whether the machine has been running since: then a kill or a failed write
-	// has torn the batch. Otherwise the machine has lost power, or its boot id is unknown.
+	// SameBoot reports whether the host has not rebooted since the write. If so, a kill or a failed
+	// write has torn the batch. Otherwise the host may have lost power, or its boot id is unknown.
 	SameBoot bool
 }
 
 // classifyTail distinguishes a torn batch from damage, for a fault in the newest segment. Both
-// results are nil if the log ends there, and the file has older content after that.
+// results are nil if the log simply ends there, and the rest of the file is older content.
 func (c *cursor) classifyTail(f *batchFault, bootID string) (*Tail, error) {
 	if f.neverTorn {
 		return nil, c.damage(f, "")
@@ -60,8 +60,8 @@ func (c *cursor) classifyTail(f *batchFault, bootID string) (*Tail, error) {
 	return tail, nil
 }
 
-// findLater searches for a batch that was written after the invalid one was durable, and for the
-// footer of the invalid one. Both are nil if not found.
+// findLater searches for a batch that was written after the invalid batch became durable, and for
+// the footer of the invalid batch. Each result is nil if it is not found.
 func (c *cursor) findLater() (later, footer *format.BatchHeader, err error) {
 	err = c.file.blocks(c.offset, func(offset int64, block []byte) bool {
 		if offset > c.offset {
@@ -89,8 +89,9 @@ func (c *cursor) findLater() (later, footer *format.BatchHeader, err error) {
 	return later, footer, err
 }
 
-// headerSectorLost reports whether the first sector of a batch was lost, and not just the header
-// damaged: then its records are bad too, or those of an older batch, whose header differs.
+// headerSectorLost reports whether the whole first sector of a batch was lost, as opposed to only
+// its header being damaged. If the sector was lost, the batch's records are invalid, too, or the
+// sector contains an older batch with a different header.
 func headerSectorLost(batch []byte, footer *format.BatchHeader) bool {
 	segment, sequence := format.PeekBatchHeader(batch)
 	older := segment != footer.Segment && sequence != footer.Sequence
@@ -98,10 +99,10 @@ func headerSectorLost(batch []byte, footer *format.BatchHeader) bool {
 		format.Checksum(batch[format.BatchHeaderBytes:]) != footer.PayloadChecksum
 }
 
-// dataSectorLost reports whether a failed write or sync can have caused invalid records between a
-// valid header and a valid footer: some sectors of the batch have older content, which may have
-// valid records, too. But the sector of the header is there, and older content does not differ in
-// one bit.
+// dataSectorLost reports whether a failed write or sync can explain invalid records between a valid
+// header and a valid footer. In that case, some sectors of the batch still contain older content,
+// which may include valid records. But the header's sector was written, so the fault cannot lie
+// entirely within it, and older content would not differ from a valid record in just one bit.
 func dataSectorLost(batch []byte) bool {
 	at, length := int64(format.BatchHeaderBytes), int64(len(batch))
 	for {

@@ -18,7 +18,7 @@ func Write(w io.Writer, h Header, state io.Reader) error {
 	chunk := make([]byte, checksumBytes+ChunkBytes)
 	for size := int64(0); ; {
 		n, err := io.ReadFull(state, chunk[checksumBytes:])
-		isEnd := err == io.EOF || err == io.ErrUnexpectedEOF // a wrapped one is a failure
+		isEnd := err == io.EOF || err == io.ErrUnexpectedEOF // wrapped errors are failures
 		if err != nil && !isEnd {
 			return fmt.Errorf("reading the state: %w", err)
 		}
@@ -43,8 +43,9 @@ func Write(w io.Writer, h Header, state io.Reader) error {
 	}
 }
 
-// Read reads a file that [Write] has written. It verifies all of it first. The reader has the plain
-// state, and closes the file. After an error, the caller does.
+// Read opens a file that [Write] has written, and first verifies all of it. The reader returns the
+// uncompressed state, and its Close closes the file. After an error, the caller must close the
+// file.
 func Read(file vfs.File) (Header, node.SnapshotReader, error) {
 	r, err := newReader(file)
 	if err == nil {

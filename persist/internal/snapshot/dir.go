@@ -16,7 +16,7 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// Endings of file names: of a complete snapshot, and of one that is being written.
+// Suffixes of the file names of a complete snapshot, and of a snapshot that is being written.
 const (
 	Suffix          = ".snap"
 	TemporarySuffix = ".tmp"
@@ -31,17 +31,18 @@ type Dir struct {
 	// onFailure is called when a sync of the directory fails, which may affect any snapshot. Other
 	// failures affect one snapshot. It may be nil.
 	onFailure func(error)
-	// MakeRoom frees room on a full disk, and reports whether it did. It may be nil.
+	// MakeRoom frees space on a full disk, and reports whether it did. It may be nil.
 	MakeRoom func() bool
-	// TakeRoom reports whether so many bytes may be written. It may be nil.
+	// TakeRoom reports whether the given number of bytes may be written. It may be nil.
 	TakeRoom func(bytes int64) bool
 	// Random returns random numbers for salts and names.
 	Random func() uint64
-	// Reads covers the reads of complete snapshots. The store shares it with those of the log.
+	// Reads is the I/O budget for reading complete snapshots. The store also uses it for reads of
+	// the log.
 	Reads *iobudget.Budget
 	// syncBytes is iobudget.BytesMax, or less in a test.
 	syncBytes int64
-	// writes covers the syncs and the checks of new snapshots.
+	// writes is the I/O budget for syncing and verifying new snapshots.
 	writes *iobudget.Budget
 }
 
@@ -69,7 +70,7 @@ func (d *Dir) Init() error {
 }
 
 // Check checks that a snapshot can be opened, and if all is set, that its state is undamaged. A
-// missing file is damage here.
+// missing file counts as damage here.
 func (d *Dir) Check(owner Owner, meta node.SnapshotMeta, all bool) error {
 	r, err := d.Open(owner, meta)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -130,7 +131,7 @@ func (f budgetedFile) ReadAt(p []byte, off int64) (n int, err error) {
 
 // IsCompressed reports whether a file is a complete snapshot with a compressed state.
 func (d *Dir) IsCompressed(name string) bool {
-	if !IsComplete(name) { // a file of another program may be a pipe, which would block
+	if !IsComplete(name) { // an unrelated file may be a pipe, and block
 		return false
 	}
 	file, err := d.fs.Open(filepath.Join(d.dir, name))
@@ -153,8 +154,8 @@ func (d *Dir) describe(name string, owner Owner, err error) error {
 	return damage
 }
 
-// Remove deletes a snapshot, if it exists. The deletion may not be durable, but the next store
-// repeats it. It may wait for the disk.
+// Remove deletes a snapshot, if it exists. The deletion may not be durable, but the store repeats
+// it when it is next opened. It may wait for the disk.
 func (d *Dir) Remove(handle string) error {
 	if !IsHandle(handle) {
 		return fmt.Errorf("persist: removing a snapshot: invalid handle %q", handle)
@@ -199,12 +200,12 @@ func IsOwnName(name string) bool { return ownName.MatchString(name) }
 // IsComplete reports whether a store gives this name to a complete snapshot.
 func IsComplete(name string) bool { return IsOwnName(name) && IsHandle(name) }
 
-// name returns a new file name without ending: GROUP-ID-KEY-INDEX-RANDOM.
+// name returns a new file name without a suffix: GROUP-ID-KEY-INDEX-RANDOM.
 func (o Owner) name(index node.Index, random uint64) string {
 	return fmt.Sprintf("%s-%d-%016x-%d-%016x", o.Group, o.ID, uint64(o.Key), index, random)
 }
 
-// IsHandle reports whether a name is that of a complete snapshot, and no path.
+// IsHandle reports whether a name has the suffix of a complete snapshot, and is not a path.
 func IsHandle(name string) bool {
 	return strings.HasSuffix(name, Suffix) && !strings.ContainsAny(name, `/\`)
 }

@@ -8,11 +8,13 @@
 //	chunk n  checksum, the rest of the state
 //	footer   magic, length of the state, number of chunks; checksum
 //
-// The checksums of chunks and footer include a random salt, and those of chunks their number. So
-// data from another place or another file is detected as well as a flipped bit.
+// The checksums of the chunks and the footer include a random salt, and a chunk's checksum also
+// includes its number. They therefore detect data from a different position or file as well as a
+// flipped bit.
 //
-// The engine compresses a state, and this package stores it as it comes. An older program would
-// take such a file for intact and then fail to restore it, so the file gets version 2.
+// The engine may compress a state, and this package stores the bytes that it receives. An older
+// release would consider a compressed file intact and then fail to restore it, so a compressed file
+// gets version 2.
 //
 // The snapshots of a store share budgets for their syncs and reads, so that the log does not wait
 // for all of them (package iobudget).

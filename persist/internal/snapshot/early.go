@@ -11,8 +11,9 @@ const timeOffset, timeBytes = 64, 8
 
 // isEarlyHeader reports whether a verified header, without its checksum, has the early layout.
 //
-// The name of the group begins where the current layout has the length of that name. The second
-// byte of this length is always zero, and no byte of a name, or first byte of a configuration, is.
+// In the early layout, the group's name begins at the offset where the current layout stores the
+// length of the name. The second byte of that length is always zero. In the early layout, the same
+// byte belongs to the name or begins the configuration, and is never zero.
 func isEarlyHeader(b []byte) bool {
 	const name = fixedBytes - timeBytes
 	if len(b) <= name || len(b) > name+1 && b[name+1] == 0 {

@@ -8,11 +8,11 @@ import (
 	"example.com/raftactor/persist/internal/format"
 )
 
-// Version is the newest version of the format. Only a file with a compressed state has it, so that
-// a program that knows only plainVersion reads all other files.
+// Version is the newest version of the format. Only files with a compressed state use it, so that a
+// release that knows only plainVersion can read all other files.
 const Version, plainVersion = 2, 1
 
-// ChunkBytes is the length of the state in a chunk. The last chunk has the rest.
+// ChunkBytes is the length of the state in a chunk. The last chunk may be shorter.
 const ChunkBytes = 64 << 10
 
 const (
@@ -28,7 +28,7 @@ const (
 	groupBytesMax = 128
 )
 
-// damaged returns the damage of a file that [Dir.describe] names.
+// damaged returns a DamageError without a file name, which [Dir.describe] adds later.
 func damaged(offset int64, text string, args ...any) error {
 	return &format.DamageError{Offset: offset, Detail: fmt.Sprintf(text, args...)}
 }
@@ -146,7 +146,8 @@ func appendFooter(b []byte, salt uint64, size int64) []byte {
 // chunksOf returns the number of chunks of a state.
 func chunksOf(size int64) int64 { return (size + ChunkBytes - 1) / ChunkBytes }
 
-// checksum is that of numbers, which are a salt and maybe the number of a chunk, and of the data.
+// checksum returns the checksum of numbers followed by data. The numbers are the salt and, for a
+// chunk, the chunk's number.
 func checksum(data []byte, numbers ...uint64) uint32 {
 	var prefix [16]byte
 	for i, n := range numbers {

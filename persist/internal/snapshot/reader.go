@@ -23,8 +23,8 @@ type reader struct {
 	describe func(error) error
 
 	mu sync.Mutex
-	// chunk is the last one, after its checksum, and number its number, or -1 if it is invalid.
-	// Guarded by mu.
+	// chunk caches the last chunk read, preceded by its checksum. number is that chunk's number, or
+	// -1 if chunk is invalid. Guarded by mu.
 	chunk  []byte
 	number int64
 }

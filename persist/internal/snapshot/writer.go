@@ -16,16 +16,17 @@ import (
 
 var errEnded = errors.New("persist: the snapshot has been committed or aborted")
 
-// A writer writes a snapshot to a temporary file, which gets its name when it is durable and has
-// been read back. Only one goroutine uses it at a time.
+// A writer writes a snapshot to a temporary file, which gets its final name when it is durable and
+// has been read back. Only one goroutine uses it at a time.
 type writer struct {
 	dir    *Dir
-	name   string // without ending
+	name   string // without a suffix
 	file   vfs.File
 	header Header
-	// offset is that of the current chunk. The file is durable up to the offset synced.
+	// offset is the file offset of the current chunk. The file is durable up to the offset synced.
 	offset, synced int64
-	// chunk is the current chunk, after its checksum. size is the length of the state before it.
+	// chunk is the current chunk, preceded by room for its checksum. size is the length of the
+	// state before it.
 	chunk []byte
 	size  int64
 	// err is the first error, or errEnded. It is final.
@@ -33,7 +34,7 @@ type writer struct {
 	committed bool
 }
 
-// Create creates a snapshot. Several can be written at once, also for the same member and index.
+// Create creates a snapshot. Several can be written at once, even for the same member and index.
 func (d *Dir) Create(owner Owner, meta node.SnapshotMeta) (node.SnapshotWriter, error) {
 	h := Header{StoreID: d.storeID, Salt: d.Random(), Owner: owner, Meta: meta}
 	if err := h.Validate(); err != nil {
@@ -59,7 +60,7 @@ func (d *Dir) Create(owner Owner, meta node.SnapshotMeta) (node.SnapshotWriter, 
 	return w, nil
 }
 
-// retry repeats an operation that failed because the disk is full, if there is room now.
+// retry repeats an operation that failed because the disk is full, if MakeRoom frees some space.
 func (d *Dir) retry(operation func() error) error {
 	err := operation()
 	if vfs.IsFull(err) && d.MakeRoom != nil && d.MakeRoom() {
@@ -93,7 +94,7 @@ func (w *writer) write(b []byte) {
 	w.offset += int64(len(b))
 }
 
-// flush writes the current chunk, if it has state.
+// flush writes the current chunk, unless it is empty.
 func (w *writer) flush() {
 	state := w.chunk[checksumBytes:]
 	if len(state) == 0 {
@@ -116,7 +117,8 @@ func (w *writer) sync() {
 	w.synced = w.offset
 }
 
-// markCompressed replaces the header, which was written before the form of the state was known.
+// markCompressed replaces the header, which was written before it was known that the state is
+// compressed.
 func (w *writer) markCompressed() {
 	w.header.IsCompressed, w.offset = true, 0
 	w.write(w.header.append(nil))
@@ -143,8 +145,8 @@ func (w *writer) Commit() (any, error) {
 	w.sync()
 	w.do("reading back", func() error { return w.dir.readBack(w.file) })
 	w.do("closing", w.file.Close)
-	// After a crash the file has one of its names. The next store deletes it if no record refers to
-	// it.
+	// After a crash, the file has either its temporary or its final name. When the store is next
+	// opened, it deletes the file if no record refers to it.
 	w.do("renaming", func() error {
 		return w.dir.fs.Rename(w.path(TemporarySuffix), w.path(Suffix))
 	})
@@ -163,8 +165,8 @@ func (w *writer) Commit() (any, error) {
 	return w.name + Suffix, nil
 }
 
-// readBack checks all checksums of a synced file, which is about to replace the log. Its error is
-// no DamageError, whose remedy is a repair: the store itself is intact.
+// readBack checks all checksums of a synced file, which is about to replace the log. It does not
+// return a DamageError, which would advise a repair, because the store itself is intact.
 func (d *Dir) readBack(file vfs.File) error {
 	vfs.DropCache(file)
 	var r *reader
@@ -189,7 +191,8 @@ func (d *Dir) readBack(file vfs.File) error {
 	return nil
 }
 
-// Abort implements [node.SnapshotWriter]. The next store deletes a file that cannot be deleted now.
+// Abort implements [node.SnapshotWriter]. If the file cannot be deleted now, the store deletes it
+// when it is next opened.
 func (w *writer) Abort() {
 	if w.committed {
 		return

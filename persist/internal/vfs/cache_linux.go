@@ -3,7 +3,7 @@ package vfs
 import "golang.org/x/sys/unix"
 
 // DropCache asks the system to drop its copy of a synced file, so that the next reads come from the
-// disk. It is only advice, which a file system in memory ignores.
+// disk. This is only a hint, which an in-memory file system ignores.
 func DropCache(file File) {
 	if f, ok := file.(osFile); ok {
 		_ = control(f.File, "fadvise", func(fd int) error {

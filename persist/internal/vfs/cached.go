@@ -8,7 +8,7 @@ import (
 	"example.com/raftactor/internal/platform/disk"
 )
 
-// cached is a simulated disk that can lose its power. It passes all changes through a cache.
+// cached is a simulated disk that can lose power. It passes all changes through a cache.
 type cached struct {
 	mounted
 	cache disk.Cache
@@ -72,7 +72,8 @@ func (f cachedFile) Truncate(size int64) error {
 func (f cachedFile) Sync() error { return f.cache.Sync(f.id, f.File.Sync) }
 
 // ForTools returns the file system with which an operator's tools see a directory. It is [OS], but
-// has the boot ID of a simulated host, so that the tools judge the end of a log as its store does.
+// has the boot ID of a simulated host, so that the tools classify the end of a log in the same way
+// as its store.
 func ForTools(dir string) FS {
 	if c, isSimulated := Of(dir).(cached); isSimulated {
 		return booted{id: c.BootID()}

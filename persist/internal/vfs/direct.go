@@ -3,13 +3,13 @@ package vfs
 import "io"
 
 const (
-	// DirectAlignment divides the offset and the length of each direct write.
+	// DirectAlignment is the required alignment of the offset and the length of each direct write.
 	DirectAlignment = 4096
 	// DirectBytesMax limits a direct write.
 	DirectBytesMax = 256 << 10
 )
 
-// A DirectFile is a [File] that can be written past the page cache.
+// A DirectFile is a [File] whose writes can bypass the page cache.
 type DirectFile interface {
 	// OpenDirect drops the file from the page cache, and returns its direct writer. The file must
 	// be synced. Until the writer is closed, the file must not be read, written or closed by other

@@ -7,7 +7,8 @@ import (
 	"os"
 )
 
-// lock refuses: two stores on one directory would destroy it.
+// lock always fails on this platform, because two stores that use one directory without a lock
+// would destroy it.
 func lock(f *os.File) error {
 	return &os.PathError{Op: "lock", Path: f.Name(), Err: errors.ErrUnsupported}
 }

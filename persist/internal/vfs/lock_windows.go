@@ -25,8 +25,8 @@ func unlock(f *os.File) error {
 	})
 }
 
-// lockedByte returns the offset 2^62. No other handle can read or write a locked byte, so it lies
-// far after the content of the file.
+// lockedByte returns the offset 2^62. No other handle can read or write a locked byte, so the
+// locked byte lies far beyond the content of the file.
 func lockedByte() *windows.Overlapped { return &windows.Overlapped{OffsetHigh: 1 << 30} }
 
 // control runs a system call. If the file is closed meanwhile, it keeps its handle until the call

@@ -19,7 +19,7 @@ func Of(dir string) FS {
 	return OS{}
 }
 
-// mounted is the machine's file system on a simulated disk.
+// mounted is the host's file system on a simulated disk.
 type mounted struct {
 	OS
 	disk disk.Disk

@@ -20,7 +20,7 @@ const (
 	fileMode fs.FileMode = 0o600
 )
 
-// OS is the file system of the machine.
+// OS is the file system of the host.
 type OS struct{}
 
 var _ FS = OS{}
@@ -40,8 +40,9 @@ func (o OS) MkdirAll(dir string) error {
 	if info, statErr := os.Stat(dir); !isNew && (statErr != nil || !info.IsDir()) {
 		return err
 	}
-	// An existing directory may not be durable: an earlier process may have been killed. But then
-	// the user can sync the parent. That of a mount point may be in a file system without syncs.
+	// Sync the parent even if the directory exists, because the process that created it may have
+	// been killed before its sync. That process could sync the parent, so this one can, too. If the
+	// parent cannot be synced, as may be the case for a mount point, an existing directory is fine.
 	err = o.SyncDir(parent)
 	if !isNew && cannotSync(err) {
 		return nil
@@ -49,7 +50,8 @@ func (o OS) MkdirAll(dir string) error {
 	return err
 }
 
-// cannotSync reports whether a sync failed because it is not possible there, not because of a disk.
+// cannotSync reports whether a sync failed because it is unsupported or not permitted there, as
+// opposed to a disk error.
 func cannotSync(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) ||
 		oserror.Is(err, syscall.EINVAL, syscall.EROFS)
@@ -107,10 +109,11 @@ func (OS) Lock(name string) (io.Closer, error) {
 
 type lockedFile struct{ *os.File }
 
-// Close ends the lock. Closing alone would not: a child process shares it between fork and exec.
+// Close releases the lock explicitly. Closing the file is not enough, because a child process
+// shares the lock between fork and exec.
 func (f lockedFile) Close() error { return errors.Join(unlock(f.File), f.File.Close()) }
 
-// bootID is kept once it was read, because a later read may find no free file descriptor.
+// bootID is cached after the first read, because a later read may find no free file descriptor.
 var bootID atomic.Pointer[string]
 
 // BootID implements [FS].

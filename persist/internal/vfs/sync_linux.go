@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// extend makes a file longer, and reserves room on the disk if the file system can.
+// extend makes a file longer, and reserves space on the disk if the file system can.
 func extend(f *os.File, size, longer int64) error {
 	err := control(f, "fallocate", func(fd int) error {
 		return syscall.Fallocate(fd, 0, size, longer-size)

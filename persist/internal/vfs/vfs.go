@@ -12,9 +12,9 @@ var ErrLocked = errors.New("locked by another process")
 
 // An FS is a file system. It is safe for concurrent use. Its errors match those of package os.
 //
-// Its users keep to the rules of Windows on all systems: they close a file that they can write
-// before they rename or remove it, they replace no open file, and they reuse the name of a removed
-// file only after its last reader has closed it.
+// Its users follow the rules of Windows on all systems: they close a writable file before they
+// rename or remove it, they never replace an open file, and they reuse the name of a removed file
+// only after its last reader has closed it.
 type FS interface {
 	// MkdirAll makes a directory and its parents, for the user only and durably.
 	MkdirAll(dir string) error
@@ -27,7 +27,7 @@ type FS interface {
 	Open(name string) (File, error)
 	// Rename renames a file, and replaces a file that has the new name.
 	Rename(old, new string) error
-	// Remove removes the name of a file. Its readers can go on.
+	// Remove removes the name of a file. Open readers can keep reading.
 	Remove(name string) error
 	// ReadDir returns the names in a directory, in order.
 	ReadDir(dir string) ([]string, error)
@@ -36,7 +36,7 @@ type FS interface {
 	// Lock locks a file until it is closed or the process ends, and creates it if necessary. It
 	// does not wait: see [ErrLocked].
 	Lock(name string) (io.Closer, error)
-	// BootID returns an id that changes when the machine starts, or "" if unknown.
+	// BootID returns an id that changes when the host boots, or "" if unknown.
 	BootID() string
 }
 
@@ -47,8 +47,8 @@ type File interface {
 	io.Closer
 	// Size returns the length in bytes.
 	Size() (int64, error)
-	// Truncate sets the length. Added bytes are zeros, and have room on the disk if the system can
-	// reserve it.
+	// Truncate sets the length. Added bytes are zeros, and their disk space is preallocated if the
+	// system supports that.
 	Truncate(size int64) error
 	// Sync makes the content and the length durable, but not the name.
 	Sync() error

@@ -13,11 +13,12 @@ import (
 // A Volume is an [FS] that other programs use, too. They may fill it, or delete files.
 type Volume interface {
 	FS
-	// Space returns the space of the file system that has a directory.
+	// Space returns the space of the file system that contains a directory.
 	Space(dir string) (Space, error)
 	// Stat describes a file or a directory.
 	Stat(name string) (fs.FileInfo, error)
-	// HasLostName reports whether it is certain that name no longer leads to an open file or lock.
+	// HasLostName reports whether name certainly no longer refers to the open file or lock, because
+	// it was deleted, moved or replaced.
 	HasLostName(file io.Closer, name string) bool
 }
 
@@ -28,8 +29,8 @@ type Space struct {
 	LacksInodes bool
 }
 
-// spaceOf converts numbers of blocks. An elastic volume may report more bytes than an int64 holds:
-// they count as its highest value.
+// spaceOf converts numbers of blocks to a Space. An elastic volume may report more bytes than fit
+// into an int64, so the results are capped.
 func spaceOf(total, free, blockBytes uint64) Space {
 	if int64(free) < 0 && free > total { // BSD's number is negative when root uses its reserve
 		free = 0
