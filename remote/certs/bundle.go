@@ -12,7 +12,8 @@ import (
 	"example.com/raftactor/remote/internal/pemfile"
 )
 
-// loadAuthority returns the authority with a key. The bundle may also have others, in any order.
+// loadAuthority returns the CA whose private key is in keyFile. The bundle may also contain other
+// CAs, in any order.
 func loadAuthority(bundleFile, keyFile string) (*Authority, error) {
 	bundle, err := pemfile.Read(bundleFile)
 	if err != nil {

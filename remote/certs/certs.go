@@ -28,7 +28,7 @@ import (
 const (
 	// defaultValidity is the validity of certificates by default.
 	defaultValidity = 24 * time.Hour
-	// authorityValidity is longer than that of any certificate.
+	// authorityValidity is longer than the validity of any certificate.
 	authorityValidity = 10 * 365 * 24 * time.Hour
 )
 
@@ -140,8 +140,8 @@ func (a *Authority) Issue(identity string, hosts ...string) (certificate, key []
 	return encode("CERTIFICATE", der), encode("PRIVATE KEY", text), err
 }
 
-// WriteFiles issues a certificate, and writes it to dir as NAME.crt and NAME.key, and adds the
-// authority's to ca.crt, unless it is there.
+// WriteFiles issues a certificate, and writes it to dir as NAME.crt and NAME.key. It also adds the
+// authority's certificate to ca.crt, unless it is already there.
 func (a *Authority) WriteFiles(dir, name, identity string, hosts ...string) error {
 	if name == "ca" || runtime.GOOS == "windows" && strings.EqualFold(name, "ca") {
 		return fmt.Errorf("certs: the name %q would replace ca.crt: choose another one", name)

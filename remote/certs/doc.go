@@ -1,8 +1,8 @@
 // Package certs creates a certificate authority (CA) and certificates for mutual TLS.
 //
-// A member dials a sender with plain remoting, so that sender needs a client's certificate with its
-// host. This issues one from the directory of "raftctl certs". It is valid for a day, unless you
-// set Validity:
+// A member replies to a sender with plain remoting by dialing it, so that sender needs a client
+// certificate that is valid for its host. The following code issues one from the directory that
+// "raftctl certs" has created. The certificate is valid for a day, unless you set Validity:
 //
 //	authority, err := certs.OpenAuthority("certs")
 //	...

@@ -32,7 +32,7 @@ const (
 	helloTicks = 5
 	// unusedInterval is the time after which a peer without members and messages is removed.
 	unusedInterval = 10 * time.Second
-	// outageWarningTime is the duration of an outage that a person should look at.
+	// outageWarningTime is the duration of an outage after which a warning is logged.
 	outageWarningTime = 30 * time.Second
 
 	probeWait                    = 100 * time.Millisecond
@@ -119,7 +119,7 @@ func (p *peer) onDisconnected() {
 	p.fail(errDisconnected)
 }
 
-// fail makes the peer unreachable until it answers again. The caller holds mu.
+// fail marks the peer as unreachable until it answers again. The caller holds mu.
 func (p *peer) fail(reason error) {
 	p.phase, p.failure, p.isFailureNew = min(p.phase, greeting), reason, true
 	p.sent++ // the gap shows the peer that records were dropped
@@ -136,7 +136,7 @@ func (p *peer) reportFailure() {
 	}
 	p.isFailureNew = false
 	unsent := p.queue.clear()
-	clear(p.requests) // the sent ones may have arrived, so they get no Drop
+	clear(p.requests) // sent requests may have arrived, so do not Drop them
 	p.mu.Unlock()
 	dropAll(unsent)
 	p.t.eachMember(p.address, (*member).reportUnreachable)
@@ -171,8 +171,8 @@ func (p *peer) probeIfNeeded() bool {
 }
 
 // probe returns an error unless a process listens at an address. The port of a killed process may
-// accept connections for a moment, and so may a proxy in front of it. So probe waits for the first
-// byte of gRPC or, since a server with TLS sends none, for probeWait without a reset.
+// accept connections for a moment, and so may a proxy in front of it. probe therefore waits for the
+// first byte of gRPC or, since a server with TLS sends none, for probeWait without a reset.
 func probe(ctx context.Context, address string) error {
 	conn, err := protoremote.Dial(ctx, address)
 	if err != nil {

@@ -14,24 +14,26 @@
 // [Prepare] corrects the faults that remoting has between real hosts. Without it, a restart can
 // start a loop of reconnects, and a replaced host stays unreachable for about 15 minutes.
 //
-// docs/start/remoting.md has a whole program, and compares this transport with the library's link.
+// docs/start/remoting.md contains a complete program, and compares this transport with the
+// library's link.
 //
 // # Design
 //
 // The transport needs only the exported names of Raft, so it also shows how to write a transport.
 // internal/wire/packet.proto specifies its messages.
 //
-// Remoting queues messages without a limit, and puts all that wait into one frame, which breaks the
-// connection above 4 MiB. The transport therefore keeps the backlog in its own bounded queues, cuts
-// it into small packets, and gives remoting one packet at a time (message.go). It drops what does
-// not fit, and the whole backlog of a peer that is silent for five seconds. Raft sends it again.
+// Remoting queues messages without a limit, and puts all waiting messages into one frame, which
+// breaks the connection above 4 MiB. The transport therefore keeps the backlog in its own bounded
+// queues, cuts it into small packets, and gives remoting one packet at a time (message.go). It
+// drops messages that do not fit, and the whole backlog of a peer that is silent for five seconds.
+// Raft retransmits them.
 //
 // A leader's memory also rises between two snapshots, with any transport, because its store keeps
 // the recent entries, up to persist.Options.RecentBytesMax. Without Prepare, remoting adds 16 MB
 // for each peer.
 //
 // A leader queues up to 16 MiB of entries for a follower. Heartbeats behind them would arrive late,
-// and cause elections, above all while the quorum depends on that one follower. Heartbeats and
+// and cause elections, especially while the quorum depends on that one follower. Heartbeats and
 // votes therefore have a lane of their own, and wait only for the unacknowledged bytes (queue.go).
 //
 // If remoting fails to connect, it sleeps for two seconds. Without Prepare, it also leaks the
@@ -39,18 +41,21 @@
 // probe finds its port open. A closed port also shows that the process has ended, so that the
 // election can begin at once (connect.go).
 //
-// The transport is no [node.AddressedTransport]. Its members would otherwise pause their
-// heartbeats, and search for moved members through remoting, without the probe. Its links report
-// their address to the raft actor instead, which records it in the configuration (member.go).
+// The transport deliberately does not implement [node.AddressedTransport]. Its members would
+// otherwise pause their heartbeats, and search for moved members through remoting, without the
+// probe. Its links report their address to the raft actor instead, which records it in the
+// configuration (member.go).
 //
 // # Known gaps
 //
 //   - A peer's address must be reachable by plain TCP, even if remoting has a custom dialer.
 //   - A group's only founder leads at once, without waiting to be contacted. If its group has
 //     grown, never start it with Config.Members on an empty store: it would found a second group.
-//   - Remoting itself crashes the process at a message of a type that the program lacks.
+//   - Remoting itself crashes the process when it receives a message of a type that the program
+//     does not know.
 //   - A peer gets at most 512 KiB per round trip, and all groups share that in order of arrival.
 //     Below 2 MB/s, heartbeats wait so long that ElectionTimeout has to be raised.
-//   - A forwarded command whose result exceeds 32 MiB gets an unknown outcome. So do all that a
-//     peer has in flight if more than 64 MiB of results and entries wait for it.
+//   - A forwarded command whose result exceeds 32 MiB gets an unknown outcome. So do all of a
+//     peer's forwarded commands in flight if more than 64 MiB of results and entries are queued for
+//     that peer.
 package remoting

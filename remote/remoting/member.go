@@ -27,9 +27,9 @@ type member struct {
 
 	mu         sync.Mutex
 	configured node.Configuration // guarded by mu
-	// senders has the address of each member's last envelope. Guarded by mu.
+	// senders records the address from which each member's last envelope came. Guarded by mu.
 	senders map[node.ID]string
-	// leader has the ID and the address of the last heartbeat's sender. Guarded by mu.
+	// leader records the ID and the address of the last heartbeat's sender. Guarded by mu.
 	leader node.Member
 }
 
@@ -197,7 +197,8 @@ func (m *member) call(f func(node.Receiver)) bool {
 	return m.inbox != nil
 }
 
-// deliver delivers an envelope, and records the way back. It returns false after Leave.
+// deliver delivers an envelope, and records the sender's address for replies. It returns false
+// after Leave.
 func (m *member) deliver(e *node.PeerEnvelope) bool {
 	m.mu.Lock()
 	if len(m.senders) > peersMax {
@@ -212,8 +213,8 @@ func (m *member) deliver(e *node.PeerEnvelope) bool {
 }
 
 // hasLeadersHeartbeat reports whether an envelope contains a heartbeat, unless the configuration
-// lists a different storage for its sender: the leader of an old group may have the same ID. The
-// caller holds mu.
+// lists a different incarnation for its sender: the leader of an old group may have the same ID.
+// The caller holds mu.
 func (m *member) hasLeadersHeartbeat(e *node.PeerEnvelope) bool {
 	for _, message := range e.Messages {
 		if heartbeat, ok := message.(*node.Heartbeat); ok {

@@ -19,12 +19,13 @@ const (
 	packetBytesMax = 1 << 20
 )
 
-// A process receives the messages to the transport's PID, on remoting's goroutine. A mailbox would
-// be one more queue without a limit.
+// A process receives the messages to the transport's PID, on remoting's goroutine. An actor's
+// mailbox would add another unbounded queue.
 type process struct{ t *Transport }
 
-// registerProcess reports whether the name was free. The process of a stopped transport stays until
-// it is replaced, because Proto.Actor would log late packets as dead letters, with their commands.
+// registerProcess registers the transport's process, and reports whether the name was free. The
+// process of a stopped transport stays until it is replaced, because Proto.Actor would log late
+// packets as dead letters, with their commands.
 func (t *Transport) registerProcess() bool {
 	registry := t.system.ProcessRegistry
 	found, _ := registry.GetLocal(processName)
@@ -82,9 +83,10 @@ func (p process) receive(message any) error {
 	return nil
 }
 
-// newHello returns the message that asks a peer for a packet. If an address is spelled differently
-// from the receiver's own, the receiver forwards an ordinary message to itself for ever. Remoting
-// delivers a system message by the name alone, and Unwatch has no effect on any other receiver.
+// newHello returns the message that asks a peer to reply with a packet. It is a system message,
+// because remoting delivers those by name alone. An ordinary message would be forwarded by the
+// receiver to itself forever if the address is spelled differently from the receiver's own. Unwatch
+// is used because it has no effect on any other receiver.
 func (t *Transport) newHello() proto.Message { return &actor.Unwatch{Watcher: t.self} }
 
 // wrap gives a packet a type that every program with gRPC knows. An unknown type would crash the

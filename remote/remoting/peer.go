@@ -38,7 +38,7 @@ type peer struct {
 	mu sync.Mutex // guards the remaining fields
 
 	phase phase
-	// failure is the reason why the peer takes no records, or nil. It is nil during the first
+	// failure is the reason why the peer accepts no records, or nil. It is nil during the first
 	// attempt to connect. isFailureNew asks the goroutine to drop the queue, and to report that.
 	failure      error
 	isFailureNew bool
@@ -49,10 +49,10 @@ type peer struct {
 	sent, acked uint64
 	// silentTicks counts the ticks for which an acknowledgement has been awaited.
 	silentTicks int
-	// received is the end of the peer's last packet, and reported the last one that was
-	// acknowledged.
+	// received is the end of the peer's last packet, and reported is the last position that was
+	// acknowledged to the peer.
 	received, reported position
-	// isPosted: a message waits in remoting's queue.
+	// isPosted reports that a message is waiting in remoting's queue.
 	isPosted             bool
 	isAckDue, isHelloDue bool
 }
@@ -103,7 +103,7 @@ func (p *peer) enqueue(r record) error {
 	return nil
 }
 
-// flush ends the wait of the queued records.
+// flush makes the queued records due, so that they stop waiting for further records.
 func (p *peer) flush() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

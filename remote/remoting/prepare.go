@@ -6,9 +6,9 @@ import (
 	"example.com/raftactor/internal/platform/protoremote"
 )
 
-// Prepare is an option for remote.Configure that makes Proto.Actor's remoting hold between real
-// hosts. It serves any use of remoting: this transport, a cluster of grains, a shared port, and
-// your own actors. Peers need not have it. With Prepare, remoting
+// Prepare is an option for remote.Configure that makes Proto.Actor's remoting reliable between real
+// hosts. It benefits any use of remoting: this transport, a cluster of grains, a shared port, and
+// your own actors. Peers need not use it. With Prepare, remoting
 //
 //   - reconnects once after a loss, instead of in a loop,
 //   - stops dialing a dead process when it has given up on it,
@@ -25,8 +25,8 @@ import (
 // messages are lost, and watchers get Terminated. A peer that reads nothing for 10 s while its
 // buffers are full has the same effect.
 //
-// The 10 s need Linux, a direct connection, and Prepare's dialer. Otherwise remoting may take six
-// minutes to notice a lost host, unless you pass grpc.WithKeepaliveParams. Peers with
+// The limit of 10 s requires Linux, a direct connection, and Prepare's dialer. Otherwise remoting
+// may take six minutes to notice a lost host, unless you pass grpc.WithKeepaliveParams. Peers with
 // Prepare accept a ping every 10 s. Prepare's dialer ignores HTTPS_PROXY, and
 // grpc.WithContextDialer(nil) restores the default.
 func Prepare(config *remote.Config) { protoremote.Prepare(config) }

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// packetBytes is the size of a full packet. The application keeps the rest of remoting's frame.
+	// packetBytes is the size of a full packet. The rest of remoting's frame is left for the
+	// application's messages.
 	packetBytes = 128 << 10
 	// inflightBytesMax limits the unacknowledged bytes, behind which a heartbeat may have to wait.
 	// The control lane may exceed it by one packet.
@@ -42,7 +43,7 @@ type record struct {
 // empty.
 type queue struct {
 	control, bulk lane
-	// isUrgent: some record must not wait for further ones.
+	// isUrgent reports that some queued record must be sent without waiting for further records.
 	isUrgent bool
 }
 

@@ -13,8 +13,8 @@ import (
 
 // inbound is the state of the stream from a peer.
 type inbound struct {
-	// hasEnded: the members know that the stream's process has ended, so they must not get its late
-	// packets. It holds until the port is open again.
+	// hasEnded reports that the members have been told that the stream's process has ended, so that
+	// its late packets must be dropped. It stays set until the port is open again.
 	hasEnded atomic.Bool
 
 	// mu is held during deliveries, to keep their order. It guards the remaining fields.
@@ -121,7 +121,8 @@ func (p *peer) receiveEnvelope(data []byte) error {
 	return err
 }
 
-// abandonRequests ends the wait for replies, which may have been in a gap of the stream.
+// abandonRequests stops waiting for the replies to forwarded requests, because they may have been
+// lost in a gap of the stream.
 func (p *peer) abandonRequests() {
 	p.mu.Lock()
 	count := len(p.requests)

@@ -23,7 +23,7 @@ const (
 	commandBytesMax = 16 << 20
 	// peersMax limits the other systems, and the senders whose addresses a member records.
 	peersMax = 1 << 10
-	// warningInterval is the least time between two warnings about dropped messages.
+	// warningInterval is the minimum time between two warnings about dropped messages.
 	warningInterval = time.Second
 )
 
@@ -95,8 +95,9 @@ func addAlias(registry *actor.ProcessRegistryValue, alias string) {
 }
 
 // Stop ends the transport, and leaves remoting running. Stop the members first: Stop waits until
-// the reachable peers have their last messages, and five seconds for a silent peer. If ctx ends
-// earlier, Stop drops these messages, and returns the context's error. Further calls do nothing.
+// the reachable peers have received the members' last messages, and up to five seconds for a silent
+// peer. If ctx ends earlier, Stop drops these messages, and returns the context's error. Further
+// calls do nothing.
 func (t *Transport) Stop(ctx context.Context) error {
 	defer t.close()
 	t.mu.Lock()
