@@ -8,8 +8,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// RandomName returns the name of a process. A reply to a process of an earlier actor system must
-// not reach it.
+// RandomName returns a unique name for a process. The name includes a random part, so that a reply
+// that was meant for a process of an earlier actor system cannot reach the new process.
 func RandomName(system *actor.ActorSystem, name string) string {
 	return fmt.Sprintf("raft-%s$%d-%016x", name,
 		atomic.AddUint64(&system.ProcessRegistry.SequenceID, 1), rand.Uint64())
@@ -21,14 +21,15 @@ type Callback func(message any, sender *actor.PID)
 
 var _ DirectProcess = Callback(nil)
 
-// Register registers the process under a random name. It exists until remove.
+// Register registers the process under a random name. It stays registered until remove is called.
 func (f Callback) Register(system *actor.ActorSystem, name string) (pid *actor.PID, remove func()) {
 	pid, _ = system.ProcessRegistry.Add(f, RandomName(system, name))
 	return pid, func() { system.ProcessRegistry.Remove(pid) }
 }
 
-// NewInbox registers a process that puts its messages into a channel, and drops them while that is
-// full. It is the sender of requests for whose replies a goroutine waits. It exists until remove.
+// NewInbox registers a process that puts its messages into a channel, and drops them while the
+// channel is full. Use it as the sender of requests whose replies a goroutine waits for. It stays
+// registered until remove is called.
 func NewInbox(
 	system *actor.ActorSystem, name string, capacity int,
 ) (pid *actor.PID, messages chan any, remove func()) {

@@ -1,16 +1,16 @@
-// Package async calls the application's code on goroutines of its own: its actors with their
+// Package async calls the application's code on separate goroutines: its actors with their
 // mailboxes and middleware ([Send]), its event handlers ([Queue]) and its logger ([Logger]). Any of
-// them may block or panic, and must not hold a member up. [Find] and [IsLocal] know all addresses
+// them may block or panic, and must not hold up a member. [Find] and [IsLocal] know all addresses
 // under which the actors of a system receive messages.
 //
 // # Messages through Proto.Actor's remoting
 //
 // Remoting puts all messages that wait for an address into one frame, and a frame above the
 // receiver's limit breaks the stream. Messages to plain remoting therefore have to be paced, but
-// remoting has no acknowledgements. The sender adds a marker now and then, and waits until remoting
-// encodes that marker: the earlier messages have left the queue by then (pace.go). A single message
-// above the limit is rejected once a test has shown that the receiver does not accept it
-// (oversize.go).
+// remoting has no acknowledgements. The sender periodically adds a marker message, and waits until
+// remoting encodes that marker: the earlier messages have left the queue by then (pace.go). A
+// single message above the limit is rejected once a test has shown that the receiver does not
+// accept it (oversize.go).
 //
 // An actor system can have several addresses. Proto.Actor's process registry knows only one, and
 // remoting replaces that address when it starts. This package therefore decides whether a PID is
@@ -19,15 +19,16 @@
 // # Spawning
 //
 // With a meter provider, older versions of Proto.Actor register a callback for each actor and never
-// remove it. Unless a global provider is set, that keeps the actor in memory for ever. The actors
-// of this module are therefore spawned without the meter provider ([Spawn]).
+// remove it. Unless a global provider is set, the callback keeps the actor in memory forever. The
+// actors of this module are therefore spawned without the meter provider ([Spawn]).
 //
 // # Known gaps
 //
 //   - A message above the receiver's limit breaks the connection two or three times before it is
-//     rejected. A program that keeps sending such messages causes that again each minute.
-//   - After any loss of a connection that has just carried a message above 4 MiB, the test delays
-//     further large messages, and those behind them, by about 3 s.
+//     rejected. A program that keeps sending oversized messages breaks the connection again every
+//     minute.
+//   - After any loss of a connection that has just carried a message above 4 MiB, the test of the
+//     receiver's limit delays further large messages, and the messages behind them, by about 3 s.
 //   - If a further loss coincides with that test, messages above 4 MiB are rejected for a minute,
 //     although the receiver accepts them.
 //   - The pacing assumes that the receiver has not lowered gRPC's limit.

@@ -11,14 +11,15 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// An actor system can have several addresses: that of Proto.Actor's remoting, that of its members'
-// port, and former ones. The process registry knows only one, and remoting replaces it when it
-// starts. The functions here know all of them.
+// An actor system can have several addresses: the address of Proto.Actor's remoting, the address of
+// its members' port, and former addresses. The process registry knows only one, and remoting
+// replaces it when it starts. The functions here know all of them.
 
 // NoAddress is the address of an actor system without a port.
 const NoAddress = "nonhost"
 
-// ports are the addresses of an actor system's members. They do not change.
+// ports are the current and former addresses of an actor system's members. A ports value is
+// immutable.
 type ports struct {
 	current string // empty while there is no port
 	all     []string
@@ -35,8 +36,8 @@ func portsOf(system *actor.ActorSystem) ports {
 	return ports{}
 }
 
-// SetMemberAddress records the address of the members' port, or "" when that is closed. Calls for
-// one actor system must not be concurrent.
+// SetMemberAddress records the address of the members' port, or "" when the port is closed. Calls
+// for one actor system must not be concurrent.
 func SetMemberAddress(system *actor.ActorSystem, address string) {
 	all := portsOf(system).all
 	if address != "" && !slices.Contains(all, address) {
@@ -45,13 +46,14 @@ func SetMemberAddress(system *actor.ActorSystem, address string) {
 	currentPorts.Of(system).Store(&ports{address, all})
 }
 
-// IsMemberAddress reports whether the members' port has an address, or has had it.
+// IsMemberAddress reports whether an address is the current or a former address of the members'
+// port.
 func IsMemberAddress(system *actor.ActorSystem, address string) bool {
 	return slices.Contains(portsOf(system).all, address)
 }
 
-// Address returns the address for the PID of a new member: that of remoting or, without remoting,
-// that of the members' port.
+// Address returns the address for the PID of a new member: remoting's address or, without remoting,
+// the address of the members' port.
 func Address(system *actor.ActorSystem) string {
 	address := system.Address()
 	if address == NoAddress || IsMemberAddress(system, address) {
@@ -60,15 +62,16 @@ func Address(system *actor.ActorSystem) string {
 	return address
 }
 
-// WithAddress gives the PID of an actor the result of [Address], before the actor starts.
+// WithAddress sets the address in an actor's PID to the result of [Address], before the actor
+// starts.
 func WithAddress() actor.PropsOption {
 	return actor.WithOnInit(func(ctx actor.Context) {
 		ctx.Self().Address = Address(ctx.ActorSystem())
 	})
 }
 
-// IsLocal reports whether a PID belongs to an actor system. Another system may have a former
-// address by now, so a member with that address is local only if it exists here.
+// IsLocal reports whether a PID belongs to an actor system. Another system may have taken over a
+// former address, so a member with a former address is local only if it exists here.
 func IsLocal(system *actor.ActorSystem, pid *actor.PID) bool {
 	if pid.Address == NoAddress || pid.Address == system.Address() {
 		return true
@@ -81,8 +84,8 @@ func IsLocal(system *actor.ActorSystem, pid *actor.PID) bool {
 	return exists || pid.Address == p.current || !strings.HasPrefix(pid.Id, "raft/")
 }
 
-// Find returns the process of a PID, which may be nil. Unlike the process registry, it reports a
-// missing actor under each address of the system.
+// Find returns the process of a PID. pid may be nil. Unlike the process registry, Find recognizes a
+// missing local actor under any of the system's addresses.
 func Find(system *actor.ActorSystem, pid *actor.PID) (process actor.Process, exists bool) {
 	if pid != nil && IsLocal(system, pid) {
 		return system.ProcessRegistry.GetLocal(pid.Id)
@@ -92,6 +95,6 @@ func Find(system *actor.ActorSystem, pid *actor.PID) (process actor.Process, exi
 
 // A LimitedProcess passes messages to actors in other systems, which limit their size.
 type LimitedProcess interface {
-	// MessageBytesMax returns the limit on the way to an actor, or zero if that is not known.
+	// MessageBytesMax returns the size limit for messages to an actor, or zero if it is unknown.
 	MessageBytesMax(*actor.PID) int
 }

@@ -20,8 +20,8 @@ type Logger struct {
 	queue Queue[slog.Record]
 }
 
-// NewLogger returns a logger to a handler, whose panics go to the actor system's logger. onDrop and
-// goFunc are the fields OnDrop and Go of its [Queue].
+// NewLogger returns a logger that writes to the handler to. Panics of the handler are logged to the
+// actor system's logger. onDrop and goFunc set the fields OnDrop and Go of the logger's [Queue].
 func NewLogger(
 	to slog.Handler, system *actor.ActorSystem, onDrop func(), goFunc func(func()),
 ) *Logger {
@@ -53,7 +53,8 @@ type queueHandler struct {
 	forced bool // even if the queue is full
 }
 
-// Enabled asks the application's handler only about the levels whose records are frequent.
+// Enabled consults the application's handler only for the levels below Info, whose records are
+// frequent.
 func (h queueHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelInfo || h.Handler.Enabled(ctx, level)
 }
@@ -73,7 +74,7 @@ func (l *Logger) ErrorForced(message string, err error) {
 // IsTrace reports whether messages between members are logged.
 func (l *Logger) IsTrace() bool { return l.to.Enabled(context.Background(), LevelTrace) }
 
-// Trace logs a message between members. Call IsTrace before.
+// Trace logs a message between members. Check IsTrace first.
 func (l *Logger) Trace(message string, args ...any) {
 	l.Log(context.Background(), LevelTrace, message, args...)
 }
@@ -81,8 +82,9 @@ func (l *Logger) Trace(message string, args ...any) {
 // Len returns the number of waiting records.
 func (l *Logger) Len() int { return l.queue.Len() }
 
-// Flush waits for the records so far, unless the handler is blocked. The process may end next.
+// Flush waits until the queued records are logged, unless the handler is blocked. Call it when the
+// process may be about to exit.
 func (l *Logger) Flush() { l.queue.Flush() }
 
-// Close drops all later records. The waiting ones are logged.
+// Close drops all later records. Records that are already queued are still logged.
 func (l *Logger) Close() { l.queue.Close() }

@@ -14,19 +14,22 @@ import (
 
 // A single message above the receiver's limit breaks the connection, and so does each of its
 // retries. Remoting reveals neither that limit nor the reason for a loss, and the receiver may have
-// raised the limit. So a large message is sent. If the connection is lost soon afterwards, the
-// sender tests the next one with padding that the receiver ignores. Only if the padding breaks a
-// stable connection, too, are messages of its size rejected.
+// raised the limit. A large message is therefore sent anyway. If the connection is lost soon
+// afterwards, the sender tests the next connection with a padding message that the receiver
+// ignores. Messages of that size are rejected only if the padding also breaks a stable connection.
 const (
-	// suspicionTime is the time in which a loss may be due to a message. Remoting dials for 10 s.
+	// suspicionTime is how long after a large message a lost connection may be due to that message.
+	// Remoting keeps dialing for 10 s.
 	suspicionTime = 15 * time.Second
-	// stableTime without a loss makes a connection stable. Remoting reports its own close of the
-	// previous connection as a further loss. A test gives up after stableWaitMax.
+	// A connection counts as stable after stableTime without a loss. The wait is needed because
+	// remoting reports its own closing of the previous connection as a further loss. A test gives
+	// up after stableWaitMax.
 	stableTime, stableWaitMax = 500 * time.Millisecond, 5 * time.Second
-	// breakTime is the wait for a loss after the padding. gRPC checks a frame's size at its start,
-	// so the loss takes one round trip.
+	// breakTime is how long a test waits for a loss after sending the padding. gRPC checks a
+	// frame's size at its start, so the loss takes one round trip.
 	breakTime = time.Second
-	// verdictTime limits the harm of a test that has met an unrelated loss.
+	// verdictTime is how long a test's result stays valid. It limits the harm if an unrelated loss
+	// has coincided with the test.
 	verdictTime = time.Minute
 )
 
@@ -39,8 +42,9 @@ const FrameAdvice = "its limit is 4 MiB by default, and 32 MiB with remoting.Pre
 type Tracked struct {
 	Message any
 	// OnTooLarge is called if the receiver rejects frames of the message's size. wasSent reports
-	// that remoting has had the message, which may then have reached an earlier process. The
-	// function is kept for a while after the message has left, so it should not refer to it.
+	// that the message was passed to remoting, so that it may have reached an earlier process at
+	// that address. The function is retained for a while after the message has been sent, so it
+	// should not hold a reference to the message.
 	OnTooLarge func(reason string, wasSent bool)
 	// OnUnreachable is called instead of sending if the connection fails while a request waits.
 	// It is nil for a reply, which waits for the next connection.
@@ -51,13 +55,13 @@ type Tracked struct {
 	queuedAt time.Time
 }
 
-// A frameLimit is the knowledge about the limit for frames at one address.
+// A frameLimit records what is known about the frame size limit at one address.
 type frameLimit struct {
 	mu locks.Mutex // held while a large message is sent, and during a test; guards all fields
 	// suspects are the recent large messages, oldest first.
 	suspects []suspect
-	// rejectedBytes have broken a connection. The verdict holds until the next loss after testedAt,
-	// because only a restart changes the limit.
+	// rejectedBytes is the frame size that has broken a connection in a test. The verdict holds for
+	// verdictTime, or until the next loss after testedAt, because only a restart changes the limit.
 	rejectedBytes int
 	testedAt      time.Time
 }
@@ -140,7 +144,8 @@ func (w *window) testSuspects() {
 	}
 }
 
-// awaitStable reports whether remoting gets a connection that lasts.
+// awaitStable waits for remoting to establish a connection that stays up, and reports whether it
+// has.
 func (w *window) awaitStable() bool {
 	for began := time.Now(); time.Since(began) < stableWaitMax; {
 		var encodedAt atomic.Pointer[time.Time]
@@ -160,7 +165,7 @@ func (w *window) awaitStable() bool {
 	return false
 }
 
-// breaks reports whether a frame of some size ends the connection.
+// breaks sends padding of the given size, and reports whether that breaks the connection.
 func (w *window) breaks(size int) bool {
 	to := actor.NewPID(w.address, ignoringProcess)
 	padding := &actor.Unwatch{Watcher: to}

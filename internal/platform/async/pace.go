@@ -16,29 +16,31 @@ import (
 
 // Proto.Actor's remoting puts all messages that wait for an address into one frame, and a frame
 // above the receiver's limit breaks the stream, with the application's messages in it. Remoting
-// acknowledges nothing. But it encodes a message when it builds its frame, so a marker that has been
-// encoded shows that the earlier messages have left the queue.
+// acknowledges nothing. But it encodes a message when it builds its frame, so an encoded marker
+// shows that the earlier messages have left the queue.
 const (
 	// RemotingFrameBytesMax is gRPC's default limit for a frame.
 	RemotingFrameBytesMax = 4 << 20
-	// windowBytes limits this module's share of a frame, except for a single message.
+	// windowBytes limits this module's share of a frame. A single message may exceed it.
 	windowBytes = 1 << 20
 	// A marker is repeated after markerInterval, because a connection that ends loses its queue.
 	// After markerTimeout, the other system counts as gone, and messages no longer wait.
 	markerInterval, markerTimeout = time.Second, time.Minute
 )
 
-// envelopeBytes is about the size that remoting adds to a message, besides its names and headers.
+// envelopeBytes is the approximate size that remoting adds to a message, besides its names and
+// headers.
 const envelopeBytes = 96
 
-// ignoringProcess exists in each system, and ignores system messages.
+// ignoringProcess is the name of a process that exists in every actor system, and ignores system
+// messages.
 const ignoringProcess = "eventstream"
 
 // IsRemoting reports whether a process is an actor behind Proto.Actor's remoting.
 func IsRemoting(process actor.Process) bool { return remotingTypeName(process) != "" }
 
 // remotingTypeName returns the name of the type to which a value points, if Proto.Actor's package
-// remote declares it. To import that package would link gRPC into every program.
+// remote declares it. Importing that package would link gRPC into every program.
 func remotingTypeName(value any) string {
 	t := reflect.TypeOf(value)
 	if t == nil || t.Kind() != reflect.Pointer ||
@@ -55,16 +57,17 @@ type window struct {
 	lastUse time.Time // guarded by the mutex of windows
 	// lostAt is the time at which remoting has last lost its connection, or nil.
 	lostAt atomic.Pointer[time.Time]
-	limit  frameLimit // its mutex comes before mu
+	limit  frameLimit // lock its mutex before mu
 
 	mu locks.Mutex // held while a message waits or is sent
-	// bytes were sent after the last marker that has left the queue. Guarded by mu.
+	// bytes is the size of the messages that were sent after the last marker that has left the
+	// queue. Guarded by mu.
 	bytes int
-	// isGone: the last marker has timed out, and has not left the queue since.
+	// isGone reports that the last marker has timed out, and has not left the queue since.
 	isGone atomic.Bool
 }
 
-// windows are those of all addresses.
+// windows contains the window of each address.
 type windows struct {
 	system      *actor.ActorSystem
 	subscribing sync.Once // a system without remoting needs no events
@@ -131,7 +134,8 @@ func frameBytes(d delivery) int {
 	return size
 }
 
-// sendPaced reports whether it has sent a message. t may be nil.
+// sendPaced sends a message when it fits into the window, and reports whether it was sent. t may be
+// nil.
 func (w *window) sendPaced(d delivery, t *Tracked, size int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -167,7 +171,7 @@ func (w *window) drainFor(t *Tracked, size int) bool {
 }
 
 // drain waits until the messages that were sent have left the queue, or their receiver counts as
-// gone. It returns false if it is canceled before.
+// gone. It returns false if it is canceled first.
 func (w *window) drain(isCanceled func() bool) bool {
 	encoded := make(chan struct{})
 	onEncode := sync.OnceFunc(func() {
@@ -181,7 +185,7 @@ func (w *window) drain(isCanceled func() bool) bool {
 		SendMarker(w.system, w.address, onEncode)
 		patience := markerInterval
 		if w.isGone.Load() {
-			patience /= 10 // enough for a system that has returned
+			patience /= 10 // long enough for a system that is back
 		}
 		select {
 		case <-encoded:
@@ -196,9 +200,9 @@ func (w *window) drain(isCanceled func() bool) bool {
 	return true
 }
 
-// SendMarker sends a message that the other system ignores through Proto.Actor's remoting. Remoting
-// calls onEncode, maybe more than once, when it has a connection and the earlier messages have left
-// its queue. It drops the marker if it cannot connect.
+// SendMarker sends a marker, which the other system ignores, through Proto.Actor's remoting.
+// Remoting calls onEncode, possibly more than once, when it has a connection and the earlier
+// messages have left its queue. It drops the marker if it cannot connect.
 func SendMarker(system *actor.ActorSystem, address string, onEncode func()) {
 	to := actor.NewPID(address, ignoringProcess)
 	process, _ := system.ProcessRegistry.Get(to)

@@ -15,7 +15,7 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Backoff returns a pause that begins at first, has doubled so many times, and stays within limit.
+// Backoff returns first, doubled the given number of times, but at most limit.
 func Backoff[T ~int | ~int64](first, limit T, doublings int) T {
 	pause := first
 	for ; doublings > 0 && 0 < pause && pause < limit; doublings-- {

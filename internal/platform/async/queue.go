@@ -8,13 +8,13 @@ import (
 const (
 	// QueueMax limits the messages in a Queue.
 	QueueMax = 4096
-	// flushTimeout is the time after which Flush takes the application for blocked.
+	// flushTimeout is the time after which Flush assumes that the application is blocked.
 	flushTimeout = 100 * time.Millisecond
 )
 
 // A Queue calls a function of the application with messages, one at a time, on a goroutine that
-// runs while messages wait. A full queue drops messages until half of it is free, and then reports
-// their number.
+// runs while messages are queued. A full queue drops messages until half of it is free, and then
+// reports how many it has dropped.
 //
 // All methods are safe for concurrent use, and only Flush blocks. Set the functions before the
 // first call.
@@ -22,8 +22,8 @@ type Queue[T any] struct {
 	// Deliver calls the application with a message. OnPanic gets its panics, and may be nil.
 	Deliver func(message T)
 	OnPanic func(message T, reason any)
-	// Dropped returns the message that reports dropped messages. OnDrop is called for each of them,
-	// and may be nil. Both run under the queue's lock.
+	// Dropped returns the message that reports dropped messages. OnDrop is called for each dropped
+	// message, and may be nil. Both run under the queue's lock.
 	Dropped func(count int) T
 	OnDrop  func()
 	// Go replaces the go statement under a test's scheduler. Otherwise it is nil.
@@ -36,7 +36,7 @@ type Queue[T any] struct {
 	waiting      []T
 	droppedCount int // not yet reported
 	isClosed     bool
-	// idle is nil without a goroutine, and is closed at its end.
+	// idle is nil while no goroutine runs, and is closed when the goroutine ends.
 	idle chan struct{}
 }
 
@@ -71,7 +71,7 @@ func (q *Queue[T]) add(message T, isForced bool) {
 	}
 }
 
-// run delivers the first message, and further ones until none waits.
+// run delivers the first message, and then further messages until the queue is empty.
 func (q *Queue[T]) run(message T) {
 	isWaiting := true
 	defer func() {
@@ -96,7 +96,8 @@ func (q *Queue[T]) deliver(message T) {
 	q.Deliver(message)
 }
 
-// next removes the delivered message, and returns the next. Without one, the goroutine must end.
+// next removes the delivered message, and returns the next. If there is none, the goroutine must
+// end.
 func (q *Queue[T]) next() (message T, isWaiting bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -120,7 +121,8 @@ func (q *Queue[T]) Len() int {
 	return len(q.waiting)
 }
 
-// Flush waits for the messages so far, unless the application is blocked. The process may end next.
+// Flush waits until the queued messages are delivered, unless the application is blocked. Call it
+// when the process may be about to exit.
 func (q *Queue[T]) Flush() {
 	q.mu.Lock()
 	idle := q.idle
@@ -134,7 +136,7 @@ func (q *Queue[T]) Flush() {
 	}
 }
 
-// Close drops all later messages. The waiting ones are delivered.
+// Close drops all later messages. Messages that are already queued are still delivered.
 func (q *Queue[T]) Close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -13,15 +13,18 @@ import (
 // pauses between attempts grow. The last attempt is after 25 minutes.
 const repeatPauseMin, repeatPauseMax = 12 * time.Second, 15 * time.Minute
 
-// restartPauseMax is the time in which a subscriber's new process subscribes, once it is reachable.
+// restartPauseMax is the time that a subscriber's new process is given to subscribe again, once it
+// is reachable.
 const restartPauseMax = time.Second
 
-// SendUntilConnected sends a message to a subscriber behind remoting, after the earlier ones. It
-// repeats the message while that is needed, until remoting has had a connection for it.
+// SendUntilConnected sends a message to a subscriber behind remoting, after all earlier messages.
+// It retries as long as isNeeded returns true, until remoting has had a connection to send the
+// message on.
 //
-// In remoting's queue, the message could wait until a new process has the subscriber's address. So
-// only a marker waits there. The message follows after a pause, if it is still needed. The pause is
-// no longer than the outage, so it hardly delays a subscriber that has only lost its connection.
+// If the message waited in remoting's queue, it could reach a new process that has taken over the
+// subscriber's address. Only a marker therefore waits in that queue. Once there is a connection,
+// the message follows after a pause, if it is still needed. The pause is no longer than the outage,
+// so it hardly delays a subscriber that has only lost its connection.
 func SendUntilConnected(
 	system *actor.ActorSystem, to *actor.PID, process actor.Process, message proto.Message,
 	isNeeded func() bool,

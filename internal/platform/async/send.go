@@ -9,12 +9,12 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// queuedMax limits the messages that wait for one receiver, except those to subscribers.
+// queuedMax limits the messages that wait for one receiver, except for messages to subscribers.
 const queuedMax = 1 << 16
 
-// Post sends a message to an actor of this module, past the application's middleware. It drops the
-// message and returns false if there is no such actor: a dead letter would run the application's
-// handlers on this goroutine.
+// Post sends a message to an actor of this module, bypassing the application's middleware. It drops
+// the message and returns false if there is no such actor: a dead letter would run the
+// application's handlers on this goroutine.
 func Post(system *actor.ActorSystem, to *actor.PID, message any) bool {
 	process, exists := Find(system, to)
 	if exists {
@@ -47,7 +47,8 @@ func WithHeaders(reply any, headers map[string]string) any {
 	return &actor.MessageEnvelope{Header: headers, Message: reply}
 }
 
-// A member keeps the headers of a request until it replies, and counts them in no other limit.
+// HeadersMax and HeadersBytesMax limit the headers of a request. A member keeps the headers until
+// it replies, and no other limit counts them.
 const HeadersMax, HeadersBytesMax = 64, 8 << 10
 
 // HeadersFit reports whether the headers of a request are within the limits.
@@ -67,8 +68,8 @@ func HeadersOf(posted any) map[string]string {
 	return nil
 }
 
-// SendToSubscriber sends a message to the process of a subscriber. Its credit limits the messages,
-// and none is dropped.
+// SendToSubscriber sends a message to the process of a subscriber. No message is dropped, because
+// the subscriber's credit limits their number.
 func SendToSubscriber(system *actor.ActorSystem, to *actor.PID, process actor.Process,
 	message any,
 ) {
@@ -80,14 +81,14 @@ func AfterSent(system *actor.ActorSystem, to *actor.PID, process actor.Process, 
 	queue(system, delivery{to, process, afterSent(f)}, false)
 }
 
-// SendRequest sends a request to an actor behind remoting, after the earlier ones, and when
-// remoting's queue has room. The caller limits the requests that are not obsolete.
+// SendRequest sends a request to an actor behind remoting, after all earlier requests, and when
+// remoting's queue has room. The caller must limit the number of requests that are not obsolete.
 func SendRequest(system *actor.ActorSystem, to *actor.PID, process actor.Process, t *Tracked) {
 	t.queuedAt = time.Now()
 	senders.Of(system).add(delivery{to, process, t}, false)
 }
 
-// An afterSent is called in the place of a message.
+// An afterSent is a function that is queued like a message, and is called when its turn comes.
 type afterSent func()
 
 // A BoundedProcess is an actor in another system whose connection has a limited queue.
@@ -97,12 +98,13 @@ type BoundedProcess interface {
 	SendWhenRoom(to *actor.PID, message any)
 }
 
-// SendDeadLetter makes a message to an actor a dead letter.
+// SendDeadLetter sends a message that was meant for an actor to the dead letters.
 func SendDeadLetter(system *actor.ActorSystem, to *actor.PID, message any) {
 	queue(system, delivery{to, system.DeadLetter, message}, true)
 }
 
-// A delivery is a message to a process or, if that is nil, to the actor that has the PID then.
+// A delivery is a message for a process. If process is nil, the message goes to the actor that has
+// the PID at the time of delivery.
 type delivery struct {
 	to      *actor.PID
 	process actor.Process
@@ -110,7 +112,7 @@ type delivery struct {
 }
 
 func (d delivery) run(system *actor.ActorSystem) {
-	defer func() { _ = recover() }() // a panic is no fault of the member
+	defer func() { _ = recover() }() // a panic here must not fail the member
 	if t, ok := d.message.(*Tracked); ok {
 		d.message = t.Message
 	}
@@ -137,19 +139,19 @@ func queue(system *actor.ActorSystem, d delivery, mayDrop bool) {
 	}
 }
 
-// A sender has a queue for each receiver to which messages wait, and a goroutine for each queue.
+// A sender has a queue for each receiver with pending messages, and a goroutine for each queue.
 type sender struct {
 	system  *actor.ActorSystem
 	windows windows
 
 	mu     sync.Mutex
 	queues map[receiver][]delivery // guarded by mu
-	// isDropping: dropped messages have been logged. Guarded by mu.
+	// isDropping reports that the warning about dropped messages has been logged. Guarded by mu.
 	isDropping bool
 }
 
 // A receiver is an actor in this system, or an address and an id in another one. An actor that
-// replaces a blocked one of the same name is another receiver.
+// replaces a blocked one of the same name is a different receiver.
 type receiver struct {
 	address, id string
 	process     *actor.ActorProcess
@@ -189,8 +191,9 @@ func (s *sender) add(d delivery, mayDrop bool) {
 	}
 }
 
-// run sends the messages to one receiver until none wait. process may be nil: finding that of
-// another system for each message would cost as much as queueing it.
+// run sends the messages to one receiver until its queue is empty. If process is nil, run looks it
+// up once: for an actor in another system, a lookup for each message would cost as much as queueing
+// the message.
 func (s *sender) run(to receiver, pid *actor.PID, process actor.Process) {
 	if process == nil {
 		process, _ = Find(s.system, pid)

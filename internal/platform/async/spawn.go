@@ -4,9 +4,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// Spawn is the [actor.SpawnFunc] of this module's actors. With a meter provider, Proto.Actor's own
-// registers a callback for each actor that it never removes, until 2025. The actor would stay in
-// memory with all that it refers to. So the actor gets a view of its system without the provider.
+// Spawn is the [actor.SpawnFunc] of this module's actors. With a meter provider, Proto.Actor's
+// default spawner (until 2025) registers a callback for each actor, and never removes it. The actor
+// would stay in memory with everything that it refers to. Spawn therefore gives the actor a copy of
+// its system without the provider.
 func Spawn(
 	system *actor.ActorSystem, name string, props *actor.Props, parent actor.SpawnerContext,
 ) (*actor.PID, error) {

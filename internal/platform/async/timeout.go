@@ -16,7 +16,7 @@ type SharedTimeout struct {
 	latest  atomic.Pointer[period]
 }
 
-// A period has the context for the requests that begin before its end.
+// A period holds the context for the requests that begin before its end.
 type period struct {
 	end time.Time
 	ctx context.Context

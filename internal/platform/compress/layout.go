@@ -6,9 +6,11 @@ const (
 	magic = "raftzst\x01"
 	// blockBytes is the plain size of each block but the last.
 	blockBytes = 256 << 10
-	// frameBytesMax limits the frame of a block. zstd adds a few bytes to one that does not shrink.
+	// frameBytesMax limits the frame of a block. zstd adds a few bytes to a block that does not
+	// shrink.
 	frameBytesMax = blockBytes + 1<<10
-	// lengthBytes encode the length of a frame, and sizeBytes the plain size.
+	// lengthBytes is the size of an encoded frame length, and sizeBytes is the size of the encoded
+	// plain size.
 	lengthBytes, sizeBytes = 4, 8
 )
 

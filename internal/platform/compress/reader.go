@@ -19,8 +19,8 @@ type Data interface {
 	Size() int64
 }
 
-// A DamageError reports invalid compressed data. It matches syscall.EBADMSG, as the damage that a
-// store finds does.
+// A DamageError reports invalid compressed data. It matches syscall.EBADMSG, like the damage that a
+// store finds.
 type DamageError struct{ Detail string }
 
 func (e *DamageError) Error() string { return "the compressed data is corrupted: " + e.Detail }
@@ -64,7 +64,7 @@ func Stored(plain Data) Data {
 type reader struct {
 	stored Data
 	size   int64
-	// offsets has the start of each frame in stored, and then the end of the last one.
+	// offsets contains the start of each frame in stored, and then the end of the last one.
 	offsets []int64
 
 	mu sync.Mutex
@@ -95,7 +95,7 @@ func (r *reader) readLengths() error {
 	}
 	offset := int64(len(magic))
 	r.offsets = append(r.offsets, offset)
-	var encoded [lengthBytes]byte // one at a time, because a wrong size may declare millions
+	var encoded [lengthBytes]byte // read singly, since a corrupted size may declare millions
 	for number := range blocks {
 		if err := readFull(r.stored, encoded[:], end+number*lengthBytes); err != nil {
 			return err
@@ -168,8 +168,8 @@ func (r *reader) decode(number int64) error {
 // Close implements [Data].
 func (r *reader) Close() error { return r.stored.Close() }
 
-// readFull fills p. A caller must not mistake stored data that ends early for the end of plain
-// data.
+// readFull fills p. If the stored data ends early, it returns a DamageError instead of io.EOF,
+// which a caller would mistake for the end of the plain data.
 func readFull(stored Data, p []byte, offset int64) error {
 	n, err := stored.ReadAt(p, offset)
 	switch {

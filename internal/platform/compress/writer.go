@@ -10,8 +10,8 @@ import (
 // Write calls fill with a writer of plain data, which reaches w either compressed or as it is. It
 // returns the plain size. All work happens on the caller's goroutine.
 //
-// Each write of fill causes one to w, if only of zero bytes, because the destination of a snapshot
-// watches its progress, paces it, and stops it.
+// Each write by fill causes at least one write to w, even if of zero bytes, because the destination
+// of a snapshot uses the writes to track its progress, to pace it, and to stop it.
 func Write(w io.Writer, isCompressed bool, fill func(plain io.Writer) error) (int64, error) {
 	if !isCompressed {
 		plain := &countingWriter{to: w}
@@ -44,9 +44,10 @@ func (w *countingWriter) Write(p []byte) (int, error) {
 type writer struct {
 	to      io.Writer
 	encoder *zstd.Encoder
-	// block has the plain bytes that are not compressed yet, and output the bytes for to.
+	// block contains the plain bytes that are not compressed yet, and output contains the bytes
+	// that are still to be written.
 	block, output []byte
-	// lengths are those of the frames so far, encoded.
+	// lengths contains the encoded lengths of the frames so far.
 	lengths []byte
 	size    int64
 	err     error

@@ -1,9 +1,9 @@
 // Package descriptors waits for a free file descriptor.
 //
 // A burst of the application's connections can use up all descriptors of the process, or of the
-// machine. Opening a file then fails, although nothing is wrong with the file or the disk, and the
-// call has had no effect. Code that treated this error like others would fail a member for good, or
-// would take the file for missing. It repeats the call instead.
+// host. Opening a file then fails, although nothing is wrong with the file or the disk, and the
+// call has had no effect. Code that treated this error like others would fail a member permanently,
+// or would consider the file missing. This package repeats the call instead.
 package descriptors
 
 import (
@@ -25,7 +25,8 @@ const (
 // AreLacking reports whether an operation has failed because no descriptor was free.
 func AreLacking(err error) bool { return oserror.Is(err, syscall.EMFILE, syscall.ENFILE) }
 
-// RetryWhile repeats an operation that lacks a descriptor, as long as mayWait returns true.
+// RetryWhile repeats an operation that fails for lack of a descriptor, as long as mayWait returns
+// true.
 func RetryWhile(mayWait func() bool, operation func() error) error {
 	err := operation()
 	for AreLacking(err) && mayWait() {
@@ -35,7 +36,7 @@ func RetryWhile(mayWait func() bool, operation func() error) error {
 	return err
 }
 
-// Retry repeats an operation that lacks a descriptor, for up to ten seconds.
+// Retry repeats an operation that fails for lack of a descriptor, for up to ten seconds.
 func Retry(operation func() error) error {
 	start := time.Now()
 	return RetryWhile(func() bool { return time.Since(start) < patience }, operation)

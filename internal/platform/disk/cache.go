@@ -1,7 +1,8 @@
 package disk
 
-// A Cache knows the changes that a loss of power would discard. Each method that takes a function
-// calls it to make its change. Package cachetest has the implementation.
+// A Cache simulates a page cache: it tracks the changes that a power loss would discard. Each
+// method that takes a function calls it to make its change. Package cachetest contains the
+// implementation.
 type Cache interface {
 	// File returns the file or the directory at a path.
 	File(path string) *CachedFile
@@ -12,17 +13,17 @@ type Cache interface {
 	Rename(oldPath, newPath string, rename func() error) error
 	// Sync makes the earlier changes of f durable, if sync succeeds.
 	Sync(f *CachedFile, sync func() error) error
-	// LossCount returns the number of losses of power so far.
+	// LossCount returns the number of power losses so far.
 	LossCount() int
 }
 
-// A CachedFile identifies a file or a directory, also after it was renamed.
+// A CachedFile identifies a file or a directory, even after it was renamed.
 type CachedFile struct {
 	// Path is empty after the removal. The cache owns it.
 	Path string
 }
 
-// CacheOf returns the cache of a disk that can lose its power, or nil.
+// CacheOf returns the cache of a disk that can lose power, or nil.
 func CacheOf(d Disk) Cache {
 	if d, ok := d.(ProcessDisk); ok {
 		return d.Cache()

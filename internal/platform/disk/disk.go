@@ -1,5 +1,5 @@
-// Package disk lets a simulation put a slow, small or broken disk below a directory. The files are
-// real ones. Without a call of [Mount], the package has no effect.
+// Package disk lets a simulation mount a slow, small or broken disk at a directory. The files
+// themselves are real. Without a call of [Mount], the package has no effect.
 package disk
 
 import (
@@ -33,10 +33,11 @@ type ProcessDisk interface {
 	BeginSnapshot()
 }
 
-// mounts has the disks by directory. It is global, because file paths are global, too.
+// mounts maps directories to their disks. It is global, because file paths are global, too.
 var mounts sync.Map
 
-// Mount puts a disk below a directory, for the stores that are opened in or under it from now on.
+// Mount mounts a disk at a directory. It applies to the stores that are opened in or below that
+// directory from now on.
 func Mount(dir string, d Disk) { mounts.Store(filepath.Clean(dir), d) }
 
 // Unmount undoes Mount.
@@ -52,7 +53,7 @@ func Below(dir string) Disk {
 	return nil
 }
 
-// IdleGate returns the gate of the simulated process whose disk has a directory, or nil.
+// IdleGate returns the gate of the simulated process whose disk contains a directory, or nil.
 func IdleGate(dir string) *idle.Gate {
 	if d, ok := Below(dir).(ProcessDisk); ok {
 		return d.IdleGate()

@@ -9,12 +9,14 @@ import (
 	"strings"
 )
 
-// unlimitedBytes is below the number with which version 1 of control groups means no limit.
+// unlimitedBytes is the threshold for "no limit". Version 1 of control groups uses a number above
+// it for that.
 const unlimitedBytes = 1 << 62
 
 // cgroupLimit returns the lowest memory limit of the process's control group and its parents, or
-// math.MaxInt64. It expects the groups at their usual place below root. A container may have its
-// own group mounted there, under a path of the host. The walk to the top finds that one, too.
+// math.MaxInt64. It expects the groups at their usual place below root. In a container, the
+// process's own group may be mounted at the top, although /proc lists it under its path on the
+// host. Walking up to the top finds that limit, too.
 func cgroupLimit(root fs.FS) int64 {
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // only Linux has the file
 	lowest := int64(math.MaxInt64)

@@ -1,6 +1,6 @@
 // Package heap compares the live heap of the process with its memory limit.
 //
-// All members of a group hold the same state, so a state that outgrows the limit ends them all at
+// All members of a group hold the same state, so a state that outgrows the limit kills them all at
 // about the same time, and again after each restart. An operator has to learn of that earlier.
 //
 // # Known gaps
@@ -19,7 +19,7 @@ import (
 // A Source is the origin of a limit.
 type Source string
 
-// The sources of limits. The runtime's limit may also come from a call of the program.
+// The sources of limits. The runtime's limit may also come from a call of debug.SetMemoryLimit.
 const (
 	Container Source = "container"
 	Runtime   Source = "GOMEMLIMIT"
@@ -29,7 +29,7 @@ const (
 type Usage struct {
 	// LiveBytes is the heap that the last garbage collection has kept.
 	LiveBytes int64
-	// LimitBytes is the lower one of both limits, or zero if there is none.
+	// LimitBytes is the lower of the two limits, or zero if there is none.
 	LimitBytes int64
 	Source     Source
 }
@@ -54,9 +54,9 @@ func usageOf(live, container, runtime int64) Usage {
 	return Usage{LiveBytes: live}
 }
 
-// Exceeds reports whether the live heap takes more than a percentage of what it may take. Go's
-// runtime knows nothing of a container's limit, and lets the heap double between two collections.
-// So the live heap may take only half of such a limit.
+// Exceeds reports whether the live heap takes more than a percentage of its allowance. Go's runtime
+// knows nothing of a container's limit, and lets the heap double between two collections, so the
+// allowance is only half of a container's limit.
 func (u Usage) Exceeds(percent int64) bool {
 	room := u.LimitBytes
 	if u.Source == Container {
@@ -65,8 +65,8 @@ func (u Usage) Exceeds(percent int64) bool {
 	return room > 0 && u.LiveBytes > room/100*percent
 }
 
-// Warning describes a usage near the limit, with the remedy. It has no figure that changes with
-// each collection.
+// Warning describes a usage near the limit, with the remedy. It contains no figure that changes
+// with each collection.
 func (u Usage) Warning() string {
 	if u.Source == Container {
 		return fmt.Sprintf("the heap may soon reach the container's memory limit of %d MiB, which "+

@@ -2,12 +2,13 @@
 //
 // Fake time jumps from one timer to the next, and an idle process has dozens of timers in each
 // second: ticks, keepalives, renewals of leases, checks of the disk. A month of them would take
-// many minutes. So each loop that only looks for work passes a [Gate] before its next round. While
-// the gate is closed, only the timers of real work are left, such as alarms, reminders and those of
-// the application, and the clock jumps between them.
+// many minutes. Each loop that only polls for work therefore passes a [Gate] before its next round.
+// While the gate is closed, only the timers of real work are left, such as alarms, reminders and
+// the application's timers, and the clock jumps between them.
 //
-// A loop that lacks the call costs time, and breaks nothing unless it expects the rounds of another
-// loop. Outside of a simulation the gate is nil, and all methods return at once.
+// A loop that does not pass the gate slows the simulation down, but breaks nothing unless it
+// depends on the rounds of a loop that is held. Outside of a simulation the gate is nil, and all
+// methods return at once.
 package idle
 
 import (
@@ -26,7 +27,7 @@ type Gate struct {
 	opened chan struct{}
 	// The gate is closed from closedAt until opensAt at the latest.
 	closedAt, opensAt time.Time
-	// skipped is the sum of the earlier times for which it was closed.
+	// skipped is the total duration of the earlier periods in which the gate was closed.
 	skipped time.Duration
 }
 
@@ -57,8 +58,8 @@ func (g *Gate) Stretch(pause time.Duration) time.Duration {
 	return max(pause, time.Until(g.opensAt))
 }
 
-// Skipped returns the time for which the gate has been closed so far. Whatever a held loop would
-// have renewed must not age in that time.
+// Skipped returns the time for which the gate has been closed so far. Anything that a held loop
+// would have renewed, such as a lease, must not age during that time.
 func (g *Gate) Skipped() time.Duration {
 	if g == nil {
 		return 0
@@ -71,7 +72,8 @@ func (g *Gate) Skipped() time.Duration {
 	return g.skipped + time.Since(g.closedAt)
 }
 
-// CloseFor closes the gate, and returns when it is open again: after a time, or after Open.
+// CloseFor closes the gate, and returns when it is open again: after the duration d, or after a
+// call of Open.
 func (g *Gate) CloseFor(d time.Duration) {
 	opened := make(chan struct{})
 	g.mu.Lock()
@@ -84,7 +86,8 @@ func (g *Gate) CloseFor(d time.Duration) {
 	}
 }
 
-// Open releases the loops. The simulation calls it when a process has work.
+// Open opens the gate, which releases the loops that wait in Hold. The simulation calls it when a
+// process has work.
 func (g *Gate) Open() {
 	if g == nil {
 		return

@@ -1,4 +1,4 @@
-// Package locks has locks that their holder may keep while it waits for time, a disk, a peer or the
+// Package locks provides locks that may be held while waiting for a timer, a disk, a peer or the
 // application's code.
 //
 // A goroutine that waits for a lock of package sync stops the clock of testing/synctest, so that

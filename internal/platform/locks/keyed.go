@@ -2,7 +2,8 @@ package locks
 
 import "sync"
 
-// Keyed has a mutex for each key, and needs memory only for those in use. The zero value is ready.
+// Keyed has a mutex for each key, and needs memory only for the keys in use. The zero value is
+// ready.
 type Keyed struct {
 	mu    sync.Mutex
 	inUse map[string]*countedMutex // guarded by mu

@@ -2,8 +2,7 @@ package locks
 
 import "sync"
 
-// A Mutex is a lock with one holder. Those that wait get it in the order of their calls. The zero
-// value is unlocked.
+// A Mutex is a lock with one holder. Waiters acquire it in FIFO order. The zero value is unlocked.
 type Mutex struct{ rw RWMutex }
 
 // Lock waits until the mutex is unlocked, and locks it.
@@ -12,7 +11,7 @@ func (m *Mutex) Lock() { m.rw.lock(false) }
 // Unlock unlocks the mutex.
 func (m *Mutex) Unlock() { m.rw.Unlock() }
 
-// OnceValues is sync.OnceValues for a function that waits.
+// OnceValues is sync.OnceValues for a function that may block.
 func OnceValues[T any](f func() (T, error)) func() (T, error) {
 	var mu Mutex
 	once := sync.OnceValues(f)

@@ -7,15 +7,16 @@ import (
 	"sync/atomic"
 )
 
-// An RWMutex is held by one writer or by any number of readers. Those that wait get it in the order
-// of their calls, so neither kind starves. The zero value is unlocked.
+// An RWMutex is held by one writer or by any number of readers. Waiters acquire it in FIFO order,
+// so neither readers nor writers starve. The zero value is unlocked.
 //
-// sync.RWMutex cannot guard a value's state. A call of Read must give up at the end of its context
-// while an apply function hangs, and a user's test in fake time must go on while one sleeps.
+// sync.RWMutex cannot guard a value's state. A call of Read must give up when its context ends,
+// even if an apply function hangs, and a user's test in fake time must keep advancing while an
+// apply function sleeps.
 //
-// As with sync.Mutex, a new writer may take the lock while a waiting one is being woken. If the
-// lock belonged to a goroutine that does not run yet, all others would queue up behind it. A writer
-// that has woken in vain gets the lock handed over the next time.
+// As with sync.Mutex, a new writer may take the lock while a waiting writer is being woken. If the
+// lock were handed to a goroutine that is not running yet, all others would queue up behind it. A
+// writer that was woken but lost the race is handed the lock directly the next time.
 type RWMutex struct {
 	// Readers that meet no writer use only these two fields. A reader counts itself before it looks
 	// at isBusy, and a writer sets isBusy before it looks at the count, so that one of them sees
@@ -32,10 +33,11 @@ type RWMutex struct {
 
 type waiter struct {
 	isWriter bool
-	// mayBePassed: the waiter is only woken when its turn has come, and takes the lock itself.
-	// Guarded by the mu of the mutex.
+	// mayBePassed reports that a new writer may overtake this waiter. The waiter is then only woken
+	// when its turn has come, and takes the lock itself. Guarded by RWMutex.mu.
 	mayBePassed bool
-	// turn gets a value when the waiter may take the lock, and is closed when it holds it.
+	// turn gets a value when the waiter may take the lock, and is closed when the waiter holds the
+	// lock.
 	turn chan struct{}
 }
 
@@ -52,7 +54,8 @@ func (m *RWMutex) LockWithin(ctx context.Context) error {
 	return m.await(ctx, m.request(true, true))
 }
 
-// await returns nil when a waiter holds the lock, which a nil one does already.
+// await waits until a waiter holds the lock, or until ctx is done. A nil waiter already holds the
+// lock.
 func (m *RWMutex) await(ctx context.Context, w *waiter) error {
 	for w != nil {
 		select {
@@ -114,7 +117,8 @@ func (m *RWMutex) RUnlock() {
 	m.admitWaiters()
 }
 
-// requestToRead is request for a reader. It takes mu only beside a writer.
+// requestToRead is request for a reader. It takes mu only if a writer holds the lock or callers are
+// waiting.
 func (m *RWMutex) requestToRead() *waiter {
 	m.readers.Add(1)
 	if !m.isBusy.Load() {
@@ -139,7 +143,7 @@ func (m *RWMutex) request(isWriter, mayBePassed bool) *waiter {
 	return w
 }
 
-// take records a further holder, and reports whether the present ones allow that.
+// take adds a holder if the current holders allow that, and reports whether it has.
 func (m *RWMutex) take(isWriter bool) bool {
 	switch {
 	case m.hasWriter, isWriter && m.readers.Load() > 0:

@@ -35,16 +35,16 @@ func (s slogSink[Name]) Accept(name string, level hclog.Level, message string, a
 // NewHandler returns a slog.Handler that logs to an hclog.Logger.
 func NewHandler(logger hclog.Logger) slog.Handler { return &hclogHandler{logger: logger} }
 
-// hclogHandler implements slog.Handler. It does not change.
+// hclogHandler implements slog.Handler. It is immutable.
 type hclogHandler struct {
 	logger hclog.Logger // with the attributes
 	prefix string       // the names of the open groups, each followed by a dot
 }
 
-// loggedLate is the age from which on a record is logged with its own time.
+// loggedLate is the delay beyond which a record's original time is added to it as an attribute.
 const loggedLate = time.Second
 
-// Enabled reports whether the hclog.Logger has the level.
+// Enabled reports whether the hclog.Logger logs the level.
 func (h *hclogHandler) Enabled(_ context.Context, level slog.Level) bool {
 	switch hclogLevel(level) {
 	case hclog.Trace:
@@ -73,7 +73,8 @@ func (h *hclogHandler) Handle(_ context.Context, r slog.Record) error {
 	if !r.Time.IsZero() && time.Since(r.Time) >= loggedLate {
 		args = append(args, "logged-at", r.Time)
 	}
-	// Not Log: a logger that embeds another one may override only the methods of some levels.
+	// Call the method of the level instead of Log, because a logger that embeds another logger may
+	// override only those methods.
 	switch hclogLevel(r.Level) {
 	case hclog.Trace:
 		to.Trace(r.Message, args...)

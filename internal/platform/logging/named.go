@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// NamedHandler returns a handler to the configured logger, or otherwise to the actor system's, with
-// a name and attributes.
+// NamedHandler returns a handler with a name and attributes. It writes to the configured logger or,
+// if that is nil, to the actor system's logger.
 func NamedHandler(
 	configured hclog.Logger, system *actor.ActorSystem, name string, attributes ...any,
 ) slog.Handler {

@@ -17,7 +17,8 @@ type Queue struct {
 	records *async.Logger
 }
 
-// NewQueue returns a queue to a logger or, if that is nil, to the logger of the actor system.
+// NewQueue returns a queue that writes to a logger or, if that is nil, to the logger of the actor
+// system.
 func NewQueue(to hclog.Logger, system *actor.ActorSystem) *Queue {
 	if to == nil {
 		to = newHCLogger(slogSink[string]{system.Logger()})
@@ -26,10 +27,12 @@ func NewQueue(to hclog.Logger, system *actor.ActorSystem) *Queue {
 	return &Queue{newHCLogger(slogSink[loggerName]{records.Logger}), records}
 }
 
-// Flush waits for the records so far, unless the logger is blocked. The process may end next.
+// Flush waits until the queued records are logged, unless the logger is blocked. Call it when the
+// process may be about to exit.
 func (q *Queue) Flush() { q.records.Flush() }
 
-// allLevels leaves the choice of records to an hclog.Logger, whose sinks have levels of their own.
+// allLevels enables every level, and leaves the filtering to the hclog.Logger, whose sinks may have
+// their own levels.
 type allLevels struct{ slog.Handler }
 
 func (allLevels) Enabled(context.Context, slog.Level) bool { return true }

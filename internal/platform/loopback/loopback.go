@@ -10,18 +10,18 @@ import (
 )
 
 const (
-	// The ports are below those that the system gives to connections, which could take a port
+	// The ports are below the ephemeral range, in which an outgoing connection could take a port
 	// before its server listens.
 	firstPort, ports = 10_000, 20_000
-	// markOffset keeps the mark of a port from blocking a server that listens there on all
-	// interfaces.
+	// markOffset is added to a port to get the port of its reservation mark, so that the mark does
+	// not block a server that listens on the port on all interfaces.
 	markOffset = 30_000
 )
 
-// tried has the ports that Address has tried, because a test may outlast a reservation.
+// tried contains the ports that Address has tried, because a test may outlast a reservation.
 var tried sync.Map
 
-// Address returns a free address, and another one at each call. On Linux, no other process gets it
+// Address returns a free address, a different one for each call. On Linux, no other process gets it
 // from Address in the next minute.
 func Address() (string, error) {
 	for range 1000 {
@@ -35,17 +35,18 @@ func Address() (string, error) {
 
 func at(port int) *net.TCPAddr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port} }
 
-// markOf returns the address that marks a port as reserved. It has another IP address than the
+// markOf returns the address that marks a port as reserved. It has a different IP address than the
 // servers of tests, which may use any port.
 func markOf(port int) *net.TCPAddr {
 	return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2), Port: port + markOffset}
 }
 
-// reserve reports whether the caller may use a port. It connects from the port's mark, and closes
-// that side first. The mark then stays in TIME_WAIT, where no process can connect from it. So a
-// reservation needs neither a file nor a descriptor, and ends by itself.
+// reserve tries to reserve a port, and reports whether it has succeeded. It connects from the
+// port's mark, and closes that side first. The mark then stays in TIME_WAIT, during which no
+// process can connect from it. A reservation thus needs neither a file nor a descriptor, and
+// expires by itself.
 func reserve(port int) bool {
-	if runtime.GOOS != "linux" { // others may lack the mark's address
+	if runtime.GOOS != "linux" { // other systems may lack 127.0.0.2
 		return true
 	}
 	l, err := net.ListenTCP("tcp", at(0))
@@ -74,8 +75,9 @@ func isFree(port int) bool {
 	return l.Close() == nil
 }
 
-// shutDown ends the listening for all copies of a socket, where the system allows that. A child
-// process that is just starting has such a copy, which would occupy the port after Close.
+// shutDown stops the listening for all duplicates of a socket, where the system allows that. A
+// child process that is just starting holds a duplicate, which would keep the port occupied after
+// Close.
 func shutDown(l *net.TCPListener) {
 	file, err := l.File()
 	if err != nil {

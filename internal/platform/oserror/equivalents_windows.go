@@ -6,7 +6,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// equivalents has the codes that Windows returns in place of those that this module looks for.
+// equivalents maps the Unix codes that this module checks to the codes that Windows returns in
+// their place.
 var equivalents = map[syscall.Errno][]syscall.Errno{
 	syscall.EADDRINUSE:   {windows.WSAEADDRINUSE},
 	syscall.ECONNREFUSED: {windows.WSAECONNREFUSED, windows.ERROR_CONNECTION_REFUSED},

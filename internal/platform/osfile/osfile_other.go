@@ -25,5 +25,5 @@ func SyncDir(name string) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// IsReserved reports whether this system keeps an ordinary file from having a name.
+// IsReserved reports whether this system forbids a name for an ordinary file.
 func IsReserved(string) bool { return false }

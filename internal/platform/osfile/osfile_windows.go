@@ -32,15 +32,15 @@ func Rename(old, new string) error {
 		windows.ERROR_SHARING_VIOLATION, windows.ERROR_ACCESS_DENIED)
 }
 
-// Remove removes a file or an empty directory. It waits a little if that is open.
+// Remove removes a file or an empty directory. It waits a little if the file is open.
 func Remove(name string) error {
 	return retry(func() error { return os.Remove(name) }, windows.ERROR_SHARING_VIOLATION)
 }
 
 // SyncDir makes the names in a directory durable.
 func SyncDir(name string) error {
-	// A flush needs the right to add either files or directories. In C:\, users have only the
-	// second one, so GENERIC_WRITE would be denied.
+	// A flush needs the right to add either files or directories. In C:\, users have only the right
+	// to add directories, so GENERIC_WRITE would be denied.
 	const addSubdirectory = windows.FILE_APPEND_DATA
 	dir, err := openShared(name, addSubdirectory)
 	if err != nil {
@@ -49,9 +49,9 @@ func SyncDir(name string) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// IsReserved reports whether this system keeps an ordinary file from having a name. A name such as
-// "con" is a device, and before Windows 11 so is "con.txt". A colon begins the name of a stream,
-// and dots and spaces at the end are dropped.
+// IsReserved reports whether this system forbids a name for an ordinary file. A name such as "con"
+// is a device, and before Windows 11 so is "con.txt". A colon begins the name of a stream, and dots
+// and spaces at the end are dropped.
 func IsReserved(name string) bool {
 	return !filepath.IsLocal(name) || strings.TrimRight(name, ". ") != name
 }

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// Each calls f with 0 to count-1, on atOnce goroutines at most, and waits for all calls.
+// Each calls f with 0 to count-1, on at most atOnce goroutines, and waits for all calls.
 func Each(count, atOnce int, f func(k int)) {
 	var next atomic.Int64
 	var workers sync.WaitGroup

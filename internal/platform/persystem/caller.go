@@ -15,7 +15,7 @@ const (
 
 type callerKey struct{}
 
-// WithCaller returns a context whose requests are those of a caller.
+// WithCaller returns a context that marks its requests as coming from the caller c.
 func WithCaller(ctx context.Context, c Caller) context.Context {
 	return context.WithValue(ctx, callerKey{}, c)
 }

@@ -11,8 +11,9 @@ import (
 	"example.com/raftactor/timer"
 )
 
-// Edges are the places where an actor system meets its machine. A simulation sets them before the
-// first member or client starts. Each field that is zero means the real thing.
+// Edges are the points at which an actor system touches its host: the network, the clock and the
+// disk. A simulation replaces them before the first member or client starts. A zero field means the
+// real implementation.
 type Edges struct {
 	Listen func(address string) (net.Listener, error)
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
@@ -22,19 +23,19 @@ type Edges struct {
 	SegmentBytes int64
 	// ChecksumEntries is the number of entries between two checksums of the results.
 	ChecksumEntries uint64
-	// ClockError is what the machine's wall clock is ahead, in nanoseconds. It may change at any
+	// ClockError is how far the host's wall clock is ahead, in nanoseconds. It may change at any
 	// time.
 	ClockError atomic.Int64
 	// Idle holds the periodic loops while the simulation skips time.
 	Idle *idle.Gate
-	// OnApplied gets each command that a machine has applied. It must not keep the bytes.
+	// OnApplied gets each command that a state machine has applied. It must not keep the bytes.
 	OnApplied func(Applied)
 }
 
 // Applied describes a command with its result at one member.
 type Applied struct {
 	Group string
-	// Version is that of the member's program.
+	// Version is the version of the member's program.
 	Version         uint32
 	Index, Term     uint64
 	TimeUnixNano    int64

@@ -6,7 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// managed has the names of groups as its keys.
+// managed is the set of the names of managed groups.
 var managed = NewSlot[sync.Map](nil)
 
 // SetManaged records that the library itself adds and removes a system's member of a group. A

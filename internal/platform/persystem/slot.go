@@ -1,8 +1,8 @@
-// Package persystem has what the members and clients of one actor system share.
+// Package persystem stores the state that the members and clients of one actor system share.
 //
 // A process may have several actor systems, and a test may have them in different bubbles of
-// testing/synctest, so nothing of this can be global. Each package declares a [Slot] for its part.
-// One record for each system has the values of all slots, and ends with that system.
+// testing/synctest, so none of this state can be global. Each package declares a [Slot] for its
+// part. One record per system holds the values of all slots, and is freed with that system.
 package persystem
 
 import (
@@ -19,10 +19,10 @@ type Slot[T any] struct {
 	create func(*actor.ActorSystem) *T
 }
 
-// A record has the values of all slots for one actor system.
+// A record holds the values of all slots for one actor system.
 type record struct{ cells []cell }
 
-// A cell has the value of a slot, or none yet.
+// A cell holds the value of a slot, once it has been created.
 type cell struct {
 	creating sync.Once
 	value    atomic.Value
@@ -34,8 +34,9 @@ var (
 	slotCount   int // final when the packages are initialized
 )
 
-// NewSlot returns a slot. Call it for a variable of a package. create makes the value of a system
-// when that is first needed, and may use other slots. If it is nil, the value begins as zero.
+// NewSlot returns a slot. Call it only to initialize a package-level variable. create makes a
+// system's value when the value is first needed, and may use other slots. If it is nil, the value
+// begins as zero.
 func NewSlot[T any](create func(*actor.ActorSystem) *T) Slot[T] {
 	if create == nil {
 		create = func(*actor.ActorSystem) *T { return new(T) }
@@ -51,8 +52,9 @@ func (s Slot[T]) Of(system *actor.ActorSystem) *T {
 	return c.value.Load().(*T)
 }
 
-// Find returns the value of a system, or nil if that has none yet. It takes no lock, so it suits
-// the path of each message. The system's first call of Of must not be concurrent with it.
+// Find returns the value of a system, or nil if it has not been created yet. It takes no lock, so
+// it is cheap enough to call for each message. The system's first call of Of must not be concurrent
+// with it.
 func (s Slot[T]) Find(system *actor.ActorSystem) *T {
 	r, ok := system.Extensions.Get(recordID).(*record)
 	if !ok {

@@ -17,7 +17,7 @@ func BeginStop(system *actor.ActorSystem) { stopping.Of(system).Add(1) }
 func EndStop(system *actor.ActorSystem) { stopping.Of(system).Add(-1) }
 
 // AwaitStops waits for closed clients and transports. It gives up after a second, because they run
-// callbacks of the application, which may be the caller.
+// callbacks of the application, and the caller may be one of these callbacks.
 func AwaitStops(system *actor.ActorSystem) {
 	for start := time.Now(); stopping.Of(system).Load() > 0 && time.Since(start) < time.Second; {
 		time.Sleep(time.Millisecond)

@@ -19,7 +19,7 @@ import (
 )
 
 // Text replaces each invisible character, except line breaks and tabs, by an escape such as \u202e.
-// The escapes are those of JSON, so a text that is JSON keeps its meaning.
+// The escapes use JSON's syntax, so a text that is JSON keeps its meaning.
 func Text(text string) string {
 	var out strings.Builder
 	out.Grow(len(text))
@@ -35,7 +35,8 @@ func Text(text string) string {
 	return out.String()
 }
 
-// Line is [Text] for a text that must not leave its line or its column.
+// Line is like [Text], but also escapes line breaks and tabs, for a text that must stay within its
+// line or column.
 func Line(text string) string { return breaks.Replace(Text(text)) }
 
 var breaks = strings.NewReplacer("\n", `\n`, "\t", `\t`)
@@ -62,7 +63,7 @@ func firstRune(data []byte) (r rune, size int) {
 		return utf8.DecodeRune(data)
 	}
 	r, _, rest, err := strconv.UnquoteChar(string(data[:min(len(data), len(`\u0000`))]), '"')
-	if err != nil { // \/, or half of a character, which Go's encoders do not write
+	if err != nil { // \/, or a surrogate, which Go's encoders do not write
 		return '\\', 1
 	}
 	return r, min(len(data), len(`\u0000`)) - len(rest)

@@ -1,8 +1,8 @@
 // Package private finds unexported fields of Proto.Actor's types, for what its API does not show.
 //
 // Each function checks the name and the type of its field, and finds nothing if a version of
-// Proto.Actor has changed either. Its callers then use a slower or a less exact way. Their tests
-// fail in that case, and .ci/protoactor runs these with each supported version.
+// Proto.Actor has changed either. Its callers then use a slower or less exact fallback. Their tests
+// fail in that case, and .ci/protoactor runs these tests with each supported version.
 package private
 
 import (
@@ -20,8 +20,8 @@ func Field[T any](of reflect.Value, name string) *T {
 	return (*T)(field.Addr().UnsafePointer())
 }
 
-// Offset returns the position of a field of type T in the struct S, for a path that is too frequent
-// for Field. ok is false if there is no such field.
+// Offset returns the position of a field of type T in the struct S, for a hot path on which Field
+// would be too slow. ok is false if there is no such field.
 func Offset[S, T any](name string) (offset uintptr, ok bool) {
 	field, ok := reflect.TypeFor[S]().FieldByName(name)
 	return field.Offset, ok && field.Type == reflect.TypeFor[T]()

@@ -13,9 +13,11 @@
 //   - A writer that has failed to connect five times reports a loss by itself, even if a newer
 //     writer has connected meanwhile. That costs one reconnect.
 //   - While a message awaits its acknowledgement, only Linux notices a lost host after silenceMax.
-//     A connection through a proxy needs the next ping, and so may one of the program's dialer.
-//   - If systems share a configuration, and the writer of one panics just as another one fails to
-//     connect to the same peer, the first system does not connect again until the next loss.
+//     A connection through a proxy needs the next ping, and so may a connection from the program's
+//     own dialer.
+//   - If systems share a configuration, and the writer of one system panics just as the writer of
+//     another system fails to connect to the same peer, the first system does not connect again
+//     until the next loss.
 //   - A failed attempt closes its connection, so an interceptor of the program cannot retry on it.
 //     Remoting's own retries follow.
 package protoremote

@@ -22,8 +22,8 @@ const (
 	// silenceMax is the time after which a host counts as lost. It limits the wait for the answer
 	// to a ping, and on Linux, gRPC also makes it the limit for TCP's acknowledgements.
 	silenceMax = 10 * time.Second
-	// TCP probes a connection on which nothing awaits an acknowledgement. That includes a busy
-	// connection, if the peer has stopped reading and gRPC's window is full.
+	// TCP sends keepalive probes on a connection on which nothing awaits an acknowledgement. That
+	// includes a busy connection, if the peer has stopped reading and gRPC's window is full.
 	probeDelay, probeInterval = 2 * time.Second, time.Second
 	// pingInterval suits a peer with gRPC's defaults, which closes a connection that pings more
 	// than once in five minutes.
@@ -48,7 +48,7 @@ type (
 var mending sync.Mutex
 
 // Mend makes remoting reconnect only once after a loss, and close the connections that have failed.
-// It only reads a configuration that it has mended before.
+// It does not modify a configuration that it has already mended.
 func Mend(config *remote.Config) {
 	mending.Lock()
 	defer mending.Unlock()
@@ -62,7 +62,7 @@ func Mend(config *remote.Config) {
 }
 
 // Prepare does what Mend does, and sets the limits above. It puts its options before the existing
-// ones, which therefore prevail. It only reads a configuration that it has prepared before.
+// ones, which therefore prevail. It does not modify a configuration that it has already prepared.
 func Prepare(config *remote.Config) {
 	if IsPrepared(config) {
 		return

@@ -17,9 +17,9 @@ import (
 // remoting reports a loss, and stops the present writer of that address. The next message starts a
 // new writer.
 //
-// The report names only the address, and remoting also makes it for a stream that it has closed
-// itself. So the end of an old stream stops its successor, whose end stops the next one, and so on.
-// The more a connection takes to open, the longer this loop lasts.
+// The report names only the address, and remoting also reports a loss for a stream that it has
+// closed itself. The end of an old stream therefore stops its successor, whose end stops the next
+// stream, and so on. The longer a connection takes to open, the longer this loop lasts.
 //
 // A stream that has been replaced therefore ends with io.EOF, which remoting does not report. The
 // last stream must still be reported: after a panic of its writer, nothing else makes remoting
@@ -27,7 +27,8 @@ import (
 
 const (
 	// successorWait delays the report of a closed stream. Otherwise a busy process could start a
-	// successor between the decision to report and the report. Only a panic needs that report.
+	// successor between the decision to report and the report. The report is needed only after a
+	// panic.
 	successorWait = 500 * time.Millisecond
 	// receiveMethod is remoting's only stream.
 	receiveMethod = "/remote.Remoting/Receive"
@@ -40,7 +41,8 @@ type streams struct {
 	byAddress map[string][]*stream // the oldest first; guarded by mu
 }
 
-// A stream belongs to its writer during the handshake. Afterwards, a further goroutine receives.
+// A stream belongs to its writer during the handshake. Afterwards, a second goroutine receives from
+// it.
 type stream struct {
 	grpc.ClientStream
 	all  *streams
@@ -64,7 +66,7 @@ func (all *streams) open(
 	ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string,
 	next grpc.Streamer, options ...grpc.CallOption,
 ) (_ grpc.ClientStream, err error) {
-	if method != receiveMethod { // the program uses the options for a service of its own, too
+	if method != receiveMethod { // the program also uses these options for its own service
 		return next(ctx, desc, conn, method, options...)
 	}
 	s := &stream{all: all, conn: conn, handshakeDone: make(chan struct{})}
@@ -82,7 +84,8 @@ func (all *streams) add(s *stream) {
 	all.byAddress[s.conn.Target()] = append(all.byAddress[s.conn.Target()], s)
 }
 
-// remove returns the remaining streams to the same address, and the newer ones among them.
+// remove removes a stream. It returns the remaining streams to the same address, and the newer
+// streams among them.
 func (all *streams) remove(s *stream) (others, newer []*stream) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -141,14 +144,16 @@ func (s *stream) RecvMsg(message any) error {
 	}
 }
 
-// finishHandshake closes the connection after a failure. Remoting would forget it at its next
-// attempt, and gRPC would go on dialing for half an hour.
+// finishHandshake records the outcome of the handshake, and closes the connection after a failure.
+// Remoting would leak the connection at its next attempt, and gRPC would keep dialing for half an
+// hour.
 func (s *stream) finishHandshake(isConnected bool) {
 	s.isConnected = isConnected
 	close(s.handshakeDone)
 	if !isConnected {
 		_ = s.conn.Close() // it fails only if it is closed
-		// It stays listed as the successor of a closed stream. Its writer sleeps for two seconds.
+		// Keep the stream listed for a while, as the successor of a closed stream. Its writer
+		// sleeps for two seconds before it tries again.
 		time.AfterFunc(2*successorWait, func() { s.all.remove(s) })
 	}
 }
@@ -156,7 +161,8 @@ func (s *stream) finishHandshake(isConnected bool) {
 // end returns the error with which a stream ends for remoting.
 func (s *stream) end(cause error) error {
 	if !s.isClosed.Load() {
-		// An older stream is no replacement: it may wait for a lost host for many minutes.
+		// An older stream does not count as a replacement: it may wait for a lost host for many
+		// minutes.
 		if _, newer := s.all.remove(s); slices.ContainsFunc(newer, s.isReplacedBy) {
 			return io.EOF
 		}
@@ -172,7 +178,8 @@ func (s *stream) end(cause error) error {
 	return net.ErrClosed // the cause may be io.EOF
 }
 
-// isReplacedBy waits for the handshake of a stream to the same address.
+// isReplacedBy reports whether other, a stream to the same address, has connected for the same
+// system. It waits for the handshake of other.
 func (s *stream) isReplacedBy(other *stream) bool {
 	<-other.handshakeDone
 	return other.isConnected && other.origin == s.origin

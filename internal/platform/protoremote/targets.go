@@ -11,13 +11,13 @@ import (
 )
 
 // A sender may spell an address differently from its receiver: localhost for 127.0.0.1, or a name
-// for an IP address. Remoting of 2024 then forwards the message to that address, and so to itself,
-// for ever. Later versions deliver a message by the name of its actor alone.
+// for an IP address. Versions of remoting from 2024 then forward the message to that address, and
+// thus to themselves, forever. Later versions deliver a message by the name of its actor alone.
 
-// localAddress makes a PID mean an actor of the system that uses it.
+// localAddress makes a PID refer to a local actor of whichever system uses the PID.
 const localAddress = "nonhost"
 
-// deliverByName returns an interceptor with which each version behaves like the later ones.
+// deliverByName returns an interceptor that makes every version behave like the later versions.
 func deliverByName(config *remote.Config) grpc.StreamServerInterceptor {
 	return func(
 		server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler,
@@ -57,8 +57,9 @@ func (s inboundStream) RecvMsg(message any) error {
 	return nil
 }
 
-// redirect gives each message to a different address a local target. A Watch keeps its target:
-// remoting delivers it by name, and the Terminated of a missing actor repeats that target.
+// redirect replaces the target of each message that is addressed to a different address with a
+// local PID. A Watch keeps its target: remoting delivers it by name, and the Terminated of a
+// missing actor repeats that target.
 func (s inboundStream) redirect(batch *remote.MessageBatch) {
 	targets, hasAddresses := any(&batch.Targets).(*[]*actor.PID) // later versions have names
 	if !hasAddresses {

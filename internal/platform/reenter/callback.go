@@ -10,32 +10,34 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// A request to a member that has closed fails at once, so an actor that repeats it would occupy a
-// core. After promptFailuresMax failures in a row, the errors of its new requests therefore take
-// RetryPause. Results are never delayed, except by an earlier error of their series.
+// A request to a member that has closed fails at once, so an actor that retries it would spin on a
+// CPU core. After promptFailuresMax consecutive failures, the errors of the actor's new requests
+// are therefore delayed by RetryPause. Results are never delayed, except by an earlier error of
+// their series.
 const (
 	RetryPause        = 10 * time.Millisecond
 	promptFailuresMax = 16
 )
 
-// Callback returns a function that has done called in a later turn of the actor, unless the
-// instance has ended by then. Call finish exactly once, on any goroutine. It does not block, and
-// the turns follow in the order of the calls. If done is nil, so is finish.
+// Callback returns a function, finish, that schedules a call of done in a later turn of the actor,
+// unless the instance has ended by then. Call finish exactly once, on any goroutine. It does not
+// block, and the turns run in the order of the calls. If done is nil, so is finish.
 func Callback[T any](ctx actor.Context, done func(T, error)) (finish func(T, error)) {
 	finish, _ = OrderedCallback(ctx, nil, done)
 	return finish
 }
 
-// An Order identifies, by its address, a series of requests whose callbacks keep their order.
+// An Order identifies, by its memory address, a series of requests whose callbacks keep their
+// order.
 type Order struct {
 	// OnUnhandled gets the errors whose callbacks do not run, because their instance has ended. It
 	// must not block, and may be nil.
 	OnUnhandled func(error)
 }
 
-// OrderedCallback is [Callback] for a request of a series. Its turn follows the turns of the
-// actor's earlier requests in that series, whichever has its outcome first. It also returns the
-// callback's instance, or nil if done is nil.
+// OrderedCallback is [Callback] for a request of a series. The callback runs after the callbacks of
+// the actor's earlier requests in that series, even if its outcome arrives first. It also returns
+// the callback's instance, or nil if done is nil.
 func OrderedCallback[T any](
 	ctx actor.Context, order *Order, done func(T, error),
 ) (finish func(T, error), _ *Instance) {
@@ -69,7 +71,7 @@ type callback[T any] struct {
 	done   func(T, error)
 	result T
 	err    error
-	// handle keeps err from going to OnUnhandled. It may be nil.
+	// handle cancels the report of err to OnUnhandled. It may be nil.
 	handle func() bool
 }
 
@@ -136,14 +138,15 @@ type turn struct {
 	order    *Order
 	// awaited counts the calls of release that are still to come.
 	awaited atomic.Int32
-	// wakeUp changes only in the actor's turns, while these hold a count of awaited.
+	// wakeUp changes only in the actor's turns, and only while the running turn keeps awaited above
+	// zero.
 	wakeUp *wakeUp
 	// next follows this turn in its series. The actor's turns own it.
 	next *turn
 }
 
-// follow has a new turn wait for an earlier one, unless that is nil. If possible, they share their
-// wake-up.
+// follow makes a new turn wait for an earlier turn, unless earlier is nil. If possible, they share
+// a wake-up.
 func (t *turn) follow(earlier *turn) {
 	if earlier == nil {
 		return
@@ -160,7 +163,8 @@ func (t *turn) release() bool {
 	return t.awaited.Add(-1) == 0 && t.wakeUp.isClaimed.CompareAndSwap(false, true)
 }
 
-// releaseInTurn needs no other goroutine, because no dispatcher starts a turn within a turn.
+// releaseInTurn is release for a caller that runs in a turn of the actor. It completes the wake-up
+// on the same goroutine, because no dispatcher starts a turn within a turn.
 func (t *turn) releaseInTurn() {
 	if t.release() {
 		t.wakeUp.complete()

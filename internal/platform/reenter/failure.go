@@ -10,17 +10,19 @@ import (
 )
 
 // A panic suspends the actor's mailbox until its supervisor decides. But continuations are system
-// messages, which a suspended mailbox still delivers, and the suspension queues behind them. So
-// each turn of this package first asks whether the instance has failed, and then waits here.
+// messages, which a suspended mailbox still delivers, and the suspension queues behind them. Each
+// turn of this package therefore first checks whether the instance has failed, and if so is
+// postponed by the code in this file.
 
-// resumePauseMax limits the time between two looks at a suspended mailbox.
+// resumePauseMax limits the time between two checks of a suspended mailbox.
 const resumePauseMax = 64 * time.Millisecond
 
 func (i *Instance) hasFailed() bool {
 	return i.resumed != nil || i.hasPanicked || i.guard.isSuspended()
 }
 
-// postpone has a turn of a failed instance repeated if the supervisor resumes that.
+// postpone schedules a turn of a failed instance to be repeated if the supervisor resumes the
+// instance.
 func (i *Instance) postpone(turn task) {
 	if i.resumed == nil {
 		i.resumed = i.newWakeUp()
@@ -29,7 +31,8 @@ func (i *Instance) postpone(turn task) {
 	i.resumed.add(turn)
 }
 
-// awaitSupervisor asks for a turn that follows the suspensions of all panics so far.
+// awaitSupervisor requests a turn that runs after the mailbox has been suspended and resumed for
+// all panics so far.
 func (i *Instance) awaitSupervisor() {
 	i.hasPanicked = false
 	w := i.await(func() {
@@ -53,7 +56,7 @@ func (i *Instance) awaitSupervisor() {
 	}()
 }
 
-// afterResume calls f when the mailbox is not suspended, unless ctx ends before.
+// afterResume calls f when the mailbox is not suspended, unless ctx ends first.
 func (g *guard) afterResume(ctx context.Context, checks int, f func()) {
 	switch {
 	case ctx.Err() != nil:

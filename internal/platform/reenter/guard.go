@@ -10,16 +10,16 @@ import (
 	"example.com/raftactor/internal/platform/private"
 )
 
-// A guard stands between a mailbox of Proto.Actor and its actor, and sees what no API shows: a
-// panic at once, and the pill of [Poison] before the actor would stop for it. It lasts as long as
-// the actor, whose turns own it.
+// A guard sits between a Proto.Actor mailbox and its actor, and sees what no API shows: a panic as
+// soon as it happens, and the poison pill of [Poison] before the actor would stop for it. A guard
+// lasts as long as the actor, and only the actor's turns use it.
 type guard struct {
 	actor.MessageInvoker
 	// suspended is the mailbox's flag. Any goroutine may read it.
 	suspended *atomic.Int32
-	// instance is the latest one.
+	// instance is the actor's latest instance.
 	instance *Instance
-	// isDraining: the pill has arrived.
+	// isDraining reports that the poison pill has arrived.
 	isDraining bool
 }
 
@@ -60,13 +60,14 @@ func (g *guard) InvokeSystemMessage(message any) {
 	g.MessageInvoker.InvokeSystemMessage(message)
 }
 
-// A Refuser is a mailbox's invoker that has a better end for a message than a dead letter.
+// A Refuser is a mailbox invoker that can reject a message in a more useful way than sending it to
+// the dead letters.
 type Refuser interface {
 	// RefuseUserMessage takes the place of InvokeUserMessage if the actor must not get the message.
 	RefuseUserMessage(message any)
 }
 
-// InvokeUserMessage keeps the pill from the actor, and all messages after it.
+// InvokeUserMessage withholds the poison pill, and all messages after it, from the actor.
 func (g *guard) InvokeUserMessage(message any) {
 	envelope, hasEnvelope := message.(*actor.MessageEnvelope)
 	switch i := g.instance; {
@@ -84,7 +85,7 @@ func (g *guard) InvokeUserMessage(message any) {
 	}
 }
 
-// mailboxFields returns private fields of Proto.Actor's mailbox, also if other mailboxes wrap that.
+// mailboxFields returns private fields of Proto.Actor's mailbox, even if other mailboxes wrap it.
 // It returns nil for any other mailbox.
 func mailboxFields(process *actor.ActorProcess) (*actor.MessageInvoker, *atomic.Int32) {
 	const wrappersMax = 8

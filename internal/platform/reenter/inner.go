@@ -9,7 +9,8 @@ import (
 )
 
 // An innerContext is Proto.Actor's own context of an actor, without the wrappers of decorators and
-// generated grains. If a wrapper conceals that context, it is the outermost wrapper.
+// generated grains. If that context cannot be found behind a wrapper, the outermost wrapper is used
+// instead.
 type innerContext struct {
 	actor.Context
 	// fields is the struct of Proto.Actor's context, or the zero value.
@@ -27,7 +28,7 @@ func innerContextOf(ctx actor.Context) innerContext {
 			// A value from an unexported field has no method Interface.
 			pointer := reflect.NewAt(holder.Type(), holder.Addr().UnsafePointer())
 			own := pointer.Interface().(actor.Context)
-			if own.Self().GetId() != ctx.Self().GetId() { // the wrapper also holds its parent's
+			if own.Self().GetId() != ctx.Self().GetId() { // a wrapper may hold the parent's
 				break
 			}
 			return innerContext{own, holder}
@@ -37,8 +38,8 @@ func innerContextOf(ctx actor.Context) innerContext {
 	return innerContext{Context: ctx}
 }
 
-// hasBegunToStop reports whether the actor has got Stopping. It needs the private state, because
-// middleware and continuations do not see the present message.
+// hasBegunToStop reports whether the actor has received Stopping. It needs the private state,
+// because middleware and continuations do not see the present message.
 func (c innerContext) hasBegunToStop() bool {
 	const stateStopping = 2 // only stateStopped is higher
 	if c.fields.IsValid() {

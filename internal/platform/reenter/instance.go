@@ -11,19 +11,20 @@ import (
 	"example.com/raftactor/internal/platform/private"
 )
 
-// An Instance is an actor from one start to its next restart or its end. Only Life and
+// An Instance is one life of an actor, from a start to the next restart or stop. Only Life and
 // Subscribing are safe for concurrent use: call the other methods in the actor's turns.
 type Instance struct {
 	ctx    actor.Context
 	inner  innerContext
 	system *actor.ActorSystem
-	// self distinguishes, by its address, the actor from others that have had its name.
+	// self is the actor's PID. The pointer's identity distinguishes the actor from earlier actors
+	// with the same name.
 	self *actor.PID
 	// actor is the value that the producer has returned.
 	actor actor.Actor
 	// process is nil if the actor had begun to stop already.
 	process *actor.ActorProcess
-	// stopping is the process's flag for a call of Stop. It and guard may be nil.
+	// stopping is the process's flag that Stop was called. Both stopping and guard may be nil.
 	stopping *atomic.Int32
 	guard    *guard
 	// mover is nil unless the actor is a durable grain.
@@ -39,22 +40,24 @@ type Instance struct {
 	subscribing context.Context
 	unsubscribe context.CancelFunc
 
-	// hasPanicked: the suspension for a panic may still be on its way to the mailbox.
+	// hasPanicked reports that the actor has panicked, and that its mailbox may not be suspended
+	// yet.
 	hasPanicked bool
-	// resumed has the turns that wait for the supervisor, or is nil.
+	// resumed contains the turns that wait for the supervisor, or is nil.
 	resumed *wakeUp
-	// pending counts the callbacks that have not run. isDraining: the actor stops after the last.
+	// pending counts the callbacks that have not run. isDraining reports that the actor stops after
+	// the last of them.
 	pending    int
 	isDraining bool
 
 	run run
-	// lastTurns has the newest turn of each series with pending callbacks.
+	// lastTurns contains the newest turn of each series with pending callbacks.
 	lastTurns map[*Order]*turn
-	// failures counts the callbacks that have got an error since the last result.
+	// failures counts the callbacks that have received an error since the last result.
 	failures int
 }
 
-// Of returns the instance whose turn it is.
+// Of returns the instance of the actor whose turn is running.
 func Of(ctx actor.Context) *Instance {
 	system, self := ctx.ActorSystem(), ctx.Self()
 	all, process := sharedInstances.Of(system), processOf(system, self)
@@ -62,7 +65,8 @@ func Of(ctx actor.Context) *Instance {
 	if known != nil && known.self == self && known.isAlive() {
 		return known
 	}
-	// Proto.Actor frees a name before it delivers Stopped, so the process may be the next actor's.
+	// Proto.Actor frees a name before it delivers Stopped, so the process may belong to a new actor
+	// with the same name.
 	inner := innerContextOf(ctx)
 	if inner.hasBegunToStop() {
 		process = nil
@@ -94,15 +98,15 @@ func (i *Instance) Life() context.Context { return i.life }
 // Subscribing returns a context that ends with the instance, or with its subscriptions.
 func (i *Instance) Subscribing() context.Context { return i.subscribing }
 
-// await returns a wake-up that has then called.
+// await returns a wake-up that calls then in a turn of the actor, if the instance is still alive.
 func (i *Instance) await(then func()) *wakeUp {
 	w := i.newWakeUp()
 	w.add(i.whileAlive(then))
 	return w
 }
 
-// repeater returns a function that has then called in a further turn, before the messages in the
-// mailbox. It costs less than await, because it uses one wake-up again and again.
+// repeater returns a function that schedules a call of then in a further turn, ahead of the
+// messages in the mailbox. It costs less than await, because it reuses one wake-up.
 func (i *Instance) repeater(then func()) func() {
 	w, turn := i.newWakeUp(), i.whileAlive(then)
 	return func() {
@@ -124,8 +128,9 @@ type taskFunc func()
 
 func (f taskFunc) call() { f() }
 
-// isAlive reports whether the instance lives. It ends one that is about to stop, and one whose
-// restart no event has announced: that of a sibling, or by a supervisor of the application.
+// isAlive reports whether the instance is alive. It ends an instance that is about to stop, or that
+// was restarted without an event. That happens when a sibling's failure restarts it, or under the
+// application's own supervisor.
 func (i *Instance) isAlive() bool {
 	if i.isStopping() || isReplaced(i.actor, i.ctx.Actor()) {
 		i.end()
@@ -135,16 +140,17 @@ func (i *Instance) isAlive() bool {
 
 func (i *Instance) isStopping() bool { return i.stopping != nil && i.stopping.Load() != 0 }
 
-// isReplaced reports whether the producer has returned another actor. It compares the addresses in
-// the interfaces, because == panics for functions and for some structs.
+// isReplaced reports whether the producer has returned a different actor. It compares the addresses
+// in the interfaces, because == panics for functions and for some structs.
 func isReplaced(old, now actor.Actor) bool {
 	type words [2]unsafe.Pointer
 	return *(*words)(unsafe.Pointer(&old)) != *(*words)(unsafe.Pointer(&now))
 }
 
-// messageField returns nil for a context that is not Proto.Actor's own, because a decorator may
-// have to see each call of ReenterAfter. It also does if the mailbox invokes something else than
-// the context: a grain's mailbox has to see each turn, to check the lease and to save the state.
+// messageField returns the context's private field for the current message. It returns nil for a
+// context that is not Proto.Actor's own, because a decorator may have to see each call of
+// ReenterAfter. It also returns nil if the mailbox invokes something other than the context: a
+// grain's mailbox has to see each turn, to check the lease and to save the state.
 func messageField(ctx actor.Context, invoker actor.MessageInvoker) *any {
 	own := reflect.Indirect(reflect.ValueOf(ctx))
 	if own.Type().PkgPath() != standardMailbox.PkgPath() || !own.CanAddr() ||

@@ -11,14 +11,15 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// instances are the latest instance of each actor in a system that has used this package. They end
-// an instance when its actor stops, or when its supervisor decides to restart or stop it.
+// instances tracks the latest instance of each actor in a system that has used this package. It
+// ends an instance when its actor stops, or when its supervisor decides to restart or stop it.
 type instances struct {
 	system *actor.ActorSystem
 
 	mu        sync.Mutex
 	byProcess map[*actor.ActorProcess]*Instance // guarded by mu
-	// poisonings are the calls of Poison that run, by the IDs of their actors. Guarded by mu.
+	// poisonings are the calls of Poison that are in progress, by the IDs of their actors. Guarded
+	// by mu.
 	poisonings map[string][]*poisoning
 }
 

@@ -2,11 +2,13 @@ package reenter
 
 import "context"
 
-// A Mover is a mailbox's invoker that hands its actor over to other processes, as that of a durable
-// grain does. It has to hold events, and to wait for callbacks, but both reach it as continuations.
-// So this package calls these methods, in the actor's turns.
+// A Mover is a mailbox invoker that can hand its actor over to another process, as the invoker of a
+// durable grain does. During a handover, it has to hold events back, but wait for callbacks. Both
+// reach it as continuations, which it cannot tell apart, so this package calls these methods, in
+// the actor's turns.
 type Mover interface {
-	// Handover returns nil unless a handover holds events. The context ends with the handover.
+	// Handover returns nil unless a handover is holding events back. The context ends with the
+	// handover.
 	Handover() context.Context
 	// ExpectCallback announces a callback. done is called once, on any goroutine: when the callback
 	// has run, or when its instance has ended.
@@ -25,7 +27,8 @@ func announce[T any](i *Instance, callback func(T, error)) func(T, error) {
 	}
 }
 
-// waitsForHandover reports whether a handover holds the stream, which continues if that one fails.
+// waitsForHandover reports whether a handover is holding the stream back. The stream resumes if the
+// handover fails.
 func (s *Stream) waitsForHandover() bool {
 	i := s.instance
 	if i.mover == nil {

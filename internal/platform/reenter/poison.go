@@ -12,11 +12,12 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// pill stops an actor that has no guard, and so has never asked for a callback. A guard answers it
-// instead, as an actor answers a Touch.
+// pill is the poison pill. It stops an actor that has no guard, which means that the actor has
+// never requested a callback. A guard intercepts the pill, and answers it as an actor answers a
+// Touch.
 var pill = new(actor.PoisonPill)
 
-// shutdownGuide has the recipe for the programs that Poison does not serve.
+// shutdownGuide is the page with instructions for the programs for which Poison is not enough.
 const shutdownGuide = "docs/programming/proposing.md#graceful-shutdown"
 
 // Poison implements raftactor.Poison.
@@ -50,11 +51,12 @@ type poisoning struct {
 	process *actor.ActorProcess
 	// self gets the actor's answer to the pill, and its Terminated, both in the actor's turns.
 	self *actor.PID
-	// instances are the one at the start, and all later ones. The mu of all guards it, and the next
-	// field.
+	// instances are the actor's instance at the start of the call, and all its later instances.
+	// This field and the next are guarded by all.mu.
 	instances []*Instance
 	// lostByDescendants counts the callbacks that the actor's descendants have not run. Poison does
-	// not wait for them: a child may ask again and again, and a parent may replace its children.
+	// not wait for them: a child may keep requesting new callbacks, and a parent may replace its
+	// children.
 	lostByDescendants int
 	// terminated gets the number of callbacks that have not run.
 	terminated chan int
@@ -81,7 +83,8 @@ func (p *poisoning) run() error {
 	}
 }
 
-// begin ends the actor's subscriptions, and has the poisoning learn of its further instances.
+// begin ends the actor's subscriptions, and registers the poisoning, so that it learns of later
+// instances.
 func (p *poisoning) begin() {
 	all := p.all
 	all.mu.Lock()
@@ -131,7 +134,8 @@ func (p *poisoning) receive(message any, _ *actor.PID) {
 	}
 }
 
-// countLost follows the actor's last turn.
+// countLost returns the number of callbacks that have not run. It is called after the actor's last
+// turn.
 func (p *poisoning) countLost() (lost int) {
 	p.all.mu.Lock()
 	defer p.all.mu.Unlock()
@@ -141,7 +145,7 @@ func (p *poisoning) countLost() (lost int) {
 	return lost
 }
 
-// drain has the actor stop after its callbacks.
+// drain makes the actor stop once its callbacks have run.
 func (p *poisoning) drain() {
 	i := p.all.get(p.process)
 	if i == nil || !i.isAlive() {
@@ -163,8 +167,9 @@ func (all *instances) reportStart(i *Instance) {
 	}
 }
 
-// reportStop passes the callbacks that a stop costs an instance to the poisonings of its ancestors.
-// The ID of a child begins with the ID of its parent. The caller holds mu, in the actor's turn.
+// reportStop adds the callbacks that an instance loses by stopping to the counts of the poisonings
+// of its ancestors. The ID of a child begins with the ID of its parent. The caller holds mu, and
+// runs in the actor's turn.
 func (all *instances) reportStop(i *Instance) {
 	if hasEndedBefore := i.life.Err() != nil && !i.isStopping(); hasEndedBefore {
 		return
@@ -177,8 +182,9 @@ func (all *instances) reportStop(i *Instance) {
 	}
 }
 
-// stopIfDrained follows each callback. A Stop must not overtake the supervisor's Restart, which
-// would revive the actor.
+// stopIfDrained stops a draining actor that has no pending callbacks. It is called after each
+// callback. The stop is postponed after a failure, because it must not overtake the supervisor's
+// Restart, which would revive the actor.
 func (i *Instance) stopIfDrained() {
 	switch {
 	case !i.isDraining || i.pending > 0:

@@ -10,10 +10,11 @@ import (
 
 // receive passes a message of a stream to the actor.
 //
-// A decorator or a generated grain wraps the context, and a wrapper leads neither to the receiver
-// middleware nor to the receive timeout. Released programs may rely on a middleware that does not
-// see these messages. But a busy actor must not count as idle, so receive does for the timeout what
-// Proto.Actor does: it stops the timer during the turn, and starts it again afterwards.
+// A decorator or a generated grain wraps the context, and delivering through a wrapper bypasses
+// both the receiver middleware and the receive timeout. Existing programs may rely on the
+// middleware not seeing these messages. But a busy actor must not count as idle, so receive does
+// for the timeout what Proto.Actor does: it stops the timer during the turn, and starts it again
+// afterwards.
 func (i *Instance) receive(message any) {
 	if invoker, ok := i.ctx.(actor.MessageInvoker); ok {
 		invoker.InvokeUserMessage(message)
@@ -26,7 +27,8 @@ func (i *Instance) receive(message any) {
 	i.ctx.Receive(actor.WrapEnvelope(message))
 }
 
-// stopReceiveTimer keeps the timeout set, because the actor may read, change or cancel it.
+// stopReceiveTimer stops the timer, but leaves the timeout set, because the actor may read, change
+// or cancel it.
 func (c innerContext) stopReceiveTimer() {
 	if c.ReceiveTimeout() <= 0 || !c.fields.IsValid() {
 		return

@@ -6,18 +6,20 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// The turns of streams come before the messages in the actor's mailbox. So a run of turns ends
-// after runTimeMax, and the mailbox goes on. It also ends before Proto.Actor's dispatcher would put
-// the actor behind all other goroutines, which it does after 300 messages.
+// The turns of streams take precedence over the messages in the actor's mailbox. A run of turns
+// therefore ends after runTimeMax, so that the mailbox can continue. It also ends after runTurnsMax
+// turns, before Proto.Actor's dispatcher would yield to all other goroutines, which it does after
+// 300 messages.
 const (
 	runTimeMax  = 250 * time.Microsecond
 	runTurnsMax = 256
 )
 
-// A run has the turns of all streams of an instance since the mailbox last had its chance. They
-// pause together: otherwise one would use the pause of another. The actor's turns own it.
+// A run counts the turns of all streams of an instance since the mailbox last had a chance to
+// deliver. The streams pause together, because otherwise one stream would use the pause of another.
+// Only the actor's turns use it.
 type run struct {
-	// busy is the time of the turns, up to countedUntil.
+	// busy is the time spent in turns, up to countedUntil.
 	busy         time.Duration
 	countedUntil time.Time
 	turns        int
@@ -27,17 +29,17 @@ type run struct {
 	paused   []*Stream
 }
 
-// begin follows a time without turns, which does not count.
+// begin resumes the counting after a period without turns, which does not count as busy.
 func (r *run) begin() { r.countedUntil = time.Now() }
 
-// count records a turn, and reports whether it is the last one.
+// count records a turn, and reports whether it is the last turn of the run.
 func (r *run) count() bool {
 	now := time.Now()
 	r.busy, r.countedUntil, r.turns = r.busy+now.Sub(r.countedUntil), now, r.turns+1
 	return r.turns >= runTurnsMax || r.busy >= runTimeMax
 }
 
-// pauseRun gives the mailbox its chance.
+// pauseRun pauses the streams, so that the mailbox can deliver its messages.
 func (i *Instance) pauseRun() {
 	i.run.isPaused = true
 	w := i.await(i.resumeRun)
@@ -52,7 +54,7 @@ func (i *Instance) resumeRun() {
 	async.GrowStack()
 	paused := i.run.paused
 	i.run = run{countedUntil: time.Now()}
-	for k := range paused { // the first has ended the last run, so now it comes last
+	for k := range paused { // the first stream ended the last run, so it goes last
 		paused[(k+1)%len(paused)].continueRun()
 	}
 }

@@ -9,22 +9,23 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// A sender is ahead of its actor by what that handles in leadTime, and by waitingBytesMax at most.
-// So the two rarely wake each other, and a slow actor has only its next message waiting.
+// A sender may be ahead of its actor by as many bytes as the actor handles in leadTime, and by at
+// most waitingBytesMax. The two therefore rarely have to wake each other, and for a slow actor only
+// the next message waits.
 const (
 	leadTime        = time.Millisecond
 	waitingBytesMax = 256 << 10
 )
 
-// A Message is one of a stream.
+// A Message is one message of a stream.
 type Message struct {
 	Value any
 	// Position identifies the message for [Stream.Handled].
 	Position uint64
 }
 
-// A Stream delivers messages to an instance, each in a turn of its own. They do not wait in the
-// actor's mailbox. So they neither fill a bounded one, nor reach the next instance.
+// A Stream delivers messages to an instance, each in a turn of its own. The messages do not wait in
+// the actor's mailbox, so they neither fill a bounded mailbox, nor reach the next instance.
 type Stream struct {
 	instance *Instance
 	ctx      context.Context
@@ -43,7 +44,8 @@ type Stream struct {
 
 	// The actor's turns own the rest.
 
-	// batch has the messages that the actor has taken at takenAt. It has handled those before next.
+	// batch contains the messages that the actor has taken at takenAt. The actor has handled
+	// batch[:next].
 	batch            []Message
 	next, batchBytes int
 	takenAt          time.Time
@@ -58,8 +60,9 @@ func (i *Instance) Stream(ctx context.Context) *Stream {
 	return s
 }
 
-// Send delivers a message of about so many bytes, and waits until there is room for another one. It
-// reports whether the stream continues. One goroutine calls it, outside the actor's turns.
+// Send delivers a message whose approximate size is bytes, and waits until there is room for
+// another one. It reports whether the stream continues. One goroutine calls it, outside the actor's
+// turns.
 func (s *Stream) Send(message Message, bytes int) bool {
 	s.mu.Lock()
 	s.waiting, s.waitingBytes = append(s.waiting, message), s.waitingBytes+bytes
@@ -96,7 +99,7 @@ func (s *Stream) wait(isDone func() bool) {
 	}
 }
 
-// resume leads to the turn of a wake-up, unless the stream has ended.
+// resume completes a wake-up, which schedules its turn, unless the stream has ended.
 func (s *Stream) resume(w *wakeUp) {
 	if s.ctx.Err() == nil {
 		w.complete()
@@ -133,7 +136,8 @@ func (s *Stream) deliver() {
 	i.hasPanicked = false
 }
 
-// proceed asks for the next turn. It is a new one, so that it finds a Stop in this one.
+// proceed requests the next turn. It uses a separate turn, which can notice a Stop that was called
+// in the current turn.
 func (s *Stream) proceed() {
 	i := s.instance
 	if i.run.count() {

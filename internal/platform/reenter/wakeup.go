@@ -6,17 +6,19 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// wakeUpTurnsMax limits the turns that share a wake-up, and so those that it can wake too early.
+// wakeUpTurnsMax limits the turns that share a wake-up, and thus the number of turns that it can
+// wake too early.
 const wakeUpTurnsMax = 32
 
-// A wakeUp leads to turns of an actor. It is a system message for the actor's guard, or else has a
-// future.
+// A wakeUp schedules turns of an actor. It is either a system message for the actor's guard, or is
+// backed by a future.
 type wakeUp struct {
 	instance *Instance
-	// process and pid are those of the actor, or of the future.
+	// process and pid identify the actor, or the future.
 	process actor.Process
 	pid     *actor.PID
-	// reenter is nil without a future, whose type depends on Proto.Actor's version.
+	// reenter calls ReenterAfter with the future, or is nil if there is no future. It is a closure,
+	// because the future's type depends on Proto.Actor's version.
 	reenter func(func(any, error))
 	// isClaimed is set by the goroutine that completes the wake-up for a callback.
 	isClaimed atomic.Bool
@@ -25,7 +27,8 @@ type wakeUp struct {
 
 	// turns counts the calls of add.
 	turns int
-	// queue has the turns for the guard, from next on. It begins in room.
+	// queue contains the turns that the guard has to run, from index next on. room is its initial
+	// backing array.
 	queue     []queuedTurn
 	room      [1]queuedTurn
 	next      int
@@ -35,14 +38,15 @@ type wakeUp struct {
 // A task is the work of one turn.
 type task interface{ call() }
 
-// A queuedTurn has the message, with its sender and headers, that its task sees.
+// A queuedTurn is a task, together with the message, sender and headers that the task sees.
 type queuedTurn struct {
 	task    task
 	message any
 }
 
-// newWakeUp takes a future out of the actor system's registry at once. No message is ever sent to
-// it, and a wake-up that is not needed any more is then mere garbage.
+// newWakeUp returns a new wake-up. If it needs a future, it removes the future from the actor
+// system's registry at once. No message is ever sent to the future, and an unused wake-up can then
+// simply be garbage collected.
 func (i *Instance) newWakeUp() *wakeUp {
 	if i.message != nil {
 		w := &wakeUp{instance: i, process: i.process, pid: i.ctx.Self()}
@@ -56,7 +60,7 @@ func (i *Instance) newWakeUp() *wakeUp {
 	return &wakeUp{instance: i, process: process, pid: future.PID(), reenter: reenter}
 }
 
-// add has a task called after complete, with the present message and sender.
+// add schedules a task to be called after complete, with the current message and sender.
 func (w *wakeUp) add(t task) {
 	w.turns++
 	if w.reenter != nil {
@@ -68,7 +72,8 @@ func (w *wakeUp) add(t task) {
 
 func (w *wakeUp) hasRoom() bool { return w.turns < wakeUpTurnsMax && !w.isClaimed.Load() }
 
-// complete may run the turns on the caller's goroutine, depending on the actor's dispatcher.
+// complete triggers the turns. They may run on the caller's goroutine, depending on the actor's
+// dispatcher.
 func (w *wakeUp) complete() {
 	if w.reenter != nil {
 		w.process.Stop(w.pid)
@@ -77,7 +82,7 @@ func (w *wakeUp) complete() {
 	}
 }
 
-// run calls the queued tasks, and those that they add. After a panic, the rest runs later.
+// run calls the queued tasks, and any tasks that they add. After a panic, the rest runs later.
 func (w *wakeUp) run() {
 	w.isRunning = true
 	defer func() {

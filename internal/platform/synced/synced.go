@@ -1,9 +1,9 @@
 // Package synced changes files outside a store so that the change survives a power cut.
 //
 // Each function returns after it has synced the file and its directory. Unlike a store, these files
-// may be on any file system, such as a network share with backups. So a sync that is impossible
-// there is no error. A simulated disk cuts the power only for its store, so other files on it get
-// no sync.
+// may be on any file system, such as a network share with backups. A sync that the file system does
+// not support is therefore not an error. A simulated disk cuts the power only for its store, so
+// other files on it get no sync.
 package synced
 
 import (

@@ -24,14 +24,15 @@ type Resolver interface {
 }
 
 // Dial connects to HOST:PORT. The dialer's timeout applies to each address of the host, and not to
-// the resolver, which has its own: a slow name server does not show that the peer is silent.
+// the resolver, which has its own timeout: a slow name server does not mean that the peer is
+// silent.
 func Dial(ctx context.Context, dialer *net.Dialer, r Resolver, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
 	}
 	ips := []string{host}
-	if host != "" { // otherwise this machine
+	if host != "" { // an empty host means this machine
 		if ips, err = r.LookupHost(ctx, host); err != nil {
 			return nil, err
 		}
@@ -41,7 +42,8 @@ func Dial(ctx context.Context, dialer *net.Dialer, r Resolver, address string) (
 	})
 }
 
-// dialFirst returns the first connection to one of the addresses, of which there is at least one.
+// dialFirst returns the first connection that succeeds to one of the addresses. ips must not be
+// empty.
 func dialFirst(
 	ctx context.Context, ips []string, dial func(context.Context, string) (net.Conn, error),
 ) (net.Conn, error) {
@@ -74,15 +76,16 @@ func dialFirst(
 		case <-time.After(nextAddressDelay):
 		}
 	}
-	// The process may run at a silent address, although another one refuses.
+	// Prefer a timeout to a refusal: the process may be running at a silent address, even though
+	// another address refuses the connection.
 	if i := slices.IndexFunc(failures, os.IsTimeout); i >= 0 {
 		return nil, failures[i]
 	}
 	return nil, failures[max(0, slices.IndexFunc(failures, IsNoProcess))]
 }
 
-// IsNoProcess reports whether a host has answered, but no process. A host that is down or cut off
-// does not answer.
+// IsNoProcess reports whether a dial has reached the host, but no process there accepts connections
+// on the port. A host that is down or unreachable does not answer at all.
 func IsNoProcess(err error) bool {
 	var op *net.OpError
 	isDial := errors.As(err, &op) && op.Op == "dial"
