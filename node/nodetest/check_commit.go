@@ -7,8 +7,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// commits looks at what a member takes for committed: a leader makes it so, by the entries that are
-// durable on a majority, and everybody else hears of it.
+// commits checks a change of a member's commit index. Only a leader may commit new entries, and
+// only if they are durable on a majority. All other members may only adopt entries that are already
+// committed.
 func (k *checker) commits(m *Member, was, v *view) error {
 	if v.commit == was.commit {
 		return nil
@@ -39,7 +40,7 @@ func (k *checker) commits(m *Member, was, v *view) error {
 	return k.extend(m, v)
 }
 
-// isOnQuorum reports whether an entry is durable on a majority of voters.
+// isOnQuorum returns an error unless an entry is durable on a majority of voters.
 func (k *checker) isOnQuorum(m *Member, at position) error {
 	configuration := m.node.Configuration()
 	count := 0
@@ -63,7 +64,7 @@ func (k *checker) isOnQuorum(m *Member, at position) error {
 	return nil
 }
 
-// extend notes what a leader has committed.
+// extend records the entries that a leader has newly committed.
 func (k *checker) extend(m *Member, v *view) error {
 	for k.end() < v.commit {
 		entries, err := m.log.written.Entries(k.end()+1, v.commit+1, 1<<30)
@@ -93,7 +94,7 @@ func (k *checker) commit(e node.Entry, by node.Term) {
 	k.committed = append(k.committed, commitment{entry: e, by: by, hash: chain(hash, &e)})
 }
 
-// acts looks at the actions of a step that concern the machine and the group.
+// acts checks the actions of a step that concern the state machine and the group.
 func (k *checker) acts(m *Member, v *view, actions []node.Action) error {
 	for _, action := range actions {
 		var err error
@@ -153,14 +154,15 @@ func (k *checker) applies(m *Member, v *view, entries []node.Entry) error {
 	return nil
 }
 
-// What nodes count for an entry beside its data, and how much they hand over unless they are told.
+// These constants mirror package node: the overhead that it counts for each entry, and the default
+// of Config.UnappliedBytesMax.
 const (
 	entryBytesOverhead       = 32
 	unappliedBytesMaxDefault = 64 << 20
 )
 
-// countUnapplied counts entries that the machine receives. It finds that they are too many: before
-// the last one there must have been room.
+// countUnapplied counts the entries that the state machine receives. It returns an error if the
+// limit was already reached before the last of them.
 func (v *view) countUnapplied(entries []node.Entry) error {
 	before := v.unappliedBytes
 	for i := range entries {
@@ -176,7 +178,7 @@ func (v *view) countUnapplied(entries []node.Entry) error {
 	return nil
 }
 
-// report notes that the machine has applied everything up to an index.
+// report records that the state machine has applied everything up to an index.
 func (v *view) report(through node.Index) {
 	for len(v.unapplied) > 0 && v.unapplied[0].Index <= through {
 		v.unappliedBytes -= len(v.unapplied[0].Data) + entryBytesOverhead
@@ -184,7 +186,7 @@ func (v *view) report(through node.Index) {
 	}
 }
 
-// settled compares the machine with that of everybody else at the same index.
+// settled checks that a member's state machine matches the committed entries up to its index.
 func (k *checker) settled(m *Member, v *view) error {
 	want := uint64(0)
 	if c := k.at(m.machine.Index); c != nil {

@@ -7,7 +7,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// answers looks at what a step tells those who have asked for something.
+// answers checks the outcomes of requests that a step reports.
 func (k *checker) answers(v, was *view, event node.Event, actions []node.Action) error {
 	if err := v.answersAtOnce(event, actions); err != nil {
 		return err
@@ -43,7 +43,7 @@ func (k *checker) answers(v, was *view, event node.Event, actions []node.Action)
 	return nil
 }
 
-// answersAtOnce looks at the answers that belong to the event itself.
+// answersAtOnce checks the replies that the node must give in the same step as the event.
 func (v *view) answersAtOnce(event node.Event, actions []node.Action) error {
 	want := 0
 	switch e := event.(type) {
@@ -65,7 +65,7 @@ func (v *view) answersAtOnce(event node.Event, actions []node.Action) error {
 			offset, count = a.Offset, a.Count
 		case *node.TakeSnapshot:
 			if _, ok := event.(*node.RequestSnapshot); ok && answered == 0 {
-				count = 1 // one that is due may begin in the same step as a request is turned down
+				count = 1 // a due snapshot may begin in the step that rejects a request
 			}
 		}
 		if count > 0 && offset != answered {
@@ -108,14 +108,14 @@ func (k *checker) resolve(v *view, applied position) (err error) {
 // openReads are reads that wait for an answer.
 type openReads map[uint64]openRead
 
-// openRead is what a read must see, and the step in which it was asked for.
+// An openRead records the index that a read must see, and the step in which it was requested.
 type openRead struct {
 	sees node.Index
 	step int
 }
 
-// readsAt finds a read that misses something that was committed before it was asked for, and one
-// that no majority has confirmed (§6.4).
+// readsAt detects a read that misses an entry that was committed before the read was requested, and
+// a read that no majority has confirmed (§6.4).
 func (k *checker) readsAt(v *view, a *node.ReadReady) error {
 	read, ok := v.reads[a.ID]
 	delete(v.reads, a.ID)
@@ -131,10 +131,10 @@ func (k *checker) readsAt(v *view, a *node.ReadReady) error {
 	if v.role == node.Leader {
 		return k.confirmed(v, read.step)
 	}
-	return nil // confirmed when the leader's reply left
+	return nil // checked when the leader sent its reply
 }
 
-// confirmed reports whether a majority has followed a leader since a step.
+// confirmed returns an error unless a majority has followed a leader since the given step.
 func (k *checker) confirmed(leader *view, since int) error {
 	count := 0
 	configuration := leader.node.Configuration()
@@ -163,8 +163,8 @@ func (r openReads) answered(id uint64) error {
 	return nil
 }
 
-// Unanswered lists what running members have been asked and have not answered: reads and transfers.
-// The outcome of an accepted command is checked when its index is applied.
+// Unanswered lists the reads and transfers that running members have not answered yet. The outcome
+// of an accepted command is checked when its index is applied.
 func (c *Cluster) Unanswered() []string {
 	var open []string
 	for _, m := range c.members {

@@ -7,31 +7,31 @@ import (
 	"example.com/raftactor/node"
 )
 
-// checker knows everything that all members have ever done, and finds what must not have happened.
-// It looks at what a step has changed, so that its cost does not grow with the logs.
+// A checker records the history of all members, and detects safety violations. It examines only
+// what a step has changed, so that its cost does not grow with the logs.
 type checker struct {
-	// entries are all that ever stood in a log. By induction over the terms in front of them, logs
-	// that share an entry share all before it.
+	// entries are all entries that any log has ever contained. Each records the term of its
+	// predecessor, so by induction, logs that share an entry also share all earlier entries.
 	entries map[position]content
-	// leaders are those elected, by term.
+	// leaders are the elected leaders, by term.
 	leaders map[node.Term]memberIncarnation
-	// ballots are the votes that have left their voters.
+	// ballots are the votes that have been sent.
 	ballots map[ballot]memberIncarnation
-	// committed is what leaders have committed, from index 1 on.
+	// committed are the entries that leaders have committed, from index 1 on.
 	committed []commitment
 	// configurations are the indices of the committed configurations.
 	configurations []node.Index
 	// dead are accepted entries that were lost.
 	dead map[position]bool
-	// storages are those of all lives there ever were.
+	// storages contains the storage of every incarnation that has ever existed.
 	storages map[memberIncarnation]*storage
-	// followed is the step in which a member last heeded a heartbeat of a term's leader.
+	// followed is the step in which a member last accepted a heartbeat of a term's leader.
 	followed map[followerTerm]int
 	// requested is the step in which a leader first got a request for reads.
 	requested map[request]int
 	// step counts the steps of all members.
 	step int
-	// views are of the members that are up.
+	// views contains a view of each member that is up.
 	views map[node.ID]*view
 }
 
@@ -98,26 +98,26 @@ type view struct {
 	commit  node.Index
 	applied node.Index
 	last    node.Index
-	// unapplied were handed over and have not been reported applied, oldest first, and
-	// unappliedBytes is what they amount to. The node may hand over unappliedBytesMax, but for one
-	// entry.
+	// unapplied are the entries that the state machine has received, but not reported as applied,
+	// oldest first. unappliedBytes is their size. The node may exceed unappliedBytesMax by at most
+	// one entry.
 	unapplied                         []node.Entry
 	unappliedBytes, unappliedBytesMax int
-	// reconfigured: this step has written something that may change the configuration.
+	// reconfigured reports that this step has written something that may change the configuration.
 	reconfigured bool
 	// configurationIndex is the index of the newest configuration in the log.
 	configurationIndex node.Index
-	// acceptedRuns are the entries that the member has acceptedRuns, and whose outcome it does not
-	// know.
+	// acceptedRuns are the entries that the member has accepted, and whose outcome it does not know
+	// yet.
 	acceptedRuns []position
-	// reads are those not answered.
+	// reads are the reads that have not been answered.
 	reads openReads
-	// round is that of the newest pre-vote, and granted are those who said yes in it.
+	// round is the round of the newest pre-vote, and votes are the members that have granted it.
 	round uint64
 	votes map[node.ID]bool
-	// appliesUnsynced: the driver has sent ApplyUnsynced.
+	// appliesUnsynced reports that the driver has sent ApplyUnsynced.
 	appliesUnsynced bool
-	// transferring: an accepted transfer has not ended.
+	// transferring reports that an accepted transfer has not ended.
 	transferring bool
 }
 
@@ -131,12 +131,12 @@ func newChecker() *checker {
 	}
 }
 
-// founded notes the first entry, which is committed from the start.
+// founded records the first entry, which is committed from the start.
 func (k *checker) founded(c node.Configuration) {
 	k.commit(node.Entry{Index: 1, Term: 1, Kind: node.EntryConfiguration, Data: c.Encode()}, 0)
 }
 
-// started looks at a node that has just been made.
+// started checks a node that has just been created.
 func (k *checker) started(m *Member) error {
 	l := memberIncarnation{m.id, m.log.Incarnation()}
 	if k.storages[l] == nil {
@@ -163,10 +163,10 @@ func (k *checker) started(m *Member) error {
 	return k.followsLog(m)
 }
 
-// crashed forgets the node. Its storage stays known, also when that is wiped.
+// crashed forgets the node. Its storage stays known, even if it is wiped.
 func (k *checker) crashed(m *Member) { delete(k.views, m.id) }
 
-// before notes what the event asks for.
+// before records what an event requests, before the node handles it.
 func (k *checker) before(m *Member, event node.Event) {
 	v := k.views[m.id]
 	v.reconfigured = false
@@ -188,7 +188,7 @@ func (k *checker) before(m *Member, event node.Event) {
 	}
 }
 
-// after looks at a member after a step whose actions have been carried out.
+// after checks a member after a step whose actions have been carried out.
 func (k *checker) after(m *Member, event node.Event, actions []node.Action) error {
 	v, n := k.views[m.id], m.node
 	was := *v
@@ -207,7 +207,8 @@ func (k *checker) after(m *Member, event node.Event, actions []node.Action) erro
 	)
 }
 
-// follows notes that a member has heeded a heartbeat, or been asked for reads.
+// follows records that a member has accepted a heartbeat, or has received a request for a read
+// index.
 func (k *checker) follows(v *view, event node.Event) {
 	received, ok := event.(*node.Receive)
 	if !ok {
@@ -226,7 +227,7 @@ func (k *checker) follows(v *view, event node.Event) {
 	}
 }
 
-// checkTerm finds what has gone back.
+// checkTerm detects a term, a vote or a commit index that has regressed.
 func (v *view) checkTerm(was *view) error {
 	switch {
 	case v.term < was.term:

@@ -9,17 +9,17 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Options say how the members of a [Cluster] are made.
+// Options configure the members of a [Cluster].
 type Options struct {
-	// Node is the configuration of every member, but for ID, Seed and Bootstrap.
+	// Node is the configuration of every member, except for ID, Seed and Bootstrap.
 	Node node.Config
-	// Seed is that of the seeds of the nodes.
+	// Seed determines the seeds of the nodes.
 	Seed uint64
 	// EntriesInMemory is passed to [Log.KeepInMemory].
 	EntriesInMemory int
 	// Trace, if not nil, receives every event and action, one per line.
 	Trace io.Writer
-	// Observe, if not nil, is shown every step whose actions have been carried out.
+	// Observe, if not nil, is called for every step, after its actions have been carried out.
 	Observe func(id node.ID, event node.Event, actions []node.Action)
 	// Unchecked switches the checker off, for groups in which a member lies.
 	Unchecked bool
@@ -86,7 +86,8 @@ func (c *Cluster) add(id node.ID) *Member {
 	return m
 }
 
-// newLog makes storage for a new life: the lives of member 3 are 0x301, 0x302 and so on.
+// newLog returns the storage for a new incarnation. Incarnations are numbered across the cluster,
+// so those of member 3 look like 0x301 or 0x304.
 func (c *Cluster) newLog(id node.ID) *Log {
 	c.lives++
 	l := NewLog(node.Incarnation(uint64(id)<<8 + c.lives))
@@ -111,14 +112,15 @@ func (c *Cluster) start(m *Member) {
 	c.check(c.checker.started(m))
 }
 
-// nextSeed draws by other means than nodes do, lest two of them draw the same numbers.
+// nextSeed returns the seed for a node. It uses a different generator than the nodes do, so that no
+// two nodes draw the same numbers.
 func (c *Cluster) nextSeed() uint64 {
 	c.seeds = c.seeds*6364136223846793005 + 1442695040888963407
 	return c.seeds ^ c.seeds>>33
 }
 
-// Crash stops a member at once. What its log had not made durable is lost, as are its messages that
-// waited for a sync, and its tasks.
+// Crash stops a member at once. Its unsynced writes are lost, as are its messages that waited for a
+// sync, and its tasks.
 func (c *Cluster) Crash(id node.ID) {
 	m := c.running(id)
 	c.tracef("crash %d", id)
@@ -127,7 +129,7 @@ func (c *Cluster) Crash(id node.ID) {
 	m.down()
 }
 
-// Restart starts a member that is down, on what its log has kept.
+// Restart starts a member that is down, with the durable part of its log.
 func (c *Cluster) Restart(id node.ID) {
 	m := c.Member(id)
 	if m.node != nil {
@@ -138,9 +140,9 @@ func (c *Cluster) Restart(id node.ID) {
 	}
 }
 
-// Wipe gives a member that is down an empty storage, which is a new life. Its next start is that of
-// a joiner, or with asFounder, if it was one, that of a founding member which believes that the
-// group is new.
+// Wipe gives a member that is down an empty storage, with a new incarnation. The member next starts
+// as a joiner. If asFounder is true and the member was a founder, it instead starts as a founder
+// that believes that the group is new.
 func (c *Cluster) Wipe(id node.ID, asFounder bool) {
 	m := c.Member(id)
 	if m.node != nil {
@@ -155,7 +157,7 @@ func (c *Cluster) Wipe(id node.ID, asFounder bool) {
 // completes, and its ticks add up.
 func (c *Cluster) Pause(id node.ID) { c.running(id).paused = true }
 
-// Resume lets a paused member go on. Its next tick counts those that it missed.
+// Resume lets a paused member go on. Its next tick includes the ticks that it has missed.
 func (c *Cluster) Resume(id node.ID) { c.running(id).paused = false }
 
 // Member returns the member with the id.
@@ -171,13 +173,13 @@ func (c *Cluster) Member(id node.ID) *Member {
 // Members returns all members in ascending order of ID. It must not be changed.
 func (c *Cluster) Members() []*Member { return c.members }
 
-// Err is the first thing found to be wrong, or nil.
+// Err returns the first violation that was found, or nil.
 func (c *Cluster) Err() error { return c.err }
 
-// Report stops the cluster with a finding of the caller's own.
+// Report stops the cluster with a violation that the caller has found.
 func (c *Cluster) Report(finding error) { c.fail(finding) }
 
-// Steps is how many events all nodes have taken.
+// Steps returns the number of events that all nodes have handled.
 func (c *Cluster) Steps() int { return c.steps }
 
 // running returns a member that is up.
@@ -202,9 +204,9 @@ func (c *Cluster) check(finding error) {
 	}
 }
 
-// Step gives a member an event and carries out what it asks for. The actions are the node's own:
-// they are valid until its next step. If the node fails, the member stops for good, which
-// [Member.Failed] tells and [Cluster.Crash] with [Cluster.Restart] undo.
+// Step passes an event to a member, and carries out the resulting actions. The actions belong to
+// the node, and are valid until its next step. If the node fails, the member stops, and
+// [Member.Failed] returns the error. [Cluster.Crash] followed by [Cluster.Restart] starts it again.
 func (c *Cluster) Step(id node.ID, event node.Event) []node.Action {
 	m := c.running(id)
 	if c.err != nil || m.failed != nil || m.paused {
@@ -231,7 +233,8 @@ func (c *Cluster) Step(id node.ID, event node.Event) []node.Action {
 	return actions
 }
 
-// stop ends a member whose node has failed, which only a failing disk excuses.
+// stop stops a member whose node has failed. That is a violation unless an injected disk failure
+// has caused it.
 func (c *Cluster) stop(m *Member, err error) {
 	m.failed = err
 	m.forget()
@@ -241,7 +244,7 @@ func (c *Cluster) stop(m *Member, err error) {
 	}
 }
 
-// stepSafely makes a panic of the node a finding.
+// stepSafely steps the node, and records a panic as a violation.
 func (c *Cluster) stepSafely(m *Member, event node.Event) (actions []node.Action, err error) {
 	defer func() {
 		if r := recover(); r != nil {

@@ -6,21 +6,22 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A Task is something that a member's driver has been asked for, and that is not done.
+// A Task is work that a node has requested from its driver, and that is not done yet.
 type Task struct {
-	// Kind tells tasks apart.
+	// Kind is the kind of the task.
 	Kind TaskKind
-	// Number tells the tasks of one member apart, in the order in which they were asked for.
+	// Number identifies a task of a member. Tasks are numbered in the order in which they were
+	// requested.
 	Number uint64
 	// Read is the request of a [TaskRead].
 	Read node.ReadEntries
-	// Meta is that of the snapshot to take, or restored, or sent.
+	// Meta describes the snapshot that is taken, restored or sent.
 	Meta node.SnapshotMeta
-	// To is whom the snapshot is sent to, and OK whether it has arrived.
+	// To is the receiver of the snapshot, and OK reports whether the snapshot has arrived.
 	To node.ID
 	OK bool
 
-	entries []node.Entry // what the log held when the read was asked for
+	entries []node.Entry // the log's entries at the time of the request
 	state   *State
 }
 
@@ -30,12 +31,12 @@ type TaskKind uint8
 const (
 	// TaskRead answers a [node.ReadEntries] with [node.EntriesRead].
 	TaskRead TaskKind = iota
-	// TaskTake answers a [node.TakeSnapshot] with [node.SnapshotSaved]. The state has
-	// been captured by the machine.
+	// TaskTake answers a [node.TakeSnapshot] with [node.SnapshotSaved]. The state machine has
+	// already captured its state.
 	TaskTake
 	// TaskRestore answers a [node.RestoreSnapshot] with [node.Restored].
 	TaskRestore
-	// TaskReport answers a [node.SendSnapshot], whose end is known, with [node.SnapshotSent].
+	// TaskReport answers a [node.SendSnapshot], whose outcome is known, with [node.SnapshotSent].
 	TaskReport
 )
 
@@ -47,7 +48,7 @@ type transfer struct {
 	message *node.InstallSnapshot
 }
 
-// carryOut does what a node asks for: at once what can be done at once, and the rest as tasks.
+// carryOut performs a node's actions: immediately if that is possible, and otherwise as tasks.
 func (c *Cluster) carryOut(m *Member, actions []node.Action) {
 	barrier := uint64(0)
 	for _, action := range actions {
@@ -86,7 +87,7 @@ func (c *Cluster) carryOut(m *Member, actions []node.Action) {
 	}
 }
 
-// send puts a message on the network, or holds it back for the sync that it stands behind.
+// send puts a message on the network, or holds it back until the sync that precedes it is complete.
 func (c *Cluster) send(m *Member, message node.Message, barrier uint64) {
 	if barrier > m.log.synced {
 		m.held = append(m.held, heldMessage{barrier, message})
@@ -106,8 +107,8 @@ func (m *Member) addTask(t Task) {
 	m.tasks = append(m.tasks, &t)
 }
 
-// CompleteSync tells a member that everything is durable that it had staged up to seq, and lets the
-// messages go that waited for it.
+// CompleteSync makes a member's staged writes durable up to seq, sends the messages that have
+// waited for them, and reports the completion to the node.
 func (c *Cluster) CompleteSync(id node.ID, seq uint64) {
 	m := c.running(id)
 	if c.err != nil || m.paused || m.failed != nil {
@@ -141,8 +142,8 @@ func (c *Cluster) CompleteAll(id node.ID) bool {
 	return true
 }
 
-// CrashDurable is [Cluster.Crash] at a moment when the disk has done its part up to seq, and the
-// member has not been told.
+// CrashDurable is like [Cluster.Crash], but the writes up to seq become durable first, without the
+// member being told.
 func (c *Cluster) CrashDurable(id node.ID, seq uint64) {
 	m := c.running(id)
 	m.log.Complete(seq)
@@ -150,8 +151,8 @@ func (c *Cluster) CrashDurable(id node.ID, seq uint64) {
 	c.Crash(id)
 }
 
-// CrashTorn is [Cluster.Crash] when the disk has done the oldest writes of those under way, which
-// may be a part only of what one step has staged.
+// CrashTorn is like [Cluster.Crash], but the given number of the oldest pending writes become
+// durable first. They may be only a part of what one step has staged.
 func (c *Cluster) CrashTorn(id node.ID, writes int) {
 	m := c.running(id)
 	m.log.PartialSync(writes)
@@ -159,12 +160,12 @@ func (c *Cluster) CrashTorn(id node.ID, writes int) {
 	c.Crash(id)
 }
 
-// Do lets the member's i-th task happen: a read finds what the log holds now, and a snapshot
-// becomes durable.
+// Do completes the member's i-th task successfully: a read returns the log's current entries, and a
+// snapshot becomes durable.
 func (c *Cluster) Do(id node.ID, i int) { c.finish(id, i, true) }
 
-// Fail lets the member's i-th task go wrong: a snapshot cannot be taken. A read that goes wrong
-// finds what the log held when it was asked for.
+// Fail makes the member's i-th task fail: a snapshot cannot be taken, and a read returns the
+// entries that the log contained when the read was requested.
 func (c *Cluster) Fail(id node.ID, i int) { c.finish(id, i, false) }
 
 func (c *Cluster) finish(id node.ID, i int, well bool) {
@@ -208,7 +209,7 @@ func (c *Cluster) store(s *State) any {
 	return len(c.states)
 }
 
-// state finds the state of a handle. A handle that a test made up stands for the empty state.
+// state returns the state of a handle. A handle that a test made up stands for the empty state.
 func (c *Cluster) state(handle any) *State {
 	if at, ok := handle.(int); ok && at > 0 && at <= len(c.states) {
 		return c.states[at-1]

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// String shows the state: a line for each member, with what waits there, then the network.
+// String describes the cluster: one line for each member, with its pending work, and then the
+// packets in flight.
 func (c *Cluster) String() string {
 	var b strings.Builder
 	for _, m := range c.members {

@@ -28,7 +28,7 @@ func (c *Cluster) traceAction(id node.ID, action node.Action) {
 // name is the bare name of a variant's type.
 func name(v any) string { return strings.TrimPrefix(fmt.Sprintf("%T", v), "*node.") }
 
-// FormatEvent writes an event on one line, all of it.
+// FormatEvent formats an event on one line.
 func FormatEvent(event node.Event) string {
 	switch e := event.(type) {
 	case *node.Tick:
@@ -63,7 +63,7 @@ func FormatEvent(event node.Event) string {
 	}
 }
 
-// FormatAction writes an action on one line, all of it.
+// FormatAction formats an action on one line.
 func FormatAction(action node.Action) string {
 	switch a := action.(type) {
 	case *node.Send:
@@ -97,8 +97,8 @@ func FormatAction(action node.Action) string {
 	}
 }
 
-// FormatMessage writes a message on one line, all of it: sender, receiver and term in front, lives
-// where they are of interest.
+// FormatMessage formats a message on one line. The sender and the receiver, with their
+// incarnations, and the term come first.
 func FormatMessage(message node.Message) string {
 	h := message.Head()
 	head := fmt.Sprintf("%s %d@%x>%d@%x t%d", name(message), h.From, uint64(h.FromIncarnation),
@@ -146,7 +146,7 @@ func formatMeta(meta node.SnapshotMeta) string {
 		meta.Configuration, meta.ConfigurationIndex, meta.Handle)
 }
 
-// formatEntries writes entries as index/term and what they hold.
+// formatEntries formats each entry as index/term, followed by its content.
 func formatEntries(entries []node.Entry) string {
 	var b strings.Builder
 	b.WriteByte('[')

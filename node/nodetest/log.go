@@ -6,9 +6,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A Log is a [node.Log] on a disk that forgets. It holds two images: all writes, which
-// the node reads, and the durable part, which survives a crash. Writes lie between
-// them until [Log.Complete].
+// A Log is a [node.Log] that loses unsynced writes in a crash. It holds two images: one with all
+// writes, which the node reads, and one with the durable writes, which survives a crash. A write
+// reaches the durable image with [Log.Complete].
 type Log struct {
 	written, durable *node.MemoryLog
 	// memo and durableMemo belong to these images.
@@ -17,9 +17,9 @@ type Log struct {
 	outdated node.Incarnation
 	// pending are the writes that are not durable, oldest first.
 	pending []write
-	// fresh counts the writes at the end of pending that no Sync has named yet.
+	// fresh counts the writes at the end of pending that Sync has not given a sequence number yet.
 	fresh int
-	// synced is the newest number completed.
+	// synced is the highest sequence number that was completed.
 	synced uint64
 
 	withhold  int
@@ -33,10 +33,10 @@ type write struct {
 	seq       uint64
 	entries   []node.Entry
 	index     node.Index // where to truncate from or compact through
-	term      node.Term  // of the entry at index, or in front of entries, before the write
+	term      node.Term  // of the entry at index, or before entries, before the write
 	hardState node.HardState
 	meta      node.SnapshotMeta
-	// incarnation is that of a writeIncarnation.
+	// incarnation is the new incarnation of a writeIncarnation.
 	incarnation node.Incarnation
 	// commit is the commit index that becomes durable with the write.
 	commit node.Index
@@ -60,7 +60,7 @@ const (
 
 var _ node.Log = (*Log)(nil)
 
-// NewLog makes an empty log for a new life of a member.
+// NewLog returns an empty log for a new incarnation of a member.
 func NewLog(incarnation node.Incarnation) *Log {
 	return &Log{
 		written: node.NewMemoryLog(incarnation), durable: node.NewMemoryLog(incarnation),
@@ -71,15 +71,16 @@ func NewLog(incarnation node.Incarnation) *Log {
 // Durable is the image that a crash would leave. It must not be changed.
 func (l *Log) Durable() *node.MemoryLog { return l.durable }
 
-// KeepInMemory keeps all but the last entries out of memory: [Log.Entries] answers
-// [node.ErrNotInMemory] for those further back. Zero withholds nothing.
+// KeepInMemory simulates a log that keeps only the given number of its last entries in memory:
+// [Log.Entries] returns [node.ErrNotInMemory] for older entries. Zero keeps all entries in memory.
 func (l *Log) KeepInMemory(entries int) { l.withhold = entries }
 
-// FailAfter lets writes succeed, and makes each one after them fail with err. Nothing that fails is
-// written.
+// FailAfter lets the given number of writes succeed, and makes all later writes fail with err. A
+// failed write has no effect.
 func (l *Log) FailAfter(writes int, err error) { l.failAfter, l.failWith = writes, err }
 
-// Sync names what has been written since the last Sync: it becomes durable when seq is completed.
+// Sync assigns the sequence number seq to the writes since the last Sync. They become durable when
+// seq is completed.
 func (l *Log) Sync(seq uint64) {
 	for i := len(l.pending) - l.fresh; i < len(l.pending); i++ {
 		l.pending[i].seq = seq
@@ -87,7 +88,7 @@ func (l *Log) Sync(seq uint64) {
 	l.fresh = 0
 }
 
-// Complete makes everything durable that was named by seq or a lower number.
+// Complete makes all writes durable whose sequence number is at most seq.
 func (l *Log) Complete(seq uint64) {
 	done := 0
 	for done < len(l.pending)-l.fresh && l.pending[done].seq <= seq {
@@ -101,8 +102,8 @@ func (l *Log) Complete(seq uint64) {
 	l.synced = max(l.synced, seq)
 }
 
-// PartialSync makes the oldest writes durable that are not, as many as there are up to n, whatever
-// sync they belong to: what a crash may leave of a sync that was under way.
+// PartialSync makes up to n of the oldest pending writes durable, regardless of their sequence
+// numbers. It simulates a crash during a sync.
 func (l *Log) PartialSync(n int) {
 	n = min(n, len(l.pending))
 	for i := range n {
@@ -115,10 +116,10 @@ func (l *Log) PartialSync(n int) {
 	l.pending = append(l.pending[:0], l.pending[n:]...)
 }
 
-// Pending is how many writes are not durable.
+// Pending returns the number of writes that are not durable.
 func (l *Log) Pending() int { return len(l.pending) }
 
-// Crash discards all writes that are not durable. Numbers start anew with the next node.
+// Crash discards all writes that are not durable. Sequence numbers start again with the next node.
 func (l *Log) Crash() {
 	l.written, l.memo = l.durable.Clone(), l.durableMemo
 	l.written.SetStart(node.NewStart(l.written.Start().Number()+1,
@@ -127,8 +128,8 @@ func (l *Log) Crash() {
 	l.pending, l.fresh, l.synced, l.failAfter = nil, 0, 0, -1
 }
 
-// Read answers a [node.ReadEntries], also from withheld entries. It returns nothing if the entries
-// are gone.
+// Read answers a [node.ReadEntries], even for entries that are not in memory. It returns nothing if
+// the entries are gone.
 func (l *Log) Read(lo, hi node.Index, bytesMax int) []node.Entry {
 	hi = min(hi, l.written.LastIndex()+1)
 	if lo < l.written.FirstIndex() || lo >= hi {
@@ -247,7 +248,7 @@ func (l *Log) stage(w write) error {
 	return nil
 }
 
-// unnamed are the writes since the last Sync.
+// unnamed returns the writes since the last Sync, which have no sequence number yet.
 func (l *Log) unnamed() []write { return l.pending[len(l.pending)-l.fresh:] }
 
 func (w *write) to(image *node.MemoryLog, memo *[]byte) error {

@@ -6,7 +6,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// job is something that a machine has to do. Machines do their jobs in order.
+// A job is work for a state machine, which does its jobs in order.
 type job struct {
 	kind    jobKind
 	entries []node.Entry
@@ -21,9 +21,9 @@ const (
 	restoreJob
 )
 
-// Slow makes a member's machine slow, or fast again. A fast machine, which they all are at first,
-// has done its jobs before anything else happens. A slow one does them only when [Cluster.Work]
-// says so, and [Cluster.Settle] does not wait for it.
+// Slow makes a member's state machine slow, or fast again. A fast state machine, which is the
+// default, finishes its jobs before anything else happens. A slow one does them only in
+// [Cluster.Work], and [Cluster.Settle] does not wait for it.
 func (c *Cluster) Slow(id node.ID, slow bool) {
 	m := c.running(id)
 	m.slow = slow
@@ -32,9 +32,9 @@ func (c *Cluster) Slow(id node.ID, slow bool) {
 	}
 }
 
-// Work lets a member's machine do the oldest of its jobs, so many or as many as there are, and has
-// it report how far it is, if that is news. What fast machines have done is reported by this too,
-// or by [Cluster.Settle].
+// Work lets a member's state machine do up to the given number of its oldest jobs, and reports any
+// new progress to the node. The progress of a fast state machine is also reported only by Work, or
+// by [Cluster.Settle].
 func (c *Cluster) Work(id node.ID, jobs int) {
 	m := c.running(id)
 	if c.err != nil || m.paused || m.failed != nil {
@@ -58,25 +58,25 @@ func (c *Cluster) work(m *Member, jobs int) {
 			m.addTask(Task{Kind: TaskTake, Meta: j.meta, state: m.machine.capture()})
 		case restoreJob:
 			m.machine = c.state(j.meta.Handle).capture()
-			m.reported = max(m.reported, m.machine.Index) // by the task
+			m.reported = max(m.reported, m.machine.Index) // the task reports it
 			m.addTask(Task{Kind: TaskRestore, Meta: j.meta})
 		}
 	}
 	m.jobs = append(m.jobs[:0], m.jobs[jobs:]...)
 }
 
-// State is what a member's machine holds: all that it has applied. A State that was captured shares
-// what it has in common with later ones, and never changes.
+// State is the state of a member's state machine: all entries that it has applied. A captured State
+// shares memory with later states, and never changes.
 type State struct {
-	// Index is that of the last entry applied.
+	// Index is the index of the last applied entry.
 	Index node.Index
-	// Entries are all that was applied, of every kind, from index 1 on.
+	// Entries are all applied entries, of every kind, from index 1 on.
 	Entries []node.Entry
-	// Hash is over Entries.
+	// Hash is the hash of Entries.
 	Hash uint64
 }
 
-// apply takes one more entry in.
+// apply applies one entry.
 func (s *State) apply(e node.Entry) {
 	s.Index = e.Index
 	s.Entries = append(s.Entries, e)

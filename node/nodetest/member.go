@@ -2,8 +2,8 @@ package nodetest
 
 import "example.com/raftactor/node"
 
-// A Member is one member of a [Cluster]: its storage, and while it is up a node, a machine and the
-// work that its driver has to do.
+// A Member is one member of a [Cluster]: its storage and, while it is up, a node, a state machine
+// and its driver's pending work.
 type Member struct {
 	id      node.ID
 	config  node.Config
@@ -14,13 +14,13 @@ type Member struct {
 	node   *node.Node
 	failed error
 	paused bool
-	// missed are the ticks of its pause.
+	// missed is the number of ticks that the member has missed while it was paused.
 	missed  int
 	machine *State
-	// jobs are what the machine has to do, in order. They wait if it is slow.
+	// jobs are the state machine's pending jobs, in order. They wait if it is slow.
 	jobs []job
 	slow bool
-	// reported is how far the node knows the machine to be.
+	// reported is the applied index that was last reported to the node.
 	reported node.Index
 	tasks    []*Task
 	// newestTask is the number of the newest task.
@@ -30,7 +30,7 @@ type Member struct {
 	transfers  []*transfer
 }
 
-// heldMessage leaves when seq has been completed.
+// A heldMessage is sent when seq has been completed.
 type heldMessage struct {
 	seq     uint64
 	message node.Message
@@ -48,12 +48,12 @@ func (m *Member) down() {
 	m.forget()
 }
 
-// forget drops what lives in memory only.
+// forget drops the state that exists only in memory.
 func (m *Member) forget() {
 	m.jobs, m.tasks, m.syncs, m.held, m.transfers = nil, nil, nil, nil, nil
 }
 
-// ID is the member's.
+// ID returns the member's ID.
 func (m *Member) ID() node.ID { return m.id }
 
 // Node is the running node, or nil while the member is down.
@@ -62,7 +62,7 @@ func (m *Member) Node() *node.Node { return m.node }
 // Up reports whether the member takes events: it is not down, failed or paused.
 func (m *Member) Up() bool { return m.node != nil && m.failed == nil && !m.paused }
 
-// Paused reports whether the member's process stands still.
+// Paused reports whether the member's process is paused.
 func (m *Member) Paused() bool { return m.paused }
 
 // Failed is the error that its node stopped with, or nil.
@@ -71,26 +71,27 @@ func (m *Member) Failed() error { return m.failed }
 // Log is the member's storage.
 func (m *Member) Log() *Log { return m.log }
 
-// Machine is what has been applied, or nil while the member is down. It must not be changed.
+// Machine returns the state of the member's state machine, or nil while the member is down. It must
+// not be changed.
 func (m *Member) Machine() *State { return m.machine }
 
-// Jobs is how many jobs wait for the member's machine: runs to apply, snapshots to take or restore.
+// Jobs returns the number of pending jobs of the member's state machine: runs of entries to apply,
+// and snapshots to take or restore.
 func (m *Member) Jobs() int { return len(m.jobs) }
 
-// Behind reports whether jobs wait for the member's machine, or the node does not know of all that
-// it has done.
+// Behind reports whether the member's state machine has pending jobs, or has progress that was not
+// reported to the node.
 func (m *Member) Behind() bool {
 	return len(m.jobs) > 0 || (m.machine != nil && m.machine.Index > m.reported)
 }
 
-// Config changes the configuration of the member's next starts.
+// Config changes the configuration for the member's future starts.
 func (m *Member) Config(change func(*node.Config)) { change(&m.config) }
 
 // Syncs are the numbers of the syncs under way, in ascending order.
 func (m *Member) Syncs() []uint64 { return m.syncs }
 
-// Tasks is the work that the member's driver has to do. The order is that in which it was asked
-// for.
+// Tasks returns the pending work of the member's driver, in the order in which it was requested.
 func (m *Member) Tasks() []*Task { return m.tasks }
 
 // Held are the messages that wait for a sync, in the order in which they were sent.

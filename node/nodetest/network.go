@@ -8,7 +8,7 @@ import (
 
 // A Packet is a message in flight, or the state of a snapshot that its receiver has accepted.
 type Packet struct {
-	// Number tells flights apart, in the order in which they began.
+	// Number identifies the packet. Packets are numbered in the order in which they were sent.
 	Number   uint64
 	From, To node.ID
 	Message  node.Message
@@ -35,7 +35,7 @@ func (c *Cluster) Inject(message node.Message) {
 	c.put(&Packet{From: h.From, To: h.To, Message: message})
 }
 
-// Deliver lets the i-th flight arrive. It is lost if its link is cut or its receiver is down, and
+// Deliver delivers the i-th packet. It is lost if its link is cut or its receiver is down, and
 // stays where it is if its receiver is paused. Deliver reports whether it has arrived.
 func (c *Cluster) Deliver(i int) bool {
 	f := c.packet(i)
@@ -58,8 +58,8 @@ func (c *Cluster) Deliver(i int) bool {
 	return true
 }
 
-// Drop loses the i-th flight. If it was the state of a snapshot, or its offer, then its sender is
-// told.
+// Drop drops the i-th packet. If it was the state or the offer of a snapshot, the sender gets a
+// task that reports the failure.
 func (c *Cluster) Drop(i int) {
 	f := c.packet(i)
 	c.tracef("drop #%d", f.Number)
@@ -67,14 +67,14 @@ func (c *Cluster) Drop(i int) {
 	c.endTransfer(f, false)
 }
 
-// Duplicate puts a copy of the i-th flight behind all others.
+// Duplicate appends a copy of the i-th packet to the network.
 func (c *Cluster) Duplicate(i int) {
 	f := *c.packet(i)
 	f.Message = node.Clone(f.Message)
 	c.put(&f)
 }
 
-// endTransfer has the sender of a snapshot report how that ended, once.
+// endTransfer ends the snapshot transfer to which a packet belongs, if it has not ended yet.
 func (c *Cluster) endTransfer(f *Packet, ok bool) {
 	offer, isOffer := f.Message.(*node.InstallSnapshot)
 	m := c.find(f.From)
@@ -90,12 +90,12 @@ func (c *Cluster) endTransfer(f *Packet, ok bool) {
 	}
 }
 
-// Transfers tells how many snapshots the member is sending, by the fate of which it has not been
-// told.
+// Transfers returns the number of snapshots that the member is sending, and whose outcome is not
+// decided yet.
 func (c *Cluster) Transfers(id node.ID) int { return len(c.running(id).transfers) }
 
-// EndTransfer decides that the i-th of the snapshots that the member is sending has arrived or not.
-// To tell the member so becomes one of its tasks. Packets in flight may still arrive.
+// EndTransfer decides whether the i-th snapshot that the member is sending has arrived, and adds a
+// task that reports this to the member. Packets in flight may still arrive.
 func (c *Cluster) EndTransfer(id node.ID, i int, ok bool) {
 	m := c.running(id)
 	t := m.transfers[i]
@@ -103,7 +103,7 @@ func (c *Cluster) EndTransfer(id node.ID, i int, ok bool) {
 	m.addTask(Task{Kind: TaskReport, To: t.to, OK: ok, Meta: t.message.Meta})
 }
 
-// Cut loses everything that is to arrive at to from from, until [Cluster.Heal].
+// Cut drops all packets in one direction between two members, until [Cluster.Heal].
 func (c *Cluster) Cut(from, to node.ID) { c.cuts[link{from, to}] = true }
 
 // Isolate cuts all links of a member, both ways.
@@ -116,7 +116,7 @@ func (c *Cluster) Isolate(id node.ID) {
 	}
 }
 
-// Heal mends all links.
+// Heal restores all links.
 func (c *Cluster) Heal() { clear(c.cuts) }
 
 func (c *Cluster) packet(i int) *Packet {

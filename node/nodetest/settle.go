@@ -6,11 +6,12 @@ import (
 	"example.com/raftactor/node"
 )
 
-// settleStepsMax is how long a cluster may take to come to rest before that counts as a failure.
+// settleStepsMax is the number of steps that a cluster may take to settle before that counts as a
+// failure.
 const settleStepsMax = 200_000
 
-// Settle delivers and completes everything, and lets every task happen, until nothing is left to do
-// but the jobs of slow machines. No time passes. What paused members would get stays where it is.
+// Settle delivers all packets, and completes all syncs and tasks, until only the jobs of slow state
+// machines are left. No time passes. Packets for paused members stay in flight.
 func (c *Cluster) Settle() {
 	start := c.steps
 	for c.settleOnce() {
@@ -21,7 +22,7 @@ func (c *Cluster) Settle() {
 	}
 }
 
-// settleOnce does one more thing, and reports whether there was one.
+// settleOnce performs one pending piece of work, and reports whether there was any.
 func (c *Cluster) settleOnce() bool {
 	if c.err != nil {
 		return false
@@ -81,7 +82,7 @@ func (c *Cluster) Tick(id node.ID, ticks int) {
 	c.Step(id, &node.Tick{Elapsed: ticks})
 }
 
-// Elect has a member campaign, and settles.
+// Elect makes a member campaign, and then settles the cluster.
 func (c *Cluster) Elect(id node.ID) {
 	c.Step(id, &node.Campaign{})
 	c.Settle()

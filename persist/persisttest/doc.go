@@ -1,6 +1,6 @@
 // Package persisttest is a test suite for implementations of a store. It checks everything that a
-// node and its driver expect: the contracts of [node.Log] and [node.Storage], and those of the
-// store.
+// node and its driver expect: the contracts of [node.Log] and [node.Storage], and the contract of
+// the store.
 //
 //	func TestStore(t *testing.T) {
 //		persisttest.Run(t, func(t *testing.T) persisttest.Subject {

@@ -139,7 +139,7 @@ func configurations(p *probe) {
 	p.survives(m)
 	m.append(2, 5)
 	m.appendConfiguration(2, configuration(3)) // 6
-	m.compact(4, 1, nil)                       // 4 is held, and not behind the snapshot
+	m.compact(4, 1, nil)                       // entry 4 is retained, but the snapshot covers it
 	p.survives(m)
 	m.compact(5, 5, nil)
 	p.survives(m)
@@ -181,7 +181,8 @@ func manyEntries(p *probe) {
 	p.survives(m)
 }
 
-// refusals makes invalid calls. A member cannot be used after each of them.
+// refusals makes invalid calls. Each uses a new member, because a member is unusable after an
+// invalid call.
 func refusals(p *probe) {
 	attempts := []struct {
 		what string

@@ -13,7 +13,7 @@ var evictionChecks = []check{
 
 const evictionEntryBytes = 1000
 
-// fill appends MemoryBytes.
+// fill appends entries with a total size of about MemoryBytes.
 func (m *member) fill(term node.Term) {
 	for bytes := 0; bytes < m.MemoryBytes; bytes += evictionEntryBytes {
 		m.append(term, evictionEntryBytes-100)
@@ -35,7 +35,7 @@ func (m *member) overfill(term node.Term) {
 func (m *member) firstEvicted(lo node.Index) node.Index {
 	for i := lo; i <= m.model.last(); i++ {
 		_, err := m.log.Entries(i, i+1, 0)
-		if err == node.ErrNotInMemory { //nolint:errorlint // documented to be returned as it is
+		if err == node.ErrNotInMemory { //nolint:errorlint // documented to be returned unwrapped
 			return i
 		}
 		m.must(err, "reading the entry at %d", i)
@@ -89,8 +89,8 @@ func readFromDisk(p *probe) {
 	p.survives(m)
 }
 
-// releasedNotRead reads entries that have been released meanwhile. The result is empty or has the
-// old entries.
+// releasedNotRead reads entries that have been released meanwhile. The result must be empty or
+// contain the old entries.
 func releasedNotRead(p *probe) {
 	m := p.member("group", 1)
 	m.overfill(1)

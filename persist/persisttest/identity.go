@@ -66,7 +66,7 @@ func membersDoNotMix(p *probe) {
 			m := p.member(group, id)
 			m.model.source.Uint64()
 			for range i {
-				m.model.source.Uint64() // other data than the other members have
+				m.model.source.Uint64() // different data for each group
 			}
 			m.setHardState(node.HardState{Term: node.Term(i + 1), Vote: id})
 			m.setIncarnation(node.Incarnation(i*10) + node.Incarnation(id))

@@ -37,7 +37,8 @@ type syncs struct {
 	err   error
 }
 
-// seqStep is the distance of sequence numbers, so that invented ones are detected.
+// seqStep is the distance between sequence numbers, so that a number that the store has invented is
+// detected.
 const seqStep = 3
 
 // open opens the member, which must not fail.
@@ -245,7 +246,7 @@ func (m *member) reads(what string, r node.SnapshotReader, state []byte) {
 		m.fatalf("%s: a snapshot of %d bytes has the size %d", what, len(state), r.Size())
 	}
 	got := make([]byte, len(state))
-	// At the very end, io.EOF is as good as no error.
+	// At the very end, io.EOF is also acceptable.
 	if n, err := r.ReadAt(got, 0); n != len(state) {
 		m.fatalf("%s: reading a snapshot of %d bytes: %d, %v", what, len(state), n, err)
 	}

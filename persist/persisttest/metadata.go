@@ -48,7 +48,8 @@ func commitIndex(p *probe) {
 	p.survives(m)
 }
 
-// newIncarnation checks that everything else stays, including snapshots.
+// newIncarnation checks that a new incarnation leaves everything else unchanged, including
+// snapshots.
 func newIncarnation(p *probe) {
 	m, other := p.member("group", 1), p.member("group", 2)
 	m.append(1, 10, 20, 30)
@@ -71,7 +72,7 @@ func founding(p *probe) {
 	p.survives(m, joiner)
 }
 
-// Operations on entries do not change the metadata.
+// metadataOutlivesEntries checks that operations on entries do not change the metadata.
 func metadataOutlivesEntries(p *probe) {
 	m := p.member("group", 1)
 	m.setFounding(configuration(2))

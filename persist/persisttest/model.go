@@ -15,7 +15,7 @@ type model struct {
 	start       node.Start
 	hard        node.HardState
 	// commit is the commit index, and written its value at the last sync of staged records: the log
-	// may return either, or a value between them. staged: there are staged records.
+	// may return either, or a value between them. staged reports that there are staged records.
 	commit, written node.Index
 	staged          bool
 	// time is the highest time written.
@@ -122,7 +122,7 @@ func (d *model) configurations() []node.Entry {
 	return found
 }
 
-// equalEntries compares entries. The data of an empty one may be nil.
+// equalEntries compares entries. The data of an empty entry may be nil.
 func equalEntries(a, b []node.Entry) bool {
 	return slices.EqualFunc(a, b, func(a, b node.Entry) bool {
 		return a.Index == b.Index && a.Term == b.Term && a.Time == b.Time && a.Kind == b.Kind &&
@@ -219,7 +219,7 @@ func (m *member) compareEntries(when string) {
 // read reads entries from memory or disk, and checks the limits.
 func (m *member) read(lo, hi node.Index, bytesMax int) []node.Entry {
 	entries, err := m.log.Entries(lo, hi, bytesMax)
-	if err == node.ErrNotInMemory { //nolint:errorlint // documented to be returned as it is
+	if err == node.ErrNotInMemory { //nolint:errorlint // documented to be returned unwrapped
 		entries, err = m.storage.ReadEntries(lo, hi, bytesMax)
 	}
 	m.must(err, "reading entries from %d up to but without %d", lo, hi)

@@ -98,7 +98,7 @@ func (p *probe) member(group string, id node.ID) *member {
 	return m
 }
 
-// reopenStore closes all members, opens the store again, and the members.
+// reopenStore closes all members, and reopens the store and then the members.
 func (p *probe) reopenStore() {
 	p.closeAll()
 	store := p.Reopen()

@@ -102,7 +102,7 @@ func (r *randomWalk) append(m *member) {
 	m.append(term, sizes...)
 }
 
-// change does anything but an append or a sync.
+// change performs a random operation other than an append or a sync.
 func (r *randomWalk) change(m *member) {
 	d := m.model
 	switch r.source.IntN(8) {

@@ -6,20 +6,21 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A Store is the subject of the checks: it has the storages of members. The raft actors' Store is
-// one.
+// A Store is the subject of the checks: it provides the storages of members. The Store of package
+// raft satisfies this interface.
 type Store interface {
 	Open(group string, id node.ID) (node.Storage, error)
 }
 
-// A Subject is an empty store, and its abilities.
+// A Subject is an empty store, and its optional capabilities.
 type Subject struct {
 	Store Store
 	// Reopen closes the store, whose members are closed, and opens it again with its content. It is
-	// nil for a store that keeps nothing.
+	// nil for a store that is not durable.
 	Reopen func() Store
-	// MemoryBytes is about the memory for a member's synced entries. The suite writes several times
-	// as much, so that entries are read from the disk. Zero means that all entries stay in memory.
+	// MemoryBytes is the approximate memory that the store uses for a member's synced entries. The
+	// suite writes several times as much, so that entries are read from the disk. Zero means that
+	// all entries stay in memory.
 	MemoryBytes int
 	// Snapshots returns the number of snapshots of all members, including those being written. It
 	// may be nil.
@@ -48,11 +49,11 @@ func Run(t *testing.T, open func(t *testing.T) Subject) {
 type check struct {
 	name string
 	do   func(*probe)
-	// needs is a required ability of the subject, or needsNothing.
+	// needs is a required capability of the subject, or needsNothing.
 	needs need
 }
 
-// A need is an ability that not every subject has.
+// A need is a capability that not every subject has.
 type need uint8
 
 const (
@@ -75,7 +76,7 @@ func (c check) skip(s Subject) string {
 	return ""
 }
 
-// checks returns all checks, in the order in which a store is best built.
+// checks returns all checks, in the order in which it is easiest to implement a store.
 func checks() []check {
 	var all []check
 	for _, some := range [][]check{

@@ -136,7 +136,7 @@ func droppedSnapshot(p *probe) {
 	p.counts("dropped", 1)
 }
 
-// counts waits until the store has so many snapshots, if it can count them.
+// counts waits until the store has the wanted number of snapshots, if it can count them.
 func (p *probe) counts(what string, want int) {
 	if p.Snapshots != nil {
 		p.eventually(func() bool { return p.Snapshots() == want },

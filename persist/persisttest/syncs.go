@@ -64,8 +64,8 @@ func manyMembersSync(p *probe) {
 	p.survives(p.members...)
 }
 
-// closedInFlight closes a member with syncs in flight. The records of one sync are there as a whole
-// or not at all, and acknowledged ones are there.
+// closedInFlight closes a member with syncs in flight. The records of one sync must survive either
+// completely or not at all, and acknowledged records must survive.
 func closedInFlight(p *probe) {
 	m := p.member("group", 1)
 	for round := range 5 {

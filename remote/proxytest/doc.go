@@ -1,4 +1,4 @@
-// Package proxytest is a TCP proxy that gives connections the faults of a network: silence, little
+// Package proxytest is a TCP proxy that injects network faults into connections: silence, low
 // bandwidth, and resets.
 //
 //	p, err := proxytest.New(server.Addr().String())

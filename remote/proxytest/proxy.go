@@ -46,13 +46,14 @@ func New(server string) (*Proxy, error) {
 // Addr returns the proxy's own address.
 func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 
-// Silence holds back everything in a direction, or ends that. The connections stay open.
+// Silence holds back all data in a direction if silent is true, and lets it flow again otherwise.
+// The connections stay open.
 func (p *Proxy) Silence(d Direction, silent bool) {
 	p.set(func() { p.silent[d] = silent })
 }
 
-// Share limits a direction to a bandwidth, which all its connections share, also those of other
-// proxies.
+// Share limits a direction to a bandwidth. All connections that use the same Bandwidth share it,
+// even across proxies.
 func (p *Proxy) Share(d Direction, b *Bandwidth) {
 	p.set(func() { p.bandwidth[d] = b })
 }

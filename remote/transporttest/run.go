@@ -23,7 +23,7 @@ type Endpoint struct {
 	// System runs the raft actors. Default: a new actor system.
 	System *actor.ActorSystem
 	// Kill closes the endpoint's port and connections, as the end of its process would. Only the
-	// last check calls it, and is skipped if Kill is nil.
+	// last check calls it, and that check is skipped if Kill is nil.
 	Kill func()
 }
 
