@@ -7,10 +7,10 @@ import (
 	"example.com/raftactor/node"
 )
 
-// commits checks a change of a member's commit index. Only a leader may commit new entries, and
-// only if they are durable on a majority. All other members may only adopt entries that are already
-// committed.
-func (k *checker) commits(m *Member, was, v *view) error {
+// checkCommitIndex checks a change of a member's commit index. Only a leader may commit new
+// entries, and only if they are durable on a majority. All other members may only adopt entries
+// that are already committed.
+func (k *checker) checkCommitIndex(m *Member, was, v *view) error {
 	if v.commit == was.commit {
 		return nil
 	}
@@ -34,14 +34,14 @@ func (k *checker) commits(m *Member, was, v *view) error {
 		return fmt.Errorf("member %d commits index %d of term %d by counting, and leads term %d",
 			m.id, v.commit, term, v.term)
 	}
-	if err := k.isOnQuorum(m, position{v.commit, term}); err != nil {
+	if err := k.checkQuorum(m, position{v.commit, term}); err != nil {
 		return err
 	}
 	return k.extend(m, v)
 }
 
-// isOnQuorum returns an error unless an entry is durable on a majority of voters.
-func (k *checker) isOnQuorum(m *Member, at position) error {
+// checkQuorum returns an error unless an entry is durable on a majority of voters.
+func (k *checker) checkQuorum(m *Member, at position) error {
 	configuration := m.node.Configuration()
 	count := 0
 	for _, voter := range configuration.Members {
@@ -94,8 +94,8 @@ func (k *checker) commit(e node.Entry, by node.Term) {
 	k.committed = append(k.committed, commitment{entry: e, by: by, hash: chain(hash, &e)})
 }
 
-// acts checks the actions of a step that concern the state machine and the group.
-func (k *checker) acts(m *Member, v *view, actions []node.Action) error {
+// checkActions checks the actions of a step that concern the state machine and the group.
+func (k *checker) checkActions(m *Member, v *view, actions []node.Action) error {
 	for _, action := range actions {
 		var err error
 		switch a := action.(type) {
@@ -114,7 +114,7 @@ func (k *checker) acts(m *Member, v *view, actions []node.Action) error {
 				err = fmt.Errorf("member %d takes a snapshot at %d, and has applied %d", m.id,
 					a.Meta.Index, v.applied)
 			} else {
-				err = k.covered(m.id, a.Meta)
+				err = k.checkSnapshot(m.id, a.Meta)
 			}
 		case *node.LeaderChanged:
 			if l, ok := k.leaders[a.Term]; a.Leader != node.None && (!ok || l.id != a.Leader) {
@@ -186,8 +186,9 @@ func (v *view) report(through node.Index) {
 	}
 }
 
-// settled checks that a member's state machine matches the committed entries up to its index.
-func (k *checker) settled(m *Member, v *view) error {
+// checkMachineState checks that a member's state machine matches the committed entries up to its
+// index.
+func (k *checker) checkMachineState(m *Member, v *view) error {
 	want := uint64(0)
 	if c := k.at(m.machine.Index); c != nil {
 		want = c.hash

@@ -7,8 +7,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// answers checks the outcomes of requests that a step reports.
-func (k *checker) answers(v, was *view, event node.Event, actions []node.Action) error {
+// checkOutcomes checks the outcomes of requests that a step reports.
+func (k *checker) checkOutcomes(v, was *view, event node.Event, actions []node.Action) error {
 	if err := v.answersAtOnce(event, actions); err != nil {
 		return err
 	}
@@ -129,13 +129,13 @@ func (k *checker) readsAt(v *view, a *node.ReadReady) error {
 		return fmt.Errorf("read %d is to see %d, and only %d is committed", a.ID, a.Index, k.end())
 	}
 	if v.role == node.Leader {
-		return k.confirmed(v, read.step)
+		return k.checkConfirmed(v, read.step)
 	}
 	return nil // checked when the leader sent its reply
 }
 
-// confirmed returns an error unless a majority has followed a leader since the given step.
-func (k *checker) confirmed(leader *view, since int) error {
+// checkConfirmed returns an error unless a majority has followed a leader since the given step.
+func (k *checker) checkConfirmed(leader *view, since int) error {
 	count := 0
 	configuration := leader.node.Configuration()
 	for _, voter := range configuration.Members {

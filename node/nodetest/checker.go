@@ -157,7 +157,7 @@ func (k *checker) started(m *Member) error {
 		return fmt.Errorf("member %d starts in term %d, and its storage holds term %d", m.id,
 			n.Term(), hard.Term)
 	}
-	if err := k.staged(m); err != nil {
+	if err := k.checkWrites(m); err != nil {
 		return err
 	}
 	return k.followsLog(m)
@@ -198,11 +198,11 @@ func (k *checker) after(m *Member, event node.Event, actions []node.Action) erro
 	return errors.Join(
 		v.checkTerm(&was),
 		v.checkCandidate(m.node, &was, event),
-		k.leads(m, &was, v),
-		k.commits(m, &was, v),
-		k.acts(m, v, actions),
-		k.answers(v, &was, event, actions),
-		k.settled(m, v),
+		k.checkNewLeader(m, &was, v),
+		k.checkCommitIndex(m, &was, v),
+		k.checkActions(m, v, actions),
+		k.checkOutcomes(v, &was, event, actions),
+		k.checkMachineState(m, v),
 		k.followsLogIfTouched(m, v),
 	)
 }

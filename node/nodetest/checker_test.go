@@ -58,7 +58,7 @@ func TestCheckerFindsViolations(t *testing.T) {
 		},
 		"leader without votes": {
 			func(c *Cluster, k *checker, _ *Member, _ *view) error {
-				return k.wasVotedFor(c.Member(2), &view{member: memberIncarnation{2, 0x202}, term: 2})
+				return k.checkVotes(c.Member(2), &view{member: memberIncarnation{2, 0x202}, term: 2})
 			},
 			"by 0 votes",
 		},
@@ -89,7 +89,7 @@ func TestCheckerFindsViolations(t *testing.T) {
 			func(_ *Cluster, k *checker, m *Member, _ *view) error {
 				_ = m.log.Append([]node.Entry{entry(6, 2, "x")})
 				_ = m.log.Truncate(6)
-				return k.staged(m)
+				return k.checkWrites(m)
 			},
 			"removes entries from its log, and leads",
 		},
@@ -99,13 +99,13 @@ func TestCheckerFindsViolations(t *testing.T) {
 		},
 		"snapshot of uncommitted entries": {
 			func(_ *Cluster, k *checker, _ *Member, _ *view) error {
-				return k.covered(2, node.SnapshotMeta{Index: 6, Term: 2})
+				return k.checkSnapshot(2, node.SnapshotMeta{Index: 6, Term: 2})
 			},
 			"is not committed",
 		},
 		"snapshot with another configuration": {
 			func(_ *Cluster, k *checker, _ *Member, _ *view) error {
-				return k.covered(2, node.SnapshotMeta{Index: 4, Term: 2, ConfigurationIndex: 1, Configuration: node.Voters(1, 2)})
+				return k.checkSnapshot(2, node.SnapshotMeta{Index: 4, Term: 2, ConfigurationIndex: 1, Configuration: node.Voters(1, 2)})
 			},
 			"with configuration {1 2}",
 		},
@@ -139,51 +139,51 @@ func TestCheckerFindsViolations(t *testing.T) {
 		},
 		"vote that is not durable": {
 			func(c *Cluster, k *checker, _ *Member, _ *view) error {
-				return k.left(c.Member(2), &node.RequestVoteReply{Header: header(3), Granted: true})
+				return k.checkSent(c.Member(2), &node.RequestVoteReply{Header: header(3), Granted: true})
 			},
 			"promises a vote",
 		},
 		"candidacy that is not durable": {
 			func(c *Cluster, k *checker, _ *Member, _ *view) error {
-				return k.left(c.Member(2), &node.RequestVote{Header: header(3)})
+				return k.checkSent(c.Member(2), &node.RequestVote{Header: header(3)})
 			},
 			"its vote to itself",
 		},
 		"entries that are not durable": {
 			func(c *Cluster, k *checker, _ *Member, _ *view) error {
-				return k.left(c.Member(2), &node.AppendEntriesReply{Header: header(2), Success: true, Match: 6})
+				return k.checkSent(c.Member(2), &node.AppendEntriesReply{Header: header(2), Success: true, Match: 6})
 			},
 			"promises entries",
 		},
 		"snapshot that is not durable": {
 			func(c *Cluster, k *checker, _ *Member, _ *view) error {
-				return k.left(c.Member(2), &node.InstallSnapshotReply{Header: header(2), Match: 6})
+				return k.checkSent(c.Member(2), &node.InstallSnapshotReply{Header: header(2), Match: 6})
 			},
 			"promises a snapshot",
 		},
 		"confirmation in a term that is not durable": {
 			func(c *Cluster, k *checker, _ *Member, _ *view) error {
-				return k.left(c.Member(2), &node.HeartbeatReply{Header: header(3), Round: 1})
+				return k.checkSent(c.Member(2), &node.HeartbeatReply{Header: header(3), Round: 1})
 			},
 			"to follow in its term",
 		},
 		"leadership that is not durable": {
 			func(c *Cluster, k *checker, _ *Member, _ *view) error {
-				return k.left(c.Member(2), &node.Heartbeat{Header: header(3)})
+				return k.checkSent(c.Member(2), &node.Heartbeat{Header: header(3)})
 			},
 			"to lead its term",
 		},
 		"storage that goes back": {
 			func(_ *Cluster, k *checker, m *Member, v *view) error {
 				k.storages[v.member].hardState.Term = 9
-				return k.completed(m)
+				return k.checkDurable(m)
 			},
 			"its storage held",
 		},
 		"storage whose vote changes": {
 			func(_ *Cluster, k *checker, m *Member, v *view) error {
 				k.storages[v.member].hardState.Vote = 3
-				return k.completed(m)
+				return k.checkDurable(m)
 			},
 			"its storage held",
 		},
@@ -209,21 +209,21 @@ func TestCheckerFindsViolations(t *testing.T) {
 		"follower that commits": {
 			func(_ *Cluster, k *checker, m *Member, v *view) error {
 				k.committed = k.committed[:4]
-				return k.commits(m, &view{commit: 4}, &view{member: v.member, commit: 5, term: 2})
+				return k.checkCommitIndex(m, &view{commit: 4}, &view{member: v.member, commit: 5, term: 2})
 			},
 			"no leader has committed it",
 		},
 		"commit of an earlier term's entry by counting": {
 			func(_ *Cluster, k *checker, m *Member, _ *view) error {
 				k.committed = k.committed[:4]
-				return k.commits(m, &view{commit: 4}, &view{role: node.Leader, commit: 5, term: 3})
+				return k.checkCommitIndex(m, &view{commit: 4}, &view{role: node.Leader, commit: 5, term: 3})
 			},
 			"by counting",
 		},
 		"commit that is not durable on a majority": {
 			func(_ *Cluster, k *checker, m *Member, _ *view) error {
 				_ = m.log.Append([]node.Entry{entry(6, 2, "x")})
-				return k.commits(m, &view{commit: 5}, &view{role: node.Leader, commit: 6, term: 2})
+				return k.checkCommitIndex(m, &view{commit: 5}, &view{role: node.Leader, commit: 6, term: 2})
 			},
 			"durable on 0 voters",
 		},
@@ -238,7 +238,7 @@ func TestCheckerFindsViolations(t *testing.T) {
 		"commit of another entry": {
 			func(_ *Cluster, k *checker, m *Member, _ *view) error {
 				k.committed[4].entry.Term = 1
-				return k.commits(m, &view{commit: 4}, &view{commit: 5, term: 2})
+				return k.checkCommitIndex(m, &view{commit: 4}, &view{commit: 5, term: 2})
 			},
 			"state machine safety",
 		},

@@ -28,9 +28,9 @@ type Options struct {
 // A Cluster is a group under the control of a test. It is not safe for concurrent use. Calls that
 // make no sense, such as a step of a member that is down, panic.
 type Cluster struct {
-	options Options
-	seeds   uint64
-	lives   uint64
+	options      Options
+	seeds        uint64
+	incarnations uint64
 	// founders is the first configuration.
 	founders node.Configuration
 	// members are in ascending order of ID.
@@ -89,8 +89,8 @@ func (c *Cluster) add(id node.ID) *Member {
 // newLog returns the storage for a new incarnation. Incarnations are numbered across the cluster,
 // so those of member 3 look like 0x301 or 0x304.
 func (c *Cluster) newLog(id node.ID) *Log {
-	c.lives++
-	l := NewLog(node.Incarnation(uint64(id)<<8 + c.lives))
+	c.incarnations++
+	l := NewLog(node.Incarnation(uint64(id)<<8 + c.incarnations))
 	l.KeepInMemory(c.options.EntriesInMemory)
 	return l
 }
@@ -224,7 +224,7 @@ func (c *Cluster) Step(id node.ID, event node.Event) []node.Action {
 	if c.err != nil {
 		return nil
 	}
-	c.check(c.checker.staged(m))
+	c.check(c.checker.checkWrites(m))
 	c.carryOut(m, actions)
 	c.check(c.checker.after(m, event, actions))
 	if c.options.Observe != nil {

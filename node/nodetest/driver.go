@@ -50,14 +50,14 @@ type transfer struct {
 
 // carryOut performs a node's actions: immediately if that is possible, and otherwise as tasks.
 func (c *Cluster) carryOut(m *Member, actions []node.Action) {
-	barrier := uint64(0)
+	afterSeq := uint64(0)
 	for _, action := range actions {
 		c.traceAction(m.id, action)
 		switch a := action.(type) {
 		case *node.Send:
-			c.send(m, node.Clone(a.Message), barrier)
+			c.send(m, node.Clone(a.Message), afterSeq)
 		case *node.Sync:
-			barrier = a.Seq
+			afterSeq = a.Seq
 			m.log.Sync(a.Seq)
 			if n := len(m.syncs); a.Seq > m.log.synced && (n == 0 || m.syncs[n-1] < a.Seq) {
 				m.syncs = append(m.syncs, a.Seq)
@@ -88,16 +88,16 @@ func (c *Cluster) carryOut(m *Member, actions []node.Action) {
 }
 
 // send puts a message on the network, or holds it back until the sync that precedes it is complete.
-func (c *Cluster) send(m *Member, message node.Message, barrier uint64) {
-	if barrier > m.log.synced {
-		m.held = append(m.held, heldMessage{barrier, message})
+func (c *Cluster) send(m *Member, message node.Message, afterSeq uint64) {
+	if afterSeq > m.log.synced {
+		m.held = append(m.held, heldMessage{afterSeq, message})
 		return
 	}
 	c.leave(m, message)
 }
 
 func (c *Cluster) leave(m *Member, message node.Message) {
-	c.check(c.checker.left(m, message))
+	c.check(c.checker.checkSent(m, message))
 	c.put(&Packet{From: m.id, To: message.Head().To, Message: message})
 }
 
@@ -115,7 +115,7 @@ func (c *Cluster) CompleteSync(id node.ID, seq uint64) {
 		return
 	}
 	m.log.Complete(seq)
-	c.check(c.checker.completed(m))
+	c.check(c.checker.checkDurable(m))
 	for len(m.syncs) > 0 && m.syncs[0] <= seq {
 		m.syncs = m.syncs[1:]
 	}
@@ -147,7 +147,7 @@ func (c *Cluster) CompleteAll(id node.ID) bool {
 func (c *Cluster) CrashDurable(id node.ID, seq uint64) {
 	m := c.running(id)
 	m.log.Complete(seq)
-	c.check(c.checker.completed(m))
+	c.check(c.checker.checkDurable(m))
 	c.Crash(id)
 }
 
@@ -156,7 +156,7 @@ func (c *Cluster) CrashDurable(id node.ID, seq uint64) {
 func (c *Cluster) CrashTorn(id node.ID, writes int) {
 	m := c.running(id)
 	m.log.PartialSync(writes)
-	c.check(c.checker.completed(m))
+	c.check(c.checker.checkDurable(m))
 	c.Crash(id)
 }
 

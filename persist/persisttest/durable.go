@@ -8,7 +8,10 @@ var durableChecks = []check{
 		needs: needsReopen,
 	},
 	{name: "a store that is opened many times", do: reopenedOften, needs: needsReopen},
-	{name: "a member without writes keeps its incarnation", do: livesStay, needs: needsReopen},
+	{
+		name: "a member without writes keeps its incarnation",
+		do:   incarnationsStay, needs: needsReopen,
+	},
 	{name: "each start has a higher number", do: startsIncrease, needs: needsReopen},
 }
 
@@ -63,7 +66,7 @@ func reopenedOften(p *probe) {
 	}
 }
 
-func livesStay(p *probe) {
+func incarnationsStay(p *probe) {
 	p.member("group", 1)
 	p.member("group", 2)
 	for range 3 {

@@ -4,7 +4,7 @@ import "example.com/raftactor/node"
 
 var identityChecks = []check{
 	{name: "a new member is empty", do: newMember},
-	{name: "each member has its own incarnation", do: lives},
+	{name: "each member has its own incarnation", do: distinctIncarnations},
 	{name: "a member is open once at a time", do: handedOutOnce},
 	{name: "members do not mix", do: membersDoNotMix},
 }
@@ -21,20 +21,20 @@ func newMember(p *probe) {
 	p.survives(m)
 }
 
-func lives(p *probe) {
+func distinctIncarnations(p *probe) {
 	seen := map[node.Incarnation]*member{}
 	for id := node.ID(1); id <= 4; id++ {
 		for _, group := range []string{"a", "b"} {
 			m := p.member(group, id)
-			life := m.log.Incarnation()
-			if other := seen[life]; other != nil {
+			incarnation := m.log.Incarnation()
+			if other := seen[incarnation]; other != nil {
 				p.errorf("member %d of %q and member %d of %q have the same incarnation", id, group,
 					other.id, other.group)
 			}
-			if life == 0 {
+			if incarnation == 0 {
 				p.errorf("member %d of %q has the incarnation 0", id, group)
 			}
-			seen[life] = m
+			seen[incarnation] = m
 		}
 	}
 	p.survives(p.members...)
