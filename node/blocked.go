@@ -54,7 +54,7 @@ func (n *Node) awaitedVoter() ID {
 	}
 	// Entries of earlier terms are committed only together with the first entry of this term.
 	next, awaited := max(n.commit+1, l.firstIndex), None
-	isOnItsWay := func(id ID) bool {
+	isReadyOrCatchingUp := func(id ID) bool {
 		p := l.progress(id)
 		if id == n.id || p.match >= next {
 			return true
@@ -68,7 +68,7 @@ func (n *Node) awaitedVoter() ID {
 		awaited = id
 		return true
 	}
-	if !n.members.voters.hasMajority(isOnItsWay) {
+	if !n.members.voters.hasMajority(isReadyOrCatchingUp) {
 		return None
 	}
 	return awaited

@@ -156,7 +156,7 @@ func (n *Node) promote(c Configuration, id ID, votersMax int) (Configuration, er
 // Having caught up proves little: in an idle group, a learner catches up even with a full disk or a
 // very slow link.
 func (n *Node) checkNewVoter(p *progress) error {
-	isSound := func(id ID) bool {
+	isHealthy := func(id ID) bool {
 		if id == n.id {
 			return !n.fitness().DiskStalled
 		}
@@ -164,13 +164,13 @@ func (n *Node) checkNewVoter(p *progress) error {
 		return n.isResponsive(id) && !peer.fitness.DiskStalled && peer.roundTrips.late == 0
 	}
 	voters := n.members.voters
-	isNeeded := voters.hasMajority(isSound) && voters.count(isSound) <= (len(voters)+1)/2
+	isNeeded := voters.hasMajority(isHealthy) && voters.count(isHealthy) <= (len(voters)+1)/2
 	switch {
 	case !isNeeded:
 	case !p.hasFitness && n.reportedFitness.Condition != 0: // a heartbeat reply will report it
 		n.broadcastHeartbeat()
 		return ErrNoContact
-	case !isSound(p.id):
+	case !isHealthy(p.id):
 		return membershipError(p.id, "the quorum would need it, but its disk is full or "+
 			"stalled, or its replies are too late for an election: repair that first")
 	}

@@ -140,15 +140,15 @@ func (n *Node) checkMajorityWithout(
 	impaired []ID, need error, rest remainder, id ID, call *RollCall,
 ) error {
 	isUnimpaired := func(id ID) bool { return !slices.Contains(impaired, id) }
-	isSound := func(id ID) bool { return isUnimpaired(id) && n.hasAnswered(id, call) }
-	mayBeSound := func(id ID) bool {
-		return isSound(id) || isUnimpaired(id) && n.clock < call.until && !n.isLost(id)
+	isHealthy := func(id ID) bool { return isUnimpaired(id) && n.hasAnswered(id, call) }
+	mayBeHealthy := func(id ID) bool {
+		return isHealthy(id) || isUnimpaired(id) && n.clock < call.until && !n.isLost(id)
 	}
 	before := n.members.voters
 	switch {
-	case !isUnimpaired(id), rest.hasMajority(isSound), !before.hasMajority(mayBeSound):
+	case !isUnimpaired(id), rest.hasMajority(isHealthy), !before.hasMajority(mayBeHealthy):
 		return nil
-	case rest.hasMajority(mayBeSound), !before.hasMajority(isSound):
+	case rest.hasMajority(mayBeHealthy), !before.hasMajority(isHealthy):
 		n.endPause() // heartbeat replies keep the lists of impaired voters current
 		return ErrNoContact
 	}

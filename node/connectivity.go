@@ -2,10 +2,10 @@ package node
 
 import "slices"
 
-// misses reports whether peer p has reported that it has no connection to other. The bits of a
-// report are positions in the configuration, so they count only once p has stored the leader's
+// lacksConnection reports whether peer p has reported that it has no connection to other. The bits
+// of a report are positions in the configuration, so they count only once p has stored the leader's
 // newest configuration.
-func (n *Node) misses(p, other *progress) bool {
+func (n *Node) lacksConnection(p, other *progress) bool {
 	return p.fitness.Disconnected != 0 && p.match >= n.members.newest.index &&
 		n.hasBit(p.fitness.Disconnected, other.id)
 }
@@ -21,7 +21,9 @@ func (n *Node) hasBit(bits uint64, id ID) bool {
 
 // areConnected reports whether neither peer has reported a missing connection to the other. One
 // report is enough to count them as disconnected, because members of older releases send none.
-func (n *Node) areConnected(a, b *progress) bool { return !n.misses(a, b) && !n.misses(b, a) }
+func (n *Node) areConnected(a, b *progress) bool {
+	return !n.lacksConnection(a, b) && !n.lacksConnection(b, a)
+}
 
 // reachesAllPeers reports whether a peer is connected to each member that answers this leader.
 func (n *Node) reachesAllPeers(p *progress) bool {

@@ -124,10 +124,10 @@
 // Members of the old group may return after a recovery or a restore, and must not serve requests
 // alongside the new group, their successor. Half of the new id is a hash of the old id, by which
 // the successor recognizes requests of the old group. It replies with a proof that stops the sender
-// from serving (descent.go, and docs/operating/recovery.md under "The old group"). The successor
-// only replies, and never calls the old group. A restore drill at other addresses gets no requests,
-// and therefore stops nothing. A superseded member keeps running, so that it can pass the proof on
-// to old members that return later.
+// from serving (supersession.go, and docs/operating/recovery.md under "The old group"). The
+// successor only replies, and never calls the old group. A restore drill at other addresses gets no
+// requests, and therefore stops nothing. A superseded member keeps running, so that it can pass the
+// proof on to old members that return later.
 //
 // # Elections
 //
@@ -252,7 +252,7 @@ package node
 //     /internal/engine/transfer.
 //   - Linearizable reads: read.go, /internal/engine/dispatch/reads.go, /internal/member/ready.go.
 //   - Which messages are accepted: receive.go, validate.go, groupid.go.
-//   - A lost majority: recover.go, descent.go, /internal/host/rescue/recover.go.
+//   - A lost majority: recover.go, supersession.go, /internal/host/rescue/recover.go.
 //   - Replication, flow control: replication.go, progress.go, follower.go.
 //   - Taking snapshots: snapshot.go, /internal/engine/snapshots/taking.go,
 //     /persist/internal/snapshot.

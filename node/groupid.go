@@ -38,7 +38,7 @@ func (n *Node) acceptGroup(m Message) bool {
 		return false
 	}
 	if group != 0 && n.group != 0 && group != n.group {
-		if n.handleDescent(m) {
+		if n.handleSupersession(m) {
 			return false
 		}
 		n.reportViolation(m, OtherGroup, "the group ids differ: one group was recovered, or the "+

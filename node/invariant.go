@@ -12,8 +12,8 @@ func (n *Node) invariantFailed(format string, args ...any) {
 	panic(err)
 }
 
-// stateSnapshot contains values of the last step that must not decrease.
-type stateSnapshot struct {
+// monotonicState contains values of the last step that must not decrease.
+type monotonicState struct {
 	term            Term
 	vote            ID
 	commit, applied Index
@@ -22,7 +22,7 @@ type stateSnapshot struct {
 // checkMonotonic checks, after every step, the values that must not decrease.
 func (n *Node) checkMonotonic() {
 	last := n.lastState
-	now := stateSnapshot{
+	now := monotonicState{
 		term: n.hardState.Term, vote: n.hardState.Vote, commit: n.commit, applied: n.applied,
 	}
 	if now.term < last.term || now.commit < last.commit || now.applied < last.applied ||

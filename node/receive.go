@@ -22,13 +22,13 @@ func (n *Node) receive(m Message) {
 	case *AppendEntries:
 		n.handleAppendEntries(m)
 	case *AppendEntriesReply:
-		if p := n.follower(m, m.Match, m.Commit, 0); p != nil {
+		if p := n.senderProgress(m, m.Match, m.Commit, 0); p != nil {
 			n.handleAppendEntriesReply(p, m)
 		}
 	case *Heartbeat:
 		n.handleHeartbeat(m)
 	case *HeartbeatReply:
-		if p := n.follower(m, 0, m.Commit, m.Round); p != nil {
+		if p := n.senderProgress(m, 0, m.Commit, m.Round); p != nil {
 			n.handleHeartbeatReply(p, m)
 		}
 	case *InstallSnapshot:
@@ -38,7 +38,7 @@ func (n *Node) receive(m Message) {
 			emit(n, AcceptSnapshot{Message: m})
 		}
 	case *InstallSnapshotReply:
-		if p := n.follower(m, m.Match, m.Match, 0); p != nil {
+		if p := n.senderProgress(m, m.Match, m.Match, 0); p != nil {
 			n.onAcknowledged(p, m.Match)
 		}
 	case *TimeoutNow:
@@ -128,9 +128,10 @@ func (n *Node) isKnownPeer(id ID) bool {
 	return ok || n.leaderState.progress(id) != nil
 }
 
-// follower returns the progress of the sender of a reply. It returns nil if this member is not the
-// leader, or if the reply contains an index or a heartbeat round that this leader never sent.
-func (n *Node) follower(m Message, match, commit Index, round uint64) *progress {
+// senderProgress returns the progress of the sender of a reply. It returns nil if this member is
+// not the leader, or if the reply contains an index or a heartbeat round that this leader never
+// sent.
+func (n *Node) senderProgress(m Message, match, commit Index, round uint64) *progress {
 	last := n.last()
 	switch {
 	case n.role != Leader:

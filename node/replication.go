@@ -191,7 +191,7 @@ func (n *Node) matchesLog(e *EntriesRead) bool {
 func (n *Node) onUnsent(m *AppendEntries) {
 	p := n.leaderState.progress(m.To)
 	if p != nil && p.state == replicating && m.Term == n.hardState.Term && m.PrevIndex+1 < p.next {
-		p.takeBack(m.PrevIndex + 1)
+		p.markUnsent(m.PrevIndex + 1)
 	}
 }
 

@@ -40,10 +40,10 @@ func (g GroupID) hash(purpose string, random uint32) GroupID {
 
 func (n *Node) isSuperseded() bool { return n.superseded.group != 0 }
 
-// handleDescent handles a message with a different group id if it is a request from the group that
-// this one has superseded, or the proof that this group has a successor. It reports whether the
-// message was either.
-func (n *Node) handleDescent(m Message) bool {
+// handleSupersession handles a message with a different group id if it is a request from the group
+// that this one has superseded, or the proof that this group has a successor. It reports whether
+// the message was either.
+func (n *Node) handleSupersession(m Message) bool {
 	switch h := m.Head(); {
 	case n.group.isSuccessorOf(h.Group) && !isReply(m):
 		n.reportViolation(m, OtherGroup, "it belongs to the group from which this one was "+
