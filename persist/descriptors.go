@@ -8,13 +8,13 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// A patientVolume waits for a free file descriptor for as long as its store runs. Unlike a failed
+// A retryingVolume waits for a free file descriptor for as long as its store runs. Unlike a failed
 // write, a failed open leaves no doubt about the content of the disk, so it need not be final. To
 // the members, the wait looks like a disk that hangs.
 //
 // ReadDir does not wait: in a running store, only the monitor calls it, and the monitor retries by
 // itself.
-type patientVolume struct {
+type retryingVolume struct {
 	vfs.Volume
 	// store is nil during the recovery, which returns the error to the caller of Open.
 	store atomic.Pointer[Store]
@@ -25,32 +25,32 @@ type patientVolume struct {
 // descriptorWarningInterval is the time between two warnings.
 const descriptorWarningInterval = time.Minute
 
-// withPatience returns a file system that waits for descriptors after begin has been called. A file
-// system that is not a [vfs.Volume], such as a simulated one, is returned unchanged.
-func withPatience(fs vfs.FS) (_ vfs.FS, begin func(*Store)) {
+// withDescriptorRetries returns a file system that waits for descriptors after begin has been
+// called. A file system that is not a [vfs.Volume], such as a simulated one, is returned unchanged.
+func withDescriptorRetries(fs vfs.FS) (_ vfs.FS, begin func(*Store)) {
 	volume, isShared := fs.(vfs.Volume)
 	if !isShared {
 		return fs, func(*Store) {}
 	}
-	v := &patientVolume{Volume: volume}
+	v := &retryingVolume{Volume: volume}
 	return v, v.store.Store
 }
 
-func (v *patientVolume) Create(name string) (vfs.File, error) {
+func (v *retryingVolume) Create(name string) (vfs.File, error) {
 	return v.open(v.Volume.Create, name)
 }
 
-func (v *patientVolume) OpenWritable(name string) (vfs.File, error) {
+func (v *retryingVolume) OpenWritable(name string) (vfs.File, error) {
 	return v.open(v.Volume.OpenWritable, name)
 }
 
-func (v *patientVolume) Open(name string) (vfs.File, error) { return v.open(v.Volume.Open, name) }
+func (v *retryingVolume) Open(name string) (vfs.File, error) { return v.open(v.Volume.Open, name) }
 
-func (v *patientVolume) SyncDir(dir string) error {
+func (v *retryingVolume) SyncDir(dir string) error {
 	return descriptors.RetryWhile(v.mayWait, func() error { return v.Volume.SyncDir(dir) })
 }
 
-func (v *patientVolume) open(
+func (v *retryingVolume) open(
 	open func(string) (vfs.File, error), name string,
 ) (file vfs.File, err error) {
 	err = descriptors.RetryWhile(v.mayWait, func() (err error) {
@@ -62,7 +62,7 @@ func (v *patientVolume) open(
 
 // mayWait reports whether the store is still running. If so, it logs a rate-limited warning about
 // the wait.
-func (v *patientVolume) mayWait() bool {
+func (v *retryingVolume) mayWait() bool {
 	s := v.store.Load()
 	if s == nil || s.isEnding() {
 		return false

@@ -64,8 +64,8 @@ func open(dir string, opts Options) (*Store, error) {
 		opts.fs, opts.idle = vfs.Of(dir), disk.IdleGate(dir)
 	}
 	opts = opts.withDefaults()
-	patient, beginPatience := withPatience(opts.fs)
-	opts.fs = patient
+	retrying, beginRetries := withDescriptorRetries(opts.fs)
+	opts.fs = retrying
 	dir = filepath.Clean(dir)
 	err := opts.fs.MkdirAll(dir)
 	opts.SegmentBytes = fitSegmentBytes(opts.fs, dir, wantedBytes)
@@ -98,7 +98,7 @@ func open(dir string, opts Options) (*Store, error) {
 		s.background.stop()
 		return nil, errors.Join(err, s.wal.close(), s.endFile.close(), s.lock.Close())
 	}
-	beginPatience(s)
+	beginRetries(s)
 	s.logRoom.restBytes.Store(s.wal.restBytes())
 	s.monitor = newMonitor(s)
 	if s.monitor != nil {

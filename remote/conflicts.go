@@ -35,9 +35,9 @@ func (r *Remote) checkUsable(system *actor.ActorSystem, want Config) error {
 	return nil
 }
 
-// checkHonours returns an error if an additional user of the connections wants different settings.
-// Settings that the user leaves empty match any value.
-func (c Config) checkHonours(want Config) error {
+// checkSameSettings returns an error if an additional user of the connections wants different
+// settings. Settings that the user leaves empty match any value.
+func (c Config) checkSameSettings(want Config) error {
 	var listen error
 	if want.Listen != "" && !isSameListen(want.Listen, c.Listen) {
 		listen = fmt.Errorf("this actor system listens on %q already, but Listen is %q: use one "+

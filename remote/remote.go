@@ -187,7 +187,7 @@ func (r *Remote) start(
 ) error {
 	r.starting.Lock()
 	defer r.starting.Unlock()
-	if err := all.checkRoom(r, address); err != nil {
+	if err := all.checkCanStart(r, address); err != nil {
 		return err
 	}
 	orDefault(&r.cfg.System, address)

@@ -35,8 +35,8 @@ func (all *remotes) slot(address string) (own **running, other *running) {
 	return &all.members, all.clients
 }
 
-// checkRoom returns an error if a Remote conflicts with the Remotes that are already running.
-func (all *remotes) checkRoom(r *Remote, address string) error {
+// checkCanStart returns an error if a Remote conflicts with the Remotes that are already running.
+func (all *remotes) checkCanStart(r *Remote, address string) error {
 	own, other := all.slot(address)
 	switch {
 	case *own != nil && (*own).isShared:
@@ -95,7 +95,7 @@ func (r *Remote) checkUser(system *actor.ActorSystem, want Config, isLenient boo
 	if err := r.checkUsable(system, want); err != nil {
 		return err
 	}
-	conflict := r.cfg.checkHonours(want)
+	conflict := r.cfg.checkSameSettings(want)
 	if isLenient {
 		return r.cfg.tolerate(system, want, conflict)
 	}

@@ -75,19 +75,20 @@ func (w *writer) writeAndReturn() {
 	}
 }
 
-// A promptSocket is a [socket] with a write that does not wait.
-type promptSocket interface {
+// A nonblockingSocket is a [socket] with a write that does not wait.
+type nonblockingSocket interface {
 	// TryWrite returns the number of bytes that the socket has taken. It is zero after an error.
 	TryWrite([]byte) int
 }
 
-// A promptConn makes writes non-blocking while the writer is idle. It sits below TLS, which cannot
-// resume a partial write, so it buffers the bytes that the socket does not accept, and wakes the
-// writer to send them. This also applies to the replies that TLS writes on the reader's goroutine,
-// because a member would otherwise have to wait for the lock that TLS holds during that write.
-type promptConn struct {
+// A nonblockingConn makes writes non-blocking while the writer is idle. It sits below TLS, which
+// cannot resume a partial write, so it buffers the bytes that the socket does not accept, and wakes
+// the writer to send them. This also applies to the replies that TLS writes on the reader's
+// goroutine, because a member would otherwise have to wait for the lock that TLS holds during that
+// write.
+type nonblockingConn struct {
 	conn   net.Conn
-	socket promptSocket
+	socket nonblockingSocket
 	wake   func()
 
 	mu sync.Mutex
@@ -98,7 +99,7 @@ type promptConn struct {
 }
 
 // Write is safe for concurrent use.
-func (p *promptConn) Write(b []byte) (n int, err error) {
+func (p *nonblockingConn) Write(b []byte) (n int, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.isWriterIdle {
@@ -115,7 +116,7 @@ func (p *promptConn) Write(b []byte) (n int, err error) {
 }
 
 // beginIdle makes writes non-blocking. p may be nil.
-func (p *promptConn) beginIdle() {
+func (p *nonblockingConn) beginIdle() {
 	if p == nil {
 		return
 	}
@@ -126,7 +127,7 @@ func (p *promptConn) beginIdle() {
 
 // endIdle makes writes blocking again, and writes the bytes that were buffered since beginIdle. p
 // may be nil.
-func (p *promptConn) endIdle() (err error) {
+func (p *nonblockingConn) endIdle() (err error) {
 	if p == nil {
 		return nil
 	}

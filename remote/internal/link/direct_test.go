@@ -29,7 +29,9 @@ func TestAnIdleWritersConnectionNeitherWaitsNorLosesBytes(t *testing.T) {
 	defer far.Close()
 	var want []byte
 	wakeUps := 0
-	p := &promptConn{conn: near, socket: socketOf(near).(promptSocket), wake: func() { wakeUps++ }}
+	p := &nonblockingConn{
+		conn: near, socket: socketOf(near).(nonblockingSocket), wake: func() { wakeUps++ },
+	}
 	for p.beginIdle(); wakeUps < 3; { // until the socket is full, because it has no reader yet
 		frame := bytes.Repeat([]byte{byte(len(want) % 251)}, 1999)
 		want = append(want, frame...)
@@ -91,7 +93,7 @@ func (s *narrowSocket) TryWrite(b []byte) int {
 
 func TestNoFrameOvertakesTheRestOfAnEarlierOne(t *testing.T) {
 	socket := new(narrowSocket)
-	p := &promptConn{socket: socket, wake: func() {}}
+	p := &nonblockingConn{socket: socket, wake: func() {}}
 	p.beginIdle()
 	for _, frame := range []string{"abc", "def"} {
 		if _, err := p.Write([]byte(frame)); err != nil {

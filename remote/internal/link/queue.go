@@ -77,11 +77,11 @@ type queue struct {
 	// followed. Guarded by mu.
 	coalescing   *time.Timer
 	isCoalescing bool // guarded by mu
-	// patientAt is the time of the first non-urgent item since the last urgent item, or zero.
+	// nonUrgentAt is the time of the first non-urgent item since the last urgent item, or zero.
 	// followed counts how many times in a row an urgent item has followed within coalesceTime.
 	// Guarded by mu.
-	patientAt time.Time
-	followed  int
+	nonUrgentAt time.Time
+	followed    int
 }
 
 const (
@@ -131,13 +131,13 @@ func (q *queue) add(i *item, isUrgent bool) (isQueued, isDue bool) {
 // holds mu.
 func (q *queue) mayWait(isUrgent bool) bool {
 	switch {
-	case q.patientAt.IsZero() && !isUrgent:
-		q.patientAt = time.Now()
-	case q.patientAt.IsZero():
-	case time.Since(q.patientAt) >= coalesceTime:
-		q.patientAt, q.followed = time.Time{}, 0
+	case q.nonUrgentAt.IsZero() && !isUrgent:
+		q.nonUrgentAt = time.Now()
+	case q.nonUrgentAt.IsZero():
+	case time.Since(q.nonUrgentAt) >= coalesceTime:
+		q.nonUrgentAt, q.followed = time.Time{}, 0
 	case isUrgent:
-		q.patientAt, q.followed = time.Time{}, min(q.followed+1, followedMin)
+		q.nonUrgentAt, q.followed = time.Time{}, min(q.followed+1, followedMin)
 	}
 	return !isUrgent && q.followed == followedMin
 }

@@ -47,7 +47,7 @@ func (s *tcpSocket) AwaitSent(bytesMax int) {
 	})
 }
 
-// TryWrite implements [promptSocket].
+// TryWrite implements [nonblockingSocket].
 func (s *tcpSocket) TryWrite(b []byte) (n int) {
 	if s.try == nil {
 		s.try = s.tryWrite
