@@ -20,8 +20,9 @@ func (h *handle) AddVoter(ctx context.Context, id uint64, address string) error 
 }
 
 // Remove removes a member from the group. The member's process keeps running until you stop it. If
-// the member leads, transfer the leadership first. Otherwise plain Propose messages may get unknown
-// outcomes. The member may apply a few more commands after Remove has returned.
+// the member leads, transfer the leadership first. Otherwise [raft.Propose] messages that are sent
+// without a client session may end with an unknown outcome. The member may apply a few more
+// commands after Remove has returned.
 //
 // Remove works in every process: a follower forwards it, and a partitioned member retries it until
 // ctx ends. If each process removes the peers that it cannot reach, one network partition can
@@ -45,8 +46,8 @@ func (h *handle) Remove(ctx context.Context, id uint64) error {
 // If ctx ends after the removal, for example because the disk hangs, Leave returns the error of ctx
 // and finishes in the background. Call it again to wait for the end.
 //
-// If this member knows that it was already removed, Leave acts only locally. If its ID has been
-// added again since, call Remove, too, or the group lists it as unreachable.
+// If this member knows that it was already removed, Leave does not contact the group. If its ID has
+// been added again since, call Remove, too, or the group lists it as unreachable.
 func (h *handle) Leave(ctx context.Context) error {
 	if h.member == nil {
 		return errors.New("raftactor: leaving: this process has no member: use Close")
@@ -55,7 +56,7 @@ func (h *handle) Leave(ctx context.Context) error {
 	if err := h.member.Leave(ctx); err != nil {
 		return err
 	}
-	// This logs the last failures, because the process may end next.
+	// Log the last failures of commands now, because the process may exit next.
 	h.group.FinishCommands(ctx, timeoutsFor(ctx))
 	return nil
 }
@@ -89,7 +90,8 @@ func (h *handle) StepDown(ctx context.Context) error {
 }
 
 // Snapshot takes a snapshot of the state now, so that the log can be compacted. Members also take
-// snapshots automatically. A client uses the same member as for Status.
+// snapshots automatically. For a value of [Connect], the request goes to the member that would
+// answer Status.
 func (h *handle) Snapshot(ctx context.Context) error {
 	return h.group.Snapshot(ctx)
 }

@@ -24,7 +24,8 @@ type Alarmer[C any] interface {
 	Alarm() (at time.Time, command C, ok bool)
 }
 
-// checkAlarmer returns an error for a state whose alarms would never be raised.
+// checkAlarmer returns an error if the state has a method Alarm that resembles [Alarmer] but has
+// the wrong signature. Its alarms would silently never fire.
 func (p *program) checkAlarmer() error {
 	method, exists := reflect.PointerTo(p.state).MethodByName("Alarm")
 	if p.alarm != nil || !exists || method.Type.NumOut() != 3 ||

@@ -49,14 +49,14 @@ func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) erro
 // fail, and those in flight may still be applied. Close only logs their number: call Shutdown
 // instead to get an error.
 //
-// So give ctx twice the time that your commands need. Some commands of Ask have no callback, or
-// their actor has stopped. While Close waits, these ignore Options.Limits.RequestTimeout, provided
-// that ctx has a deadline and the group makes progress.
+// So give ctx twice the time that your commands need. While Close waits, a command of Ask that has
+// no callback, or whose actor has stopped, is exempt from Options.Limits.RequestTimeout. The
+// exemption applies only if ctx has a deadline and the group makes progress.
 //
 // Next, a member rejects new commands from other senders, too, and answers the plain [raft.Propose]
 // messages that it has accepted. This takes at most one election timeout, and no time if the member
 // knows that it has no quorum. Followers keep the rejected commands for the next leader, and the
-// values of other processes repeat their open commands, so their callers see no error.
+// values of other processes retry their pending commands, so their callers see no error.
 //
 // Closing several values whose members are all unreachable takes 5 s in total, not 5 s each, if
 // their groups run in the same processes.
@@ -74,7 +74,7 @@ func (h *handle) Close(ctx context.Context) error {
 //
 // Shutdown does not report errors of the apply function, or earlier failures of Submit or of a
 // [Leadership]. Commands without a callback do not time out while Shutdown waits and the group
-// makes progress. For Close, that holds only if ctx has a deadline.
+// makes progress. Close suspends these timeouts only if ctx has a deadline.
 func (h *handle) Shutdown(ctx context.Context) error {
 	left := h.self.FinishCommands(ctx, engineclient.LiftTimeouts)
 	failures := h.group.Client().Failures()
@@ -91,7 +91,8 @@ func (h *handle) Shutdown(ctx context.Context) error {
 	return errors.Join(lost, closeErr)
 }
 
-// timeoutsFor keeps a call without a deadline within the timeouts of the commands.
+// timeoutsFor decides whether pending commands keep their own timeouts while Close or Leave waits
+// for them. If ctx has no deadline, they do, because nothing else would limit the wait.
 func timeoutsFor(ctx context.Context) engineclient.Timeouts {
 	if _, hasDeadline := ctx.Deadline(); hasDeadline {
 		return engineclient.LiftTimeouts

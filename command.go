@@ -5,7 +5,8 @@ package raftactor
 // implement it, too.
 //
 // [Meta].Version rises only with the first command that needs the new version. Until then, a
-// rollback is possible, code under "c.Version >= 2" does not run, and the status has a note.
+// rollback is possible, code guarded by a check such as "c.Version >= 2" does not run, and the
+// status contains a note about the pending version.
 type VersionedCommand interface {
 	// MinVersion returns the oldest Options.Version that can apply the command. It must return the
 	// new version if any new field differs from Go's zero value, or older members stop at the

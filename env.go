@@ -53,7 +53,7 @@ func OptionsFromEnv() (o Options, err error) {
 		case "DIR":
 			o.Dir = value
 			// Windows would find "data" for "data ", but no file in it.
-			if exists(raw) && !osfile.IsReserved(filepath.Base(raw)) { // it has the data
+			if exists(raw) && !osfile.IsReserved(filepath.Base(raw)) { // an existing path wins
 				o.Dir = raw
 			}
 			err = checkDir(o.Dir, raw)
@@ -100,7 +100,7 @@ func OptionsFromEnv() (o Options, err error) {
 			err = o.setLimit(strings.TrimPrefix(name, prefix), value)
 		}
 		if err != nil {
-			if name != prefix+"DIR" { // checkDir has the better remedy
+			if name != prefix+"DIR" { // checkDir gives better advice
 				err = cmp.Or(checkFileSyntax(value), err)
 			}
 			faults = append(faults, fmt.Errorf("%s=%s: %w", name, printable.Line(value), err))
@@ -113,16 +113,16 @@ func OptionsFromEnv() (o Options, err error) {
 	return o, nil
 }
 
-// deliberateName matches a path in which no # begins a comment: it is within quotes, or it marks a
-// number, as in "shard #2".
+// deliberateName matches a path in which no # begins a comment: the path is quoted, or each #
+// precedes a digit, as in "shard #2".
 var deliberateName = regexp.MustCompile(`^\s*("[^"\r]*"|'[^'\r]*'|([^#\r]|#\d)*)\s*$`)
 
-// isQuoted matches a value that is within quotes as a whole.
+// isQuoted reports whether a whole value is enclosed in quotes.
 var isQuoted = regexp.MustCompile(`^\s*("[^"]*"|'[^']*')\s*$`).MatchString
 
-// checkDir returns an error if a member would start empty because the value of its directory has a
-// comment. A comment may look like a deliberate name, as in "data #2nd disk". The directory before
-// it then shows what was meant.
+// checkDir returns an error if RAFTACTOR_DIR seems to contain a trailing comment, which would make
+// the member start in a new, empty directory. Some comments look like part of a name, as in "data
+// #2nd disk". checkDir treats them as comments if the path before the # exists.
 func checkDir(dir, raw string) error {
 	if host.HasFiles(dir) {
 		return nil
@@ -151,8 +151,9 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// checkFileSyntax returns an error if a value has more of a file of variables than it should.
-// Docker's --env-file, for example, takes all of a line up to its line feed.
+// checkFileSyntax returns an error if a value contains a carriage return or a comment from an
+// environment file. Docker's --env-file, for example, takes everything up to the line feed as the
+// value.
 func checkFileSyntax(value string) error {
 	switch {
 	case strings.Contains(value, "\r"):

@@ -10,8 +10,8 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// setLimit sets the time, size or number that a variable names, without its prefix. Open checks the
-// ranges.
+// setLimit sets the duration, size or count that an environment variable names. name is the
+// variable's name without the prefix. Open checks the ranges.
 func (o *Options) setLimit(name, value string) (err error) {
 	l := &o.Limits
 	durations := map[string]*time.Duration{
@@ -54,7 +54,7 @@ func parseDuration(value string) (time.Duration, error) {
 	return d, nil
 }
 
-// parseNumber accepts the units of GOMEMLIMIT for a size.
+// parseNumber parses an integer or "unlimited". A size may end with KiB, MiB or GiB.
 func parseNumber(value string, isSize bool) (int, error) {
 	if strings.EqualFold(value, "unlimited") {
 		return raft.Unlimited, nil

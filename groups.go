@@ -89,8 +89,8 @@ func StoredGroups(system *actor.ActorSystem, o Options) ([]string, error) {
 
 // Delete deletes the group with its data in all processes, and closes this value. Call it on any
 // member, even a failed one, or on a client with a member's certificate. Delete needs a leader. The
-// exception is a group that has none because too many members have stopped with an error, such as a
-// panic in the apply function.
+// exception is a group that has no leader because too many members have stopped with an error, such
+// as a panic in the apply function.
 //
 // All members end with [ErrDeleted]. Each process keeps a tombstone, a small file in the
 // subdirectory "deleted" of Options.Dir. A member that is down or partitioned learns of the

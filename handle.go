@@ -13,17 +13,19 @@ import (
 	"example.com/raftactor/internal/member"
 )
 
-// A handle has the methods that do not depend on the machine.
+// A handle implements the methods that [Value] and [Member] share, which do not depend on the state
+// machine.
 type handle struct {
-	// group is the way to the group: that of member, or that of [Connect].
+	// group sends requests to the group. It belongs to the member, or was created by [Connect].
 	group *group.Group
 	// self is the member or the client.
 	self participant
-	// member is nil after [Connect].
+	// member is nil for a value of [Connect].
 	member *member.Member
 }
 
-// A participant has the methods that a member in this process and a client do differently.
+// A participant is a member in this process or a client. The interface lists the operations that
+// the two implement differently.
 type participant interface {
 	PID() *actor.PID
 	Logger() hclog.Logger
@@ -36,7 +38,7 @@ type participant interface {
 
 func memberHandle(m *member.Member) handle { return handle{m.Group, m, m} }
 
-// A client is the participant without a member.
+// A client is the participant of a value from [Connect], which has no member in this process.
 type client struct {
 	group.Outsider
 	host *host.Host
@@ -70,7 +72,7 @@ func (h *handle) Name() string {
 }
 
 // PID returns the PID of the raft actor. It accepts the messages of package raft, such as
-// [raft.Propose], also from other actor systems. For a value of [Connect], PID returns the member
+// [raft.Propose], even from other actor systems. For a value of [Connect], PID returns the member
 // at the first address, whether or not it is running.
 //
 // If Proto.Actor's remoting has a port of its own and was started first, the PID has the address of

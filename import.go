@@ -75,7 +75,7 @@ func NewImport[T any](load func(into T) (raft.Index, error)) *Import {
 	return i
 }
 
-// checkTarget returns an error unless load can fill a state or a machine.
+// checkTarget returns an error unless load accepts into, which is a state or a state machine.
 func (i *Import) checkTarget(into any) error {
 	if t := reflect.TypeOf(into); t == nil || !t.AssignableTo(i.target) {
 		return fmt.Errorf("the function of Import takes a %v, want a %T", i.target, into)
@@ -97,16 +97,20 @@ func (o Options) checkImport() error {
 	return nil
 }
 
-// A source makes the machines of a member, and the first state of its group.
+// A source creates the state machines of a member and, with an import, the initial state of its
+// group.
 type source struct {
 	newMachine func() raft.Machine
 	// load is nil without an import.
 	load func() (raft.View, raft.Index, error)
-	// check restores the snapshot of load as a trial. It is nil if the view checks itself.
+	// check tests that the snapshot from load can be restored. It is nil if the view does that
+	// itself.
 	check func(snapshot io.Reader) error
-	// checker checks commands as the machines will. It is nil if only a machine can.
+	// checker checks commands in the same way as the state machines, and is available before they
+	// exist. It is nil for a user's own state machine.
 	checker raft.CommandChecker
-	// stamp is the white space with which the default encoding may end a command.
+	// stamp is the white space that the default encoding may append to a command, to mark a new
+	// group. See codec.Stamp.
 	stamp string
 }
 
@@ -125,7 +129,7 @@ func valueSource(m *value.Machine, i *Import) source {
 	return source{checker: m, newMachine: m.NewMachine, load: load, stamp: m.Stamp()}
 }
 
-// machineSource returns the source of the program's own machine. The import may be nil.
+// machineSource returns the source of a user's own state machine. The import may be nil.
 func machineSource(newMachine func() raft.Machine, i *Import) source {
 	if i == nil {
 		return source{newMachine: newMachine}
@@ -134,13 +138,14 @@ func machineSource(newMachine func() raft.Machine, i *Import) source {
 	return source{newMachine: m.next, load: m.fill, check: m.check}
 }
 
-// An importedMachine fills the program's own machine. fill and check are called before next, if at
-// all.
+// An importedMachine loads an import into a user's own state machine. If fill and check are called
+// at all, they are called before next.
 type importedMachine struct {
 	*Import
 	newMachine func() raft.Machine
-	// durable is the filled machine if it is durable, until the member has it. A second one could
-	// not open the same database. Any other machine is new, as on the other members.
+	// durable is the state machine that fill has loaded, if it is durable. next returns it to the
+	// member, because a second instance could not open the same database. For an in-memory state
+	// machine, next creates a new instance, as on the other members.
 	durable raft.Machine
 }
 
@@ -172,8 +177,8 @@ func (m *importedMachine) fill() (raft.View, raft.Index, error) {
 	return view, index, err
 }
 
-// check restores the snapshot into a new machine, as the other members will. A durable machine
-// replaces its own state instead.
+// check restores the snapshot into a new state machine, as the other members will. A durable state
+// machine restores it into the existing instance instead.
 func (m *importedMachine) check(snapshot io.Reader) (err error) {
 	defer func() {
 		if reason := recover(); reason != nil {

@@ -50,7 +50,8 @@ func (m *Member) WhileLeading(
 	}, props)
 }
 
-// whileLeading gives each actor a copy of the proposer, with its fence.
+// whileLeading implements WhileLeading. Each actor gets a copy of the proposer that is fenced to
+// its leadership.
 func whileLeading[C, R any](
 	h *handle, p proposer[C, R], props func(*Leadership[C, R]) *actor.Props,
 ) (stop func(), err error) {
@@ -84,7 +85,7 @@ func (h *handle) checkLeading(hasProps bool) (err error) {
 // restarts within one leadership keeps its token.
 //
 // Tokens may decrease after a recovery or a restore, because the new group continues from the term
-// of its data. Both also change Status.GroupId.
+// of its data. A recovery and a restore also change Status.GroupId.
 func (l *Leadership[C, R]) Token() uint64 { return uint64(l.fence.Term()) }
 
 // Context returns a context that ends with the leadership.

@@ -9,10 +9,11 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// stateSettings refuse all losses, because no released program depends on a mere warning here.
+// stateSettings are strict: any loss of data in the encoding is an error. Values only warn by
+// default, for compatibility, but no released program relies on a warning from MarshalState.
 var stateSettings = codec.Settings{Zones: codec.ZonesFixed, IsStrict: true}
 
-// checkedStates has the error of each type, or nil, by its reflect.Type.
+// checkedStates caches the result of codec.Check, an error or nil, for each reflect.Type.
 var checkedStates sync.Map
 
 // MarshalState encodes a state as the snapshot of a [Value] does. Use it with [UnmarshalState] for

@@ -55,8 +55,8 @@ func (w *WithMeta[C]) unwrap(outer any) any {
 	return outer
 }
 
-// encodedPart returns a pointer to the part of a command that is encoded. As in the following
-// functions, command is a pointer.
+// encodedPart returns a pointer to the part of a command that is encoded. Here and in the functions
+// below, command is a pointer to the command.
 func encodedPart(command any) any {
 	if w, ok := command.(wrapper); ok {
 		return w.unwrap(command)
@@ -64,7 +64,8 @@ func encodedPart(command any) any {
 	return command
 }
 
-// withoutMeta clears the Meta in a copy of the caller's command, and returns the encoded part.
+// withoutMeta clears the Meta of *command, which must be a copy of the caller's command, and
+// returns the part to encode.
 func withoutMeta(command any) any {
 	if meta := metaIn(command); meta != nil && *meta != (Meta{}) {
 		if v := reflect.ValueOf(command).Elem(); v.Kind() == reflect.Pointer {

@@ -55,7 +55,8 @@ func (p *program) open(system *actor.ActorSystem, name string, o Options) (untyp
 	return p.memberValue(own, m), nil
 }
 
-// open starts a member, unless the options have faults, or the machine has.
+// open validates the options and starts a member. faults contains the errors that the caller has
+// found in the state machine or its types, which open reports together with its own.
 func (o Options) open(
 	system *actor.ActorSystem, name string, faults error, machines source,
 ) (*member.Member, error) {
@@ -78,7 +79,7 @@ func checkName(system *actor.ActorSystem, name string) error {
 	return nil
 }
 
-// spawn starts a member, or closes its host.
+// spawn starts a member on the host h. If that fails, it closes h.
 func (o Options) spawn(
 	system *actor.ActorSystem, name string, members []raft.Member, h *host.Host, machines source,
 ) (*member.Member, error) {
@@ -87,7 +88,7 @@ func (o Options) spawn(
 	}
 	skip, _ := parseSkip(o.Skip, name) // the options are valid
 	versions := &versionCheck{own: o.Version}
-	if machines.checker != nil { // commands may come before the member has its state machine
+	if machines.checker != nil { // commands may arrive before the state machine exists
 		versions.use(machines.checker)
 	}
 	own, err := member.Start(system, h, member.Config{
@@ -139,9 +140,9 @@ func (p *program) openLocal(
 		members = append(members, raft.Member{ID: raft.ID(i + 1)})
 	}
 	transport, dir := raft.NewMemoryTransport(), o.Dir
-	o.Heal = false // it needs other processes
+	o.Heal = false // healing needs other processes
 	order := slices.Clone(members)
-	if o.Import != nil { // the first founder asks the others whether they have data
+	if o.Import != nil { // start the first founder last: it asks the others for their data
 		slices.Reverse(order)
 		defer func() { slices.Reverse(all) }()
 	}
@@ -169,8 +170,8 @@ func (p *program) openLocal(
 }
 
 // Connect returns a client of a group: a value without a member in this process. members is the
-// address of one member, or several addresses with commas. The client discovers the other members
-// and fails over to them. It needs no port of its own.
+// address of one member, or several comma-separated addresses. The client discovers the other
+// members and fails over to them. It needs no port of its own.
 //
 // Read and Watch fetch the whole state, while a [Query] fetches only its answer.
 //
@@ -216,7 +217,8 @@ func (p *program) connect(
 	return untypedValue{clientHandle(g, h), core}, nil
 }
 
-// openHost opens the host of a member, at the address that its peers know, if any.
+// openHost opens the host (the store and the connections) of a member. The host advertises the
+// member's address from peers, if there is one.
 func (o Options) openHost(system *actor.ActorSystem, peers member.Peers) (*host.Host, error) {
 	return o.openHostWith(system, host.Config{
 		Dir: o.Dir, Store: o.Store, Heal: o.Heal, Peers: peers, Address: peers.Config.Address,
@@ -224,7 +226,7 @@ func (o Options) openHost(system *actor.ActorSystem, peers member.Peers) (*host.
 	})
 }
 
-// peers returns the other processes of a group, or of all groups if the name is empty.
+// peers describes how to reach the other processes of a group, or of all groups if name is empty.
 func (o Options) peers(
 	system *actor.ActorSystem, name string, founders []raft.Member,
 ) member.Peers {

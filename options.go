@@ -46,13 +46,13 @@ type Options struct {
 	// Only the first call of Open or StoredGroups for a Dir looks at Heal. The check costs one
 	// extra read of all files. Heal is an error together with Store, and OpenLocal ignores it.
 	Heal bool
-	// Compress compresses snapshots with zstd: in Dir, on the way to other members that set this
+	// Compress compresses snapshots with zstd: in Dir, in transfers to other members that set this
 	// option, and in the backups that this member or client writes. It also covers durable grains.
 	// The log is never compressed, and neither are the copies of the state that clients fetch. Your
 	// own state machine still writes and restores plain bytes.
 	//
 	// Members may differ in this option. After you turn it off, the next snapshots need their full
-	// size on disk. Release 0.6 cannot open a compressed snapshot or backup.
+	// size on disk.
 	Compress bool
 
 	// ID identifies this member in its group. If ID is zero, a founder takes the ID that Founders
@@ -67,9 +67,9 @@ type Options struct {
 	// joins it. Without Founders and Join, this member bootstraps a group alone.
 	Founders string
 	// Join is the address of a member of an existing group, such as "db1:7001", or several
-	// addresses with commas. The new member becomes a voter when it has caught up, if the group has
-	// fewer than five. If Founders is set too, only the processes that are not founders join. Use
-	// the same options at every start.
+	// comma-separated addresses. The new member becomes a voter when it has caught up, if the group
+	// has fewer than five voters. If Founders is set too, only the processes that are not founders
+	// join. Use the same options at every start.
 	//
 	// Join needs Address or Remote. Together with Store, it also needs ID.
 	Join string
@@ -79,8 +79,8 @@ type Options struct {
 	// Learner keeps the member from voting. It still receives all commands. Learner needs Join.
 	Learner bool
 	// Priority chooses the leader: the healthy member with the highest priority leads. The range is
-	// 0 to 1,000. With [NeverLeads], the member votes, but passes on each leadership if it can. A
-	// client ignores Priority.
+	// 0 to 1,000. With [NeverLeads], the member votes, but transfers the leadership away whenever
+	// it can. A client ignores Priority.
 	Priority int
 	// Address is the HOST:PORT at which the others reach this member. The default is its address in
 	// Founders. A joining member needs it, unless Remote is set.
@@ -98,7 +98,7 @@ type Options struct {
 	// be empty.
 	TLSCert, TLSKey, TLSCA string
 	// TLSMembers and TLSClients accept certificates without a raft:// URI by their names. Each is a
-	// list of patterns with commas, such as "db-*.example.com" or "spiffe://example.com/db/*".
+	// comma-separated list of patterns, such as "db-*.example.com" or "spiffe://example.com/db/*".
 	// TLSCluster is the cluster name for these certificates, by default "raftactor". See
 	// [raftremote.TLS].
 	TLSMembers, TLSClients, TLSCluster string
@@ -143,17 +143,17 @@ type Options struct {
 	//   - A member does not restore a snapshot if UnmarshalJSON drops a part of it.
 	//   - Open rejects a method Alarm whose signature does not match [Alarmer].
 	Strict bool
-	// TimeZones matters only outside UTC, and only for the groups that [TimeZones] lists. For those
-	// groups, the default is LocalZones. The setting must be the same on all members and clients,
-	// for as long as the group exists.
+	// TimeZones matters only outside UTC, and only for the groups that the comment of [TimeZones]
+	// describes. For those groups, the default is LocalZones. The setting must be the same on all
+	// members and clients, for as long as the group exists.
 	TimeZones TimeZones
 	// Store is an open store to use instead of Dir. Close does not close it.
 	Store raft.Store
 	// Remote is a running connection layer of this actor system. With it, leave Listen, TLS and
 	// Insecure empty. Close does not stop it.
 	Remote *raftremote.Remote
-	// PeerTimeout is the silence after which another process counts as unreachable. The default is
-	// 1 s, and processes may differ in it. A Remote has its own setting.
+	// PeerTimeout is how long another process may stay silent before it counts as unreachable. The
+	// default is 1 s, and processes may differ in it. A Remote has its own setting.
 	PeerTimeout time.Duration
 	// QueueBytesMax limits the send queue of each of the up to four connections to a process.
 	// Groups with few waiting messages may fill it to twice this size. The default is 16 MiB. A

@@ -6,15 +6,16 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// A versionCheck finds the version that a command needs, for Options.OrderPerActor. It is safe for
-// concurrent use.
+// A versionCheck determines the minimum version that a command needs, so that the client can hold
+// the command back under Options.OrderPerActor. It is safe for concurrent use.
 type versionCheck struct {
 	own uint32
 	// checker is nil until there is a state machine that checks commands.
 	checker atomic.Pointer[raft.CommandChecker]
 }
 
-// minVersion returns the function for the configuration of a group, or nil without the option.
+// minVersion returns the MinVersion function for a group's configuration. It returns nil unless
+// OrderPerActor is set.
 func (o Options) minVersion(v *versionCheck) func(command []byte) uint32 {
 	if !o.OrderPerActor {
 		return nil
@@ -22,10 +23,10 @@ func (o Options) minVersion(v *versionCheck) func(command []byte) uint32 {
 	return v.of
 }
 
-// use lets a checker decide from now on.
+// use makes all later calls of the method of consult checker.
 func (v *versionCheck) use(checker raft.CommandChecker) { v.checker.Store(&checker) }
 
-// watch returns a newMachine whose state machine decides, if it checks commands.
+// watch wraps newMachine, so that v uses each new state machine that is a [raft.CommandChecker].
 func (v *versionCheck) watch(newMachine func() raft.Machine) func() raft.Machine {
 	return func() raft.Machine {
 		machine := newMachine()
@@ -36,7 +37,8 @@ func (v *versionCheck) watch(newMachine func() raft.Machine) func() raft.Machine
 	}
 }
 
-// of returns zero if it cannot check a command. The command then goes to the member, which does.
+// of returns the minimum version that a command needs, or zero if it cannot check the command. The
+// command is then sent to the member, which checks it.
 func (v *versionCheck) of(command []byte) uint32 {
 	defer func() { _ = recover() }()
 	if checker := v.checker.Load(); checker != nil {

@@ -15,9 +15,6 @@ import (
 //
 // If a member has lost its leadership in the last 30 s, Drain waits for the next leader. It stops
 // waiting if no quorum replies within 3 s.
-//
-// A member of release 0.2 or 0.3 may accept a leadership although its apply function hangs. Drain
-// logs an error when that member reports the stall, which can take ten seconds.
 func Drain(ctx context.Context, system *actor.ActorSystem) error {
 	return member.Drain(ctx, system)
 }

@@ -13,12 +13,13 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// A program is an apply function with its types, for code without type parameters. Go compiles
-// generic code again for each type, in the user's build. So the generic functions of this package
-// only convert, and leave the work to package value.
+// A program contains an apply function and its types, in a form that needs no type parameters. Go
+// compiles generic code again for each type, which slows the user's build. The generic functions of
+// this package therefore only convert types, and leave the work to package value.
 type program struct {
 	state, command, result reflect.Type
-	// apply takes pointers. It is nil if the caller has passed no function.
+	// apply takes pointers to the state, the command and the result. It is nil if the user has
+	// passed a nil function.
 	apply func(state, command, result any) error
 	// alarm is nil unless the state is an [Alarmer].
 	alarm value.AlarmFunc
@@ -73,7 +74,7 @@ func (p *program) check(o Options) error {
 		codec.Check(p.encodedCommand(), "command"), codec.Check(p.result, "result"))
 }
 
-// logRisks logs what may surprise a program with these types later.
+// logRisks logs a warning for each property of the program's types that may cause trouble later.
 func (p *program) logRisks(logger hclog.Logger, own Codec) {
 	if err := p.checkAlarmer(); err != nil {
 		logger.Warn("the state gets no alarms", "error", err)

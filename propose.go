@@ -17,8 +17,9 @@ import (
 // describes their timing. A call has one of four outcomes:
 //
 //   - The error is nil. A quorum has stored the command, and it was applied.
-//   - The error is a [*CommandError]. The command was applied, and the apply function returned this
-//     error.
+//   - The error is a [*CommandError]. The command was applied. Either the apply function returned
+//     this error, or it succeeded and its result could not be encoded. In the second case, the text
+//     begins with "the result cannot be encoded".
 //   - The error matches [raft.ErrNotApplied]. The command had no effect, and never will.
 //   - The error matches [raft.ErrUnknown]. The command may have been applied, or may be applied
 //     later. If you propose it again, both commands may be applied.
@@ -64,20 +65,21 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // just before its timeout may wait up to half a second more for its result. A RequestTimeout that
 // you set is never exceeded, and pacing keeps a part of it in reserve.
 //
-// If an overload lasts, the value refuses the commands that have waited for half of their timeout,
-// and serves the newer ones. If an outage lasts, one command at a time probes the group. Older ones
-// make way for it: they fail with [context.DeadlineExceeded] before their timeout, without effect.
+// If an overload lasts, the value rejects the commands that have waited for half of their timeout,
+// and serves the newer ones. If an outage lasts, one command at a time probes the group. The older
+// commands in the queue then fail with [context.DeadlineExceeded] before their timeout, without
+// effect.
 //
-// Pacing never refuses a command without a callback, because no caller could repeat it. Such a
-// command does not time out while the group applies commands, unless it waits for room within
-// InFlightMax. Once the group has begun to apply a backlog of them, that backlog also outlasts an
-// outage, and may grow to InFlightMax meanwhile. Later commands of Ask and Submit wait behind it,
-// and those with a callback fail if it outlasts their timeout.
+// Pacing never rejects a command without a callback, because no caller could retry it. A command
+// without a callback does not time out while the group applies commands, unless it is still waiting
+// for a slot within InFlightMax. Once the group has begun to apply a backlog of these commands, the
+// backlog also survives an outage, and may grow to InFlightMax meanwhile. Later commands of Ask and
+// Submit wait behind the backlog, and fail at their timeout if they have a callback.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	v.proposer.ask(ctx, command, done)
 }
 
-// A proposer adds the types to the commands of a [Value] or a [Leadership].
+// A proposer encodes the commands and decodes the results of a [Value] or a [Leadership].
 type proposer[C, R any] struct {
 	to     *value.Proposer
 	encode func(C) ([]byte, error)

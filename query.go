@@ -36,7 +36,8 @@ type Query[S, A, T any] struct {
 
 // A Queryable is a [*Value] with a state of type S.
 type Queryable[S any] interface {
-	// queried only has its parameter so that the compiler compares the types of the states.
+	// queried returns the untyped value. Its parameter exists only so that the compiler checks that
+	// the query and the value have the same state type.
 	queried(*S) *value.Value
 }
 

@@ -11,6 +11,10 @@ import (
 // CommandError is an error that the apply function or a [Query] has returned. The caller may be in
 // another process, so a CommandError carries the text of the original error, but not its type. It
 // comes with the zero result.
+//
+// A CommandError is also returned if the function has succeeded, but its result could not be
+// encoded. The command has then had its full effect, and the text begins with "the result cannot be
+// encoded". For a query, the text is the encoder's error.
 type CommandError struct {
 	// Reason is the text of the original error.
 	Reason string
@@ -36,18 +40,19 @@ func (e *CommandError) Is(target error) bool {
 	return !isRaftError(target) && result.Matches(e.Reason, e.detail, target)
 }
 
-// isRaftError reports whether an error is an outcome or a reason of package raft. Its text cannot
-// show that: a program's own errors may begin with "raft:", too.
+// isRaftError reports whether err is one of the sentinel errors of package raft. The error's text
+// cannot decide this, because a program's own errors may begin with "raft:", too.
 func isRaftError(err error) bool {
 	switch err {
 	case raft.ErrNotApplied, raft.ErrUnknown, raft.ErrClosed, raft.ErrCompacted, raft.ErrNotLive,
 		raft.ErrNotReady, raft.ErrInUse:
 		return true
 	}
-	return reflect.TypeOf(err) == reflect.TypeOf(raft.ErrStopped) // the reasons of all codes
+	return reflect.TypeOf(err) == reflect.TypeOf(raft.ErrStopped) // the type of each Code's error
 }
 
-// decodeResult returns the result in a reply, unless the request has failed. The cells are for R.
+// decodeResult decodes the result in a reply, or returns failure if that is not nil. cells must be
+// the pool for the type R.
 func decodeResult[R any](
 	e *value.Encoding, cells *value.Cells, reply raft.Result, failure error,
 ) (R, error) {
@@ -71,7 +76,7 @@ func decodeIntoCell(
 	return cell, e.DecodeResult(reply, cell)
 }
 
-// take returns the value in a cell, and releases that.
+// take returns the value in a cell, and releases the cell.
 func take[T any](cell *value.Cell) T {
 	v := *cell.Pointer.(*T)
 	cell.Release()

@@ -15,9 +15,10 @@ import (
 // skips are the parts of Options.Skip that concern one group.
 type skips struct {
 	named []raft.Index
-	// bare indices may be meant for any group that has these options.
+	// bare lists the indices without a group name. They may be meant for any group that is opened
+	// with these options.
 	bare []raft.Index
-	// setting has the elements for all groups, without white space.
+	// setting lists all elements of Options.Skip, for every group, without white space.
 	setting []string
 }
 
@@ -49,17 +50,18 @@ func parseSkip(list, group string) (s skips, err error) {
 	return s, err
 }
 
-// onTrial returns newMachine with the bare indices. Neither the options nor the directory show
-// which group they mean: a process may open others later, or elsewhere. Only the command itself
-// does, by failing, and it does so on all members alike.
+// onTrial wraps newMachine, so that the member tries each command at a bare index, and skips it
+// only if it fails. Neither the options nor the directory show which group a bare index is meant
+// for, because other groups may be opened later or in another process. Only the failure of the
+// command identifies the group, and the command fails on all members alike.
 func (s skips) onTrial(
 	newMachine func() raft.Machine, failures hooks.FailureNotes,
 ) func() raft.Machine {
 	return func() raft.Machine {
 		m := hooks.MachineOf(newMachine())
 		m.Trial = hooks.Trial{Indices: s.bare, Setting: s.setting}
-		// A value can undo every trial. So its members decide alike, also if only some of them
-		// have reached the command before.
+		// A Value can undo every trial, so it needs no record of earlier failures. Its members
+		// reach the same decision even if only some of them have tried the command before.
 		if isValue := m.History != nil; !isValue {
 			m.Trial.Failures = failures
 		}
@@ -67,7 +69,8 @@ func (s skips) onTrial(
 	}
 }
 
-// failureNotes returns those of a program's own machine, or nil without a directory.
+// failureNotes returns the file in which a user's own state machine records its failed commands, or
+// nil if the member has no directory.
 func failureNotes(dir, group string) hooks.FailureNotes {
 	if dir == "" {
 		return nil

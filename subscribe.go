@@ -45,8 +45,8 @@ type SubscriptionEnded struct {
 // stops or restarts. So subscribe when the actor gets Started, and use [Value.SubscribeFrom] to
 // miss nothing during a restart.
 //
-// The actor gets one message at a time, and a slow actor holds up no other. It may fall 64 MiB
-// behind a member in this process, or Options.HistoryBytes if that is more.
+// The actor gets one message at a time, and a slow actor delays no other subscriber. It may fall 64
+// MiB behind a member in this process, or Options.HistoryBytes if that is more.
 //
 // # Where a subscription begins
 //
@@ -95,8 +95,8 @@ func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
 // The subscription ends with [raft.ErrCompacted] if the next command is no longer available. It
 // ends the same way if the cursor belongs to a different group, as it does after a restore, a
 // recovery or a deletion. A restored or imported group begins with a state instead of commands, so
-// the empty cursor is a gap there. A string that is not a cursor ends the subscription with a
-// different error.
+// a subscription from the empty cursor also ends with that error. A string that is not a cursor
+// ends the subscription with a different error.
 //
 // A new group gets its ID when all founders have elected their leader. Subscriptions and
 // linearizable reads wait until then.

@@ -17,7 +17,7 @@ import (
 // priorityMax is the highest priority, as in package raft.
 const priorityMax = 1000
 
-// members returns the founders, or all errors of the options.
+// members validates the options, and returns the founders. Its error lists every invalid option.
 func (o Options) members() (members []raft.Member, err error) {
 	_, err = o.tls().Load()
 	_, invalidSkip := parseSkip(o.Skip, "")
@@ -126,7 +126,8 @@ func parseFounders(list string) (members []raft.Member, err error) {
 	return members, err
 }
 
-// splitList returns the elements of a list with commas or lines, or the list itself if it has none.
+// splitList splits a list at commas and line breaks, and drops empty elements. If no element is
+// left, it returns the list itself as the only element, so that the caller reports it as invalid.
 func splitList(list string) (elements []string) {
 	for e := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == '\n' }) {
 		if e = strings.TrimSpace(e); e != "" {
@@ -139,7 +140,7 @@ func splitList(list string) (elements []string) {
 	return elements
 }
 
-// checkAddresses returns the errors of a list with commas.
+// checkAddresses returns an error for each element of a comma-separated list that is not HOST:PORT.
 func checkAddresses(list string) (err error) {
 	for _, address := range splitList(list) {
 		host, port, _ := net.SplitHostPort(address)
@@ -155,7 +156,7 @@ func (o Options) hasAddress() bool {
 	return o.Founders != "" || o.Join != "" || o.Address != "" || o.Remote != nil
 }
 
-// checkNetwork returns the errors of the options for the network.
+// checkNetwork validates the combination of the network options.
 func (o Options) checkNetwork() error {
 	isSecured := o.tls().IsSet() || o.Insecure
 	if o.Remote != nil {

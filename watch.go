@@ -18,7 +18,7 @@ type Change[S, C, R any] struct {
 	// contains only a state. Then discard what you have derived so far, and start again from State.
 	// This happens in the first element, when the log no longer contains the next command, and in a
 	// client whose program is too old to apply the command. Result and Err are as the apply
-	// function has returned them, so Err is no [*CommandError].
+	// function has returned them, so Err is the original error and not a [*CommandError].
 	Command *C
 	Result  R
 	Err     error
@@ -27,7 +27,7 @@ type Change[S, C, R any] struct {
 // Watch yields the present state, and then each command with its result, in order. The loop ends
 // with an error when ctx is done, the member is closed or the group is deleted.
 //
-// Each loop applies the commands to its own copy of the state, so a slow loop holds up neither the
+// Each loop applies the commands to its own copy of the state, so a slow loop delays neither the
 // group nor other loops. To follow a part of a large state, use [Query.Watch].
 //
 // While the member is not ready, falls behind or is removed, the commands come from another member.

@@ -6,23 +6,23 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// TimeZones chooses the zone of a time in a command, if the time's offset equals that of the
-// process. It matters only outside UTC, and only for two kinds of group:
+// TimeZones chooses the zone in which a time in a command arrives, if the time's offset equals the
+// offset of the process. A new group normally uses fixed zones, and needs no setting. The setting
+// matters only outside UTC, and only if the group's first command did not mark the group as new.
+// The members then log a warning. A first command lacks the mark in these cases:
 //
-//   - A group that release 0.2 or 0.3 has bootstrapped. These releases decode such a time
-//     differently, and their data looks alike. See
+//   - It is or embeds a protobuf message.
+//   - Its type cannot contain a time field, such as int.
+//   - It was written as JSON without a [Value] or [Messages].
+//   - An old release has encoded it: see "Outside UTC" in
 //     docs/releases/upgrading-from-0.6-or-earlier.md.
-//   - A later group whose first command did not mark it as a new one. That command is or embeds a
-//     protobuf message, has a type such as int that can get no time field, was encoded by release
-//     0.4 or 0.5 with a type without a time.Time, or was written as JSON without a [Value] or
-//     [Messages]. The members log a warning when the setting matters.
 type TimeZones string
 
 const (
-	// LocalZones is time.Local, as in 0.2 and in encoding/json. All members need the same zone.
-	// A group that begins with this choice keeps it.
+	// LocalZones puts the time into time.Local, as encoding/json does. All members need the same
+	// local zone. A group that begins with this choice keeps it.
 	LocalZones TimeZones = "local"
-	// FixedZones is a zone with only that offset, as in 0.3 and in each new group.
+	// FixedZones puts the time into a fixed zone with its offset, as new groups do by default.
 	FixedZones TimeZones = "fixed"
 )
 
