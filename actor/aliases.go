@@ -28,5 +28,6 @@ var ErrFounding = node.ErrFoundersMismatch
 //   - Stored contains the founders in the storage. It is empty if the member joined its group.
 type FoundingError = node.FoundersMismatchError
 
-// NeverLeads is the [Config].Priority of a voter that passes on each leadership if it can.
+// NeverLeads is the [Config].Priority of a voter that transfers the leadership away whenever it
+// can.
 const NeverLeads = node.NeverLeads

@@ -80,8 +80,8 @@ func (c *Client) TransferLeadership(ctx context.Context, target ID) error {
 	return c.internal().TransferLeadership(ctx, target)
 }
 
-// TransferLeadershipFor is [Client.TransferLeadership] with a purpose. It serves programs that
-// balance the leaders of many groups.
+// TransferLeadershipFor is [Client.TransferLeadership] with a purpose. It is meant for programs
+// that balance the leaders of many groups.
 func (c *Client) TransferLeadershipFor(
 	ctx context.Context, target ID, purpose TransferLeadership_Purpose,
 ) error {

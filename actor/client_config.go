@@ -18,8 +18,8 @@ type ClientConfig struct {
 	NoSession bool
 	// Term fences the commands: each is applied before any command of a later leader, or never.
 	// Members must then be one member in the client's actor system. While that member does not lead
-	// in this term, commands fail with [ErrFenced]. They go to no other member, so they have no
-	// session, as with NoSession. By default, there is no fence.
+	// in this term, commands fail with [ErrFenced]. Fenced commands are never retried at another
+	// member, so they use no session, as with NoSession. By default, there is no fence.
 	Term Term
 	// Version is the [Config].Version of this program. The default is the version of the member
 	// that receives a command.
@@ -43,7 +43,7 @@ type ClientConfig struct {
 	// Logger gets the client's log records. Default: the actor system's logger.
 	Logger hclog.Logger
 
-	_ struct{} // literals name their fields, so that a release can add one
+	_ struct{} // forces keyed literals, so that a release can add a field
 }
 
 // Validate returns an error that lists everything that is wrong with the configuration.

@@ -16,7 +16,8 @@ import (
 //     machine had applied. Pass it to [Client.QueryLocal] as minIndex to read this state or a newer
 //     one.
 //   - Term is the command's term.
-//   - Detail is a further part of the result of a raftactor.Value, and otherwise nil.
+//   - Detail contains further data of a raftactor.Value's result, such as the errors that an error
+//     wraps. For other state machines, it is nil.
 type Result = machine.Result
 
 // Propose replicates a command, and returns the state machine's result. It copies the command, and
@@ -34,7 +35,7 @@ func (c *Client) Propose(ctx context.Context, command []byte) (Result, error) {
 //
 // The commands are applied in the order of the calls, even if they are retried. A command that
 // fails does not stop the later ones, and is never applied after them. A command that needs an
-// upgrade of the group fails after a second if it holds up another command.
+// upgrade of the group fails after a second if it blocks another command.
 //
 // One goroutine of the client makes all calls of done, in the order of the commands. When ctx is
 // done, done is called within about 10 ms, even if an earlier command is still in flight.
@@ -47,9 +48,9 @@ func (c *Client) ProposeAsync(ctx context.Context, command []byte, done func(Res
 }
 
 // TryProposeAsync is [Client.ProposeAsync] for callers that must not block. At the limit of
-// commands in flight, it returns an error that matches [ErrOverloaded]. During a callback, its own
-// proposal no longer counts towards the limit, but a waiting caller may already have taken its
-// place.
+// commands in flight, it returns an error that matches [ErrOverloaded]. While a callback runs, the
+// proposal that it reports no longer counts towards the limit, but a blocked caller may already
+// have taken the free slot.
 func (c *Client) TryProposeAsync(
 	ctx context.Context, command []byte, done func(Result, error),
 ) error {

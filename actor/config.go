@@ -18,8 +18,8 @@ type Config struct {
 	// ID is the member's ID, from 1 up. Required.
 	ID ID
 	// Members are the founders, the initial voters that bootstrap the group. List the same IDs on
-	// each founder and at every start. The addresses may change. With package remoting, that needs
-	// [Client.ReplaceMember].
+	// each founder and at every start. The addresses may change. With package remoting, a new
+	// address needs [Client.ReplaceMember].
 	//
 	// A member that joins an existing group sets no Members, and waits until the leader adds it
 	// with [ChangeMembers]. A member that has data does not need them either. If they are set and
@@ -38,14 +38,14 @@ type Config struct {
 	// on each. The proposer gets the code SKIPPED, and subscribers do not get the command.
 	Skip []Index
 	// Priority chooses the leader: the healthy member with the highest priority leads. The range is
-	// 0 to 1,000. With [NeverLeads], the member votes, but passes on each leadership if it can. A
-	// leader that was chosen with [TransferLeadership] stays, whatever its priority.
+	// 0 to 1,000. With [NeverLeads], the member votes, but transfers the leadership away whenever
+	// it can. A leader that was chosen with [TransferLeadership] stays, whatever its priority.
 	Priority int
-	// Compress compresses the member's snapshots with zstd, in the store and on the way to other
+	// Compress compresses the member's snapshots with zstd, in the store and in transfers to other
 	// members that set this option. The state machine always writes and restores plain bytes.
 	// Members may differ in this option. Release 0.6 cannot open a store that contains a compressed
-	// snapshot. Compression hardly slows a snapshot whose time goes into encoding, as a value's
-	// does.
+	// snapshot. Compression adds little time to a snapshot that is dominated by encoding, such as
+	// the snapshot of a raftactor.Value.
 	Compress bool
 
 	// Store keeps the member's log. Required.
@@ -64,7 +64,7 @@ type Config struct {
 	// Limits are the timeouts and sizes that few programs change.
 	Limits
 
-	_ struct{} // literals name their fields, so that a release can add one
+	_ struct{} // forces keyed literals, so that a release can add a field
 }
 
 // Limits are the timeouts and sizes of a member. The zero value of a field means its default. A
@@ -95,9 +95,10 @@ type Limits struct {
 	CommandBytesMax int
 	// SessionsMax limits the number of client sessions in the group, and SessionBytesMax the size
 	// of the results that they keep for retries. Beyond either limit, the group evicts the least
-	// recently used sessions, and their clients continue in new ones. The leader's limits and the
-	// size of the leader's results decide. Defaults 4,096 and 64 MiB. Until its eviction, a session
-	// keeps its last results, also in snapshots and backups, and even if its client has ended.
+	// recently used sessions, and their clients continue in new ones. Evictions follow the leader's
+	// limits, and the size of the results at the leader. Defaults 4,096 and 64 MiB. Until its
+	// eviction, a session keeps its last results, also in snapshots and backups, and even if its
+	// client has ended.
 	//
 	// A client keeps the expected results of its commands in flight below a quarter of
 	// SessionBytesMax, and further commands wait. A member exceeds the limit until it has applied
@@ -134,14 +135,14 @@ type Limits struct {
 	// rules count the size of a snapshot before compression. Whatever this limit is, a store of
 	// package persist asks for a snapshot when its log reaches SegmentsMax, by default at 1 GiB.
 	//
-	// While commands arrive, the snapshot's writer pauses for two thirds of the time, to leave them
-	// the CPU. It does not pause if a backup or a request waits for the snapshot.
+	// While commands arrive, the snapshot's writer pauses for two thirds of the time, to leave the
+	// CPU to the commands. It does not pause if a backup or a request waits for the snapshot.
 	SnapshotEntries int
 	// RetainEntries is the number of entries that stay in the log although a snapshot covers them,
 	// unless the store needs their space. A negative number means none. Default 4,096.
 	RetainEntries int
 	// SnapshotBytes is the size of the applied entries between two snapshots. If the last snapshot
-	// is larger, its size takes the place of this limit. Default 64 MiB, or [Unlimited] if
+	// is larger, the snapshot's size is used instead. Default 64 MiB, or [Unlimited] if
 	// SnapshotEntries is.
 	SnapshotBytes int
 	// RetainBytes limits the size of the RetainEntries. Default 32 MiB, or [Unlimited] if

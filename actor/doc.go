@@ -59,22 +59,4 @@
 // meter provider. Also pass that provider to otel.SetMeterProvider, or protoactor-go of 2024 frees
 // no stopped actor. Logs use hclog (see also [NewSlogHandler]). Neither a logger nor an event
 // handler can block a member. See docs/operating/monitoring.md and docs/reference/metrics.md.
-//
-// # Where to start
-//
-// This section is for maintainers. Begin with loop.go, which contains the actor: Receive, a turn,
-// the call of node.Step, and the actions. Each subject of the actor, such as requests or snapshots,
-// is a package in internal/engine, whose comment gives the reasons for its design.
-//
-//   - The input of a turn: loop_mailbox.go, loop_control.go, loop_peers.go, loop_ticks.go; from the
-//     transport: loop_receiver.go, loop_othergroups.go.
-//   - The output of a turn: loop_endturn.go, loop_events.go, loop_subscriptions.go,
-//     loop_metrics.go.
-//   - The start and the end of a member: spawn.go, spawn_registry.go, loop_start.go,
-//     loop_drain.go, loop_stop.go.
-//   - Proposals, reads and their limits: /internal/engine/dispatch/doc.go.
-//   - Applying commands: /internal/engine/apply/doc.go; which entries the state machine gets, and
-//     how many: /node/apply.go.
-//   - A field of the configuration: config.go; its default: /internal/engine/config/config.go.
-//   - The client, to which client.go forwards: /internal/engine/client/doc.go.
 package raft

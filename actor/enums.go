@@ -85,8 +85,8 @@ const (
 //
 //   - PLACE: the target is meant to lead. Neither priorities nor balancing move it during its term.
 //   - YIELD: the leader steps down, and any other voter may lead.
-//   - BALANCE: the target leads fewer groups. The leader rejects the request if it was placed, or
-//     if the target would be a worse leader.
+//   - BALANCE: the target leads fewer groups. The leader rejects the request if it was itself
+//     chosen with PLACE, or if the target would be a worse leader.
 type TransferLeadership_Purpose = raftpb.TransferLeadership_Purpose
 
 // [raftpb.TransferLeadership_Purpose] describes these values.
@@ -127,7 +127,7 @@ const (
 )
 
 // Problem_Kind is the code of a [Problem]. docs/operating/troubleshooting.md lists the remedy for
-// each.
+// each code.
 type Problem_Kind = raftpb.Problem_Kind
 
 // [raftpb.Problem_Kind] describes these values.
@@ -189,7 +189,7 @@ const (
 	MemberInfo_UNREACHABLE         = raftpb.MemberInfo_UNREACHABLE
 )
 
-// The names of the values, and the values of the names.
+// These maps convert between the numbers and the names of each enum's values.
 var (
 	Consistency_name               = raftpb.Consistency_name
 	Consistency_value              = raftpb.Consistency_value

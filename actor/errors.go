@@ -14,7 +14,7 @@ var (
 	ErrUnknown = raftpb.ErrUnknown
 )
 
-// Reasons. A [*RejectedError] matches the one of its [Code].
+// Reasons. A [*RejectedError] matches the error that corresponds to its [Code].
 var (
 	// ErrNotLeader: the member is not the leader, and could not forward the request. A client tries
 	// the other members.
@@ -27,8 +27,8 @@ var (
 	ErrTransferring = raftpb.ErrTransferring
 	// ErrChangeInProgress: another membership change, or an upgrade, is in progress. Try again.
 	ErrChangeInProgress = raftpb.ErrChangeInProgress
-	// ErrFailedPrecondition: the state of the group does not allow the request. The detail has the
-	// reason.
+	// ErrFailedPrecondition: the state of the group does not allow the request.
+	// RejectedError.Detail gives the reason.
 	ErrFailedPrecondition = raftpb.ErrFailedPrecondition
 	// ErrSuperseded: another entry was committed in place of the command.
 	ErrSuperseded = raftpb.ErrSuperseded

@@ -93,8 +93,8 @@ type IncarnationRejected = event.IncarnationRejected
 // storage is a copy or an old backup, or has lost durable writes. The member keeps its data, but
 // does not count towards a quorum until the leader has accepted it again.
 //
-// A member of package raftactor asks for that by itself. After [Spawn], remove the member and add
-// it again.
+// A member of package raftactor requests its readmission automatically. After [Spawn], remove the
+// member and add it again.
 //
 // It is an alias of [event.StorageOutdated], with these fields:
 //

@@ -27,7 +27,8 @@ var (
 // voter or a queue that is nearly full.
 type UnhealthyError struct {
 	Member *actor.PID
-	// Problems has at least one element. The error's text omits those that are effects of others.
+	// Problems has at least one element. The error's text omits the problems that other problems
+	// have caused.
 	Problems []*Problem
 }
 
@@ -39,7 +40,8 @@ func (e *UnhealthyError) Error() string {
 	return fmt.Sprintf("raft: member %s: %s", e.Member.GetId(), strings.Join(details, "; "))
 }
 
-// Is reports whether a problem is as severe as target.
+// Is matches [ErrNotLive] if a problem makes the member not live, and [ErrNotReady] if a problem
+// makes it not ready.
 func (e *UnhealthyError) Is(target error) bool {
 	s := &Status{Problems: e.Problems}
 	return target == ErrNotLive && !raftstatus.IsLive(s) ||

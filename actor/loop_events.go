@@ -23,11 +23,13 @@ type notifier struct {
 	// startIndex is the Raft log's last index when the member started. Configurations up to this
 	// index are not logged again.
 	startIndex node.Index
-	// isStallExcused: the disk has stalled behind a backlog, and no warning has been logged for it.
+	// isStallExcused is true while the disk is stalled by a backlog of writes. A backlog is
+	// expected under load, so the stall has been logged only at level Info.
 	isStallExcused bool
 }
 
-// hungWriteFactor is the number of stall timeouts after which no backlog explains a single write.
+// hungWriteFactor is the number of stall timeouts after which a single write counts as hung, even
+// if the store has a backlog.
 const hungWriteFactor = 3
 
 // publishNoLeader publishes a LeaderChanged event without a leader when the member stops or fails.
@@ -46,7 +48,7 @@ func (n *notifier) diskStalled(a *node.DiskStalled) {
 	store, log := n.StorageHooks.Shared, n.Logger.Warn
 	n.isStallExcused = store != nil && !a.SteppedDown && store.HasBacklog(waiting)
 	if n.isStallExcused {
-		log = n.Logger.Info // as when all members of a new process catch up
+		log = n.Logger.Info // normal while the members of a new process catch up
 	}
 	log("disk stalled", "waiting", waiting.String(), "stepped-down", a.SteppedDown)
 	n.Publish(&event.DiskStalled{
@@ -55,7 +57,8 @@ func (n *notifier) diskStalled(a *node.DiskStalled) {
 	})
 }
 
-// tick warns of a stall after all, if the backlog that has excused it no longer advances.
+// tick logs the warning that diskStalled has withheld because of a backlog, once a single write has
+// taken so long that the backlog cannot be the cause.
 func (n *notifier) tick() {
 	if !n.isStallExcused {
 		return

@@ -35,7 +35,7 @@ type Propose = raftpb.Propose
 //   - Result is the state machine's result.
 //   - Index and Term are the command's position in the log.
 //   - Tag is the tag of the request.
-//   - Detail is a further part of the result of a raftactor.Value, for raftactor.Messages.
+//   - Detail contains further data of a raftactor.Value's result. raftactor.Messages decodes it.
 type Proposed = raftpb.Proposed
 
 // OpenSession opens a session, in which the group applies each command once, however often it is
@@ -95,8 +95,8 @@ type IsReady = raftpb.IsReady
 //   - WithResults asks for Applied.Result. Only the member of a value with Options.HistoryBytes
 //     keeps results. At a command whose result it lacks, the subscription ends with the reason
 //     SNAPSHOT.
-//   - Subscriber receives the stream. The default is the sender. A different sender gets only the
-//     first message, as its reply.
+//   - Subscriber receives the stream. The default is the sender. If the sender is not the
+//     subscriber, the sender gets only the first message, as its reply.
 //
 // The subscription does not fail over. A killed process sends no SubscriptionEnded, so watch the
 // member's PID, and subscribe at another member when it terminates.
@@ -320,5 +320,5 @@ type Queues = raftpb.Queues
 //   - Tag is the tag of the request.
 type Rejected = raftpb.Rejected
 
-// File_actor_raft_proto describes the messages.
+// File_actor_raft_proto is the protobuf descriptor of these messages.
 var File_actor_raft_proto = raftpb.File_actor_raft_proto

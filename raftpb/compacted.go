@@ -10,11 +10,11 @@ import (
 // ErrCompacted matches every [*CompactedError].
 var ErrCompacted = errors.New("raft: the requested commands were compacted into a snapshot")
 
-// CompactedError ends a stream of applied commands when no member's log has the next command any
-// more. Query the machine for the state before FirstAvailable, and continue the stream from there.
+// CompactedError ends a stream of applied commands when the next command is no longer in any
+// member's log. Query the state machine for its state, and continue after the index of the answer.
 type CompactedError struct {
-	// Requested is the first index that was not delivered, and FirstAvailable the first available
-	// one.
+	// Requested is the first index that was not delivered. FirstAvailable is the oldest index that
+	// is still available.
 	Requested, FirstAvailable node.Index
 }
 

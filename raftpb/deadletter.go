@@ -1,7 +1,7 @@
 package raftpb
 
-// Proto.Actor logs dead letters with their contents. Commands, queries and results must not be in
-// the log.
+// Proto.Actor logs dead letters with their contents. The methods below prevent that, because
+// commands, queries and results must never appear in log records.
 
 // IgnoreDeadLetterLogging keeps the command out of Proto.Actor's logs.
 func (*Propose) IgnoreDeadLetterLogging() {}
@@ -21,7 +21,7 @@ func (*Applied) IgnoreDeadLetterLogging() {}
 // IgnoreDeadLetterLogging keeps the state out of Proto.Actor's logs.
 func (*SnapshotPart) IgnoreDeadLetterLogging() {}
 
-// IgnoreDeadLetterLogging keeps the search for members out of Proto.Actor's logs.
+// IgnoreDeadLetterLogging keeps probes for members that do not exist out of Proto.Actor's logs.
 func (*GetStatus) IgnoreDeadLetterLogging() {}
 
 // IgnoreDeadLetterLogging keeps late replies out of Proto.Actor's logs.

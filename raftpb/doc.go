@@ -1,6 +1,6 @@
-// Package raftpb has the messages between users and raft actors, with their fields. Start at
-// [Propose], [Query] and [Subscribe].
+// Package raftpb defines the messages between users and raft actors, and documents their fields.
+// Start at [Propose], [Query] and [Subscribe].
 //
-// Programs need not import it: package raft ("example.com/raftactor/actor") has each name, too.
-// The source is actor/raft.proto, which other .proto files import under that path.
+// Programs need not import it: package raft ("example.com/raftactor/actor") declares an alias for
+// each name. The source is actor/raft.proto, which other .proto files import under that path.
 package raftpb

@@ -14,12 +14,12 @@ import (
 var (
 	// ErrNotApplied: the request has no effect, now or later. It is safe to send it again.
 	ErrNotApplied = errors.New("raft: not applied")
-	// ErrUnknown: the request may have had its effect, or may still have it. To send it again,
-	// other than in its session, may apply it twice.
+	// ErrUnknown: the request may have had its effect, or may still have it. If you send it again
+	// outside its session, it may be applied twice.
 	ErrUnknown = errors.New("raft: outcome unknown")
 )
 
-// Reasons. A [*RejectedError] matches the one of its [Code].
+// Reasons. A [*RejectedError] matches the error that corresponds to its [Code].
 var (
 	// ErrNotLeader: the member is not the leader, and could not forward the request. A client tries
 	// the other members.
@@ -32,8 +32,8 @@ var (
 	ErrTransferring error = codeError(Code_TRANSFERRING)
 	// ErrChangeInProgress: another membership change, or an upgrade, is in progress. Try again.
 	ErrChangeInProgress error = codeError(Code_CHANGE_IN_PROGRESS)
-	// ErrFailedPrecondition: the state of the group does not allow the request. The detail has the
-	// reason.
+	// ErrFailedPrecondition: the state of the group does not allow the request.
+	// RejectedError.Detail gives the reason.
 	ErrFailedPrecondition error = codeError(Code_FAILED_PRECONDITION)
 	// ErrSuperseded: another entry was committed in place of the command.
 	ErrSuperseded error = codeError(Code_SUPERSEDED)
@@ -46,7 +46,7 @@ var (
 	ErrStopped error = codeError(Code_STOPPED)
 	// ErrInvalid: the request is invalid.
 	ErrInvalid error = codeError(Code_INVALID)
-	// ErrQueryFailed: the machine returned an error for the query.
+	// ErrQueryFailed: the state machine returned an error for the query.
 	ErrQueryFailed error = codeError(Code_QUERY_FAILED)
 	// ErrSessionExpired: the group has evicted the session. A client returns it only together with
 	// [ErrUnknown]. Otherwise it opens a new session, and proposes the command there.
@@ -55,26 +55,26 @@ var (
 	ErrUnreachable error = codeError(Code_UNREACHABLE)
 	// ErrDenied: the client's system may not send this request to the member's system.
 	ErrDenied error = codeError(Code_DENIED)
-	// ErrSkipped: the operator has had the members skip the command, with Config.Skip.
+	// ErrSkipped: the members have skipped the command, because Config.Skip lists it.
 	ErrSkipped error = codeError(Code_SKIPPED)
 	// ErrFenced: the command belongs to a leadership that has ended.
 	ErrFenced error = codeError(Code_FENCED)
-	// ErrNoSpace: the store lacks the room for further commands. Reads and deletions go on.
+	// ErrNoSpace: the store lacks the space for further commands. Reads and deletions still work.
 	ErrNoSpace error = codeError(Code_NO_SPACE)
 )
 
-// A codeError is a code as an error to compare with.
+// A codeError is a [Code] as a sentinel error, for use with errors.Is.
 type codeError Code
 
 func (r codeError) Error() string { return fmt.Sprintf("raft: %v", Code(r)) }
 
-// RejectedError is a [Rejected] as an error. It matches [ErrNotApplied] or [ErrUnknown], and the
-// reason of its code: for example [ErrNotLeader] for NOT_LEADER.
+// RejectedError is a [Rejected] as an error. It matches [ErrNotApplied] or [ErrUnknown], and also
+// the error for its code, such as [ErrNotLeader] for NOT_LEADER.
 type RejectedError struct {
 	Code    Code
 	Outcome Outcome
-	// Leader is the leader, or zero. LeaderPID is its raft actor, or nil if there is no way to it
-	// from here.
+	// Leader is the leader's ID, or zero. LeaderPID is its raft actor, or nil if this actor system
+	// cannot reach it.
 	Leader    node.ID
 	LeaderPID *actor.PID
 	// RetryAfter is the time to wait before the next attempt.
@@ -89,7 +89,8 @@ func (e *RejectedError) Error() string {
 	return fmt.Sprintf("raft: rejected (%v, %v): %s", e.Code, e.Outcome, e.Detail)
 }
 
-// Is compares the code and the outcome. An unknown outcome counts as [ErrUnknown].
+// Is matches the error for the code and the error for the outcome. Every outcome other than
+// NOT_APPLIED matches [ErrUnknown].
 func (e *RejectedError) Is(target error) bool {
 	if code, ok := target.(codeError); ok {
 		return e.Code == Code(code)

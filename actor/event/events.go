@@ -95,8 +95,8 @@ type IncarnationRejected struct {
 // storage is a copy or an old backup, or has lost durable writes. The member keeps its data, but
 // does not count towards a quorum until the leader has accepted it again.
 //
-// A member of package raftactor asks for that by itself. After raft.Spawn, remove the member and
-// add it again.
+// A member of package raftactor requests its readmission automatically. After raft.Spawn, remove
+// the member and add it again.
 type StorageOutdated struct {
 	Group  string
 	Member node.ID

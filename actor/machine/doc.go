@@ -1,4 +1,5 @@
 // Package machine declares what a replicated state machine implements. Start at [Machine].
 //
-// Programs need not import it: package raft ("example.com/raftactor/actor") has each name, too.
+// Programs need not import it: package raft ("example.com/raftactor/actor") declares an alias for
+// each name.
 package machine

@@ -11,7 +11,7 @@ type StateHasher interface {
 	// calls sum exactly once, on another goroutine, while it applies later commands. Equal states
 	// must have equal sums. After an error or a panic, there is no comparison.
 	//
-	// The longer both calls take, the more rarely the member makes them.
+	// The longer HashState and sum take, the less often the member calls them.
 	HashState() (sum func() (uint64, error))
 }
 
@@ -21,8 +21,9 @@ type StateHasher interface {
 // Store Command.Index in the same transaction as the command's effect. A View must include this
 // index, and Restore must replace the data and the index atomically.
 //
-// Other state machines get a command as soon as a quorum has stored it. A durable one must not be
-// ahead of its member's log after a crash, so it also waits for that member's disk.
+// Other state machines get a command as soon as a quorum has stored it. A durable state machine
+// must not be ahead of its member's log after a crash, so it gets a command only when the member's
+// own disk has stored it, too.
 //
 // Before you add AppliedIndex or ApplyBatch to a running group, finish any upgrade from release
 // 0.5.
@@ -36,7 +37,8 @@ type DurableMachine interface {
 // for each command in turn.
 type BatchMachine interface {
 	// ApplyBatch returns one result for each command. It must not keep the slice. An error fails
-	// the member, like one of Apply. But if the AppliedIndex of a [DurableMachine] shows that the
-	// batch has had no effect, the member first calls Apply for each command, to find the cause.
+	// the member, like an error of Apply. But if the AppliedIndex of a [DurableMachine] shows that
+	// the batch has had no effect, the member first calls Apply for each command, to find the
+	// cause.
 	ApplyBatch(commands []Command) (results [][]byte, err error)
 }

@@ -13,6 +13,7 @@ type Result struct {
 	Term node.Term
 	// Data is the state machine's result. It may be shared, so do not change it.
 	Data []byte
-	// Detail is a further part of the result of a raftactor.Value, and otherwise nil.
+	// Detail contains further data of a raftactor.Value's result, such as the errors that an error
+	// wraps. For other state machines, it is nil.
 	Detail []byte
 }
