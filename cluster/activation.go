@@ -18,33 +18,39 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 )
 
-// An activation is one copy of a grain. All methods are safe for concurrent use.
+// An activation is one running instance of an ordinary grain. All methods are safe for concurrent
+// use.
 type activation struct {
 	cluster *cluster.Cluster
-	// plain has no middleware.
+	// plain is a root context without the application's middleware.
 	plain *actor.RootContext
 	grain *cluster.ClusterIdentity
-	// name is the ID of the grain's PID, and the beginning of those of its children.
+	// name is the ID of the grain's PID. The IDs of its children begin with it.
 	name  string
 	token Token
 	lease *lease
 	began instant
-	// move is that of the shard, for a brief activation, which stops after its request.
+	// move is set if the grain was activated while its shard was already moving. The activation
+	// then serves its request, and stops.
 	move move
-	// onStopped is called once, after the last message. It gets nil if no actor was spawned.
+	// onStopped is called once, after the grain's last message. Its argument is nil if no actor was
+	// spawned.
 	onStopped func(*actor.PID)
 	stopping  sync.Once
 
 	isRevoked atomic.Bool
-	// isDraining: the host has asked for the stop. hasServed: a request has begun.
+	// isDraining is true once the host has asked the grain to stop. hasServed is true once the
+	// grain has begun to handle a request.
 	isDraining, hasServed atomic.Bool
-	// failure is the reason why the last start or restart has failed. Both may be nil.
+	// failure is the reason why the last start or restart has failed, and lastPanic is the text of
+	// the grain's last panic. Both may be nil.
 	failure, lastPanic atomic.Pointer[string]
-	// turnBegan is the instant at which the present message, start or stop began, or zero.
+	// turnBegan is the instant at which the current message, start or stop began. It is zero while
+	// the grain is idle.
 	turnBegan atomic.Int64
 	debts     debts
-	// awaitedRequests counts the waiting requests for which a handover waits. That handover also
-	// waits for all turns before them.
+	// awaitedRequests counts the queued requests that a handover of durable grains is waiting for.
+	// The handover then also depends on all turns that run before these requests.
 	awaitedRequests atomic.Int64
 	chains          *durable.Chains
 
@@ -56,13 +62,14 @@ type activation struct {
 	pid     *actor.PID
 
 	mu sync.Mutex
-	// early has the requests and drain signals from before isOpen. Both are guarded by mu.
+	// early buffers the requests and drain signals that arrive before the grain has started, which
+	// isOpen records. Both fields are guarded by mu.
 	early  []any
 	isOpen bool
 }
 
-// A drainSignal is a system message that has the gate stop a grain as soon as it may. With the zero
-// value, that is at once.
+// A drainSignal is a system message that makes the gate stop the grain when it has finished its
+// work, within the limits of the move. The zero value stops the grain at once.
 type drainSignal struct{ move }
 
 func newActivation(
@@ -79,7 +86,7 @@ func newActivation(
 	return a
 }
 
-// start spawns the grain. The program's producer may take any time.
+// start spawns the grain. It may block for any time, because it calls the application's producer.
 func (a *activation) start() {
 	defer close(a.spawned)
 	if kit := hooks.KitOf(a.cluster.ActorSystem); kit != nil {
@@ -94,14 +101,17 @@ func (a *activation) start() {
 
 func (a *activation) end(pid *actor.PID) { a.stopping.Do(func() { a.onStopped(pid) }) }
 
-// startPatience is the time for which requests wait, in their order, while a grain's start fails.
+// startPatience is how long requests stay queued, in their order, while the grain keeps failing to
+// start.
 const startPatience = 250 * time.Millisecond
 
-// isFailing reports whether requests should go back to their callers, with the cause.
+// isFailing reports whether the grain has failed to start for so long that its requests should be
+// rejected with the cause.
 func (a *activation) isFailing() bool { return a.cause() != "" && now()-a.began >= startPatience }
 
-// open delivers the early messages after start. They wait for the grain's ClusterInit: in its
-// mailbox, requests would outlast any number of failed restarts, and end without the cause.
+// open waits until the grain has handled ClusterInit or keeps failing, and then delivers or rejects
+// the buffered messages. It runs after start. Requests do not wait in the grain's mailbox, because
+// there they would sit through any number of failed restarts, and then fail without the cause.
 func (a *activation) open() {
 	for isWaiting := a.pid != nil; isWaiting; {
 		select {
@@ -131,10 +141,11 @@ func (a *activation) open() {
 	}
 }
 
-// causeBytesMax limits the text of a failure, which each rejection repeats.
+// causeBytesMax limits the length of a failure's text, which is sent with every rejection.
 const causeBytesMax = 512
 
-// textOf describes an error, or the value of a panic. Remoting needs valid UTF-8.
+// textOf returns the shortened text of an error or a panic value, as valid UTF-8, which remoting
+// requires.
 func textOf(reason any) string {
 	text := cmp.Or(fmt.Sprint(reason), "a panic without text")
 	return strings.ToValidUTF8(text[:min(len(text), causeBytesMax)], "\uFFFD")
@@ -148,7 +159,7 @@ func (a *activation) cause() string {
 	return ""
 }
 
-// turnAge returns the time for which the present message has run, or zero.
+// turnAge returns how long the current message has been running, or zero if the grain is idle.
 func (a *activation) turnAge(at instant) time.Duration {
 	if began := instant(a.turnBegan.Load()); began != 0 {
 		return max(at-began, 1)
@@ -168,7 +179,7 @@ func (a *activation) spawn() (err error) {
 	var isTaken atomic.Bool
 	props := kind.Props.Clone(
 		actor.WithMailbox(func() actor.Mailbox {
-			if isTaken.Swap(true) { // by a routee
+			if isTaken.Swap(true) { // a routee is asking: only the first actor gets the gate
 				return newMailbox(kind.Props)
 			}
 			return g
@@ -192,7 +203,8 @@ func (a *activation) spawn() (err error) {
 	return nil
 }
 
-// newMailbox returns the mailbox that props ask for. Props have no method for it.
+// newMailbox returns a new mailbox of the type that props specify. It uses reflection, because
+// Props do not expose their mailbox producer.
 func newMailbox(props *actor.Props) actor.Mailbox {
 	field := reflect.ValueOf(props).Elem().FieldByName("mailboxProducer")
 	isKnown := field.IsValid() && field.Type() == reflect.TypeFor[actor.MailboxProducer]()
@@ -202,7 +214,8 @@ func newMailbox(props *actor.Props) actor.Mailbox {
 	return actor.Unbounded()()
 }
 
-// countAnswers is the last sender middleware of the grain and its descendants.
+// countAnswers is the last sender middleware of the grain and its descendants. It removes a request
+// from the grain's debts when it is answered, or forwarded to an actor outside the grain.
 func (a *activation) countAnswers(next actor.SenderFunc) actor.SenderFunc {
 	return func(ctx actor.SenderContext, target *actor.PID, envelope *actor.MessageEnvelope) {
 		caller := envelope.Sender
@@ -220,7 +233,8 @@ func (a *activation) countAnswers(next actor.SenderFunc) actor.SenderFunc {
 	}
 }
 
-// includeChildren counts the answers of all descendants, because they stop with the grain.
+// includeChildren is spawn middleware that adds countAnswers to all descendants. A request that a
+// descendant still has to answer must delay the stop, because the descendants stop with the grain.
 func (a *activation) includeChildren(next actor.SpawnFunc) actor.SpawnFunc {
 	return func(
 		system *actor.ActorSystem, id string, props *actor.Props, parent actor.SpawnerContext,
@@ -230,7 +244,7 @@ func (a *activation) includeChildren(next actor.SpawnFunc) actor.SpawnFunc {
 	}
 }
 
-// awaitPID returns nil if the grain could not be spawned.
+// awaitPID waits for the spawn, and returns the grain's PID, or nil if the spawn has failed.
 func (a *activation) awaitPID() *actor.PID {
 	<-a.spawned
 	return a.pid
@@ -252,7 +266,8 @@ func (a *activation) post(message any) {
 	}
 }
 
-// dequeue records that a message no longer waits, and reports whether a handover awaits its turn.
+// dequeue records that a message has left the queue. It reports whether a handover is waiting for
+// the message's turn, or for a request that is queued behind it.
 func (a *activation) dequeue(message any) bool {
 	if isAwaited(message) {
 		a.awaitedRequests.Add(-1)
@@ -272,8 +287,9 @@ func (a *activation) deliver(message any) {
 	}
 }
 
-// drain stops the grain when it has answered its requests. It does not block: with a synchronized
-// dispatcher, the grain would run on the caller's goroutine.
+// drain asks the grain to stop when it has answered its requests. It posts the signal from a new
+// goroutine, because a synchronized dispatcher would otherwise run the grain on the caller's
+// goroutine.
 func (a *activation) drain(m move) {
 	a.isDraining.Store(true)
 	go a.post(drainSignal{m})

@@ -12,16 +12,17 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// An adminGroup implements [admin.Group] with the present member of a provider.
+// An adminGroup implements [admin.Group] by forwarding to the provider's current member.
 type adminGroup struct{ provider *Provider }
 
 func (a adminGroup) Name() string    { return a.provider.group().Name() }
 func (a adminGroup) PID() *actor.PID { return a.provider.group().PID() }
 
-// Done stays open while one member replaces another.
+// Done is closed when the provider has ended for good. It stays open while the provider replaces
+// its member.
 func (a adminGroup) Done() <-chan struct{} { return a.provider.ended.Done() }
 
-// Err returns the reason after Done, as that of a value does.
+// Err returns the cause of the failure after Done is closed, like [raftactor.Value.Err].
 func (a adminGroup) Err() error {
 	if failure := a.provider.openFailure.Load(); failure != nil && a.provider.ended.Err() != nil {
 		return *failure
@@ -37,8 +38,8 @@ func (a adminGroup) MemberStatus(ctx context.Context, id uint64) (*raft.Status, 
 	return a.provider.group().MemberStatus(ctx, id)
 }
 
-// Health also fails for a process that gets no grains, and while the stop of another process could
-// cost a majority, so that a deployment waits.
+// Health returns the member's health. It also reports the process as not ready if it cannot get
+// grains, or while stopping another process could cost a quorum. A rolling deployment then waits.
 func (a adminGroup) Health(ctx context.Context) error {
 	p := a.provider
 	err := p.group().Health(ctx)

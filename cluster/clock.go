@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// tick is the pause of the loops that look for work.
+	// tick is the interval of the loops that poll for work.
 	tick = 50 * time.Millisecond
-	// pollPause is the time after which an awaited condition is checked again.
+	// pollPause is the interval at which poll checks its condition.
 	pollPause = 5 * time.Millisecond
 	// forever is the longest time that can be added to an instant.
 	forever = math.MaxInt64 / 2
@@ -20,15 +20,16 @@ const (
 // An instant is a reading of the monotonic clock. It is above zero.
 type instant = time.Duration
 
-// originInstant is so high that instants are also above zero in the fake time of tests, which
-// begins in the year 2000.
+// originInstant is added to every instant. It is large enough to keep instants positive even in the
+// fake time of tests, which begins in the year 2000.
 const originInstant = 100 * 365 * 24 * time.Hour
 
 var origin = time.Now()
 
 func now() instant { return originInstant + time.Since(origin) }
 
-// wait returns after a time, or when wake is ready. It reports whether ctx still lasts.
+// wait blocks until d has passed, wake is ready or ctx is done. It reports whether ctx is still
+// live.
 func wait(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
 	select {
 	case <-time.After(d):
@@ -39,7 +40,7 @@ func wait(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
 	return ctx.Err() == nil
 }
 
-// poll reports whether a condition has become true within a time.
+// poll checks a condition repeatedly, and reports whether it became true within the timeout.
 func poll(timeout time.Duration, isTrue func() bool) bool {
 	for deadline := now() + timeout; !isTrue(); time.Sleep(pollPause) {
 		if now() > deadline {

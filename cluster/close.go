@@ -39,13 +39,13 @@ import (
 //
 // Work that has not begun by then is treated as follows:
 //
-//   - The caller repeats a call at the next leader.
+//   - The caller retries a call at the next leader.
 //   - Messages of [Tell] and reminders are held in all steps, and run at the next leader.
 //   - The next activation gets the events of a value if it subscribes from its cursor, and the
 //     value has Options.HistoryBytes.
 //   - Callbacks of a value, continuations of ReenterAfter and Terminated run in the first step, and
 //     for a second after that step's last call. Nested calls give their grain up to one more
-//     second. Later callbacks are dropped. A grain that asks again in each callback holds up the
+//     second. Later callbacks are dropped. A grain that asks again in each callback blocks the
 //     calls of its partition for that time. The partition does not wait for the future of a
 //     ReenterAfter.
 //   - Messages to the grain's PID, such as those of children, goroutines and timers, run for the
@@ -78,7 +78,8 @@ func (p *Provider) Close(ctx context.Context) error {
 	}
 }
 
-// closeWithSystem covers Cluster.Shutdown(false), which stops remoting and calls no provider.
+// closeWithSystem closes the provider when the actor system has stopped. This is needed for
+// Cluster.Shutdown(false), which stops remoting without calling the provider.
 func (p *Provider) closeWithSystem() {
 	for wait(p.running, 4*tick, nil) {
 		if p.cluster.ActorSystem.IsStopped() {
@@ -92,7 +93,7 @@ func (p *Provider) close() (err error) {
 	if isOrderly {
 		p.handOverCopies()
 		held := p.handOverShards()
-		if p.copies != nil { // after the other grains, which may call durable ones as they stop
+		if p.copies != nil { // last, because stopping ordinary grains may call durable ones
 			p.copies.Stop()
 			p.awaitDurableStops()
 		}
@@ -114,16 +115,17 @@ func (p *Provider) close() (err error) {
 		err = fmt.Errorf("%d grains have not stopped within DrainTimeout", p.countGrains())
 	}
 	err = errors.Join(err, p.copiesFailure, p.group().Close(context.Background()))
-	// The end of remoting would lose the requests of callers that have not seen the new state.
+	// Wait until callers with an outdated view have stopped sending requests here. Once remoting
+	// stops, their requests would be lost instead of rejected.
 	poll(p.options.Lease, func() bool {
 		return now()-instant(p.host.lastRejection.Load()) > 4*backoffMax
 	})
 	return err
 }
 
-// awaitDurableStops keeps requests working while durable grains stop, because their Terminate may
-// call other grains. Without a quorum, those calls only wait. So this time is short, and does not
-// count towards the time that a grain has for its stop.
+// awaitDurableStops keeps this process able to send requests while its durable grains stop, because
+// their Terminate may call other grains. Without a quorum, those calls would only block. The wait
+// is therefore short, and does not count towards the time that a grain has for its stop.
 func (p *Provider) awaitDurableStops() {
 	canAnswer := func(other process) bool {
 		return other.Applicant.System != p.cluster.ActorSystem.ID && !other.IsLeaving &&
@@ -135,8 +137,9 @@ func (p *Provider) awaitDurableStops() {
 	})
 }
 
-// handOverShards returns the lease whose shards have moved. Without a majority it returns nil, and
-// the lease expires.
+// handOverShards moves this process's shards to other processes, and returns the lease that owned
+// them. It returns nil if there is no valid lease, or if the group has no quorum. The lease then
+// simply expires.
 func (p *Provider) handOverShards() *lease {
 	p.holder.isLeaving.Store(true)
 	held := p.host.newestLease()
@@ -154,7 +157,7 @@ func (p *Provider) handOverShards() *lease {
 	}
 	for before := math.MaxInt; !poll(p.options.DrainTimeout+timeout, isDrained); {
 		_, queued := p.host.countShards()
-		if queued >= before { // the last batch has had its time, or the group is of no help
+		if queued >= before { // no shard has begun to move during the whole wait
 			break
 		}
 		before = queued
@@ -162,7 +165,8 @@ func (p *Provider) handOverShards() *lease {
 	return held
 }
 
-// leave gives up a lease, and the vote.
+// leave ends the lease, and waits until the leader has removed this process's member, unless the
+// group still needs its vote.
 func (p *Provider) leave(held *lease) {
 	ctx, g, timeout := p.running, p.group(), p.options.Lease
 	held.end()

@@ -11,7 +11,8 @@ import (
 // A group is the cluster's raft group.
 type group = raftactor.Value[state, command, epoch]
 
-// A command changes the lease that it names, or has the applicant for a new one.
+// A command changes the cluster's state. Most commands apply to the lease that they name. opJoin
+// carries an applicant for a new lease instead.
 type command struct {
 	raftactor.Meta
 	Op        operation
@@ -25,8 +26,8 @@ type command struct {
 // catalogVersion is the raftactor.Options.Version of the programs that know opCatalog.
 const catalogVersion = 1
 
-// MinVersion implements [raftactor.VersionedCommand]. So older programs can be members until the
-// cluster has durable kinds.
+// MinVersion implements [raftactor.VersionedCommand]. Only opCatalog needs the new version, so
+// older programs can be members until the cluster has durable kinds.
 func (c command) MinVersion() uint32 {
 	if c.Op == opCatalog {
 		return catalogVersion
@@ -37,22 +38,23 @@ func (c command) MinVersion() uint32 {
 type operation string
 
 const (
-	// The commands of a process about itself.
+	// A process proposes these operations for its own lease.
 	opJoin    operation = "join"
 	opResume  operation = "resume"
 	opRelease operation = "release"
 	opDrain   operation = "drain"
 	opLeave   operation = "leave"
-	// The commands of the leader.
+	// The leader proposes these operations for the leases of other processes.
 	opSuspect operation = "suspect"
 	opExpire  operation = "expire"
 	opForget  operation = "forget"
-	// opCatalog is about durable grains, and names no lease.
+	// opCatalog changes the catalog of durable grains, and names no lease.
 	opCatalog operation = "catalog"
 )
 
-// apply returns the epoch of the command, which names the lease after opJoin. Each operation can be
-// repeated, and has no effect if it comes too late.
+// apply is the apply function of the cluster's group. It returns the command's epoch, which after
+// opJoin is the ID of the new lease. Each operation is safe to retry, and has no effect if it is
+// outdated.
 func apply(s *state, c command) (epoch, error) {
 	s.Epoch = max(s.Epoch+1, epoch(max(c.Time.UnixMilli(), 0)))
 	switch p := s.process(c.Lease); {

@@ -7,14 +7,16 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// The debts of a grain are the requests that it has begun, and that neither it nor a child has
-// answered or forwarded to another actor. All methods are safe for concurrent use.
+// debts are a grain's unanswered requests: the grain has begun to handle them, and neither it nor a
+// child has replied or forwarded them to another actor. A moving grain waits for them before it
+// stops. All methods are safe for concurrent use.
 type debts struct {
 	mu   sync.Mutex
 	open []debt
 }
 
-// A debt ends at the caller's deadline, because some requests are never answered.
+// A debt is one unanswered request. It expires at the caller's deadline, because a grain may never
+// answer.
 type debt struct {
 	caller    *actor.PID
 	deadline  instant
@@ -31,8 +33,9 @@ func (d *debts) add(caller *actor.PID, deadline instant) {
 	d.open = append(d.open, debt{caller: caller, deadline: deadline})
 }
 
-// remove has no effect for the caller of another grain. The callers in a process of 0.3 differ
-// only in their RequestId.
+// remove records that a caller's request was answered. It does nothing if the caller is not waiting
+// for this grain. It also compares RequestId, because all callers in a process of release 0.3 share
+// one PID.
 func (d *debts) remove(caller *actor.PID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -46,7 +49,8 @@ func (d *debts) remove(caller *actor.PID) {
 	}
 }
 
-// unwatched returns the callers that it has not returned before.
+// unwatched returns the callers that no earlier call has returned, so that the gate watches each
+// caller once.
 func (d *debts) unwatched() (callers []*actor.PID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -58,7 +62,8 @@ func (d *debts) unwatched() (callers []*actor.PID) {
 	return callers
 }
 
-// cancel ends the debts of a caller that no longer waits. Its PID may lack the request's number.
+// cancel expires the debts of a caller that no longer waits. It ignores RequestId, which the
+// caller's PID may lack.
 func (d *debts) cancel(caller *actor.PID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -12,8 +12,8 @@
 //
 // A process runs grains only while it holds a lease. The provider checks the lease before each
 // message and each continuation of ReenterAfter. After the lease has ended, a grain gets only the
-// messages of its stop. A message that has already started may be paused for any time, though. So
-// each activation has a [Token], and a [Fence] beside the grain's data rejects the writes of a
+// messages of its stop. However, a process may pause for any time in the middle of a message. So
+// each activation has a [Token], and a [Fence] stored with the grain's data rejects the writes of a
 // predecessor.
 //
 // A request runs at most once. It fails with [ErrNotDelivered] or [ErrUnknown]. A request for a
@@ -65,9 +65,10 @@
 //
 // # Unknown fields in a state
 //
-// If a state is a Go struct, an older program keeps a newer field beside it, and writes it back at
-// the same place. A warning below names the grain and the field. With [Options].StrictFields, the
-// turn is discarded or the start fails instead. The effect depends on the struct with the field:
+// If a state is a Go struct, an older program preserves a field that only a newer program knows,
+// and writes it back at the same place. Where the list below says "warning", the log record names
+// the grain and the field. With [Options].StrictFields, the turn is discarded or the start fails
+// instead of each warning. What happens depends on the struct that contains the field:
 //
 //   - It is the state itself, or the target of a pointer. The field is kept. There is a warning if
 //     an embedded struct changes.
@@ -86,8 +87,8 @@
 //     into a new field. The start saves the result, so start each grain once without StrictFields.
 //
 // A field that is unknown in one struct and missing in another looks like a move, so the grain
-// fails to start. This also hits unrelated fields, for example if you remove Account.Note and later
-// add Address.Note. Declare the old field again, or give the new one a different name.
+// fails to start. This also affects unrelated fields, for example if you remove Account.Note and
+// later add Address.Note. Declare the old field again, or give the new one a different name.
 //
 // A move gets only a warning, even with StrictFields, if the new field has omitempty or omitzero,
 // is behind a nil pointer, or comes from a removed struct. A move is not noticed at all if two of
@@ -106,8 +107,8 @@
 // three others are up to date.
 //
 // If most voters return without their directories, the founders bootstrap the group again, and the
-// other processes give up the old group after a lease. If two clusters of one name meet, the
-// cluster without the founders stops its grains, and joins the other after ten seconds.
+// other processes abandon the old group after one lease duration. If two clusters of one name meet,
+// the cluster without the founders stops its grains, and joins the other after ten seconds.
 //
 // # The protocol
 //
@@ -126,9 +127,10 @@
 //     after it has proposed the end of its own lease.
 //
 // A read that renews a lease has not seen the suspicion, so it began before the suspicion was
-// committed. The leader's wait begins after that commit. So the holder's time is over before the
-// leader's, whichever member leads, and however late messages are. This needs clocks of the same
-// rate, within 1 %, but not of the same time. A wrong suspicion costs two commands, and no grain.
+// committed. The leader's wait begins after that commit. So the lease expires at its holder before
+// the leader's wait ends, whichever member leads, and however late messages are. This needs clocks
+// that run at the same rate, within 1 %, but they need not show the same time. A wrong suspicion
+// costs two commands, and stops no grain.
 //
 // Leases hold within one bootstrap of the group. The processes ask their contacts whether the group
 // was bootstrapped again (lookout.go), which needs a network between them.
@@ -139,9 +141,9 @@
 //
 // # Design
 //
-// A table of leases in the leader's memory would be lost at each election. No leader keeps such a
-// table: a process renews its lease by a read, and a lease ends only after a committed suspicion.
-// An election therefore costs no lease.
+// A table of leases in the leader's memory would be lost at each election. So the leader keeps no
+// such table: a process renews its lease by a read, and a lease ends only after a committed
+// suspicion. An election therefore costs no lease.
 //
 // A request goes to the owner of the grain's shard, and not to a cached PID. The first call to a
 // grain thus needs no lookup, and the owner knows which requests have not run (request.go,
@@ -202,7 +204,7 @@
 //   - Rarely, a process that has just started finds that the cluster's group does not list its
 //     empty member. It joins again after about three seconds. Nothing is lost.
 //   - While the group checks the removal or demotion of a partition's leader, the partition holds
-//     its calls. Beside a voter that is down, the check takes an election timeout, and fails.
+//     its calls. If another voter is down, the check takes an election timeout, and fails.
 //   - As seen by the process that set it, a reminder can fire early by the clock skew between two
 //     leaders, which is at most a second.
 //   - If a field of a state moves out of a struct that is removed, the grain only warns, and the

@@ -14,9 +14,9 @@ import (
 // once, in Init or for actor.Started. It loads the state, or sets it to zero for a new grain.
 //
 // From then on, the state is saved after each turn that changes it, in one commit with the reply
-// and with the effects of [Tell] and [Remind]. The reply leaves after that commit. A panic discards
-// all of these, and the next message finds the saved state. Changes while the grain stops are not
-// saved.
+// and with the effects of [Tell] and [Remind]. The reply is sent after that commit. A panic
+// discards all of these, and the next message finds the saved state. Changes while the grain stops
+// are not saved.
 //
 // The state is a protobuf message, or has any type that a raftactor.Value can have. It is written
 // whole, and one turn may write 512 KiB in total. A zero state is not stored, and neither are the
@@ -48,7 +48,7 @@ func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 // Remind sends this durable grain a message after a delay, even if the grain has stopped or the
 // cluster was down. The message takes effect once. The reminder replaces the grain's reminder of
 // the same name, and a nil message cancels that reminder. In the grain's start, a reminder that is
-// already due is not replaced, but arrives.
+// already due is not replaced, and is still delivered.
 //
 // The turn of a reminder sees only committed state, so it is the place for calls to other services.
 func Remind(ctx actor.Context, name string, after time.Duration, message proto.Message) {

@@ -25,9 +25,9 @@ type Grain[S any] struct {
 // appears exactly once, and other grains may or may not appear. The loop may therefore call the
 // grains, and have them delete themselves.
 //
-// If a state does not fit S, the error comes with the grain's Identity, and the loop may go on. Any
-// other error ends the list. Each page is retried across a failover, within the cluster's request
-// timeout.
+// If a state cannot be decoded as S, the error comes with the grain's Identity, and the loop may go
+// on. Any other error ends the list. Each page is retried across a failover, within the cluster's
+// request timeout.
 func Grains[S any](ctx context.Context, p *Provider, kind string) iter.Seq2[Grain[S], error] {
 	return func(yield func(Grain[S], error) bool) {
 		fail := func(err error) {

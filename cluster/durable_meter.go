@@ -8,8 +8,8 @@ import (
 	"go.opentelemetry.io/otel/metric"
 )
 
-// A durableMeter has the instruments for durable grains. Only its leader reports a partition, so
-// that sums over the processes count each grain once.
+// A durableMeter reports the metrics of durable grains. Only a partition's leader reports its
+// usage, so that sums over all processes count each grain once.
 type durableMeter struct {
 	meter                                *meter
 	turns, discardedTurns, doubtfulTurns metric.Int64ObservableCounter
@@ -77,7 +77,7 @@ func (m *durableMeter) collect(o metric.Observer, status Status) {
 	}
 	for k, copies := range p.router.current().copies.CountCopies() {
 		partition := metric.WithAttributes(m.meter.name, attribute.Int("partition", k))
-		o.ObserveInt64(m.copies, int64(copies), partition) // also without a leader
+		o.ObserveInt64(m.copies, int64(copies), partition) // even without a leader
 		if u := p.durable.HostedUsage(k); u != nil {
 			o.ObserveInt64(m.grains, u.Grains, partition)
 			o.ObserveInt64(m.size, u.Bytes, partition)

@@ -11,7 +11,8 @@ import (
 // errNoPID is the result of Cluster.Get for a durable grain.
 var errNoPID = errors.New("a durable grain has no PID to offer: use Cluster.Request")
 
-// beginDurable sends the request to a durable grain, in place of an owner.
+// beginDurable sends the request to the partition of a durable grain, instead of to the owner of a
+// shard.
 func (r *request) beginDurable() (err error) {
 	if wantsPID(r.message) {
 		return r.fail(ErrNotDelivered, errNoPID)

@@ -7,10 +7,11 @@ import (
 	"example.com/raftactor/cluster/internal/copies"
 )
 
-// The partitions are founded only when all founders have durable kinds. During the deployment of
-// the first one, a kind that was ordinary therefore stays so, and the older processes serve it. The
-// newer ones keep it out of the catalog, by which callers of all releases choose their route. The
-// same holds while a rollback has left the partitions without their majorities.
+// The partitions are bootstrapped only when all founders have durable kinds. While the first
+// durable kind is being deployed, it therefore stays ordinary, and the older processes serve it.
+// The newer processes keep it out of the catalog, because callers of all releases route their
+// requests by the catalog. The same applies while a rollback has left the partitions without their
+// quorums.
 
 // isDurable reports whether the requests for a kind go to the partitions.
 func (p *Provider) isDurable(v *view, kind string) bool {
@@ -25,8 +26,9 @@ func (p *Provider) isOrdinary(kind string) bool {
 	})
 }
 
-// staysOrdinary reports whether the partitions wait for a process that has a kind as an ordinary
-// one. Before the founding, that must be a founder, if the options name any.
+// staysOrdinary reports whether a kind has to stay ordinary for now, because the partitions are
+// waiting for a process that still runs it as an ordinary kind. Before the bootstrap, only founders
+// count, unless the options name none.
 func (p *Provider) staysOrdinary(v *view, kind string) bool {
 	isFounded := v.copies.IsFounded()
 	if isFounded && !v.copies.IsWithdrawn() {
@@ -39,7 +41,7 @@ func (p *Provider) staysOrdinary(v *view, kind string) bool {
 	})
 }
 
-// durableKinds returns the kinds in the options that do not stay ordinary, or nil.
+// durableKinds returns the kinds in Options.Durable that do not have to stay ordinary, or nil.
 func (p *Provider) durableKinds() (kinds []string) {
 	v := p.router.current()
 	for _, kind := range p.options.Durable {
@@ -50,14 +52,14 @@ func (p *Provider) durableKinds() (kinds []string) {
 	return kinds
 }
 
-// withdrawSite removes what this process has entered into the catalog before a rollback to a
-// program without durable kinds. After the last site, all kinds are ordinary again.
+// withdrawSite removes this process's site from the catalog after a rollback to a program without
+// durable kinds. When the last site is gone, all kinds are ordinary again.
 func (s *steward) withdrawSite(ctx context.Context, address string) {
 	if len(s.options.Durable) > 0 {
 		return
 	}
 	if plan := s.router.current().copies.PlanWithdrawal(address); plan != nil {
 		withdrawal := command{Op: opCatalog, Change: &copies.Change{Plan: plan}}
-		_, _ = propose(ctx, s.group, s.options.Lease/2, withdrawal) // the next view has the outcome
+		_, _ = propose(ctx, s.group, s.options.Lease/2, withdrawal) // retried if the site remains
 	}
 }

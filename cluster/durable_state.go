@@ -11,20 +11,20 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// stateCodec is that of raftactor.MarshalState, but keeps the unknown fields of protobuf messages.
-// A value must refuse them, because its members would apply commands differently. No call of a
-// grain is ever applied again.
+// stateCodec encodes like raftactor.MarshalState, but keeps the unknown fields of protobuf
+// messages. A raftactor.Value must reject unknown fields, because its members would apply commands
+// differently. Grains do not have that problem, because their calls are never replayed.
 var stateCodec = codec.Settings{Zones: codec.ZonesFixed, IsStrict: true, KeepsUnknownFields: true}
 
-// checkedStates has the error of each type, or nil, by its reflect.Type.
+// checkedStates caches the result of the type check, an error or nil, for each reflect.Type.
 var checkedStates sync.Map
 
 // A keptState implements [durable.State].
 type keptState[S any] struct {
 	value *S
-	// zero is the encoding of the zero value, after Decode.
+	// zero is the encoding of the zero value. Decode sets it.
 	zero []byte
-	// unknown has the fields that a newer program has written.
+	// unknown preserves the fields that a newer program has written, and that S lacks.
 	unknown codec.KeptFields
 }
 
@@ -66,7 +66,7 @@ func (s *keptState[S]) IsBlank() bool {
 	return isBlank(reflect.ValueOf(s.value).Elem(), blankDepthMax)
 }
 
-// decodeState sets a zero state. Empty data leaves it so.
+// decodeState decodes data into state, which must be zero. Empty data stands for the zero state.
 func decodeState[S any](data []byte, state *S) error {
 	if len(data) == 0 {
 		return nil
@@ -74,7 +74,7 @@ func decodeState[S any](data []byte, state *S) error {
 	return new(codec.KeptFields).Decode(stateCodec, data, state)
 }
 
-// blankDepthMax ends the search in a value that refers to itself.
+// blankDepthMax limits the recursion of isBlank, which a cyclic value would make endless.
 const blankDepthMax = 16
 
 // isBlank reports whether a value is zero, apart from empty maps and slices, and from pointers to
@@ -107,7 +107,8 @@ func isBlank(v reflect.Value, depth int) bool {
 	return false
 }
 
-// isBlankMessage is isBlank for a protobuf message, whose struct also has fields of the runtime.
+// isBlankMessage is isBlank for a protobuf message. It ignores the fields that the protobuf runtime
+// adds to the message's struct.
 func isBlankMessage(m protoreflect.Message) bool {
 	blank := len(m.GetUnknown()) == 0
 	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {

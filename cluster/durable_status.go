@@ -13,7 +13,7 @@ import (
 )
 
 // A PartitionStatus describes a partition of the durable grains, as its leader has last reported
-// it. The addresses are those of the processes' raft members.
+// it. The addresses belong to the processes' raft members.
 type PartitionStatus struct {
 	// Leader runs the grains. It is empty if there is none.
 	Leader string
@@ -49,7 +49,7 @@ type PartitionStatus struct {
 type FailedMessage struct {
 	// ID is for [Provider.DropMessage] and [Provider.SkipTick].
 	ID string
-	// Kind and Identity are those of the grain, and Type is the name of the protobuf message.
+	// Kind and Identity identify the grain, and Type is the name of the protobuf message.
 	Kind, Identity, Type string
 	// Reminder is the name of a reminder, and otherwise empty.
 	Reminder string
@@ -75,10 +75,12 @@ func partitionsIn(v copies.View) (all []PartitionStatus) {
 	return all
 }
 
-// usageTimeout limits the wait for a leader that has become silent a moment ago.
+// usageTimeout limits the wait for a partition's leader, which may have failed without being
+// noticed yet.
 const usageTimeout = 500 * time.Millisecond
 
-// addUsage asks the leaders for their figures, which change too often for the cluster's state.
+// addUsage asks the partitions' leaders for their usage figures. The figures change too often to be
+// stored in the cluster's state.
 func (p *Provider) addUsage(ctx context.Context, all []PartitionStatus) {
 	ctx, cancel := context.WithTimeout(ctx, usageTimeout)
 	defer cancel()

@@ -29,7 +29,8 @@ type tracedSender struct {
 	parent context.Context
 }
 
-// splitSender returns the program's sender, and the context of WithTrace or nil.
+// splitSender returns the application's sender context, and the context that WithTrace has attached
+// to it, or nil.
 func splitSender(from actor.SenderContext) (actor.SenderContext, context.Context) {
 	if traced, ok := from.(tracedSender); ok {
 		return traced.SenderContext, traced.parent

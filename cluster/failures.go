@@ -9,17 +9,19 @@ import (
 )
 
 const (
-	// The pause of a grain after a failed activation doubles from startPauseMin to startPauseMax.
+	// The backoff after a failed activation doubles from startPauseMin to startPauseMax.
 	startPauseMin, startPauseMax = 100 * time.Millisecond, 5 * time.Second
-	// failureAge is the time after its pause for which a failure is remembered.
+	// failureAge is how long a failure is remembered after its backoff has ended.
 	failureAge = 5 * time.Second
 )
 
-// stoppedInStart is the cause for a grain that gives up without a panic.
+// stoppedInStart is the cause that is reported for a grain that stops itself during its start,
+// without a panic.
 const stoppedInStart = "it stops right after its start"
 
-// failures are the grains whose last activations have ended in their start. Their database may be
-// down, and should not get a storm of attempts. The host's lock guards them.
+// failures records the grains whose last activation failed to start, so that their next activation
+// is delayed. A typical cause is a database that is down, and that should not be flooded with
+// attempts. The host's lock guards the fields.
 type failures struct {
 	byGrain  map[grainID]failure
 	prunedAt instant
@@ -34,7 +36,7 @@ type failure struct {
 	until instant
 }
 
-// pausing returns the cause if a grain may not start yet, and otherwise "".
+// pausing returns the cause of a grain's last failure while its backoff lasts, and otherwise "".
 func (f *failures) pausing(to destination) string {
 	if last, ok := f.byGrain[grainID{to.kind, to.identity}]; ok && now() < last.until {
 		return last.cause
@@ -51,8 +53,10 @@ const (
 	forSingleton
 )
 
-// startTime returns the time within which a stop without any request is a failed start. The start
-// may go on in a message that the grain sends to itself. But that may be all a singleton's work.
+// startTime returns the time within which a grain that stops before its first request counts as
+// having failed to start. The time is long, because a start may continue in a message that the
+// grain sends to itself. For a singleton, that message may be its whole job, so the time is short
+// unless it has panicked.
 func (why purpose) startTime(hasPanicked bool) time.Duration {
 	switch {
 	case why == forPID:
@@ -63,7 +67,7 @@ func (why purpose) startTime(hasPanicked bool) time.Duration {
 	return startPauseMax
 }
 
-// record notes how an activation has ended.
+// record records how an activation has ended, and starts or clears the grain's backoff.
 func (f *failures) record(a *activation, why purpose) {
 	id, cause := grainID{a.grain.Kind, a.grain.Identity}, a.cause()
 	if cause == "" && !a.hasServed.Load() && !a.isDraining.Load() && a.mayRun() &&
@@ -82,7 +86,7 @@ func (f *failures) record(a *activation, why purpose) {
 	f.byGrain[id] = failure{cause: cause, count: earlier + 1, until: now() + pause}
 }
 
-// prune forgets old failures, once in a second.
+// prune deletes old failures, at most once a second.
 func (f *failures) prune() {
 	if at := now(); len(f.byGrain) > 0 && at-f.prunedAt > time.Second {
 		f.prunedAt = at
@@ -92,5 +96,6 @@ func (f *failures) prune() {
 	}
 }
 
-// isProblem is false for a single stop, which another actor may have asked for.
+// isProblem reports whether the status should list the failure. A single early stop does not count,
+// because another actor may have stopped the grain on purpose.
 func (f failure) isProblem() bool { return f.cause != stoppedInStart || f.count > 1 }

@@ -11,7 +11,7 @@ import (
 	"example.com/raftactor/internal/platform/reenter"
 )
 
-// A gate stands between a grain's mailbox and its actor. It checks the lease before each message.
+// A gate sits between a grain's mailbox and its actor, and checks the lease before each message.
 // Unlike middleware, it also sees the continuations of ReenterAfter, and the messages that are left
 // when the actor has stopped.
 type gate struct {
@@ -23,21 +23,24 @@ type gate struct {
 	invoker                            actor.MessageInvoker
 	ctx                                actor.Context
 	hasStarted, isStopping, hasStopped bool
-	// move is the zero value while the grain stays. backlog counts the messages that were in the
-	// mailbox at its beginning, and have not run.
+	// move is the zero value until the grain's shard begins to move. backlog counts the messages
+	// that were in the mailbox when the move began, and have not run yet.
 	move    move
 	backlog int
-	// isStarting: no message of the mailbox has begun since the last start or restart.
+	// isStarting is true from a start or restart until the first user message from the mailbox.
 	isStarting bool
-	// isOpen: the activation knows that the grain has started, or stops.
+	// isOpen is true once the gate has closed the activation's started channel.
 	isOpen bool
-	// haltedSince is the beginning of a stop or a restart, which waits for the children, or zero.
+	// haltedSince is the instant at which a stop or a restart began, or zero. Both wait for the
+	// children, and so may span several messages.
 	haltedSince instant
-	// isSystemTurn: the present message is a system message.
+	// isSystemTurn is true while the current message is a system message.
 	isSystemTurn bool
-	// hasMissedStart: the lease ended before the actor had got Started and ClusterInit.
+	// hasMissedStart is true if the lease ended before the actor had received Started and
+	// ClusterInit.
 	hasMissedStart bool
-	// watchers are those of the actor, for a stop that Proto.Actor does not finish.
+	// watchers lists the actor's watchers. If the gate discards the actor, Proto.Actor does not
+	// notify them, so the gate does.
 	watchers    actor.PIDSet
 	isDiscarded bool
 }
@@ -49,7 +52,8 @@ func (g *gate) RegisterHandlers(invoker actor.MessageInvoker, dispatcher actor.D
 	g.Mailbox.RegisterHandlers(g, dispatcher)
 }
 
-// isFor reports whether the gate is the mailbox of an actor. With a router's Props it is not.
+// isFor reports whether the gate is the mailbox of the actor pid. That is not the case if the
+// kind's Props spawn a router.
 func (g *gate) isFor(pid *actor.PID) bool { return g.ctx != nil && g.ctx.Self().Id == pid.GetId() }
 
 // InvokeUserMessage implements [actor.MessageInvoker].
@@ -69,7 +73,8 @@ func (g *gate) InvokeUserMessage(message any) {
 	}
 	began := now()
 	if isNew {
-		// If the grain forwards the request, it has run, and no other gate may reject it.
+		// Remove the headers. The request now counts as having run, so if the grain forwards it, no
+		// other gate may reject it as not delivered.
 		delete(request.Header, destinationHeader)
 		delete(request.Header, awaitedHeader)
 		a.debts.add(request.Sender, began+caller.left)
@@ -87,23 +92,25 @@ func (g *gate) InvokeUserMessage(message any) {
 
 var _ reenter.Refuser = (*gate)(nil)
 
-// RefuseUserMessage implements [reenter.Refuser]. The caller turns to the next activation.
+// RefuseUserMessage implements [reenter.Refuser]. It rejects the request, so that the caller
+// retries at the next activation.
 func (g *gate) RefuseUserMessage(message any) {
 	g.backlog--
 	g.activation.dequeue(message)
 	reject(g.activation.cluster.ActorSystem, g.ctx.Self(), message, g.activation.cause())
 }
 
-// checkUnqueued is receiver middleware for the messages that pass no mailbox: Proto.Actor delivers
-// ClusterInit, the Started of a restart and the stash in the turn of one system message.
+// checkUnqueued is receiver middleware that checks the lease for the messages that bypass the
+// mailbox. Proto.Actor delivers ClusterInit, the Started of a restart, and stashed messages
+// directly, while it handles one system message.
 func (g *gate) checkUnqueued(next actor.ReceiverFunc) actor.ReceiverFunc {
 	return func(ctx actor.ReceiverContext, envelope *actor.MessageEnvelope) {
 		if _, ok := envelope.Message.(*actor.Started); ok && g.isFor(ctx.Self()) {
 			g.haltedSince = 0
 		}
 		switch {
-		case !g.isFor(ctx.Self()): // the activation fails
-		case g.hasMissedStart: // in its stop, it might save a state that it has never loaded
+		case !g.isFor(ctx.Self()): // a routee: the activation is going to fail
+		case g.hasMissedStart: // a stopping actor might save a state that it never loaded
 		case !g.isSystemTurn || g.isStopping || g.activation.mayRun():
 			next(ctx, envelope)
 		default:
@@ -130,7 +137,7 @@ func (g *gate) InvokeSystemMessage(message any) {
 	case *actor.Unwatch:
 		g.watchers.Remove(m.Watcher)
 		g.invoker.InvokeSystemMessage(message)
-	case *actor.Terminated: // a stopping actor waits for those of its children
+	case *actor.Terminated: // a stopping actor must still learn that its children have stopped
 		if !mayRun {
 			g.stop()
 		}
@@ -190,7 +197,7 @@ func (g *gate) EscalateFailure(reason, message any) {
 		g.invoker.EscalateFailure(reason, message)
 		return
 	}
-	// The supervisor would restart the grain.
+	// Do not escalate the failure, or the supervisor would restart the stopping grain.
 	g.ctx.Logger().Error("a grain panicked while it stopped", "grain", g.ctx.Self().Id,
 		"reason", reason)
 	for _, child := range g.ctx.Children() {
@@ -199,7 +206,8 @@ func (g *gate) EscalateFailure(reason, message any) {
 	g.discard()
 }
 
-// drain stops the grain, or looks again later if it has work, and time for it.
+// drain stops the grain. If the grain still has work and the move has time left, drain schedules
+// another check instead.
 func (g *gate) drain(m move, mayRun bool) {
 	waiting := g.UserMessageCount()
 	if !g.move.hasBegun() {
@@ -216,8 +224,9 @@ func (g *gate) drain(m move, mayRun bool) {
 	}
 }
 
-// watchCallers finds the answers that have taken another way, such as those from a goroutine. Most
-// answers come without that.
+// watchCallers watches the callers of unanswered requests, to learn when they stop waiting. This
+// detects the replies that bypass the middleware, such as replies from a goroutine. Most replies do
+// not, so watching begins only after a tick.
 func (g *gate) watchCallers() {
 	if g.move.age() < tick {
 		return
@@ -240,7 +249,7 @@ func (g *gate) stop() {
 	}
 }
 
-// discard ends the actor without a further call of the program.
+// discard removes the actor without running any more of the application's code.
 func (g *gate) discard() {
 	g.isDiscarded = true
 	g.ctx.ActorSystem().ProcessRegistry.Remove(g.ctx.Self())
@@ -271,6 +280,7 @@ func (g *gate) finishIfRemoved() {
 	}
 	g.hasStopped = true
 	g.kind.Dec()
-	g.PostSystemMessage(&actor.ResumeMailbox{}) // after a failure, so that the rest is rejected
+	// A failure has suspended the mailbox. Resume it, so that the remaining messages are rejected.
+	g.PostSystemMessage(&actor.ResumeMailbox{})
 	g.activation.end(g.ctx.Self())
 }

@@ -8,10 +8,11 @@ import (
 	"example.com/raftactor/internal/platform/idle"
 )
 
-// renewalsPerLease lets a lease outlast an outage of seven eighths of its duration.
+// renewalsPerLease is the number of renewals within a lease's duration. A lease thus survives an
+// outage of seven eighths of its duration.
 const renewalsPerLease = 8
 
-// A holder gets a lease for this process, renews it, and gets another one when it has ended.
+// A holder acquires a lease for this process, renews it, and acquires a new one when it has ended.
 type holder struct {
 	group  *group
 	router *router
@@ -24,7 +25,7 @@ type holder struct {
 	isCutOff func() bool
 
 	applicant applicant // owned by run
-	// isLeaving: the present lease is the last one.
+	// isLeaving is true once the process is closing, and must not acquire another lease.
 	isLeaving atomic.Bool
 }
 
@@ -50,7 +51,8 @@ func (h *holder) run(ctx context.Context) {
 	}
 }
 
-// hold renews a lease. No message starts under it after hold has returned.
+// hold renews a lease until it ends or ctx is done. After hold has returned, no message starts
+// under that lease.
 func (h *holder) hold(ctx context.Context, id epoch) {
 	duration, gate := h.applicant.Duration, idle.FromContext(ctx)
 	var held *lease // nil until the first read
@@ -82,12 +84,13 @@ func (h *holder) hold(ctx context.Context, id epoch) {
 		if !h.followReach(ctx, own) {
 			return
 		}
-		wait(ctx, duration/renewalsPerLease, replaced) // the new state may have a suspicion
+		wait(ctx, duration/renewalsPerLease, replaced) // a new view may bring a suspicion
 	}
 }
 
-// followReach hands the shards over while remoting does not reach the process. It returns false
-// when that is over, because only a new lease gets shards again.
+// followReach gives up the lease's shards if remoting no longer reaches this process. When remoting
+// works again and the shards are gone, it returns false to end the lease, because a draining lease
+// never gets shards again.
 func (h *holder) followReach(ctx context.Context, own *process) (keepsLease bool) {
 	isCutOff := h.isCutOff()
 	if isCutOff && !own.IsLeaving {
@@ -100,7 +103,7 @@ func (h *holder) followReach(ctx context.Context, own *process) (keepsLease bool
 	return isCutOff || !own.IsLeaving || shards > 0 || h.isLeaving.Load()
 }
 
-// read returns a copy of the process with a lease, or nil. It is linearizable.
+// read returns a copy of the process that holds the lease id, or nil. The read is linearizable.
 func (h *holder) read(ctx context.Context, id epoch) (own *process, err error) {
 	ctx, cancel := context.WithTimeout(ctx, h.applicant.Duration/2)
 	defer cancel()

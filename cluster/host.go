@@ -12,8 +12,9 @@ import (
 	"example.com/raftactor/cluster/internal/durable"
 )
 
-// A host has the grains of this process. It is no actor, because a mailbox would unpack batches and
-// obey a PoisonPill that are meant for a grain. All methods are safe for concurrent use.
+// A host runs the ordinary grains of this process, and receives their requests. It is an
+// [actor.Process] and not an actor, because a mailbox would unpack a batch or obey a PoisonPill
+// that is meant for a grain. All methods are safe for concurrent use.
 type host struct {
 	userMessagesOnly
 	cluster    *cluster.Cluster
@@ -25,22 +26,24 @@ type host struct {
 	chains     *durable.Chains
 	// changed wakes run.
 	changed chan struct{}
-	// lastRejection is the instant at which a caller last had a wrong view, or a probe.
+	// lastRejection is the instant at which the host last rejected a message: a probe, or a request
+	// from a caller with an outdated view.
 	lastRejection atomic.Int64
 	// isContacted is set by each message from another process.
 	isContacted atomic.Bool
 
 	mu sync.Mutex // guards the fields below, and the shards
-	// lease is the newest one, or nil. state may be older or newer than it.
+	// lease is the newest lease, or nil. state may be older or newer than the lease.
 	lease  *lease
 	state  *state
 	shards map[shardID]*ownedShard
-	// queued are the shards that wait for their move, and draining those whose move has begun.
-	// lost are those that have gone with grains that had not stopped.
+	// queued lists the shards that wait for their move, and draining the shards whose move has
+	// begun. lost lists the shards that this process no longer owns, but whose grains have not all
+	// stopped.
 	queued, draining, lost []*ownedShard
-	// lastProgress is the instant at which a move has last begun, or stopped a grain.
+	// lastProgress is the last instant at which a move began, or a moving grain stopped.
 	lastProgress instant
-	// active counts the activations, also those that have lost their shard.
+	// active counts the activations, including those in lost shards.
 	active   int
 	failures failures
 }
@@ -95,7 +98,8 @@ func wantsPID(message any) bool {
 	return ok
 }
 
-// find returns the activation for a request. Otherwise it may return why the grain fails to start.
+// find returns the activation for a request, and activates the grain if necessary. It returns nil
+// if the request must be rejected, together with the cause if the grain fails to start.
 func (h *host) find(request *actor.MessageEnvelope) (grain *activation, cause string) {
 	to := parseDestination(request.GetHeader(destinationHeader))
 	id := shardID{to.kind, shardOf(to.identity)}
@@ -113,14 +117,15 @@ func (h *host) find(request *actor.MessageEnvelope) (grain *activation, cause st
 		return h.activate(s, to, forPID)
 	case grain == nil:
 		return h.activate(s, to, forRequest)
-	case grain.isFailing() && grain.turnBegan.Load() != 0: // it tries again
+	case grain.isFailing() && grain.turnBegan.Load() != 0: // it is restarting
 		return nil, grain.cause()
 	}
 	return grain, ""
 }
 
-// activate returns nil without a lease or a token, and with the cause after a failure. The caller
-// holds mu.
+// activate starts a new activation of a grain. It returns nil if the lease has ended or the shard
+// has run out of tokens. While the grain backs off after a failed start, it returns nil and the
+// cause. The caller holds mu.
 func (h *host) activate(
 	s *ownedShard, to destination, why purpose,
 ) (grain *activation, cause string) {
@@ -164,7 +169,8 @@ func (h *host) onStopped(s *ownedShard, a *activation, why purpose) {
 	h.onProgress(s)
 }
 
-// announce publishes the end of a grain in all members, as disthash does.
+// announce publishes on all members that a grain has stopped, as Proto.Cluster's disthash lookup
+// does.
 func (h *host) announce(event *cluster.ActivationTerminated) {
 	system := h.cluster.ActorSystem
 	for _, p := range h.router.current().Processes {
@@ -179,10 +185,13 @@ func (h *host) announce(event *cluster.ActivationTerminated) {
 // reaching this process.
 func (h *host) run(ctx context.Context, g *group, isCutOff func() bool) {
 	for wait(ctx, tick, h.changed) {
-		// After a failed release, more shards would only wait for the group.
+		// If a release has failed, do not begin another batch: its shards could not be released
+		// either.
 		if h.release(ctx, g) == nil && h.isBatchDue() {
 			if !isCutOff() {
-				h.router.flush(ctx) // requests would wait behind the announcements of stopped grains
+				// Let remoting send the announcements of the last batch first, or requests would
+				// queue behind them.
+				h.router.flush(ctx)
 			}
 			h.beginBatch()
 		}
@@ -208,7 +217,8 @@ func (h *host) newestLease() *lease {
 	return h.lease
 }
 
-// countShards returns the number of shards, and of those that wait for their move.
+// countShards returns the number of shards that this process owns, and how many of them wait for
+// their move.
 func (h *host) countShards() (all, queued int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -7,10 +7,11 @@ import (
 	"time"
 )
 
-// A checkup has the grains of this process that do not work, by kind.
+// A checkup summarizes the stuck and the failing grains of this process, by kind.
 type checkup struct{ stuck, failing map[string]ailment }
 
-// An ailment counts grains, and describes the one with the lowest identity.
+// An ailment counts the grains of one kind that have a problem, and describes the grain with the
+// lowest identity as an example.
 type ailment struct {
 	grains           int
 	identity, detail string
@@ -24,7 +25,8 @@ func addAilment(byKind map[string]ailment, id grainID, detail string) {
 	byKind[id.kind] = a
 }
 
-// check visits all grains. Requests wait for one shard at most.
+// check inspects all grains. It holds the lock for one shard at a time, so that it delays requests
+// only briefly.
 func (h *host) check() checkup {
 	c := checkup{stuck: map[string]ailment{}, failing: map[string]ailment{}}
 	h.mu.Lock()

@@ -6,21 +6,23 @@ import (
 	"time"
 )
 
-// Shards move in batches, and serve their grains until it is their turn. If all grains stopped at
-// once, they would take the processors, and their requests would wait for the last of them.
+// Shards move in batches, and keep serving their grains until their batch begins. If all grains
+// stopped at once, they would compete for the CPUs, and every request would wait for the last
+// grain.
 const (
-	// batchSize is the number of shards and grains in a batch. As a number of shards, it keeps a
-	// release below the limit of a command's size.
+	// batchSize limits the number of shards plus grains in a batch. It also limits the shards in
+	// one release command, which keeps the command below the size limit.
 	batchSize = 1024
-	// batchPatience is the time in which a grain of a batch has to stop. Otherwise they wait for
-	// something else than the processors, and the next batch begins.
+	// batchPatience is how long a batch may make no progress before the next batch begins. Grains
+	// that are this slow to stop are waiting for something other than the CPU.
 	batchPatience = 100 * time.Millisecond
 	// busyShardsMax limits the shards of a kind whose grains finish their work at the same time.
 	// Grains that call each other would otherwise keep each other's shards from moving.
 	busyShardsMax = shardCount / 16
 )
 
-// isBatchDue reports whether shards wait for their move, and the last ones are no longer at work.
+// isBatchDue reports whether the next batch should begin: shards are queued, and the draining
+// shards are nearly done or make no progress.
 func (h *host) isBatchDue() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -57,7 +59,7 @@ func (h *host) beginBatch() {
 	})
 }
 
-// drain stops the grains of a shard after their work. The caller holds mu.
+// drain begins the move of a shard: its grains finish their work, and stop. The caller holds mu.
 func (h *host) drain(s *ownedShard) {
 	if s.move.hasBegun() {
 		return
@@ -70,7 +72,8 @@ func (h *host) drain(s *ownedShard) {
 	h.onProgress(s)
 }
 
-// onProgress follows the beginning of a shard's move, and the stop of each of its grains.
+// onProgress is called when a shard's move begins, and when one of its grains stops. It seals a
+// moving shard that has no grains left.
 func (h *host) onProgress(s *ownedShard) {
 	if !s.move.hasBegun() {
 		return
@@ -81,7 +84,7 @@ func (h *host) onProgress(s *ownedShard) {
 	}
 }
 
-// release tells the group of the shards whose grains have stopped.
+// release proposes the release of the shards whose grains have stopped.
 func (h *host) release(ctx context.Context, g *group) error {
 	release, sealed := h.sweep()
 	if len(sealed) == 0 {
@@ -102,7 +105,8 @@ func (h *host) release(ctx context.Context, g *group) error {
 	return nil
 }
 
-// sweep stops the grains whose time is over, and returns the shards to release.
+// sweep revokes the grains of the shards that have exceeded DrainTimeout. It returns the shards
+// that are ready for their release, and the command for it.
 func (h *host) sweep() (release command, sealed []*ownedShard) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -1,14 +1,14 @@
 package raftcluster
 
-// An ownedShard is a shard during one ownership.
+// An ownedShard is a shard that this process owns, from its assignment to its release.
 type ownedShard struct {
 	id          shardID
 	since       epoch
 	activations int
 	grains      map[string]*activation
 	move        move
-	// isQueued: the shard is to move. isSealed: no message starts any more. isGone: the group knows
-	// that, or has given the shard away.
+	// isQueued: the shard was queued for a move. isSealed: no further message may start in it.
+	// isGone: the group has committed the release, or this process has lost the shard.
 	isQueued, isSealed, isGone bool
 }
 
@@ -23,13 +23,13 @@ func (h *host) setLease(l *lease) {
 func (h *host) setState(s *state) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if former := h.state; s.Epoch > former.Epoch { // an older one could bring a shard back
+	if former := h.state; s.Epoch > former.Epoch { // an older state could bring a shard back
 		h.state = s
 		h.reconcile(former)
 	}
 }
 
-// reset ends the lease, and prepares for the states of another group.
+// reset ends the lease, and forgets the state, so that the host accepts the states of a new group.
 func (h *host) reset() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -38,8 +38,8 @@ func (h *host) reset() {
 	h.state = &state{}
 }
 
-// reconcile makes the shards those that the lease has in the state. It visits only the kinds that
-// have changed since a former state. The caller holds mu.
+// reconcile updates h.shards to the shards that the state assigns to this process's lease. It
+// visits only the kinds that differ from the former state. The caller holds mu.
 func (h *host) reconcile(former *state) {
 	if !h.lease.isValid() {
 		h.dropShards()
@@ -76,7 +76,8 @@ func (h *host) reconcileShard(id shardID, placed shard, minEpoch epoch) {
 		s = &ownedShard{id: id, since: placed.Since}
 		h.shards[id] = s
 	}
-	// A shard whose tokens are too low gets a new epoch by its release.
+	// If the shard's tokens are below MinToken, release the shard. Its next assignment has a higher
+	// epoch, and therefore higher tokens.
 	if (placed.IsMoving || placed.Since <= minEpoch) && !s.isQueued {
 		s.isQueued = true
 		h.queued = append(h.queued, s)

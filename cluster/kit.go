@@ -15,29 +15,33 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// adaptToKit changes a provider whose actor system is a process of package raftactortest.
+// adaptToKit adapts the provider to the simulation, if its actor system belongs to package
+// raftactortest.
 func (p *Provider) adaptToKit() {
 	gate := persystem.IdleGate(p.cluster.ActorSystem)
 	if gate == nil {
 		return
 	}
 	p.kit = hooks.KitOf(p.cluster.ActorSystem)
-	// The kit leaves the library's own requests alone, also those of a client.
+	// The kit injects no faults into the requests of the library's own groups. Mark the cluster's
+	// group as one of them, even in a client.
 	persystem.SetManaged(p.cluster.ActorSystem, p.cluster.Config.Name)
 	p.running = idle.NewContext(p.running, gate)
-	// All simulated processes are in one real one, whose limit is not theirs to set.
+	// All simulated processes share one real process, so they must not set its memory limit.
 	p.durable.MemoryLimits = func() durable.MemoryLimits {
 		return durable.MemoryLimits{Hard: p.options.MemoryBytesMax}
 	}
-	// A real port would stop the fake time for ever. At this one, StartMember panics instead.
+	// Listening on a real port would stop the fake time forever. With this invalid port,
+	// StartMember panics instead.
 	p.cluster.Config.RemoteConfig = remote.Configure("127.0.0.1", -1)
 }
 
-// Unwrap is for package raftclustertest, which finds it in the cluster's configuration. abort ends
-// the provider's work at once, as the death of its process would.
+// Unwrap lets package raftclustertest get the provider from the cluster's configuration. abort ends
+// the provider's work at once, as a crash of its process would.
 func (p clusterProvider) Unwrap() (_ *Provider, abort func()) { return p.Provider, p.stop }
 
-// intercept returns the call that the test kit makes in place of a request, or else the request.
+// intercept returns the request as a call. Under the test kit, it returns the kit's replacement for
+// the call, which may inject a fault.
 func (r *request) intercept() hooks.Call {
 	kit := r.provider.kit
 	if kit == nil || r.kind == cluster.TopicActorKind {
@@ -57,7 +61,9 @@ func (r *request) intercept() hooks.Call {
 	})
 }
 
-// copyWithin returns nil for the request of an actor, whose context belongs to its turn.
+// copyWithin returns a copy of the request with a new timeout, which the kit can send later. It
+// returns nil if the message is not protobuf, or if the caller is an actor, whose context is valid
+// only during its turn.
 func (r *request) copyWithin(timeout time.Duration) hooks.Call {
 	message, isProto := r.message.(proto.Message)
 	if _, isRoot := r.from.(*actor.RootContext); !isRoot || !isProto {

@@ -11,10 +11,10 @@ import (
 // has missed a message must not get the next one. All methods are safe for concurrent use.
 type lease struct {
 	id epoch
-	// until is an instant, or zero after the end.
+	// until is the instant at which the lease expires, or zero once it has ended.
 	until atomic.Int64
-	// idle is nil outside of a simulation. The lease is not renewed in the time that a simulation
-	// skips, and so does not age in it.
+	// idle is nil outside a simulation. A simulation skips idle time, in which the lease is not
+	// renewed, so the lease must not age during that time either.
 	idle *idle.Gate
 }
 
@@ -24,10 +24,11 @@ func newLease(id epoch, until instant) *lease {
 	return l
 }
 
-// leaseTime is the clock of leases.
+// leaseTime returns the current instant, without the time that a simulation has skipped.
 func leaseTime(gate *idle.Gate) instant { return now() - gate.Skipped() }
 
-// isValid reports whether the lease lasts, and otherwise ends it. A nil lease has ended.
+// isValid reports whether the lease is still valid. It marks an expired lease as ended, so that it
+// cannot be extended. A nil lease is invalid.
 func (l *lease) isValid() bool { return l.remaining() > 0 }
 
 func (l *lease) remaining() time.Duration {

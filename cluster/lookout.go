@@ -14,43 +14,50 @@ import (
 )
 
 const (
-	// surveyPause is the time between two surveys. Empty founders listen for ten times as long.
+	// surveyPause is the time between two surveys. An empty founder waits ten times as long for an
+	// existing cluster to contact it.
 	surveyPause = 200 * time.Millisecond
-	// founderIDMax is the highest ID that surely is a founder's: a group gives higher ones.
+	// founderIDMax is the highest ID that certainly belongs to a founder. Members that join get
+	// higher IDs.
 	founderIDMax = 3
 )
 
-// A lookout keeps the processes of one name in one cluster. The group contacts only its members,
-// and has removed the founders that were away. So each process asks at its contacts, and
+// A lookout keeps the processes with the same cluster name from splitting into two clusters. The
+// Raft group cannot prevent that: it contacts only its members, and it removes founders that are
+// down, so they could bootstrap a second group when they return. Each process therefore surveys its
+// contacts (the addresses in Founders and Join) regularly. Depending on their answers, it
 //
-//   - adds founders that are about to found a second cluster,
-//   - gives up its founding if the contacts stand for another one,
-//   - gives up a founding whose voters have lost their data or, as a founder, have not returned
-//     after an orderly stop, and
+//   - adds the founders that are about to bootstrap a second cluster to its group,
+//   - abandons its group if the contacts belong to a different one,
+//   - abandons its group if the voters have lost their data or, in a founder, if the voters have
+//     not returned after an orderly stop, and
 //   - adds its own member again after a removal.
 //
-// Its fields are owned by run.
+// A founding is one bootstrap of the group, and is identified by its group ID. The fields are owned
+// by run.
 type lookout struct {
 	provider *Provider
 	group    *group
 	client   *raft.Client
 	contacts []string
 	founders map[uint64]string
-	// hasStoppedInOrder is about the last run of this process.
+	// hasStoppedInOrder is true if the previous run of this process has shut down cleanly.
 	isFounder, hasStoppedInOrder bool
 
-	// timeout is the wait for an answer. It also passes between an election and a new lease, so
-	// that the processes of an older founding can end theirs.
+	// timeout limits the wait for an answer. It is also the delay between an election and a new
+	// lease, which gives the processes of an older founding time to end their leases.
 	timeout time.Duration
 
-	// founder is the address of a founder that this process has seen, or "". The options need not
-	// name one.
+	// founder is the address of a founder that this process has seen, or "". It serves as a contact
+	// if the options name no founder.
 	founder string
-	// Each instant is zero while its condition does not hold: the member knows a leader; another
-	// founding answers; the process has ended its lease for that; the member waits in vain.
+	// These are the instants since which the member has known a leader, since which a different
+	// founding has answered, at which the process ended its lease in favor of that founding, and
+	// since which the member has waited for a leader in vain. Each is zero while its condition does
+	// not hold.
 	ledSince, rivalSince, yieldedSince, strandedSince instant
-	// superior is the id of a founding that has had precedence, or zero. Its leases may last until
-	// yieldsUntil.
+	// superior is the group ID of a founding that has taken precedence over this one, or zero.
+	// Leases of that founding may last until yieldsUntil.
 	superior    uint64
 	yieldsUntil instant
 }
@@ -65,14 +72,15 @@ func newLookout(p *Provider, g *group, hasStoppedInOrder bool) *lookout {
 	}
 }
 
-// run returns when ctx ends, or when the member's data is obsolete.
+// run surveys the contacts until ctx ends or the member's data is obsolete. join is then the
+// address of the cluster to join, if there is one.
 func (l *lookout) run(ctx context.Context) (join string, isObsolete bool) {
 	defer l.client.Close()
 	var changes sync.WaitGroup
 	defer changes.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	isIdle := make(chan struct{}, 1) // a slow change holds up no survey
+	isIdle := make(chan struct{}, 1) // a slow membership change must not delay the surveys
 	for isRunning := true; isRunning; isRunning = wait(ctx, l.pause(), nil) {
 		s, err := l.look(ctx)
 		if err != nil || l.provider.holder.isLeaving.Load() {
@@ -104,7 +112,8 @@ func (l *lookout) run(ctx context.Context) (join string, isObsolete bool) {
 	return "", false
 }
 
-// pause is short while a process waits for its lease.
+// pause returns the time until the next survey. It is shortened so that a survey runs as soon as
+// the process may ask for its lease.
 func (l *lookout) pause() time.Duration {
 	if left := l.ledSince + l.timeout - now(); l.ledSince != 0 && left > 0 {
 		return min(left, surveyPause)
@@ -112,7 +121,8 @@ func (l *lookout) pause() time.Duration {
 	return surveyPause
 }
 
-// look asks the contacts. While all is well, it leaves out those that have a lease in this group.
+// look surveys the contacts. While this process has a leader and a lease, and sees no rival, it
+// skips the contacts that hold a lease in its own group.
 func (l *lookout) look(ctx context.Context) (survey, error) {
 	own, err := l.group.Status(ctx)
 	if err != nil {
@@ -137,7 +147,7 @@ func (l *lookout) look(ctx context.Context) (survey, error) {
 	return l.ask(ctx, own, contacts, voters), nil
 }
 
-// noteFounder keeps the address of a founder, for a process whose options lack them.
+// noteFounder stores the address of a founder on disk, if the options name no founders.
 func (l *lookout) noteFounder(own *raft.Status) {
 	isFounder := func(m *raft.MemberInfo) bool { return m.Id <= founderIDMax }
 	k := slices.IndexFunc(own.Members, isFounder)
@@ -186,11 +196,13 @@ func (l *lookout) memberAt(address string) *actor.PID {
 	return actor.NewPID(address, raft.Name(l.group.Name(), 0))
 }
 
-// addMembers adds the guests of a survey to the group, or this member if it was removed.
+// addMembers adds the survey's guests to the group. If this member was removed, it adds this member
+// again instead.
 func (l *lookout) addMembers(ctx context.Context, s survey) {
 	via, guests := s.own, s.guests()
 	if !hasLeader(s.own) {
-		// A voter that had missed its removal would take its return for a demotion by an operator.
+		// Wait until this member knows of its removal. A voter that had missed its removal would
+		// mistake its return as a learner for a demotion by an operator.
 		mayReturn := isRemoved(s.own) || l.provider.host.newestLease() == nil
 		via = s.withLeader(s.own.GroupId)
 		if !mayReturn || via == nil || raftstatus.Member(via, s.own.Id) != nil {

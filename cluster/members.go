@@ -9,8 +9,8 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// removeMember removes one member that has no lease, and has left or is silent. That frees its vote
-// for a new process. A member that returns adds itself again.
+// removeMember removes at most one member that has no lease, and has left or is silent. That frees
+// its vote for a new process. A member that returns adds itself again.
 func (s *steward) removeMember(ctx context.Context, v *view, status *raft.Status) {
 	var chosen *raft.MemberInfo
 	for _, m := range status.Members {
@@ -34,15 +34,16 @@ func (s *steward) removeMember(ctx context.Context, v *view, status *raft.Status
 	}
 }
 
-// isDispensable reports whether the group survives as many further failures without a member that
-// is gone. The third voter stays until it has a replacement, because it may return.
+// isDispensable reports whether the group can remove the absent member m and still survive as many
+// further failures. One of three voters is not dispensable: it may return, so it stays until it has
+// a replacement.
 func isDispensable(status *raft.Status, m *raft.MemberInfo) bool {
 	voters := len(raftstatus.Voters(status))
 	return !m.Voter || voters == 2 || voters > 3
 }
 
-// hasReplacement reports whether a learner is up to date, and waits for a vote. It takes none
-// beside a voter that is gone.
+// hasReplacement reports whether a learner is up to date, and is waiting to become a voter. A
+// learner does not promote itself while a voter is down.
 func (s *steward) hasReplacement(ctx context.Context, status *raft.Status) bool {
 	ctx, cancel := context.WithTimeout(ctx, s.options.electionTimeout())
 	defer cancel()
@@ -53,15 +54,16 @@ func (s *steward) hasReplacement(ctx context.Context, status *raft.Status) bool 
 		if _, isSound := s.seatOf(s.router.current(), status, m); isSound { // moveVote promotes it
 			return true
 		}
-		own, _ := s.group.MemberStatus(ctx, m.Id) // without a status, it is no replacement
+		own, _ := s.group.MemberStatus(ctx, m.Id) // a silent learner cannot replace a voter
 		return raftstatus.Has(own, raft.Problem_AWAITING_VOTE)
 	})
 }
 
-// checkVoters returns an error while the group counts on a voter that does not answer, and that its
-// leader is going to remove. With four voters of which one is gone, the stop of the next process
-// would end the majority. It asks the voters themselves, because a process that has stopped just
-// before this one began still has its lease. Once it has passed, it always does.
+// checkVoters returns an error while the group's quorum still counts a voter that does not answer,
+// and that the leader is going to remove. With four voters of which one is gone, stopping the next
+// process would lose the quorum. checkVoters asks the voters directly, because a process that
+// stopped just before this one started still has its lease. Once the check has passed, it is not
+// repeated.
 func (p *Provider) checkVoters(ctx context.Context) error {
 	if p.hasSpareVoter.Load() {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
-// openMember opens this process's member of the group. A join takes the place of Raft.Join.
+// openMember opens this process's member of the group. If join is set, it replaces Raft.Join.
 func (p *Provider) openMember(join string) error {
 	system, o := p.cluster.ActorSystem, p.options.member()
 	o.Join = cmp.Or(join, o.Join)
@@ -46,8 +46,8 @@ func (p *Provider) openMember(join string) error {
 	return nil
 }
 
-// runMember serves one member after the other, until the provider stops. The group has only leases,
-// so a member loses nothing if it begins again without its data.
+// runMember runs the member until the provider stops, and replaces it with an empty one whenever
+// its data is obsolete. That loses nothing of value, because the group stores only leases.
 func (p *Provider) runMember() {
 	hasStoppedInOrder := p.notes().take(stopNote)
 	for {
@@ -62,8 +62,8 @@ func (p *Provider) runMember() {
 	}
 }
 
-// serve runs the loops of a member until the provider stops, or the member's data is obsolete. Then
-// it returns the address of the cluster to join, if there is one.
+// serve runs the loops of a member until the provider stops, or the member's data is obsolete. In
+// the second case, it returns the address of the cluster to join, if there is one.
 func (p *Provider) serve(g *group, hasStoppedInOrder bool) (join string, isObsolete bool) {
 	ctx, stop := context.WithCancel(p.running)
 	var loops sync.WaitGroup
@@ -95,7 +95,7 @@ func (p *Provider) beginAgain(join string) error {
 		return err
 	}
 	return p.persist(func() error {
-		defer func() { join = "" }() // that member may have gone
+		defer func() { join = "" }() // try join only once: that member may be gone
 		return p.openMember(join)
 	})
 }
@@ -113,7 +113,8 @@ func (p *Provider) mayJoin(ctx context.Context) bool {
 	if o == nil || !o.allowsLease {
 		return false
 	}
-	// After a stop of all processes, strangers may listen at the addresses of the old leases.
+	// The leader skips the probes for its first lease. After all processes have stopped, unrelated
+	// programs may be listening at the addresses of the old leases.
 	if o.isLeader && p.host.newestLease() == nil {
 		return true
 	}

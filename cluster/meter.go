@@ -11,10 +11,10 @@ import (
 	"go.opentelemetry.io/otel/metric/noop"
 )
 
-// metricPrefix begins the names of the instruments.
+// metricPrefix is the prefix of all metric names.
 const metricPrefix = "raftactor.cluster."
 
-// A meter has the instruments of a provider. Without a meter provider in the actor system, they do
+// A meter reports the metrics of a provider. If the actor system has no meter provider, it does
 // nothing.
 type meter struct {
 	provider   *Provider
@@ -64,7 +64,7 @@ func newMeter(p *Provider) *meter {
 	return m
 }
 
-// observe reports the gauges until stop.
+// observe reports the gauges until the returned function is called.
 func (m *meter) observe() (stop func()) {
 	registration, err := m.scope.RegisterCallback(m.collect, append(m.durable.instruments(),
 		m.leaseHeld, m.leases, m.shards, m.shardsMoving, m.shardsUnowned, m.grains, m.grainsStuck,

@@ -2,8 +2,9 @@ package raftcluster
 
 import "time"
 
-// A move is the time in which the grains of a shard finish their work and stop. It decides which
-// requests still run in the old place. With the zero value, the shard stays.
+// A move is the period in which the grains of a shard finish their work and stop. Its methods
+// decide which requests still run at the old owner. The zero value means that the shard is not
+// moving.
 type move struct {
 	began instant
 	// timeout is the DrainTimeout.
@@ -14,14 +15,16 @@ func (m move) hasBegun() bool { return m.began != 0 }
 
 func (m move) age() time.Duration { return now() - m.began }
 
-// usualTime is the age up to which nothing seems to hold the move up.
+// usualTime is the time that a move may take before it counts as delayed.
 func (m move) usualTime() time.Duration { return m.timeout / 8 }
 
-// workTime is the age up to which grains work. The rest of the timeout is for their stop.
+// workTime is the age until which grains may handle messages. The rest of the timeout is reserved
+// for their stop.
 func (m move) workTime() time.Duration { return m.timeout - m.timeout/10 }
 
-// admits reports whether the shard takes a new request. Each one prolongs the move, so it has to
-// have waited for the new owner first.
+// admits reports whether the moving shard accepts a new request. Each request prolongs the move, so
+// it is accepted only if its caller has already waited a while for the new owner. isActive is true
+// if the request's grain has an activation.
 func (m move) admits(p timing, isActive bool) bool {
 	age := m.age()
 	p.waited = min(p.waited, age)
@@ -31,7 +34,8 @@ func (m move) admits(p timing, isActive bool) bool {
 	return p.waited >= p.left && age < m.workTime() && !m.endsWithin(p.left)
 }
 
-// leavesToSuccessor reports whether a request in a mailbox had better run in the new place.
+// leavesToSuccessor reports whether a queued request should be rejected, to run at the new owner.
+// That is the case late in a move, if the move ends before the caller's timeout.
 func (m move) leavesToSuccessor(p timing) bool {
 	return m.hasBegun() && m.age() > m.timeout/2 && m.endsWithin(p.left)
 }

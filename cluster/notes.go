@@ -11,11 +11,11 @@ import (
 	"example.com/raftactor/internal/platform/synced"
 )
 
-// The notes of a process are small files beside its store, for what its log cannot tell it after a
-// restart. They survive a power cut, except for a new stopNote. Without a directory, nothing is
-// kept.
+// notes are small files next to the store. They record facts that a process needs after a restart,
+// and that its Raft log does not contain. They survive a power cut, except for a newly written
+// stopNote. Without a data directory, nothing is recorded.
 type notes struct {
-	// prefix begins the paths, or is "".
+	// prefix is the common prefix of the files' paths, or "" without a directory.
 	prefix string
 	logger *slog.Logger
 }
@@ -23,14 +23,14 @@ type notes struct {
 type note string
 
 const (
-	// stopNote says that the process has stopped in order. The last processes to stop have no
-	// majority, so they cannot commit that.
+	// stopNote records that the process has shut down cleanly. The last processes to stop have no
+	// quorum, so they cannot record that in the log.
 	stopNote note = "stopped"
-	// founderNote has the address of a founder, which the group may have removed.
+	// founderNote contains the address of a founder, which the group may have removed since.
 	founderNote note = "founder"
-	// dataNote says that the partitions of the durable grains have been founded.
+	// dataNote records that the partitions of the durable grains have been bootstrapped.
 	dataNote note = "durable"
-	// newcomerNote says that the process has begun without data, and has not been ready since.
+	// newcomerNote records that the process has started without data, and has not been ready since.
 	newcomerNote note = "new"
 )
 
@@ -51,7 +51,8 @@ func (n notes) write(which note, text string) {
 		return
 	}
 	writeFile := synced.WriteFile
-	if which == stopNote { // a stop must not wait for the disk, and a lost note means more caution
+	// A stop must not wait for the disk. Losing this note only makes the next start more cautious.
+	if which == stopNote {
 		writeFile = descriptors.WriteFile
 	}
 	if err := writeFile(n.prefix+string(which), []byte(text), 0o600); err != nil {

@@ -33,7 +33,7 @@ type Options struct {
 	TakeOverWhenRefused bool
 	// DrainTimeout limits the time for which a shard waits for its grains before it moves. A grain
 	// that needs longer for one message, or for its start or stop, is reported as stuck. A
-	// partition of durable grains waits as long for its running turns. [Provider.Close] has the
+	// partition of durable grains waits as long for its running turns. [Provider.Close] gives the
 	// details. Default 10 s.
 	DrainTimeout time.Duration
 	// Singletons are grains that are kept active without requests. List each in all members that
@@ -100,7 +100,8 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// validate returns all errors that need no actor system. raftactor.Open checks the rest of Raft.
+// validate returns all errors that can be found without an actor system. raftactor.Open checks the
+// remaining fields of Raft.
 func (o Options) validate() error {
 	var faults []error
 	if o.Raft.Founders == "" && o.Raft.Join == "" {
@@ -184,8 +185,8 @@ func (o Options) founderID() uint64 {
 	return 0
 }
 
-// member returns the options for raftactor.Open. A founder gets a Join, because it then listens for
-// a running cluster before it founds one.
+// member returns the options for raftactor.Open. It sets Join for a founder, which makes the
+// founder look for a running cluster before it bootstraps a new one.
 func (o Options) member() raftactor.Options {
 	m := o.Raft
 	if id := o.founderID(); id != 0 && m.Join == "" {

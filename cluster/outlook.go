@@ -11,22 +11,26 @@ import (
 )
 
 const (
-	// conflictTime is that for which two clusters that have both run grains report it.
+	// conflictTime is how long a process that has yielded its lease to a rival cluster reports the
+	// conflict, before it joins that cluster.
 	conflictTime = 10 * time.Second
-	// strandedTimeouts is the number of election timeouts for which a member waits for its group.
+	// strandedTimeouts is the number of election timeouts after which a member stops waiting for a
+	// leader.
 	strandedTimeouts = 6
 )
 
-// An outlook is what a survey means for this process.
+// An outlook contains the decisions that the lookout has drawn from a survey.
 type outlook struct {
 	allowsLease, isLeader bool
 	problem               string
-	// isObsolete: the member is to discard its data and begin again, with join if that is set.
+	// isObsolete is true if the member must discard its data and start again. If join is set, it
+	// joins the cluster at that address.
 	isObsolete bool
 	join       string
 }
 
-// since returns the instant from which on a condition has held, or zero.
+// since returns the instant since which a condition has held, or zero if it does not hold. former
+// is the previous result.
 func since(former instant, holds bool) instant {
 	if !holds {
 		return 0
@@ -53,7 +57,7 @@ func (l *lookout) judge(s survey) outlook {
 		isLeader:    s.own.Role == raft.Status_LEADER,
 	}
 	if rival >= 0 {
-		// It may just have lost its majority, and still have leases.
+		// The rival may have lost its quorum just now, so wait until its leases have expired.
 		o.allowsLease = o.allowsLease && now()-l.rivalSince > l.provider.options.Lease
 		o.problem = fmt.Sprintf("a process of another cluster of this name runs at %s: unless it "+
 			"joins this one by itself, start it with a new directory, and keep the old one, "+
@@ -62,9 +66,10 @@ func (l *lookout) judge(s survey) outlook {
 	return o
 }
 
-// precedentIn returns a member of another founding to which this process has to yield, or nil.
-// Once a founding has had precedence over this working one, it keeps that as long as it answers. A
-// member of it that knows no leader may only be cut off from the others, which run grains.
+// precedentIn returns a member of a different founding to which this process has to yield, or nil.
+// Once a founding has taken precedence while this one had a leader, it keeps the precedence for as
+// long as any of its members answers. Even a member without a leader counts, because it may only be
+// partitioned from the others, which still run grains.
 func (l *lookout) precedentIn(s survey) *raft.Status {
 	if precedent := s.precedent(); s.isRival(precedent) {
 		if hasLeader(s.own) {
@@ -88,7 +93,7 @@ func (l *lookout) yield(s survey, precedent *raft.Status) outlook {
 	}
 	l.yieldsUntil = now() + l.provider.options.Lease
 	isReporting := l.yieldedSince != 0 && now()-l.yieldedSince < conflictTime && hasLeader(s.own)
-	// With a leader, this founding might have precedence.
+	// Wait for an election in progress: with a leader, this founding might take precedence.
 	isElecting := !hasLeader(s.own) && now()-l.rivalSince < l.patience()
 	return outlook{
 		problem: fmt.Sprintf("another cluster of this name runs at %s, among the founders or in "+
@@ -102,8 +107,9 @@ func (l *lookout) patience() time.Duration {
 	return strandedTimeouts * l.provider.options.electionTimeout()
 }
 
-// strand returns what follows if the member waits for a leader in vain, and after which time. That
-// is zero if it has a leader, or should wait for one.
+// strand decides what to do if the member keeps waiting for a leader in vain. It returns the
+// outlook that then applies, and how long to wait before applying it. patience is zero if the
+// member has a leader, or should keep waiting.
 func (l *lookout) strand(s survey) (due outlook, patience time.Duration) {
 	if contact := s.withoutThisMember(); contact != nil {
 		return outlook{isObsolete: true, join: contact.Address}, l.patience()
@@ -112,13 +118,15 @@ func (l *lookout) strand(s survey) (due outlook, patience time.Duration) {
 		return outlook{}, 0
 	}
 	if s.own.GroupId == 0 {
-		// After a contact with a group, a founder founds none. But that group may have gone.
+		// A founder that has been contacted by a group no longer bootstraps one. That group may be
+		// gone by now, so the founder has to start again.
 		if l.isFounder && raftstatus.Has(s.own, raft.Problem_INCARNATION_REJECTED) {
 			return outlook{isObsolete: true}, l.patience()
 		}
 		return outlook{}, 0
 	}
-	patience = max(l.patience(), l.provider.options.Lease) // a process that is cut off may have one
+	// Wait for at least one lease, because a partitioned process may still hold one.
+	patience = max(l.patience(), l.provider.options.Lease)
 	switch prospect := s.prospect(); {
 	case prospect == lost:
 		return outlook{isObsolete: true}, patience
@@ -128,15 +136,16 @@ func (l *lookout) strand(s survey) (due outlook, patience time.Duration) {
 	return outlook{}, 0
 }
 
-// strandFounder is strand for a group whose other voters may be cut off and at work. Founders give
-// it up only if somebody has restarted them all, and not after a crash of all.
+// strandFounder is strand for a founder whose group lacks voters that may only be partitioned, and
+// may still run grains. The founders abandon the group only if all of them were restarted
+// deliberately, and not if all of them have crashed.
 func (l *lookout) strandFounder(
 	founders rollCall, patience time.Duration,
 ) (outlook, time.Duration) {
 	switch {
 	case !founders.areAllUp && l.strandedSince == 0:
 		return outlook{}, 0
-	case !founders.areAllUp: // one may just be beginning again
+	case !founders.areAllUp: // a founder may be replacing its member right now
 		return outlook{}, patience
 	case founders.isOwnTurn && l.provider.host.newestLease() == nil &&
 		(l.hasStoppedInOrder || founders.isAnyEmpty):

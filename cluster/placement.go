@@ -6,13 +6,13 @@ import (
 	"slices"
 )
 
-// shardCount spreads the grains of a kind within 10 % over up to 100 processes. All processes of a
-// cluster must agree on it, and on shardOf.
+// shardCount is the number of shards of a kind. It balances the grains to within 10 % across up to
+// 100 processes. All processes of a cluster must agree on it, and on shardOf.
 const shardCount = 1024
 
-// A shard has the grains of one kind whose identities have the same shardOf.
+// A shard is the unit of placement: all grains of one kind whose identities have the same shardOf.
 type shard struct {
-	// Owner is a lease, or zero. Since is the epoch in which it got the shard.
+	// Owner is the lease that owns the shard, or zero. Since is the epoch of the assignment.
 	Owner epoch `json:",omitzero"`
 	Since epoch `json:",omitzero"`
 	// IsMoving asks the owner to stop the grains, and to release the shard.
@@ -24,13 +24,14 @@ type shardID struct {
 	Index int
 }
 
-// An ownership is the time from the assignment of a shard to its release.
+// An ownership identifies one assignment of a shard to a lease.
 type ownership struct {
 	Shard shardID
 	Since epoch
 }
 
-// shardOf is FNV-1a, with a last step that spreads identities that differ only in their end.
+// shardOf returns the shard of an identity. The hash is FNV-1a, with a final mixing step that
+// spreads identities that differ only in their last bytes.
 func shardOf(identity string) int {
 	hash := uint64(14695981039346656037)
 	for i := range len(identity) {
@@ -40,7 +41,8 @@ func shardOf(identity string) int {
 	return int(hash >> 32 % shardCount)
 }
 
-// release frees shards, and places their kinds. For other kinds, place would change nothing.
+// release frees the shards that a lease has released, and assigns them again. It places only the
+// kinds of these shards, because nothing has changed for the other kinds.
 func (s *state) release(lease epoch, released []ownership) {
 	changed := map[string][]shard{}
 	for _, o := range released {
@@ -54,7 +56,8 @@ func (s *state) release(lease epoch, released []ownership) {
 	}
 }
 
-// place gives each shard an owner if it can, and starts the moves that even out their numbers.
+// place assigns each shard an owner if possible, and starts the moves that balance the shards
+// across the processes.
 func (s *state) place() {
 	kinds := map[string][]shard{}
 	for _, p := range s.Processes {
@@ -71,7 +74,7 @@ func (s *state) place() {
 }
 
 func (s *state) placeKind(kind string, shards []shard) {
-	// load counts the shards that stay, for each process that may get some.
+	// load counts, for each process that may own shards, its shards that are not moving.
 	load, isAnySuspected := map[epoch]int{}, false
 	for _, p := range s.Processes {
 		if p.hasKind(kind) && !p.IsLeaving && !p.HasEnded {
@@ -90,12 +93,13 @@ func (s *state) placeKind(kind string, shards []shard) {
 		}
 	}
 	s.assign(shards, load)
-	if !isAnySuspected { // otherwise the shares may soon be different
+	if !isAnySuspected { // a suspected process may soon lose its shards anyway
 		moveExcess(shards, load)
 	}
 }
 
-// assign gives each shard without an owner to the process with the fewest.
+// assign gives each shard without an owner to the process with the fewest shards. Suspected
+// processes get none.
 func (s *state) assign(shards []shard, load map[epoch]int) {
 	takers := slices.DeleteFunc(slices.Sorted(maps.Keys(load)), func(lease epoch) bool {
 		return s.process(lease).Suspicion != 0
@@ -109,7 +113,7 @@ func (s *state) assign(shards []shard, load map[epoch]int) {
 	}
 }
 
-// moveExcess marks the shards that their owners have beyond their share.
+// moveExcess marks shards as moving until no process keeps more than its fair share.
 func moveExcess(shards []shard, load map[epoch]int) {
 	owners := slices.SortedFunc(maps.Keys(load), func(a, b epoch) int {
 		return cmp.Or(load[b]-load[a], cmp.Compare(a, b))

@@ -13,7 +13,7 @@ import (
 var errUnconfigured = errors.New("the provider has no cluster: pass Provider.Configure to " +
 	"cluster.Configure")
 
-// ownProblems returns the problems of this process, and those of the raft group.
+// ownProblems returns the problems of this process and of the raft group.
 func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	switch {
 	case !p.isOpen(), p.openFailure.Load() != nil:
@@ -49,13 +49,13 @@ func (p *Provider) ownNotes(ctx context.Context) []string {
 		return nil
 	}
 	status, err := p.group().Status(ctx)
-	if err != nil { // which is among the problems
+	if err != nil { // ownProblems reports this error
 		return nil
 	}
 	return p.router.zoneNotes(status)
 }
 
-// placementProblems returns the problems that every process sees.
+// placementProblems returns the cluster-wide problems, which every process sees.
 func (s Status) placementProblems(o Options) (problems []string) {
 	isTaken := map[string]bool{}
 	for _, p := range s.Processes {

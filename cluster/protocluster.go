@@ -33,7 +33,7 @@ func (l identityLookup) Get(grain *cluster.ClusterIdentity) *actor.PID {
 	r := l.newRequest(grain.Kind, grain.Identity, &cluster.ActivationRequest{}, config)
 	defer l.protoMeter.onLookup(r)
 	reply, err := r.do()
-	for errors.Is(err, errGone) { // an activation may be repeated
+	for errors.Is(err, errGone) { // it is safe to retry an activation
 		r.timeout.Reset(config.Timeout)
 		reply, err = r.do()
 	}
@@ -53,7 +53,7 @@ type clusterContext[F future] struct {
 	newFuture func(*actor.ActorSystem, time.Duration) F
 }
 
-// newClusterContext infers the type of futures.
+// newClusterContext exists so that the compiler infers F from newFuture.
 func newClusterContext[F future](
 	p *Provider, newFuture func(*actor.ActorSystem, time.Duration) F,
 ) clusterContext[F] {
@@ -81,7 +81,7 @@ func (c clusterContext[F]) RequestFuture(
 		c.protoMeter.onRequest(r)
 		return result, err
 	}
-	if _, isRoot := r.from.(*actor.RootContext); !isRoot { // an actor's context belongs to its turn
+	if _, isRoot := r.from.(*actor.RootContext); !isRoot { // an actor's context ends with its turn
 		r.from, r.keepsHeaders = c.router.plain, true
 	}
 	result = c.newFuture(system, max(r.deadline-now(), 0))
@@ -90,7 +90,8 @@ func (c clusterContext[F]) RequestFuture(
 		switch reply, err := call.Await(); {
 		case err == nil:
 			system.Root.Send(result.PID(), reply)
-		case !errors.Is(err, actor.ErrTimeout): // a future has no other errors than these two
+		// A future can fail only with a timeout, which it detects itself, or with a dead letter.
+		case !errors.Is(err, actor.ErrTimeout):
 			system.Root.Send(result.PID(), &actor.DeadLetterResponse{})
 		}
 	}()

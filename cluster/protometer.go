@@ -11,8 +11,8 @@ import (
 	"go.opentelemetry.io/otel/metric"
 )
 
-// A protoMeter feeds the instruments of Proto.Cluster, in place of disthash and the default
-// context. A nil protoMeter does nothing.
+// A protoMeter records Proto.Cluster's own metrics. They are normally recorded by disthash and the
+// default cluster context, which the provider replaces. A nil protoMeter does nothing.
 type protoMeter struct {
 	cluster                   *cluster.Cluster
 	spawns, requests, lookups metric.Float64Histogram
@@ -20,8 +20,8 @@ type protoMeter struct {
 	grains                    interface{ Set(int64) }
 }
 
-// newProtoMeter returns nil if the cluster has no metrics. The oldest supported Proto.Actor has
-// none, so their type can only be reached by reflection.
+// newProtoMeter returns nil if the cluster has no metrics. It uses reflection, because the oldest
+// supported version of Proto.Actor lacks the metrics' type.
 func newProtoMeter(c *cluster.Cluster) *protoMeter {
 	method := reflect.ValueOf(c).MethodByName("Metrics")
 	if !method.IsValid() || method.Type().NumIn() != 0 || method.Type().NumOut() != 1 {

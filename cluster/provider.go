@@ -22,19 +22,21 @@ import (
 	"example.com/raftactor/internal/platform/protoremote"
 )
 
-// openWait is the time for which StartMember waits for an error of the options.
+// openWait is how long StartMember waits for the group to open, so that it can report invalid
+// options.
 const openWait = time.Second
 
 // A Provider is the ClusterProvider and the IdentityLookup of one cluster.Cluster. Its methods are
 // safe for concurrent use after cluster.New.
 type Provider struct {
 	options Options
-	// running ends the loops.
+	// running is the context of the provider's loops. stop cancels it.
 	running context.Context
 	stop    context.CancelFunc
 	loops   sync.WaitGroup
 
-	// cluster.New sets these fields. misuse is the error for StartMember.
+	// cluster.New sets these fields, through attach. misuse is an error that attach has found, and
+	// that StartMember returns.
 	cluster    *cluster.Cluster
 	logger     *slog.Logger
 	router     *router
@@ -45,20 +47,20 @@ type Provider struct {
 	protoMeter *protoMeter
 	misuse     error
 
-	// opened is closed when there is a group, and holder and copies are final. A client has
-	// neither, and a member has copies only with durable kinds.
+	// opened is closed when the group is open, and holder and copies are final. Both are nil in a
+	// client, and copies is also nil in a member without durable kinds.
 	opened chan struct{}
 	holder *holder
 	copies *copies.Process
 	// copiesFailure is the error from closing the copies. It is final when the loops have ended.
 	copiesFailure error
-	// current is the group. A member that begins again without its data replaces it.
+	// current is the group. It is replaced when the member starts again without its data.
 	current atomic.Pointer[group]
 	// openFailure is the error of the last attempt to open the group, or nil.
 	openFailure atomic.Pointer[error]
 	// outlook is the last result of the lookout, or nil.
 	outlook atomic.Pointer[outlook]
-	// hasSpareVoter: checkVoters has passed.
+	// hasSpareVoter is true once checkVoters has passed.
 	hasSpareVoter atomic.Bool
 	// ended is done when the group has ended for good.
 	ended context.Context
@@ -102,12 +104,13 @@ func (p *Provider) Configure(config *cluster.Config) {
 	}
 }
 
-// attach is the only call by Proto.Cluster that has the actor system before remoting starts.
+// attach connects the provider to its cluster. It is the ClusterContextProducer, because that is
+// the only callback from Proto.Cluster that gets the actor system before remoting starts.
 func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	if p.cluster != nil {
 		panic("raftcluster: the provider belongs to another cluster: call New for each")
 	}
-	c.Config.HeartbeatExpiration = math.MaxInt64 // it would block a paused process for ever
+	c.Config.HeartbeatExpiration = math.MaxInt64 // or gossip bans a paused process
 	p.cluster, p.logger = c, c.Logger().With("cluster", c.Config.Name)
 	if _, isTaken := c.ActorSystem.ProcessRegistry.GetLocal(hostName); isTaken {
 		p.misuse = errors.New("this actor system has a cluster already: use one for each")
@@ -141,7 +144,8 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	return newClusterContext(p, actor.NewFuture)
 }
 
-// start does not wait for the group, whose other processes may start later.
+// start implements StartMember and StartClient. It does not wait for a quorum, because the other
+// processes may start later.
 func (p *Provider) start(c *cluster.Cluster, isMember bool) error {
 	if c != p.cluster {
 		return errors.New("raftcluster: pass Provider.Configure after WithClusterContextProducer")
@@ -154,7 +158,7 @@ func (p *Provider) start(c *cluster.Cluster, isMember bool) error {
 		err = p.checkDurable()
 	}
 	if err == nil && isMember && len(p.options.Durable) > 0 {
-		p.durable.MemoryLimits() // it may set the limit by which the store sizes its cache
+		p.durable.MemoryLimits() // may set GOMEMLIMIT, by which the store sizes its cache
 	}
 	if err == nil {
 		failed := make(chan error, 1)
@@ -200,8 +204,8 @@ func (p *Provider) run(isMember bool, failed chan<- error) {
 	p.follow(p.running, p.group())
 }
 
-// persist repeats an attempt to open the group while others may come. After an error, the provider
-// has stopped.
+// persist calls open, and retries it for as long as it fails only because other processes are not
+// available yet. After an error, the provider has stopped.
 func (p *Provider) persist(open func() error) error {
 	for {
 		err := open()
@@ -231,10 +235,10 @@ func (p *Provider) connect() error {
 	return err
 }
 
-// group is valid after opened.
+// group returns the current group. It is nil until opened is closed.
 func (p *Provider) group() *group { return p.current.Load() }
 
-// follow passes each state on to the host and the router.
+// follow watches the group, and passes each new state to the host and the router.
 func (p *Provider) follow(ctx context.Context, g *group) {
 	for isRunning := true; isRunning; isRunning = wait(ctx, tick, nil) {
 		for change, err := range g.Watch(ctx) {
@@ -242,7 +246,8 @@ func (p *Provider) follow(ctx context.Context, g *group) {
 				s := change.State.copyAfter(p.router.current().state)
 				p.host.setState(s)
 				partitions := s.copiesView()
-				p.durable.SetRoutes(partitions.Kinds(), partitions.Routes()) // before a request wakes
+				// Set the routes first, because update wakes the waiting requests.
+				p.durable.SetRoutes(partitions.Kinds(), partitions.Routes())
 				p.router.update(s)
 			}
 		}

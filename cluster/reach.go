@@ -17,30 +17,32 @@ import (
 )
 
 const (
-	// probeTimeout is the wait for the answer to a probe, and the pause between two rounds.
+	// probeTimeout is the timeout of a probe, and also the pause between two rounds of probes.
 	probeTimeout = time.Second
-	// missesMax is the number of rounds in a row after which remoting counts as broken.
+	// missesMax is the number of consecutive failed rounds after which remoting counts as broken.
 	missesMax = 3
 )
 
-// A reach finds out whether remoting works. It has other ports and addresses than the group, so a
-// process may have a lease and get no requests. All methods are safe for concurrent use.
+// A reach probes the other processes to find out whether remoting works. Remoting may use different
+// ports and addresses than the Raft group, so a process can hold a lease and still receive no
+// requests. All methods are safe for concurrent use.
 //
-// A probe needs both directions, so its loss does not show whose fault it is. This process is cut
-// off if it hears from none of several peers, or from its only one although that accepts
-// connections.
+// A probe needs both directions of a connection, so a lost probe does not show which side is at
+// fault. This process considers itself cut off if none of several peers answers. If there is only
+// one peer, that peer's port must also accept connections.
 type reach struct {
 	router *router
 	host   *host
 	// accepts reports whether a port accepts connections.
 	accepts func(address string) bool
-	// isLed reports whether the group works. Otherwise it may list peers that have ended.
+	// isLed reports whether the group works. If it does not, its state may list peers that no
+	// longer exist.
 	isLed func() bool
-	// misses counts the last rounds that have found this process cut off.
+	// misses counts the consecutive rounds that have found this process cut off.
 	misses atomic.Int64
 }
 
-// knock connects to an address, and closes the connection.
+// knock tests whether a port accepts connections: it connects, and closes the connection.
 func (r *router) knock(ctx context.Context, address string, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -73,7 +75,8 @@ func (r *reach) run(ctx context.Context) {
 	}
 }
 
-// round probes the peers that have not answered, and one of the others.
+// round probes one random peer, and all peers that have not answered yet or have missed their last
+// probe.
 func (r *reach) round(ctx context.Context, v *view) {
 	var peers []*peer
 	for _, p := range v.Processes {
@@ -109,7 +112,8 @@ func (r *reach) round(ctx context.Context, v *view) {
 	}
 }
 
-// confirm reports whether a process without a lease may count as reachable.
+// confirm probes the witnesses, and reports whether remoting reaches this process. It is called
+// before the process asks for a lease.
 func (r *reach) confirm(ctx context.Context, witnesses []string) bool {
 	return !r.isCutOff() && !r.isUnheard(ctx, witnesses)
 }
@@ -128,7 +132,8 @@ func (r *reach) witnesses(s *state) (addresses []string) {
 	return addresses
 }
 
-// isUnheard reports whether the witnesses show that this process is cut off.
+// isUnheard probes the witnesses, and reports whether their silence shows that this process is cut
+// off.
 func (r *reach) isUnheard(ctx context.Context, witnesses []string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -67,5 +67,6 @@ func (p *Provider) isOpen() bool {
 	}
 }
 
-// isMember reports whether the process is no client. It is valid when the group is open.
+// isMember reports whether the process is a member, and not a client. It is valid once the group is
+// open.
 func (p *Provider) isMember() bool { return p.holder != nil }

@@ -18,8 +18,8 @@ import (
 // Each error of a request matches ErrNotDelivered or ErrUnknown, or for a durable grain
 // ErrDiscarded. After its timeout, it also matches [actor.ErrTimeout].
 var (
-	// ErrNotDelivered means that no grain has seen the request, and none will. The text has the
-	// cause.
+	// ErrNotDelivered means that no grain has seen the request, and none will. The error's text
+	// gives the cause.
 	ErrNotDelivered = errors.New("not delivered")
 	// ErrUnknown means that the request may have run, or may still run, at most once. For an
 	// ordinary grain, the reply is late, the grain has panicked, or its lease has ended. For a
@@ -50,14 +50,16 @@ var (
 		destinationHeader + ": have it keep the headers that it finds")
 )
 
-// backoffMin and backoffMax are the pauses after a rejection. A newer view ends them.
+// backoffMin and backoffMax bound the backoff after a rejection. A newer view ends the backoff
+// early.
 const backoffMin, backoffMax = time.Millisecond, 50 * time.Millisecond
 
-// kindPatience is the time for which a request waits for a process with a new kind, after its own
-// start and after the last join.
+// kindPatience is how long a request for an unknown kind waits for a process with that kind. It
+// counts from the start of the request, or from the last join if that is later.
 const kindPatience = 500 * time.Millisecond
 
-// A request is sent until a grain may have seen it. It belongs to one goroutine at a time.
+// A request is a call of a grain. It is retried only while it is certain that no grain has seen it.
+// One goroutine at a time uses it.
 type request struct {
 	provider        *Provider
 	router          *router
@@ -65,27 +67,30 @@ type request struct {
 	message         any
 	from            actor.SenderContext
 	began, deadline instant
-	// pauses counts those after rejections.
+	// pauses counts the backoffs after rejections.
 	pauses int
 	// parent is the context of [WithTrace], or nil.
 	parent context.Context
-	// timeout is nil until send knows that the grain is not durable: such a call has its own timer.
+	// timeout is nil until send knows that the grain is not durable. The call of a durable grain
+	// has its own timer.
 	timeout *time.Timer
 
-	// keepsHeaders: from no longer adds the caller's headers, so those of a rejection are used.
+	// keepsHeaders is true if from is no longer the caller's context, and so does not add the
+	// caller's headers. Retries then use the headers that the first rejection has returned.
 	keepsHeaders bool
 	headers      map[string]string
-	// isAwaited: a handover waits for the turn that has made the request.
+	// isAwaited is true if a handover of durable grains is waiting for the turn that has made the
+	// request.
 	isAwaited bool
 	// cause explains the rejections.
 	cause   error
 	retries int
 
-	// The present attempt.
+	// These fields describe the current attempt.
 	view   *view
 	peer   *peer
 	sender *sender
-	// call replaces the attempts for a durable grain.
+	// call is set instead of the fields above if the grain is durable.
 	call *durable.Call
 }
 
@@ -101,7 +106,7 @@ func (p *Provider) newRequest(
 	}
 }
 
-// do returns the grain's reply.
+// do sends the request, and returns the grain's reply.
 func (r *request) do() (any, error) {
 	if err := r.send(); err != nil {
 		return nil, err
@@ -109,9 +114,10 @@ func (r *request) do() (any, error) {
 	return r.await()
 }
 
-// send waits for an owner that answers, and sends it the message.
+// send waits until the grain's shard has an owner that answers probes, and sends the message to
+// that owner.
 func (r *request) send() error {
-	if !utf8.ValidString(r.identity) { // remoting would lose all messages of the batch
+	if !utf8.ValidString(r.identity) { // remoting would drop the whole batch
 		return r.fail(ErrNotDelivered, errors.New("the identity is invalid UTF-8"))
 	}
 	for {
@@ -158,8 +164,8 @@ func (r *request) envelope() *actor.MessageEnvelope {
 	return &actor.MessageEnvelope{Header: header, Message: r.message, Sender: r.sender.pid}
 }
 
-// awaitKind waits briefly for a kind that no process has had. It is probably a mistake, unless the
-// members are still joining.
+// awaitKind waits briefly for a kind that no process has ever had. The kind's name is probably a
+// mistake, unless the members are still joining.
 func (r *request) awaitKind(cause error) error {
 	left := max(r.began, r.view.grownAt) + kindPatience - now()
 	if left <= 0 && r.provider.isReady() {
@@ -222,7 +228,9 @@ func (r *request) receive() (reply any, err error) {
 		err = errGone
 	case <-r.timeout.C:
 		err = actor.ErrTimeout
-		r.timeout.Reset(0) // the reply may be there, and be a rejection
+		// Keep the timer expired: a reply may have arrived meanwhile, and may be a rejection, after
+		// which the request waits again.
+		r.timeout.Reset(0)
 	}
 	select {
 	case reply = <-r.sender.replies:
@@ -232,7 +240,8 @@ func (r *request) receive() (reply any, err error) {
 	}
 }
 
-// probe waits until the peer answers, or for a moment.
+// probe sends a probe to the peer. It returns when the peer answers, the probe times out or the
+// view changes, so that send can try again.
 func (r *request) probe() error {
 	sender := r.router.probe(r.peer.host)
 	defer sender.close()
@@ -256,7 +265,8 @@ func (r *request) unreachable() error {
 	return fmt.Errorf("remoting does not reach %s", r.peer.host.Address)
 }
 
-// pause waits for a newer view, or for over. After the timeout, it returns an error with the cause.
+// pause waits for a newer view, or until over fires. If the request times out first, pause returns
+// an error with the cause.
 func (r *request) pause(over <-chan time.Time, cause error) error {
 	select {
 	case <-over:

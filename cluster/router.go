@@ -11,15 +11,17 @@ import (
 	"github.com/asynkron/protoactor-go/remote"
 )
 
-// A router has the newest view, and makes the senders of this process's requests. All methods are
-// safe for concurrent use.
+// A router holds the newest view of the cluster, and creates the senders for this process's
+// requests. All methods are safe for concurrent use.
 type router struct {
 	system *actor.ActorSystem
-	// plain has none of the program's middleware.
+	// plain is a root context without the application's middleware.
 	plain *actor.RootContext
-	// prefix has the system's ID, so that no reply reaches a later process at the same address.
+	// prefix begins the ID of each sender. It contains the actor system's ID, so that no reply
+	// reaches a later process at the same address.
 	prefix string
-	// zone is that of this process, or "" if its member must not vote.
+	// zone is the zone of this process. It is "" if the process has none, or if its member must not
+	// vote.
 	zone   string
 	lastID atomic.Uint64
 	latest atomic.Pointer[view]
@@ -39,14 +41,15 @@ func newRouter(system *actor.ActorSystem, closed <-chan struct{}) *router {
 
 func (r *router) current() *view { return r.latest.Load() }
 
-// update is called by one goroutine.
+// update publishes the view of a new state. Only one goroutine at a time may call it.
 func (r *router) update(s *state) {
 	former := r.current()
 	r.latest.Store(former.next(s))
 	close(former.replaced)
 }
 
-// onEvent keeps further requests from a broken connection, where their outcome would be unknown.
+// onEvent marks a peer as unconfirmed when its connection breaks, so that further requests probe it
+// first. A request that is sent over a broken connection would have an unknown outcome.
 func (r *router) onEvent(event any) {
 	if broken, ok := event.(*remote.EndpointTerminatedEvent); ok {
 		for _, p := range r.current().peers {
@@ -57,8 +60,8 @@ func (r *router) onEvent(event any) {
 	}
 }
 
-// probe sends a host a message without a destination, which it rejects. The caller closes the
-// sender.
+// probe sends a host a message without a destination. The host answers with a rejection, which
+// proves that the connection works. The caller must close the returned sender.
 func (r *router) probe(host *actor.PID) *sender {
 	s := r.newSender(timing{left: probeTimeout})
 	r.system.Root.RequestWithCustomSender(host, &cluster.ActivationRequest{}, s.pid)
@@ -84,8 +87,8 @@ func (r *router) askForZone(ctx context.Context, host *actor.PID) (zone string, 
 	return "", false
 }
 
-// flush waits until the peers that work have got what this process has sent, or for a moment.
-// Remoting has no limit for its queues.
+// flush waits, for at most probeTimeout, until the reachable peers have received everything that
+// this process has sent. This provides backpressure, because the queues of remoting are unbounded.
 func (r *router) flush(ctx context.Context) {
 	var probes sync.WaitGroup
 	v := r.current()

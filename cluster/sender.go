@@ -7,9 +7,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// A sender takes the first reply to one message. Each has a PID of its own, as a future has, so
-// that a grain can tell its callers apart. A grain that moves watches it, to learn when it no
-// longer waits. All methods are safe for concurrent use.
+// A sender receives the first reply to one message. Like a future, each sender has its own PID, so
+// that a grain can distinguish its callers. A moving grain watches the sender, to learn when the
+// caller stops waiting. All methods are safe for concurrent use.
 type sender struct {
 	system *actor.ActorSystem
 	pid    *actor.PID

@@ -7,13 +7,14 @@ import (
 	"example.com/raftactor/cluster/internal/copies"
 )
 
-// A state is what the group knows: processes and shards, but no grains.
+// A state is the replicated state of the cluster's group. It lists processes and shards, but no
+// individual grains.
 type state struct {
-	// Epoch is that of the last command.
+	// Epoch is the epoch of the last command.
 	Epoch epoch
 	// Processes are in the order of their leases.
 	Processes []process
-	// Shards has shardCount elements for each kind of the processes.
+	// Shards contains shardCount elements for each kind that a process has.
 	Shards map[string][]shard
 	// Catalog is nil without durable kinds.
 	Catalog *copies.Catalog `json:",omitzero"`
@@ -25,20 +26,22 @@ type process struct {
 	// Name is the ID in Proto.Cluster's list of members.
 	Name  string
 	Lease epoch
-	// Suspicion is zero, unless the lease cannot be renewed.
+	// Suspicion is the epoch in which the process came under suspicion, or zero. A suspected lease
+	// cannot be renewed.
 	Suspicion epoch
-	// IsLeaving: the process gets no shards. HasEnded: the lease is over.
+	// IsLeaving means that the process gets no more shards. HasEnded means that its lease is over.
 	IsLeaving, HasEnded bool
 }
 
 // An applicant describes a process that asks for a lease.
 type applicant struct {
 	System string
-	// Attempt grows with each request of the system, so that a late one ends no newer lease.
+	// Attempt increases with each of the system's requests for a lease, so that a delayed request
+	// cannot end a newer lease.
 	Attempt uint64
-	// IsReturning: the system has had a lease before.
+	// IsReturning is true if the system has had a lease before.
 	IsReturning bool
-	// Address is that of remoting, and Member the ID in the raft group.
+	// Address is the address of remoting, and Member is the ID in the raft group.
 	Address  string
 	Member   uint64
 	Kinds    []string
@@ -46,7 +49,8 @@ type applicant struct {
 	MinToken Token
 }
 
-// join gives a process a new lease. The process has stopped using its former one.
+// join gives a process a new lease. The process has stopped using its previous lease, if it had
+// one.
 func (s *state) join(a applicant) {
 	isSame := func(p process) bool { return p.Applicant.System == a.System }
 	former := slices.IndexFunc(s.Processes, isSame)
@@ -57,11 +61,13 @@ func (s *state) join(a applicant) {
 	joined := process{Applicant: a, Name: a.System, Lease: s.Epoch}
 	if former >= 0 {
 		joined.Name = s.Processes[former].Name
-	} else if a.IsReturning { // Proto.Cluster has blocked the former name for ever
+	} else if a.IsReturning { // Proto.Cluster has blocked the former name forever
 		joined.Name += "-" + s.Epoch.String()
 	}
 	s.remove(func(p process) bool { return isSame(p) || p.HasEnded && p.isMember(a.Member) })
-	for i := range s.Processes { // the leader cannot tell a restarted member from its predecessor
+	// Suspect earlier processes with the same member ID. The leader would not, because it cannot
+	// distinguish a restarted member from its predecessor.
+	for i := range s.Processes {
 		if p := &s.Processes[i]; p.isMember(a.Member) && p.Suspicion == 0 {
 			p.Suspicion = s.Epoch
 		}
@@ -83,8 +89,8 @@ func (s *state) process(lease epoch) *process {
 	return nil
 }
 
-// copyAfter returns a copy that no command changes. It shares the shards of each kind that is the
-// same in an earlier copy.
+// copyAfter returns a copy of the state that later commands do not change. To save memory, it
+// shares the shards of each unchanged kind with an earlier copy.
 func (s *state) copyAfter(earlier *state) *state {
 	c := &state{
 		Epoch: s.Epoch, Processes: slices.Clone(s.Processes), Shards: map[string][]shard{},
@@ -98,7 +104,7 @@ func (s *state) copyAfter(earlier *state) *state {
 	return c
 }
 
-// minEpoch returns the epoch that all new tokens are to exceed.
+// minEpoch returns the epoch that all new tokens must exceed, because of Options.MinToken.
 func (s *state) minEpoch() (least epoch) {
 	for _, p := range s.Processes {
 		least = max(least, p.Applicant.MinToken.epoch())

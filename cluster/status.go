@@ -11,7 +11,7 @@ import (
 type Status struct {
 	Processes []ProcessStatus
 	Kinds     []KindStatus
-	// Partitions are those of the durable grains, by their numbers.
+	// Partitions lists the partitions of the durable grains, indexed by their numbers.
 	Partitions []PartitionStatus
 	// Grains is the number of activations in this process.
 	Grains int
@@ -38,7 +38,8 @@ type ProcessStatus struct {
 	// Remaining is the rest of the lease. It is known for this process and for suspected ones, and
 	// otherwise zero.
 	Remaining time.Duration
-	// Token is below all tokens under this lease. It grows when the process gets a new lease.
+	// Token is lower than every token that is issued under this lease. It grows when the process
+	// gets a new lease.
 	Token Token
 	// Shards is the number of its shards, of all kinds.
 	Shards int

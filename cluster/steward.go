@@ -10,12 +10,14 @@ import (
 	"example.com/raftactor/internal/platform/oserror"
 )
 
-// leasesUntilForgotten is the time from the end of a lease to the end of the membership, in leases.
-// Proto.Cluster then drops the subscriptions of the process's actors.
+// leasesUntilForgotten is how long a process stays in Proto.Cluster's member list after its lease
+// has ended, in lease durations. Proto.Cluster then drops the subscriptions of the process's
+// actors.
 const leasesUntilForgotten = 10
 
 // A steward ends the leases of silent processes, and removes their members. It runs in each
-// process, and acts where the leader is. Its commands are safe also if it leads no longer.
+// process, but acts only while the local member leads. Its commands are safe even if the member has
+// lost the leadership meanwhile.
 type steward struct {
 	group   *group
 	router  *router
@@ -26,14 +28,14 @@ type steward struct {
 	ended   stopwatch[epoch]
 	silent  stopwatch[uint64]
 	stalled stopwatch[progress]
-	// misplaced has the seat whose vote is to change.
+	// misplaced measures how long a change of one seat's vote has been due.
 	misplaced stopwatch[seat]
-	// noted has the notes about zones.
+	// noted measures how long each note about zones has applied.
 	noted          stopwatch[string]
 	hasLoggedZones bool
 }
 
-// A progress is the position of a member that lacks entries.
+// A progress is the match index of a lagging member. If it stays the same, the member is stalled.
 type progress struct{ member, match uint64 }
 
 func (s *steward) run(ctx context.Context) {
@@ -83,7 +85,8 @@ func (s *steward) observe(v *view, status *raft.Status) {
 	s.stalled = s.stalled.next(stalled)
 }
 
-// dueCommand returns what to propose for a process. Its member is nil after a removal.
+// dueCommand returns the command that the leader should propose for a process, if any. member is
+// nil if the process's member was removed.
 func (s *steward) dueCommand(
 	ctx context.Context, v *view, p process, member *raft.MemberInfo,
 ) (c command, isDue bool) {

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// A stopwatch has the instants since which some conditions hold without a break.
+// A stopwatch records, for each condition that currently holds, since when it has held without
+// interruption.
 type stopwatch[K comparable] map[K]instant
 
 // next returns a new stopwatch for the conditions that hold now.
@@ -17,7 +18,7 @@ func (w stopwatch[K]) next(conditions []K) stopwatch[K] {
 	return next
 }
 
-// elapsed is zero for a condition that does not hold.
+// elapsed returns how long a condition has held, or zero if it does not hold.
 func (w stopwatch[K]) elapsed(condition K) time.Duration {
 	if since, ok := w[condition]; ok {
 		return now() - since

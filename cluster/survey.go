@@ -8,18 +8,21 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// A survey has the statuses of the members of this name that have answered at some addresses. They
-// may belong to different foundings, or to none yet. All decisions of the lookout follow from it.
+// A survey contains the statuses that the lookout has collected from members with the cluster's
+// name. They may belong to different foundings (bootstraps of the group), or to none yet. The
+// lookout bases all its decisions on surveys.
 type survey struct {
 	own *raft.Status
-	// contacts are the answers of founders and at the addresses in Join, with own if it is one of
-	// them. all has those at other addresses, too, and always own.
+	// contacts contains the answers from the founders and from the addresses in Join, including own
+	// if this process is one of them. all also contains the answers from other addresses, and
+	// always own.
 	contacts, all []*raft.Status
 }
 
-// precedent returns a member of the working founding that the contacts stand for, or nil. The
-// lowest ID decides, because that is a founder's, and a newer founding has taken all founders from
-// an older one. A member without a leader may be the last of its founding, and decides nothing.
+// precedent returns a member of the founding that takes precedence, or nil. It is the contact with
+// the lowest ID among those that know a leader. The lowest ID belongs to a founder, and a newer
+// founding has taken all founders away from an older one. A member without a leader does not count,
+// because it may be the last survivor of its founding.
 func (s survey) precedent() (lowest *raft.Status) {
 	for _, c := range s.contacts {
 		if hasLeader(c) && (lowest == nil ||
@@ -30,7 +33,8 @@ func (s survey) precedent() (lowest *raft.Status) {
 	return lowest
 }
 
-// isRival reports whether a member, which may be nil, belongs to another founding than this one.
+// isRival reports whether other, which may be nil, belongs to a different founding than this
+// member.
 func (s survey) isRival(other *raft.Status) bool {
 	return s.own.GroupId != 0 && other.GetGroupId() != 0 && other.GroupId != s.own.GroupId
 }
@@ -45,9 +49,10 @@ func (s survey) withLeader(groupID uint64) *raft.Status {
 	return nil
 }
 
-// withoutThisMember returns a member of the contacts' group if that has a leader and lacks this
-// member, which is empty. It was removed before its first entry, or has its ID from a founding that
-// has ended.
+// withoutThisMember detects that this member is empty, and that the contacts' group has a leader
+// but does not list it. It then returns a member of that group, and otherwise nil. This happens if
+// the member was removed before it received its first entry, or got its ID from a founding that has
+// ended.
 func (s survey) withoutThisMember() *raft.Status {
 	contact := s.precedent()
 	if s.own.GroupId != 0 || contact == nil ||
@@ -60,15 +65,15 @@ func (s survey) withoutThisMember() *raft.Status {
 func hasLeader(s *raft.Status) bool { return s.GroupId != 0 && s.Leader != 0 && !isRemoved(s) }
 
 // guests returns the members to add to this group, so that its leader contacts them. Founders that
-// wait then join it. A member of another founding reports GROUP_CONFLICT: it may know no address of
-// this one.
+// are waiting to bootstrap then join this group instead. A member of a different founding, which
+// may know no address of this one, then reports GROUP_CONFLICT.
 func (s survey) guests() (guests []*raft.MemberInfo) {
 	for _, other := range s.all {
 		switch {
 		case s.isRival(other):
 			guests = append(guests, &raft.MemberInfo{Id: other.Id, Address: other.Address})
 		case other.GroupId == 0 && raftstatus.Member(s.own, other.Id) == nil:
-			// It accepts a group at once that has all of its founders.
+			// A waiting founder joins at once if the group lists all founders, so add them all.
 			guests = append(guests, other.Members...)
 		}
 	}
@@ -79,11 +84,12 @@ func (s survey) guests() (guests []*raft.MemberInfo) {
 	})
 }
 
-// A rollCall describes the founders.
+// A rollCall summarizes the founders' answers in a survey.
 type rollCall struct {
 	areAllUp, isAnyEmpty bool
-	// isOwnTurn: this member has no vote, or the founders without one are empty. These give up
-	// their data first, because the group does not need it.
+	// isOwnTurn is true if this member may discard its data now: it is not a voter, or all founders
+	// that are not voters are already empty. Those founders go first, because the group does not
+	// need their data.
 	isOwnTurn bool
 }
 
@@ -96,7 +102,7 @@ func (s survey) rollCall(founders map[uint64]string) rollCall {
 		}
 		isEmpty := s.contacts[k].GroupId == 0
 		call.isAnyEmpty = call.isAnyEmpty || isEmpty
-		// Of two foundings, one must go first.
+		// If the founders belong to two foundings, the one with the higher group ID goes first.
 		goesLater := s.isRival(s.contacts[k]) && s.contacts[k].GroupId < s.own.GroupId
 		areOthersDone = areOthersDone && (isEmpty || goesLater || s.votesIn(longest, s.contacts[k]))
 	}
@@ -120,7 +126,7 @@ func (s survey) longest() *raft.Status {
 	return longest
 }
 
-// A prospect is what the answers show about the next election of a group.
+// A prospect predicts, from a survey, whether a group can elect a leader.
 type prospect int
 
 const (
@@ -132,7 +138,8 @@ const (
 	lost
 )
 
-// prospect judges this member's group by the voters in its longest log.
+// prospect returns the prospect of this member's group. It takes the voters from the member with
+// the longest log.
 func (s survey) prospect() prospect {
 	var voters, up, emptied int
 	for _, m := range s.longest().Members {
@@ -145,7 +152,7 @@ func (s survey) prospect() prospect {
 		case k < 0 || isRemoved(s.all[k]):
 		case m.Incarnation == 0 || m.Incarnation == s.all[k].Incarnation:
 			up++
-		case s.all[k].Id == m.Id: // another ID may only have taken the address
+		case s.all[k].Id == m.Id: // a different ID may just have taken over the address
 			emptied++
 		}
 	}

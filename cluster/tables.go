@@ -9,7 +9,8 @@ import (
 	"example.com/raftactor/admin"
 )
 
-// Tables returns the [Status] for the admin page. It is a value for [admin.Options.Tables].
+// Tables returns the [Status] as tables for the admin page. Pass the method as
+// [admin.Options.Tables].
 func (p *Provider) Tables(ctx context.Context) []admin.Table {
 	status := p.Status(ctx)
 	processes := admin.Table{

@@ -44,13 +44,15 @@ func (f *Fence) Admit(token Token) error {
 	return nil
 }
 
-// An epoch orders the changes of the group's state. It names leases, suspicions and ownerships.
+// An epoch is a logical time that increases with each command of the group. It identifies leases,
+// suspicions and ownerships.
 type epoch uint64
 
 const (
 	// activationBits leave 42 bits of a token for the epoch: milliseconds until the year 2109.
 	activationBits = 21
-	// activationsMax is the number of tokens of an epoch. After them, the owner releases the shard.
+	// activationsMax is the number of tokens that one ownership can issue. When they run out, the
+	// owner releases the shard.
 	activationsMax = 1<<activationBits - 1
 	tokenMax       = 1<<63 - 1
 )

@@ -10,16 +10,18 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 )
 
-// A topology keeps Proto.Cluster's list of members up to date. The list closes the connection to a
-// member that it drops, which loses the requests and replies on the way.
+// A topology keeps Proto.Cluster's member list up to date. When the list drops a member, it closes
+// the connection, which loses the requests and replies in flight. The topology therefore drops a
+// member only after a delay.
 type topology struct {
 	cluster *cluster.Cluster
 	listed  cluster.Members
-	// missing has the listed members that the group no longer has, by ID.
+	// missing measures, by ID, how long each listed member has been absent from the group's state.
 	missing stopwatch[string]
 }
 
-// publishTopology has a goroutine of its own, because the list calls the program's event handlers.
+// publishTopology updates the member list until ctx is done. It needs its own goroutine, because
+// the list calls the application's event handlers.
 func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
 	t := &topology{cluster: c}
 	var published *view
@@ -30,10 +32,11 @@ func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
 	}
 }
 
-// update reports whether the list is that of a view.
+// update updates the member list to a view. It returns false if the update has to wait.
 func (t *topology) update(v *view) bool {
 	members := t.withLingering(v.members())
-	// The list drops blocked members. Gossip may block one when it begins to leave.
+	// Any update drops the blocked members, and gossip may block a member as soon as it begins to
+	// leave. Postpone the update while a blocked member still has to be listed.
 	if slices.ContainsFunc(members, func(m *cluster.Member) bool {
 		return t.cluster.Remote.BlockList().IsBlocked(m.Id) &&
 			t.cluster.MemberList.ContainsMemberID(m.Id) && !v.hasExpired(m.Id)
@@ -48,7 +51,8 @@ func (t *topology) update(v *view) bool {
 	return true
 }
 
-// withLingering adds the members that have just gone, unless another one has their address.
+// withLingering adds the members that have left less than linger ago, unless a different member has
+// taken their address.
 func (t *topology) withLingering(members cluster.Members) cluster.Members {
 	var missing []string
 	for _, former := range t.listed {
@@ -65,8 +69,9 @@ func (t *topology) withLingering(members cluster.Members) cluster.Members {
 	return members
 }
 
-// silenceGossip keeps a process that shuts down from telling the others at once. They would block
-// it while it still has grains, and could then list no new member without dropping it.
+// silenceGossip keeps gossip from announcing this process's shutdown at once. The other processes
+// would block it while it still has grains, and could then not add a member to their lists without
+// dropping this one.
 func silenceGossip(c *cluster.Cluster) {
 	gossip := c.ActorSystem.NewLocalPID(c.Gossip.GossipActorName)
 	c.ActorSystem.Root.Send(gossip, &cluster.ClusterTopology{})
@@ -78,13 +83,15 @@ func (s *state) hasExpired(name string) bool {
 	})
 }
 
-// members includes the processes whose leases have expired, because they may return.
+// members returns the members for Proto.Cluster's list. It includes the processes whose leases have
+// expired, because they may return.
 func (s *state) members() (members cluster.Members) {
 	for _, p := range s.Processes {
 		if p.hasLeft() || s.isReplaced(p) {
 			continue
 		}
-		// Member.Address joins the two by a colon, so an IPv6 host keeps its brackets.
+		// Member.Address joins the host and the port with a colon, so an IPv6 host must keep its
+		// brackets.
 		address := p.Applicant.Address
 		_, portText, _ := net.SplitHostPort(address)
 		port, _ := strconv.Atoi(portText)

@@ -19,26 +19,27 @@ const linger = time.Second
 // A view is a committed state as this process has seen it. It may be old, and never changes.
 type view struct {
 	*state
-	// peers has the leases that have not ended.
+	// peers contains a peer for each lease that has not ended.
 	peers map[epoch]*peer
-	// suspicions has the time since this process has first seen each, which is after its commit.
+	// suspicions measures the time since this process first saw each suspicion, which is always
+	// after its commit.
 	suspicions stopwatch[epoch]
-	// hasHad has the kinds of this view and of all earlier ones.
+	// hasHad contains the kinds of this view and of all earlier views.
 	hasHad map[string]bool
-	// grownAt is the instant of the last new peer.
+	// grownAt is the instant at which the last new peer appeared.
 	grownAt instant
 	// replaced is closed when there is a newer view.
 	replaced chan struct{}
 	copies   copies.View
 }
 
-// A peer is the receiver of the requests for the shards of a lease.
+// A peer is the process that holds a lease, as the destination of requests for the lease's shards.
 type peer struct {
 	lease epoch
 	host  *actor.PID
-	// hasAnswered: the connection has worked since it last broke.
+	// hasAnswered is true if the peer has answered a probe since its connection last broke.
 	hasAnswered atomic.Bool
-	// missedProbes counts the last rounds of [reach] in which the peer has not answered.
+	// missedProbes counts the consecutive rounds of [reach] in which the peer has not answered.
 	missedProbes atomic.Int64
 	// zone is nil until the peer has answered a probe of [reach].
 	zone atomic.Pointer[string]
@@ -46,7 +47,7 @@ type peer struct {
 	gone chan struct{}
 }
 
-// next returns the view of a newer state, and ends the peers that it lacks.
+// next returns the view of a newer state. It closes gone for each peer whose lease has ended.
 func (v *view) next(s *state) *view {
 	next := &view{
 		state: s, peers: map[epoch]*peer{}, hasHad: map[string]bool{}, grownAt: v.grownAt,
@@ -58,7 +59,8 @@ func (v *view) next(s *state) *view {
 	for kind := range s.Shards {
 		next.hasHad[kind] = true
 	}
-	for _, kind := range next.copies.Catalog.Kinds() { // a site may precede the lease of its process
+	// A process may enter the catalog before it has a lease.
+	for _, kind := range next.copies.Catalog.Kinds() {
 		next.hasHad[kind] = true
 	}
 	var suspicions []epoch
@@ -81,7 +83,7 @@ func (v *view) next(s *state) *view {
 		case next.peers[lease] != nil:
 		case p != nil && !p.hasLeft(): // the lease has expired
 			close(former.gone)
-		default: // the process has given it up, so it still answers
+		default: // the process has released its lease, and may still reply
 			time.AfterFunc(linger, func() { close(former.gone) })
 		}
 	}

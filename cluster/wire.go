@@ -11,28 +11,30 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 )
 
-// A request goes to the host of the owner, with its destination in a header. The grain replies to
-// the sender, which is the caller's router. The protocol borrows two messages of Proto.Cluster:
-// an ActivationRequest asks for the PID, and an ActivationResponse with Failed is a rejection.
+// A request goes to the host in the process that owns the grain's shard, and names the grain in a
+// header. The grain replies to the request's sender, which the caller's router has created. The
+// protocol reuses two messages of Proto.Cluster: an ActivationRequest asks for a grain's PID, and
+// an ActivationResponse with Failed is a rejection.
 const (
 	hostName          = "raftcluster-host"
 	routerPrefix      = "raftcluster-router-"
 	destinationHeader = "raftcluster-to"
-	// timingMark precedes a [timing] at the end of the sender's ID, which costs far less than another
-	// header. Release 0.3 sends none.
+	// timingMark separates the [timing] that is appended to the sender's ID. That costs far less
+	// than another header. Release 0.3 sends no timing.
 	timingMark = "~"
 	// awaitedHeader marks a request for which a handover of durable grains waits: see
 	// [durable.Chains]. Release 0.8 ignores it.
 	awaitedHeader = "raftcluster-awaited"
-	// causeHeader is in the rejection by a grain that fails to start.
+	// causeHeader, in a rejection, gives the reason why the grain fails to start.
 	causeHeader = "raftcluster-cause"
-	// unaddressedHeader is in the rejection of a message without a destination.
+	// unaddressedHeader marks the rejection of a message that had no destination.
 	unaddressedHeader = "raftcluster-unaddressed"
-	// zoneHeader is in the rejection of a probe. Release 0.5 sends none.
+	// zoneHeader, in the rejection of a probe, names the zone of the process. Release 0.5 does not
+	// send it.
 	zoneHeader = "raftcluster-zone"
 )
 
-// rejection means that the grain has not seen the request, so that the caller may repeat it.
+// rejection means that the grain has not seen the request, so the caller may retry it.
 var rejection = &cluster.ActivationResponse{Failed: true}
 
 // A timing is the time for which a caller has waited, and the rest of its timeout.
@@ -46,7 +48,8 @@ func (p timing) appendTo(id []byte) []byte {
 	return id
 }
 
-// timingOf takes a caller that sends none to have waited for long, and to have the usual timeout.
+// timingOf parses the timing in the ID of a request's sender. A caller that sends none is assumed
+// to have waited for a long time, and to have the default timeout left.
 func timingOf(request *actor.MessageEnvelope, c *cluster.Cluster) timing {
 	id := request.Sender.GetId()
 	_, text, _ := strings.Cut(id[strings.LastIndexByte(id, '/')+1:], timingMark)
@@ -70,7 +73,8 @@ func (d destination) String() string {
 	return d.lease.String() + " " + strconv.Itoa(len(d.kind)) + " " + d.kind + d.identity
 }
 
-// parseDestination returns the zero value for invalid text. No process has that lease.
+// parseDestination parses the result of String. For invalid text, it returns the zero value, whose
+// lease matches no process.
 func parseDestination(text string) destination {
 	leaseText, text, _ := strings.Cut(text, " ")
 	lengthText, names, _ := strings.Cut(text, " ")
@@ -89,7 +93,8 @@ func isRejection(message any) bool {
 
 func isRouter(pid *actor.PID) bool { return strings.HasPrefix(pid.GetId(), routerPrefix) }
 
-// reject returns a message that no grain has seen to its router, or makes it a dead letter.
+// reject sends a rejection for a request that no grain has seen. Any other message becomes a dead
+// letter.
 func reject(system *actor.ActorSystem, target *actor.PID, message any, cause string) {
 	request, _ := message.(*actor.MessageEnvelope)
 	if !isRequest(request) {
@@ -101,7 +106,8 @@ func reject(system *actor.ActorSystem, target *actor.PID, message any, cause str
 	}
 }
 
-// isRequest reports whether an envelope, which may be nil, has a request that no grain has seen.
+// isRequest reports whether an envelope, which may be nil, contains a request that no grain has
+// seen.
 func isRequest(e *actor.MessageEnvelope) bool {
 	return e != nil && e.Sender != nil && e.GetHeader(destinationHeader) != ""
 }
@@ -112,8 +118,8 @@ func isAwaited(message any) bool {
 	return request != nil && request.GetHeader(awaitedHeader) != "" && isRequest(request)
 }
 
-// sendRejection returns the headers, too. The caller's middleware has made them, in a turn of an
-// actor that may be over.
+// sendRejection rejects a request, and returns the request's headers with the rejection. A retry
+// needs them, because the caller's middleware has set them in an actor's turn that may be over.
 func sendRejection(system *actor.ActorSystem, request *actor.MessageEnvelope, cause string) {
 	reply := &actor.MessageEnvelope{Header: maps.Clone(request.Header), Message: rejection}
 	delete(reply.Header, destinationHeader)
@@ -126,8 +132,8 @@ func sendRejection(system *actor.ActorSystem, request *actor.MessageEnvelope, ca
 	system.Root.Send(request.Sender, reply)
 }
 
-// userMessagesOnly is the part of [actor.Process] that a host does not need. So no other system can
-// stop it.
+// userMessagesOnly implements the methods of [actor.Process] that a host does not need. They do
+// nothing, so no other actor system can stop the host.
 type userMessagesOnly struct{}
 
 // SendSystemMessage implements [actor.Process].

@@ -11,29 +11,31 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// Each member takes a vote by itself while fewer than five vote. With the zones a, b, c and a, the
-// loss of zone a would then end the majority, and all leases with it. So the leader moves the votes
-// until each zone has less than half of them.
+// Each member promotes itself while the group has fewer than five voters. With voters in the zones
+// a, b, c and a, losing zone a would lose the quorum, and with it all leases. The leader therefore
+// promotes and demotes members until each zone has less than half of the voters.
 //
-// The group's state has no field for the zone of a process, and older releases would refuse one.
-// A process therefore names its zone in its answers to probes.
+// The group's state has no field for the zone of a process, and older releases would reject a new
+// field. Each process therefore reports its zone in its answers to probes.
 
 const (
 	votersMin, votersMax = 3, 5
-	// demotionDelay lets a new voter notice its vote. Otherwise it would ask for one again.
+	// demotionDelay gives a new voter time to notice its promotion before it is demoted. Otherwise
+	// it would ask for a promotion again.
 	demotionDelay = time.Second
 	zoneNoteDelay = time.Minute
 )
 
-// A seat is a voter, or a learner that may become one. Without a zone, it fails alone.
+// A seat is a voter, or a learner that may become one. A seat without a zone counts as a zone of
+// its own.
 type seat struct {
 	member  uint64
 	zone    string
 	isVoter bool
 }
 
-// zoneOf returns the zone of a member's newest process, which is "" for one that must not vote.
-// isKnown is false until that process has answered a probe.
+// zoneOf returns the zone of a member's newest process. The zone is "" for a process that must not
+// vote. isKnown is false until the process has answered a probe.
 func (r *router) zoneOf(v *view, member uint64) (zone string, isKnown bool) {
 	for _, p := range slices.Backward(v.Processes) {
 		if !p.isMember(member) || p.HasEnded {
@@ -54,7 +56,8 @@ func (r *router) zoneOf(v *view, member uint64) (zone string, isKnown bool) {
 	return "", false
 }
 
-// seatOf returns the seat of a member, and reports whether the leader can count on it.
+// seatOf returns the seat of a member. isSound is true if the leader can rely on the member: it is
+// up to date, holds a lease, has a known zone, and may vote.
 func (s *steward) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (_ seat, isSound bool) {
 	zone, isKnown := s.router.zoneOf(v, m.Id)
 	stays := slices.ContainsFunc(v.Processes, func(p process) bool {
@@ -64,8 +67,8 @@ func (s *steward) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (_ se
 		isKnown && stays && (m.Voter || zone != "") && raftstatus.IsUpToDate(leader, m)
 }
 
-// seats returns the leader, the other voters, and then the learners. It returns nil while a voter
-// is in doubt.
+// seats returns the seats of the leader, the other voters, and the reliable learners, in this
+// order. It returns nil if any voter is not reliable.
 func (s *steward) seats(v *view, leader *raft.Status) []seat {
 	var voters, learners []seat
 	for _, m := range leader.Members {
@@ -84,7 +87,7 @@ func (s *steward) seats(v *view, leader *raft.Status) []seat {
 	return append(voters, learners...)
 }
 
-// moveVote promotes or demotes one member, if the zones need that.
+// moveVote promotes or demotes one member, if that spreads the voters better across the zones.
 func (s *steward) moveVote(ctx context.Context, v *view, leader *raft.Status) {
 	fewest := votersMin
 	if s.options.PreferFiveVoters {
@@ -109,7 +112,7 @@ func (s *steward) moveVote(ctx context.Context, v *view, leader *raft.Status) {
 		"votes", !next.isVoter, "error", err)
 }
 
-// nextVoteChange returns the seat that is to get or to lose its vote. Promotions come first.
+// nextVoteChange returns the next seat to promote or demote. Promotions come first.
 func nextVoteChange(seats []seat, fewest int) (_ seat, isDue bool) {
 	chosen := chooseVoters(seats, fewest)
 	for _, s := range slices.Backward(seats) {
@@ -120,8 +123,9 @@ func nextVoteChange(seats []seat, fewest int) (_ seat, isDue bool) {
 	return seat{}, false
 }
 
-// chooseVoters returns as many voters as can do without any one zone, and prefers the first seats.
-// If that would be below fewest, it returns five or three, and takes no vote away.
+// chooseVoters returns the largest set of voters that keeps its quorum if any one zone is lost. It
+// prefers earlier seats. If that set would be smaller than fewest, it ignores the zones: it returns
+// five or three seats, and never fewer than the current voters.
 func chooseVoters(seats []seat, fewest int) []seat {
 	voters := slices.DeleteFunc(slices.Clone(seats), func(s seat) bool { return !s.isVoter })
 	if len(voters) >= votersMax && len(vitalZones(voters)) == 0 {
@@ -147,7 +151,7 @@ func chooseVoters(seats []seat, fewest int) []seat {
 	return seats[:max(len(voters), size)]
 }
 
-// vitalZones returns the zones without which voters have no majority, in order.
+// vitalZones returns the sorted zones whose loss would leave the voters without a quorum.
 func vitalZones(voters []seat) []string {
 	votes := map[string]int{}
 	for _, s := range voters {
@@ -158,8 +162,9 @@ func vitalZones(voters []seat) []string {
 	})
 }
 
-// zoneNotes names the zones that the group cannot lose, unless it is a single process. They are no
-// problem, because a team may have only one or two.
+// zoneNotes returns a note for each zone whose loss would stop the group, unless the group has a
+// single voter. These are notes and not problems, because a deployment may have only one or two
+// zones.
 func (r *router) zoneNotes(status *raft.Status) (notes []string) {
 	var voters []seat
 	for _, m := range raftstatus.Voters(status) {
@@ -177,7 +182,8 @@ func (r *router) zoneNotes(status *raft.Status) (notes []string) {
 	return notes
 }
 
-// logZoneNotes logs the notes once, when they have outlasted any deployment's step.
+// logZoneNotes logs the first note about zones, once. It waits for zoneNoteDelay, so that a
+// temporary imbalance during a deployment is not logged.
 func (s *steward) logZoneNotes(leader *raft.Status) {
 	notes := s.router.zoneNotes(leader)
 	s.noted = s.noted.next(notes)
