@@ -18,19 +18,22 @@ import (
 	"example.com/raftactor/internal/value/state"
 )
 
-// An AlarmFunc returns the earliest command that a state asks for, if there is one.
+// An AlarmFunc returns the earliest alarm of a state: its time and its command. ok is false if the
+// state has none.
 type AlarmFunc func(state any) (at time.Time, command any, ok bool)
 
 const (
-	// clockCheck is the age at which the group's time is read again, because clocks can be set.
+	// clockCheck is how often the group's time is read again, because clocks can jump.
 	clockCheck = time.Second
 	// alarmWaitMax limits a single wait, for the same reason.
 	alarmWaitMax = time.Minute
-	// The pauses before an alarm is proposed again, if its command has left the alarm unchanged.
+	// These bound the backoff before an alarm is proposed again, if its command has left the alarm
+	// unchanged.
 	repeatPauseMin, repeatPauseMax = time.Millisecond, time.Second
 )
 
-// An alarm is a result of an [AlarmFunc]. Without a command, encoded is nil.
+// An alarm is a result of an [AlarmFunc], with its command encoded. encoded is nil if the state has
+// no alarm.
 type alarm struct {
 	at      time.Time
 	encoded []byte
@@ -50,7 +53,7 @@ type alarms struct {
 	trials   alarmTrials
 	idle     *idle.Gate
 
-	// status is the member's status at checked, or nil.
+	// status is the member's last status, or nil, and checked is the time at which it was read.
 	status  *raft.Status
 	checked time.Time
 	// last is the alarm that was last proposed, and repeats counts its proposals so far.
@@ -81,7 +84,9 @@ func (m *Machine) RaiseAlarms(own *member.Member, earliest AlarmFunc) {
 	}
 }
 
-// run takes steps on another goroutine, until ctx is done or the program ends that goroutine.
+// run calls step in a loop until ctx is done. It uses a separate goroutine, because the
+// application's Alarm method may call runtime.Goexit. run then logs the failure, and returns when
+// the state has changed.
 func (a *alarms) run(ctx context.Context) {
 	var steps sync.WaitGroup
 	steps.Go(func() {
@@ -111,7 +116,9 @@ func (a *alarms) step(ctx context.Context) {
 		return
 	}
 	if a.trials.machine.cfg.HasSkip && !a.trials.allows(ctx, next, a.commandOf(ctx, next)) {
-		_ = async.Sleep(ctx, clockCheck) // a correction need not change what Alarm reads
+		// Poll instead of waiting for the watcher: a command may fix the state without changing
+		// anything that Alarm reads.
+		_ = async.Sleep(ctx, clockCheck)
 		return
 	}
 	if !next.equals(a.last) {
@@ -136,7 +143,7 @@ func (a *alarms) step(ctx context.Context) {
 
 func (a *alarms) next() (next alarm, err error) {
 	defer recoverAs(&err, "Alarm")
-	_ = a.watcher.Read(func(s any) { // a failure ends the leadership
+	_ = a.watcher.Read(func(s any) { // if this fails, the leadership ends anyway
 		at, command, ok := a.earliest(s)
 		if !ok {
 			return
@@ -149,7 +156,8 @@ func (a *alarms) next() (next alarm, err error) {
 	return next, err
 }
 
-// now returns a time that the next command will have at least. It may differ from this clock.
+// now estimates the group's time, which may differ from the local clock. The next command gets at
+// least this timestamp.
 func (a *alarms) now(ctx context.Context) time.Time {
 	if time.Since(a.checked) >= clockCheck {
 		if status, err := a.group.Status(ctx); err == nil {
@@ -162,7 +170,8 @@ func (a *alarms) now(ctx context.Context) time.Time {
 	return time.Unix(0, a.status.TimeUnixNano).Add(time.Since(a.checked))
 }
 
-// commandOf returns about the command that the machine would get for an alarm that is due.
+// commandOf returns an approximation of the command that the state machine would get for a due
+// alarm.
 func (a *alarms) commandOf(ctx context.Context, due alarm) raft.Command {
 	return raft.Command{
 		Index: raft.Index(a.status.GetAppliedIndex() + 1), Term: raft.Term(a.status.GetTerm()),
@@ -170,7 +179,7 @@ func (a *alarms) commandOf(ctx context.Context, due alarm) raft.Command {
 	}
 }
 
-// report logs a failure, unless it is the same as before.
+// report logs a failure, unless its text equals the last one that was logged.
 func (a *alarms) report(err error) {
 	if err != nil && err.Error() != a.failure {
 		a.failure = err.Error()

@@ -16,19 +16,21 @@ import (
 	"example.com/raftactor/internal/value/state"
 )
 
-// A skipped command leaves the state as it is. If an alarm has caused the command, the state still
-// asks for it, and the next leader would stop all members again at a new index.
+// Skipping a command leaves the state unchanged. If an alarm has caused the failing command, the
+// state therefore still contains that alarm. The next leader would propose it again at a new index,
+// and stop all members again.
 //
-// The members cannot remember that alarm, because a snapshot may have replaced the command, and has
-// no place for it. Instead, while a skip is set, the leader first applies each alarm to a copy of
-// the state. It holds back an alarm that fails there. That ends by itself when the program or the
-// state is corrected.
+// The members cannot remember which alarm has failed, because the command may be compacted into a
+// snapshot, which has no field for that. Instead, while a skip is set, the leader first applies
+// each alarm to a copy of the state. This is called a trial. The leader holds back an alarm whose
+// trial fails, until the program or the state is corrected.
 
-// trialPauseFactor is the time between two trials in relation to their cost. A large state with
-// many alarms thus gets only some of them tried: the first one, and any that has failed before.
+// trialPauseFactor is the pause after a trial, as a multiple of the trial's duration. With a large
+// state and many alarms, only some alarms therefore get a trial, but always the first one, and any
+// that has failed before.
 const trialPauseFactor = 20
 
-// alarmTrials are the trials of one leadership.
+// alarmTrials runs the trials of one leadership.
 type alarmTrials struct {
 	machine *Machine
 	member  *member.Member
@@ -36,14 +38,14 @@ type alarmTrials struct {
 
 	// pausedUntil is the end of the pause after the last trial.
 	pausedUntil time.Time
-	// failed is the last alarm that has failed. failedAt is the index that its command had, or zero
-	// if another has passed since.
+	// failed is the last alarm whose trial has failed. failedAt is the index that its command would
+	// have had, or zero if a later trial has succeeded.
 	failed   alarm
 	failedAt raft.Index
 	isHeld   bool
 }
 
-// allows reports whether an alarm that is due may be proposed. c is the command that it would be.
+// allows reports whether a due alarm may be proposed. c is the command that the alarm would become.
 func (t *alarmTrials) allows(ctx context.Context, due alarm, c raft.Command) bool {
 	isInPause, hasFailed := time.Now().Before(t.pausedUntil), due.equals(t.failed)
 	switch {
@@ -77,7 +79,7 @@ func (t *alarmTrials) hold(due alarm, index raft.Index, err error) {
 		"corrected: %s", due.at.UTC(), cause))
 }
 
-// release ends the report of an alarm that is held back.
+// release clears the member's problem about a held alarm.
 func (t *alarmTrials) release() {
 	if t.isHeld {
 		t.isHeld = false
@@ -85,7 +87,8 @@ func (t *alarmTrials) release() {
 	}
 }
 
-// try returns the failure of a command in a copy of the state, or the error of ctx.
+// try applies a command to a copy of the state, and returns the state machine's failure, or the
+// error of ctx.
 func (t *alarmTrials) try(ctx context.Context, c raft.Command) error {
 	ended := make(chan error, 1)
 	go func() { // the command may hang
@@ -108,7 +111,8 @@ func (t *alarmTrials) try(ctx context.Context, c raft.Command) error {
 	}
 }
 
-// copied returns a machine with a copy of the state, as a snapshot makes one.
+// copied returns a state machine with a copy of the state. It makes the copy by encoding and
+// restoring a snapshot.
 func (m *Machine) copied() (_ *Machine, err error) {
 	defer recoverAs(&err, "copying the state")
 	captured, err := m.capture()

@@ -7,32 +7,35 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// A write encodes or decodes its command and its result nine times in a group of three. The codec
-// needs a pointer each time, which would move the value to the heap, and it needs the plan of the
-// type. A cell has both ready, and is used again and again.
+// In a group of three, each write encodes or decodes its command and its result nine times. Each
+// time, the codec needs a pointer to the value, which would cost a heap allocation, and has to look
+// up the plan for the type. A cell provides both, and is reused.
 
-// A Cell is the place of one command or result. One goroutine owns it, from [Cells.Get] to Release
-// or Keep. After an error, it is left to the garbage collector.
+// A Cell is reusable storage for one command or result. One goroutine owns it, from [Cells.Get]
+// until Release or Keep. After an error, it is left to the garbage collector.
 type Cell struct {
 	// Pointer points to the value.
 	Pointer any
-	// encoded points to the part of the value that is encoded. root is that for the default codec.
+	// encoded points to the part of the value that is encoded. root contains the same pointer with
+	// its plan, for the default codec.
 	encoded any
 	root    codec.Root
-	// isExposed: the program's Codec has had a pointer to the value, and may have kept it.
+	// isExposed is true if the application's Codec has received a pointer to the value, and may
+	// have kept it.
 	isExposed bool
 	cells     *Cells
 }
 
-// Cells are the unused cells of a type. All values of the process share them, so an idle one holds
-// none. They are safe for concurrent use.
+// Cells is the pool of unused cells for one type. All Values in the process share the pool, so an
+// idle Value holds no cells. It is safe for concurrent use.
 type Cells struct {
 	valueType reflect.Type
 	// encodedPart is nil for results, which are encoded whole.
 	encodedPart func(pointer any) any
-	// isReusable: a copy of a decoded value does not refer to the original.
+	// isReusable is true if a copy of a decoded value cannot refer to the original, so that the
+	// original may be overwritten.
 	isReusable bool
-	// isVersioned: the encoded part may have the method MinVersion.
+	// isVersioned is true if the encoded part may have the method MinVersion.
 	isVersioned bool
 	unused      sync.Pool
 }
@@ -74,7 +77,8 @@ func (all *Cells) Get() *Cell {
 	return c
 }
 
-// Release ends the use of the cell and of its Pointer. Copies of the value stay valid.
+// Release returns the cell to its pool. The caller must not use Pointer afterwards, but copies of
+// the value stay valid.
 func (c *Cell) Release() {
 	if c.isExposed || !c.cells.isReusable {
 		c.Keep()
@@ -84,7 +88,8 @@ func (c *Cell) Release() {
 	c.cells.unused.Put(c)
 }
 
-// Keep ends the use of the cell, and leaves its Pointer to the caller.
+// Keep returns the cell to its pool without the value. The caller gets the pointer to the value,
+// and now owns it.
 func (c *Cell) Keep() (pointer any) {
 	pointer = c.Pointer
 	c.Pointer, c.encoded, c.isExposed = nil, nil, false
@@ -93,8 +98,8 @@ func (c *Cell) Keep() (pointer any) {
 	return pointer
 }
 
-// accepts reports whether data is sure to be a valid command without a version of its own. The cell
-// keeps its zero value.
+// accepts is a fast check that does not decode into the cell. It reports whether data is certainly
+// a valid command that has no MinVersion.
 func (c *Cell) accepts(e *Encoding, data []byte) bool {
 	if e.own != nil || c.cells.isVersioned {
 		return false
@@ -103,7 +108,7 @@ func (c *Cell) accepts(e *Encoding, data []byte) bool {
 	return c.root.Accepts(data)
 }
 
-// target returns what the methods of an encoding take for the value.
+// target returns the argument that the methods of an Encoding take for the cell's value.
 func (c *Cell) target(e *Encoding) any {
 	if e.own != nil {
 		c.isExposed = true

@@ -9,22 +9,23 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// A cursor is a position in the log of one group. After a restore, a recovery or a deletion, the
-// group has another id, and the same index means another command.
+// A cursor is a position in the log of one group. It includes the group's ID, because after a
+// restore, a recovery or a deletion, the same index means a different command.
 //
-// Programs store the text of a cursor, so its form is frozen: the id, a hyphen and the index, each
-// number with 16 hexadecimal digits. The fixed length exposes a text that a column has cut short.
+// Applications store the text of a cursor, so its format must not change: the ID, a hyphen and the
+// index, each number with 16 hexadecimal digits. The fixed length reveals a text that was
+// truncated, for example by a database column.
 type cursor struct {
-	// group is Status.GroupId. It is zero if the members have not named it.
+	// group is Status.GroupId. It is zero if the members have not reported it.
 	group uint64
 	index raft.Index
-	// isOfAnyGroup marks a bare index, which has no text.
+	// isOfAnyGroup marks a bare index, which is valid in every group and has no text form.
 	isOfAnyGroup bool
 }
 
 const cursorBytes = 16 + 1 + 16
 
-// parseCursor returns the cursor of a text. The empty one is the beginning of any group.
+// parseCursor parses the text of a cursor. The empty text means the beginning of any group.
 func parseCursor(text string) (cursor, error) {
 	if text == "" {
 		return cursor{isOfAnyGroup: true}, nil
@@ -52,10 +53,11 @@ func (c cursor) appendTo(text []byte) []byte {
 // isOf reports whether a subscription can resume at the cursor in the group with this id.
 func (c cursor) isOf(group uint64) bool { return c.isOfAnyGroup || c.group == group }
 
-// checkGroup returns an error unless the cursor is of a subscriber's group.
+// checkGroup returns an error unless the cursor belongs to the subscriber's group.
 //
-// Release 0.7 gave the id zero to subscribers that started with their group. No earlier history can
-// have led to a group that has begun empty, unless it was deleted, so it accepts such a cursor.
+// Release 0.7 gave cursors with the ID zero to subscribers that started together with their group.
+// checkGroup accepts these cursors if the group was bootstrapped empty: it then has no predecessor
+// that the cursor could come from, unless a group of the same name was deleted.
 func (c cursor) checkGroup(to *subscriber) error {
 	switch {
 	case c.isOf(to.groupID):
@@ -76,10 +78,12 @@ func (c cursor) checkGroup(to *subscriber) error {
 		"from before this one was restored, recovered or bootstrapped again", c.group, to.groupID))
 }
 
-// cursorTexts makes the texts of many cursors with one allocation. The zero value is ready.
+// cursorTexts formats cursors into shared blocks, so that many texts need only one allocation. The
+// zero value is ready to use.
 type cursorTexts struct{ block strings.Builder }
 
-// cursorBlockBytes is also the memory that a subscriber holds by keeping one cursor.
+// cursorBlockBytes is the size of a block. A subscriber that keeps one cursor keeps its whole block
+// in memory.
 const cursorBlockBytes = 512
 
 func (t *cursorTexts) of(c cursor) string {

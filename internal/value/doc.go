@@ -1,8 +1,9 @@
-// Package value is the machinery of raftactor.Value.
+// Package value implements raftactor.Value.
 //
 // Go compiles generic code again for each set of types, in the build of the user's program. So this
 // package has no type parameters. States, commands, arguments and results pass through it as
-// pointers in an any, and a [Program] makes and applies them. The root package adds the types.
+// pointers in an any, and a [Program] creates states and applies commands. The root package adds
+// the types.
 //
 //	Value ─┬─ Proposer      commands, through the group or through a leader's fence
 //	       ├─ source        reads, queries and subscriptions
@@ -15,58 +16,60 @@
 //
 // # Proposals
 //
-// A callback that blocks would hold up all results of a value. Submit therefore takes no callback,
+// A callback that blocks would delay all results of a value. Submit therefore takes no callback,
 // and returns a proposal for whose result the caller can wait (proposal.go).
 //
 // In a group of three, a write calls the codec nine times, and each call needs a pointer that would
-// cost an allocation. Commands and results are therefore decoded in cells that are used again
-// (cell.go). A cell is not reused if methods of the type, or the program's codec, may have kept its
-// address.
+// cost an allocation. Commands and results are therefore decoded in reusable cells (cell.go). A
+// cell is not reused if methods of the type, or the program's codec, may have kept its address.
 //
 // # Reads and queries
 //
 // No command is applied while a reader holds the state, and a busy actor may take long to reach its
 // next turn. AskRead therefore locks the state only during the turn in which the actor reads
-// (read.go), and a busy actor holds up no member.
+// (read.go), and a busy actor never blocks its member.
 //
-// A local read needs no leader, but must not show a state that the member is still building from
-// its log. Only the raft actor knows when that is over, so the first local read is a request, which
-// the member rejects until then. The machine records the index at which it got the request, and
-// keeps that index up to date. Later reads only lock the state (localread.go).
+// A local read needs no leader, but must not show a state that the member is still rebuilding from
+// its log. Only the raft actor knows when the replay is over. The first local read therefore sends
+// a request, which the member rejects until then. When the state machine gets the request, it
+// records its applied index, and keeps that index up to date from then on. Later reads only lock
+// the state (localread.go).
 //
-// A caller needs an index to read its own writes, and the result of a command has none. One index
-// for the whole value serves Propose, Ask, Submit and leaderships alike: WriteIndex.
+// A caller needs an index to read its own writes, but the result of a command does not include one.
+// So each value tracks a single WriteIndex, which covers Propose, Ask, Submit and leaderships
+// alike.
 //
 // A client's concurrent calls share requests (package share): queries travel in batches
 // (remote_batch.go), and reads of a small state decode the same bytes (remote_fetch.go). A shared
-// request has only the usual outcome. After any other, each caller asks alone, so rejections, pages
-// and older members need no second implementation.
+// request handles only the common, successful case. In every other case, each caller retries on its
+// own, so rejections, paging and older members need no second implementation.
 //
 // A member must know a query in order to answer it for a client. A list of queries in Options would
 // have to be repeated for each Open, and would make Options incomparable. Queries are therefore
 // registered for the whole process, by their name and the type of the state (query_registry.go).
 //
-// Programs register the same function again, perhaps with other captured variables, and Go cannot
-// compare closures. Such a name is ambiguous: only the caller knows which closure it means. The
-// client then fetches the state, and answers the query itself.
+// A program may register the same function twice, perhaps with different captured variables, and Go
+// cannot compare closures. The name is then ambiguous: only the caller knows which closure it
+// means. The client therefore fetches the state, and answers the query itself.
 //
 // # Watchers and subscribers
 //
-// A watcher in another process repeats a request that waits at the member (remote.go). The member
-// thus keeps nothing for the watcher between requests, and the watcher notices a member that is cut
-// off.
+// A watcher in another process uses long polling: it repeats a request that waits at the member
+// (remote.go). The member thus keeps nothing for the watcher between requests, and the watcher
+// notices if the member becomes unreachable.
 //
-// Subscribers of a value get the results of commands, and the log has no results. In a process with
-// a member, they therefore read a bounded ring of the machine (package feed). A client reads the
-// rings of the members if these keep a history (history.go), and otherwise computes the results on
-// a copy of the state (mirror.go). Both ways use Client.Applied, which finds another member after a
-// failure. The client asks only one member for its option, because a member that is down would
-// otherwise delay each subscription.
+// Subscribers of a value get the results of commands, but the log contains no results. In a process
+// with a member, they therefore read from a bounded ring buffer that the state machine fills
+// (package feed). A client reads from the members' rings if the members keep a history
+// (history.go). Otherwise it computes the results on its own copy of the state (mirror.go). Both
+// ways use Client.Applied, which fails over to another member. The client asks only one member
+// whether it keeps a history, because a member that is down would otherwise delay each
+// subscription.
 //
-// An index means another command in a group that was restored, recovered or founded again. So a
-// subscriber resumes at a cursor, which also has the group's id (cursor.go). A client learns the id
-// from the member that has answered it (remote_group.go), and ties its streams and its copies of
-// the state to that id.
+// The same index means a different command in a group that was restored, recovered or bootstrapped
+// again. A subscriber therefore resumes at a cursor, which also contains the group's ID
+// (cursor.go). A client learns the ID from the member that has answered it (remote_group.go), and
+// ties its streams and its copies of the state to that ID.
 //
 // A client whose version is lower than the group's may have an older apply function, or it may only
 // lack Options.Version. Before it yields commands of the newer version, the client applies them to
@@ -96,9 +99,9 @@
 //
 // # Known gaps
 //
-//   - A client that reaches no member within 250 ms does not know the limit on commands. It then
-//     encodes an oversized command fully before that is rejected, as does any value with its own
-//     Codec.
+//   - A client that reaches no member within 250 ms does not know the size limit for commands. It
+//     then encodes an oversized command completely before the command is rejected. So does any
+//     value with its own Codec.
 //   - A client's subscription ends with ErrCompacted if only some members have HistoryBytes and
 //     none of these is available, or if a member fails while it sends the state, and the client has
 //     written meanwhile.

@@ -13,14 +13,15 @@ type Codec interface {
 	Unmarshal(data []byte, v any) error
 }
 
-// An Encoding is the program's Codec, or the default one if own is nil. Only the default one
-// distinguishes the uses of a value, and streams a state.
+// An Encoding encodes with the application's Codec, own, or with the default codec if own is nil.
+// Only the default codec treats commands, results and states differently, and streams a state.
 type Encoding struct {
 	own      Codec
 	settings codec.Settings
 }
 
-// EncodingOf returns the encoding of a value with no other option than its Codec, which may be nil.
+// EncodingOf returns the encoding for a Codec, which may be nil, with all other options at their
+// defaults.
 func EncodingOf(own Codec) *Encoding { return &Encoding{own: own} }
 
 func newEncoding(cfg Config) *Encoding {
@@ -58,7 +59,7 @@ func (e *Encoding) EncodeCommand(v any) ([]byte, error) {
 	return e.settings.MarshalCommand(v)
 }
 
-// stampOf returns the stamp with which EncodeCommand ends the type that v points to.
+// stampOf returns the stamp that EncodeCommand appends to commands of the type that v points to.
 func (e *Encoding) stampOf(v any) codec.Stamp {
 	if e.own != nil {
 		return codec.Stamp{}
@@ -66,14 +67,15 @@ func (e *Encoding) stampOf(v any) codec.Stamp {
 	return e.settings.StampOf(v)
 }
 
-// A strictness is the treatment of fields that this program does not know.
+// A strictness decides how decoding treats fields that this program does not know.
 type strictness int
 
 const (
-	// proposed is for commands that can still be rejected, and stored for what members accept.
+	// proposed is for commands that can still be rejected. stored is for data that the members have
+	// already accepted. Both treat an unknown field as an error.
 	proposed strictness = iota
 	stored
-	// lenient skips the fields. It is for what a client only shows.
+	// lenient skips unknown fields. It is for data that a client only passes to the application.
 	lenient
 )
 
@@ -90,7 +92,8 @@ func (e *Encoding) unmarshal(data []byte, v any, s strictness) error {
 	}
 }
 
-// DecodeCommand decodes a command in the log of a group with an origin.
+// DecodeCommand decodes a command from the log. o is the origin of the group, which decides the
+// zones of times.
 func (e *Encoding) DecodeCommand(data []byte, v any, o codec.Origin) error {
 	if e.own != nil {
 		return e.own.Unmarshal(data, v)
@@ -98,7 +101,7 @@ func (e *Encoding) DecodeCommand(data []byte, v any, o codec.Origin) error {
 	return e.settings.UnmarshalCommand(data, v, o)
 }
 
-// decodeState reads what an image has written.
+// decodeState decodes a state that an image has written.
 func (e *Encoding) decodeState(r io.Reader, state any, s strictness) (codec.Origin, error) {
 	if e.own == nil {
 		return e.settings.Decode(r, state, s == lenient)

@@ -6,14 +6,14 @@ import (
 	"sync/atomic"
 )
 
-// A gate holds callers back until all earlier holds are released. The zero value
+// A gate blocks callers until all holds that began before their call are released. The zero value
 // is open. It is safe for concurrent use.
 type gate struct {
 	// last is closed when all holds so far are released. It is nil while the gate is open.
 	last atomic.Pointer[chan struct{}]
 }
 
-// hold closes the gate until release, which may be called again.
+// hold closes the gate until release is called. Further calls of release do nothing.
 func (g *gate) hold() (release func()) {
 	own := make(chan struct{})
 	earlier := g.last.Swap(&own)

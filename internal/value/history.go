@@ -14,12 +14,13 @@ import (
 
 // A historyStatus is a member's answer to a requestHistory. It is zero for a release before 0.6.
 type historyStatus struct {
-	// Applied is the member's index. It has applied no command after LastCommand.
+	// Applied is the member's applied index. It has applied no command after LastCommand.
 	Applied, LastCommand raft.Index
 	Origin               codec.Origin
 	// IsKept reports that the member has Options.HistoryBytes.
 	IsKept bool
-	// HasBegunEmpty is that of hooks.History. Releases up to 0.7 omit and ignore it.
+	// HasBegunEmpty is the result of hooks.History.HasBegunEmpty. Releases up to 0.7 neither send
+	// nor read it.
 	HasBegunEmpty bool
 }
 
@@ -42,20 +43,20 @@ func (m *Machine) startHistoryStatus(applied raft.Index) func(context.Context) (
 	}
 }
 
-// decodeHistoryStatus takes the outcome of a requestHistory.
+// decodeHistoryStatus decodes the reply to a requestHistory, or returns its error.
 func decodeHistoryStatus(reply raft.Result, err error) (s historyStatus, _ error) {
 	if isUnknownRequest(reply, err) {
 		return s, nil
 	} else if err != nil {
 		return s, err
 	}
-	padded := append(slices.Clip(paging.DataOf(reply.Data)), 0) // for HasBegunEmpty
+	padded := append(slices.Clip(paging.DataOf(reply.Data)), 0) // older releases omit HasBegunEmpty
 	_, err = binary.Decode(padded, binary.BigEndian, &s)
 	return s, err
 }
 
-// followHistory sends the commands after an index from the ring of any member that has them. The
-// origin is that of a state with the index, at least.
+// followHistory sends the subscriber the commands after an index, from the ring of any member that
+// has them. o is the group's origin as of that index or a later one.
 func (r *reader) followHistory(
 	ctx context.Context, to *subscriber, after raft.Index, o codec.Origin,
 ) error {
@@ -79,7 +80,8 @@ type missedError struct {
 	indices *raft.CompactedError
 }
 
-// missed returns the error for the commands after an index, up to floor.
+// missed returns the error for a subscriber that needs the commands after the index after, while
+// only the commands after floor are available.
 func missed(reason string, after, floor raft.Index) error {
 	indices := &raft.CompactedError{Requested: after + 1, FirstAvailable: floor + 1}
 	return &missedError{reason, indices}
@@ -101,8 +103,8 @@ func (e startError) Error() string { return string(e) + ": read the state, and s
 
 func (startError) Is(target error) bool { return target == raft.ErrCompacted }
 
-// checkReached returns an error for an index that cannot be of this group, given a read index. To
-// wait for it would skip all commands until then.
+// checkReached returns an error if index is beyond the group's read index present, and so cannot
+// come from this group. Waiting for the index would silently skip all commands up to it.
 func checkReached(index, present raft.Index) error {
 	if index <= present {
 		return nil

@@ -9,16 +9,17 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// An image is a state at one moment. It is safe for concurrent use until its release.
+// An image is a point-in-time capture of a state, which can be written later. It is safe for
+// concurrent use until it is released.
 type image interface {
 	io.WriterTo
-	// Verify returns an error if the encoding does not restore the state. It may make empty writes
-	// to progress.
+	// Verify returns an error if decoding the image would not restore the state. It may signal its
+	// progress by empty writes to progress.
 	Verify(progress io.Writer) error
 	Release()
 }
 
-// An ownImage is a state in the program's Codec.
+// An ownImage is a state that the application's Codec has encoded.
 type ownImage struct {
 	codec     Codec
 	stateType reflect.Type
@@ -31,7 +32,8 @@ func (m *ownImage) WriteTo(w io.Writer) (int64, error) {
 	return bytes.NewReader(m.data).WriteTo(w)
 }
 
-// Verify does not compare the states: a Codec may leave out what the program computes again.
+// Verify checks only that the data decodes, and that no Map has lost entries. It does not compare
+// the states, because a Codec may omit data that the application recomputes.
 func (m *ownImage) Verify(io.Writer) error {
 	restored := reflect.New(m.stateType).Interface()
 	if err := m.codec.Unmarshal(m.data, restored); err != nil {

@@ -11,19 +11,21 @@ import (
 	"example.com/raftactor/internal/member"
 )
 
-// local is the source of a value with a member in this process. It reads the state of the machine.
+// local is the source of a value with a member in this process. It reads the state directly from
+// the state machine.
 type local struct {
 	member  *member.Member
 	machine *Machine
-	// others leads to the members that may have commands which the machine lacks.
+	// others reads from the other members, which may have commands that this state machine lacks.
 	others *reader
-	// hasCaughtUp: the member has applied the commands from before its start.
+	// hasCaughtUp is true once the member has applied the commands from before its start.
 	hasCaughtUp atomic.Bool
 	isProbing   atomic.Bool
 }
 
-// probe has the applier wait for the state. Reads, watchers and alarms do not pass the applier, so
-// the member would not notice that they hang until the next command.
+// probe sends a query that makes the applier wait for the state's lock. Reads, watchers and alarms
+// bypass the applier, so if one of them hangs, the member would otherwise not notice until the next
+// command.
 func (l *local) probe() {
 	if l.isProbing.CompareAndSwap(false, true) {
 		defer l.isProbing.Store(false)
@@ -54,8 +56,8 @@ func (l *local) ready(ctx context.Context) (present view, err error) {
 	return present, nil
 }
 
-// checkState fails a read of an outvoted member at once. The member would reject its request, but
-// the client would repeat that until the end of its context.
+// checkState fails a read at once if the member has diverged from its quorum. The member would
+// reject the request anyway, but the client would retry it until its context ends.
 func (l *local) checkState() error {
 	if err := l.member.CheckState(); err != nil {
 		return fmt.Errorf("%w: %w", raft.ErrNotApplied, err)
@@ -80,8 +82,9 @@ func (l *local) watch(ctx context.Context, c *call, yield func([]byte) bool) err
 	})
 }
 
-// explainEnd has both causes after a deletion, whichever of them the stream has noticed first.
-// After a failure of the member, it adds the failure, for which the member's client was closed.
+// explainEnd completes the error with which a stream has ended. After a deletion, the error matches
+// both ErrClosed and ErrDeleted, whichever the stream has noticed first. If the client was closed
+// because the member has failed, the error includes that failure.
 func (l *local) explainEnd(err error) error {
 	isClosed, isDeleted := errors.Is(err, raft.ErrClosed), errors.Is(err, group.ErrDeleted)
 	failure := l.member.Err()
@@ -96,7 +99,8 @@ func (l *local) explainEnd(err error) error {
 	return err
 }
 
-// whileReachable ends with the removal of a member whose client asks no other one.
+// whileReachable calls ask. If the member's client cannot turn to other members, the call is
+// canceled when the member is removed.
 func (l *local) whileReachable(ctx context.Context, ask func(context.Context) error) error {
 	if l.member.CanAskOthers() {
 		return ask(ctx)
@@ -104,8 +108,9 @@ func (l *local) whileReachable(ctx context.Context, ask func(context.Context) er
 	return l.whileBelonging(ctx, ask)
 }
 
-// whileCorrect ends a stream when the member is outvoted. Its copy of the state may have come from
-// that member, and this process's apply function may be the cause.
+// whileCorrect runs a stream, and cancels it if the member is found to have diverged from its
+// quorum. The stream's copy of the state may have come from that member, and this process's apply
+// function may be the cause.
 func (l *local) whileCorrect(ctx context.Context, stream func(context.Context) error) error {
 	if err := l.member.CheckState(); err != nil {
 		return err
@@ -124,7 +129,8 @@ func (l *local) whileCorrect(ctx context.Context, stream func(context.Context) e
 	return err
 }
 
-// whileBelonging runs a stream until the member serves no more streams, and returns that cause.
+// whileBelonging runs a stream, and cancels it when the member stops serving streams, for example
+// after its removal. It then returns the cause.
 func (l *local) whileBelonging(ctx context.Context, stream func(context.Context) error) error {
 	belonging := l.member.Belonging()
 	running, cancel := context.WithCancel(ctx)

@@ -10,26 +10,28 @@ import (
 	"example.com/raftactor/internal/value/feed"
 )
 
-// A localSubscription passes on the commands that the member in this process applies.
+// A localSubscription delivers the commands that the member in this process applies.
 type localSubscription struct {
 	source *local
 	to     *subscriber
 	cursor *feed.Cursor
-	// after is the position that the subscriber has asked for, if it has.
+	// after is the position after which the subscriber has asked to resume, if any.
 	after cursor
 
-	// The other fields are zero if the start was known at once.
+	// The remaining fields are needed only if the member was still catching up when Subscribe was
+	// called. Otherwise they are zero.
 
 	// call is the moment of Subscribe. It is nil if the member had not started its applier.
 	call hooks.Moment
-	// own are the value's commands since then.
+	// own records the commands that the value has proposed since then.
 	own *ownCommands
-	// caughtUp is the index at which the member had all acknowledged commands.
+	// caughtUp is the index at which the member had applied all acknowledged commands.
 	caughtUp raft.Index
 }
 
-// subscribe needs no copy of the state that the actor sees. While an actor reads, the member
-// applies nothing, so the next command in the ring follows that state.
+// subscribe implements [source]. It needs no copy of the state that the actor is reading: the
+// member applies nothing during a read, so the next command in the ring directly follows that
+// state.
 func (l *local) subscribe(to *subscriber, seen *view, starts *starts) subscription {
 	s := &localSubscription{
 		source: l, to: to, cursor: l.machine.ring.Open(), after: cursor{isOfAnyGroup: true},
@@ -54,7 +56,7 @@ func (l *local) subscribeAfter(to *subscriber, after cursor, _ *starts) subscrip
 	return s.run
 }
 
-// withGroup has nothing to add: a member that shows a state knows its group.
+// withGroup just calls get, because a member that shows a state already knows its group's ID.
 func (*local) withGroup(_ context.Context, get func() (view, error)) (view, error) { return get() }
 
 func (l *local) cursorOf(*view) cursor {
@@ -87,7 +89,8 @@ func (s *localSubscription) run(ctx context.Context) error {
 	})
 }
 
-// findGroup waits until the member knows its group. One that joins applies commands before that.
+// findGroup waits until the member knows its group's ID, and checks the cursor against it. A
+// joining member applies commands before it knows the ID.
 func (s *localSubscription) findGroup(ctx context.Context) error {
 	if s.source.groupID() == 0 {
 		if _, err := s.source.catchUp(ctx); err != nil {
@@ -119,7 +122,7 @@ func (s *localSubscription) findStart(ctx context.Context) error {
 	return nil
 }
 
-// passNext passes at least one command or gap.
+// passNext delivers or skips the next commands in the ring, or handles a gap.
 func (s *localSubscription) passNext(ctx context.Context) error {
 	s.cursor.Release(s.to.handled())
 	next, err := s.cursor.Next(ctx)
@@ -138,8 +141,8 @@ func (s *localSubscription) passNext(ctx context.Context) error {
 	return err
 }
 
-// passGap continues after commands that the ring lacks, if the subscriber does not need them, or
-// can get them from another member.
+// passGap handles commands that the ring lacks. It skips them if they precede the subscription, and
+// otherwise gets them from another member's history. If neither is possible, it returns an error.
 func (s *localSubscription) passGap(ctx context.Context, gap *feed.Gap) error {
 	isOld, err := s.skipIfOld(ctx, gap.Position)
 	m, isStartKnown := s.source.machine, s.cursor.Index >= s.caughtUp
@@ -153,8 +156,9 @@ func (s *localSubscription) passGap(ctx context.Context, gap *feed.Gap) error {
 	return s.source.others.followHistory(ctx, s.to, s.cursor.Index, m.loadOrigin())
 }
 
-// skipIfOld skips the entries up to a position if they precede the subscription. The start was
-// found some time after the call of Subscribe, so the last commands before it may be new ones.
+// skipIfOld skips the entries up to a position if they precede the call of Subscribe, and reports
+// whether it has. The member caught up some time after that call, so the last commands before
+// caughtUp may already belong to the subscription.
 func (s *localSubscription) skipIfOld(ctx context.Context, p hooks.Position) (bool, error) {
 	if p.Index > s.caughtUp {
 		return false, nil
@@ -162,7 +166,8 @@ func (s *localSubscription) skipIfOld(ctx context.Context, p hooks.Position) (bo
 	if isOld, err := s.call.IsAfter(ctx, p); !isOld {
 		return false, err
 	}
-	// For an own command without a known index, its time has to suffice.
+	// Never skip a command that this value has proposed since the call. If the index of such a
+	// command is not known, the check of its timestamp above has to suffice.
 	if first, _ := s.own.first(ctx, s.to.cfg.AskTimeout); p.Index >= first {
 		return false, nil
 	}

@@ -17,7 +17,8 @@ import (
 	"example.com/raftactor/internal/value/paging"
 )
 
-// ReadLocal calls see with a state that has the commands up to minIndex, and returns its index.
+// ReadLocal calls see with a state that includes the commands up to minIndex, and returns the
+// state's index.
 func (v *Value) ReadLocal(
 	ctx context.Context, minIndex raft.Index, see func(state any),
 ) (index raft.Index, err error) {
@@ -37,7 +38,7 @@ func (v *Value) ReadLocal(
 	return index, err
 }
 
-// AskReadLocal is ReadLocal for actors, as [Value.AskRead] is Read.
+// AskReadLocal is the form of ReadLocal for actors. See [Value.AskRead].
 func (v *Value) AskReadLocal(
 	ctx actor.Context, minIndex raft.Index, see func(state any, index raft.Index, err error),
 ) {
@@ -61,7 +62,7 @@ func (v *Value) askReadLocal(
 	})
 	go func() {
 		defer cancel()
-		err := async.ErrGoexit // in the codec
+		err := async.ErrGoexit // stays if the codec calls runtime.Goexit
 		defer func() { finish(present, err) }()
 		defer func() { span.End(present.localIndex(), err) }()
 		present, err = v.source.withGroup(timeout, func() (view, error) {
@@ -70,8 +71,8 @@ func (v *Value) askReadLocal(
 	}()
 }
 
-// localIndex returns the index of the state that a view of localView is showing. It is zero if the
-// member has replaced its state meanwhile: the caller then needs another view.
+// localIndex returns the index of the state in a view from localView. It returns zero if the member
+// has replaced its state in the meantime, and the caller then needs a new view.
 func (v view) localIndex() raft.Index {
 	if v.liveIndex != nil {
 		return raft.Index(v.liveIndex.Load())
@@ -79,7 +80,8 @@ func (v view) localIndex() raft.Index {
 	return v.Index
 }
 
-// GetLocal returns the answer for a state with the commands up to minIndex, with its index.
+// GetLocal runs the query on a state that includes the commands up to minIndex. It returns the
+// answer with the state's index.
 func (q *Query) GetLocal(
 	ctx context.Context, v *Value, argument any, minIndex raft.Index,
 ) (raft.Result, error) {
@@ -90,7 +92,7 @@ func (q *Query) GetLocal(
 	return q.getLocal(ctx, v, c, minIndex)
 }
 
-// AskLocal is GetLocal for actors, as [Query.Ask] is Get.
+// AskLocal is the form of GetLocal for actors. See [Query.Ask].
 func (q *Query) AskLocal(
 	ctx actor.Context, v *Value, argument any, minIndex raft.Index, done func(raft.Result, error),
 ) {
@@ -119,8 +121,8 @@ func (q *Query) getLocal(
 	return reply, nil
 }
 
-// localView sends no message if the machine has an index for local reads that is high enough.
-// Otherwise the member has to accept a request, which sets that index.
+// localView implements [source]. If the state machine's localIndex is high enough, it sends no
+// message. Otherwise it sends a request, which sets localIndex once the member accepts it.
 func (l *local) localView(ctx context.Context, minIndex raft.Index) (view, error) {
 	index := &l.machine.localIndex
 	isEnough := func() bool { return raft.Index(index.Load()) >= max(minIndex, 1) }
@@ -140,7 +142,7 @@ func (l *local) localView(ctx context.Context, minIndex raft.Index) (view, error
 	return view{live: l.machine.state, liveIndex: index}, nil
 }
 
-// localAnswer leaves the query to the caller, which has the state at hand.
+// localAnswer returns no answer, so that the caller runs the query itself on the local state.
 func (*local) localAnswer(context.Context, *call, raft.Index) ([]byte, raft.Index, error) {
 	return nil, 0, nil
 }
@@ -173,9 +175,9 @@ func (r *remote) localAnswer(
 	return whole, index, failure
 }
 
-// askLocally is [reader.ask] for a local read, and returns the index of the answer. A member of an
-// earlier release would also show a state that it is still replaying, so it gets a linearizable
-// read instead.
+// askLocally is [reader.ask] for a local read, and returns the index of the answer. An older member
+// that does not know requestLocal gets a linearizable read instead, because its local reads may
+// show a state that it is still replaying.
 func (r *remote) askLocally(
 	ctx context.Context, request []byte, minIndex raft.Index,
 	read func(*paging.Reader), readOld func(raft.Result),
@@ -200,7 +202,7 @@ func (r *remote) askLocally(
 }
 
 // isUnknownRequest reports whether a reply comes from a release that does not know the request.
-// That of 0.2 is the whole state.
+// Release 0.2 answers an unknown request with its whole state.
 func isUnknownRequest(reply raft.Result, err error) bool {
 	if err == nil {
 		return !paging.IsPage(reply.Data)
@@ -231,5 +233,5 @@ func (h *highestIndex) raise(index raft.Index) {
 // RecordWrite records the index of a command whose result the caller is about to get.
 func (v *Value) RecordWrite(index raft.Index) { v.writeIndex.raise(index) }
 
-// WriteIndex returns the highest index of RecordWrite.
+// WriteIndex returns the highest index that was passed to RecordWrite.
 func (v *Value) WriteIndex() raft.Index { return raft.Index(v.writeIndex.Load()) }

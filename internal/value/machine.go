@@ -22,22 +22,26 @@ type Machine struct {
 	// origin is the codec.Origin of the state. The applier writes it, and subscriptions read it.
 	origin atomic.Uint32
 	ring   *feed.Ring // for subscribers
-	// restoring is the last entry of the latest snapshot to restore. Owned by the applier.
+	// restoring is the position of the last entry in the snapshot that is restored next. Owned by
+	// the applier.
 	restoring hooks.Position
-	// isHalfRestored: Restore has given up the old state, and then failed. Owned by the applier.
+	// isHalfRestored is true if Restore has discarded the old state, and then failed. Owned by the
+	// applier.
 	isHalfRestored bool
 	// history is nil until the member has started its applier.
 	history atomic.Pointer[hooks.History]
 	// lastCommand is the index of the last command that was applied since the start or a restore.
 	// Owned by the applier.
 	lastCommand raft.Index
-	// localIndex is the index of the state for local reads. It is zero until the member accepts
-	// such a read, and again when the state is replaced, because the new one may still be built.
-	// The applier writes it. It stays valid for a reader that holds the state.
+	// localIndex is the index of the state, for local reads. It is zero until the member accepts a
+	// local read. It is reset to zero when the state is replaced, because the member may have to
+	// replay its log again. The applier writes it. It does not change while a reader holds the
+	// state's lock.
 	localIndex atomic.Uint64
-	// isFilled: the machine has had a command or a snapshot.
+	// isFilled is true once the state machine has applied a command or restored a snapshot.
 	isFilled atomic.Bool
-	// shared is the image that readers of the whole state share, and pages are their transfers.
+	// shared caches an image for the readers of the whole state. pages sends large answers in
+	// pages.
 	shared sharedImage
 	pages  paging.Sender
 }
@@ -70,7 +74,7 @@ func (m *Machine) NewMachine() raft.Machine {
 	return &struct{ *Machine }{m}
 }
 
-// close frees what the machine keeps for readers.
+// close frees the memory that the state machine keeps for readers.
 func (m *Machine) close() {
 	m.pages.Close()
 	m.ring.Close()
@@ -114,7 +118,7 @@ func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
 	return whole, err
 }
 
-// replace replaces the state by the one at a position.
+// replace replaces the state with s, which is the state at the log position at.
 func (m *Machine) replace(s any, o codec.Origin, at hooks.Position) {
 	m.origin.Store(uint32(o))
 	m.shared.drop()

@@ -7,15 +7,16 @@ import (
 )
 
 const (
-	// batchedBytesMax limits a call and an answer in a batch, so that a batch needs no pages, and a
-	// large answer delays no small one.
+	// batchedBytesMax limits the size of each call and each answer in a batch, so that a batch
+	// needs no paging, and a large answer delays no small one.
 	batchedBytesMax = 2000
-	// batchWorkMax is the time after which a member leaves the rest of a batch unanswered. Many slow
-	// queries would otherwise look like one that hangs.
+	// batchWorkMax is the time after which a member leaves the rest of a batch unanswered. Many
+	// slow queries would otherwise look like a state machine that hangs.
 	batchWorkMax = 50 * time.Millisecond
 )
 
-// answerBatch answers the calls of a batch. An answer is empty if its call has to come alone.
+// answerBatch answers the calls of a batch. An empty answer means that the client must send that
+// call separately.
 func (m *Machine) answerBatch(batch []byte) ([]byte, error) {
 	requests := querybatch.Split(batch)
 	if requests == nil {

@@ -16,7 +16,8 @@ func (m *Machine) IsEmpty() bool { return !m.isFilled.Load() }
 // isLocalAnswer reports whether a request is a requestAnswer within a requestLocal.
 func isLocalAnswer(payload []byte) bool { return hasPrefix(payload, requestLocal+requestAnswer) }
 
-// answerLocally answers such a request. An empty answer tells the client to fetch the state.
+// answerLocally answers a requestAnswer within a requestLocal. An empty answer makes the client
+// fetch the state, and run the query itself.
 func (m *Machine) answerLocally(payload []byte) ([]byte, error) {
 	query := callIn(payload[len(requestLocal):])
 	c, err := m.findCall(query)
@@ -33,8 +34,8 @@ func (m *Machine) answerLocally(payload []byte) ([]byte, error) {
 	return m.pages.Send(answer)
 }
 
-// startLocalRead is StartQuery for any other requestLocal. The member has accepted the request, so
-// this state and all later ones may be shown.
+// startLocalRead is StartQuery for a requestLocal that does not contain a requestAnswer. The member
+// has accepted the request, so from now on local reads may see the state.
 func (m *Machine) startLocalRead(
 	payload []byte, applied raft.Index,
 ) func(context.Context) ([]byte, error) {

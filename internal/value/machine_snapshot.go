@@ -13,7 +13,7 @@ import (
 	"example.com/raftactor/internal/value/state"
 )
 
-// capture returns an image of the present state. It is quick if the bulk of that is in Maps.
+// capture returns an image of the current state. It is quick if most of the state is in Maps.
 func (m *Machine) capture() (captured image, err error) {
 	failure := m.state.Freeze(func(s any, attach func(codec.Collection)) {
 		if m.encoding.own == nil {
@@ -38,8 +38,8 @@ func (m *Machine) Snapshot() (raft.View, error) {
 	return verifiedView{captured}, err
 }
 
-// ViewOfNew returns the snapshot of a new state that fill has filled. The state of m stays as it
-// is.
+// ViewOfNew creates a new state, lets fill populate it, and returns its snapshot. The state of m
+// does not change.
 func (m *Machine) ViewOfNew(fill func(state any) error) (raft.View, error) {
 	filled := m.cfg.Program.NewState()
 	if err := fill(filled); err != nil {
@@ -48,7 +48,8 @@ func (m *Machine) ViewOfNew(fill func(state any) error) (raft.View, error) {
 	return (&Machine{definition: m.definition, state: state.New(filled)}).Snapshot()
 }
 
-// A verifiedView fails unless it restores the state, so that the log stays.
+// A verifiedView verifies its image before writing it. If the image would not restore the state,
+// the snapshot fails, so that the log is not compacted.
 type verifiedView struct{ image }
 
 func (v verifiedView) WriteTo(w io.Writer) (int64, error) {
@@ -66,9 +67,10 @@ func (m *Machine) decodeSnapshot(r io.Reader, into any) (codec.Origin, error) {
 	return origin, err
 }
 
-// Restore implements [raft.Machine]. Local reads go on with the old state meanwhile. Until the
-// first of them, each read waits for the applier anyway, so the old state is given up at once. A
-// member that starts and then gets a snapshot thus needs the memory of only one state.
+// Restore implements [raft.Machine]. If the member serves local reads, they continue on the old
+// state meanwhile. Before the first local read, every read waits for the applier anyway, so Restore
+// discards the old state first. A member that starts and then receives a snapshot thus needs memory
+// for only one state.
 func (m *Machine) Restore(r io.Reader) error {
 	restored := m.cfg.Program.NewState()
 	if m.localIndex.Load() != 0 {
@@ -92,8 +94,9 @@ func (m *Machine) Restore(r io.Reader) error {
 	})
 }
 
-// HashState implements [raft.StateHasher]. A state with its own Codec may have parts that differ
-// between members for good reasons, so only its encoding counts, if that is deterministic.
+// HashState implements [raft.StateHasher]. With the application's own Codec, a state may contain
+// unencoded parts that legitimately differ between members. HashState then hashes only the encoded
+// state, and only if the Codec is deterministic.
 func (m *Machine) HashState() (sum func() (uint64, error)) {
 	sum = func() (uint64, error) { return 0, errors.ErrUnsupported }
 	switch {

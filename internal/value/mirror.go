@@ -15,36 +15,39 @@ import (
 	"example.com/raftactor/internal/value/feed"
 )
 
-// A mirror is the copy of the state on which a client's subscription computes results. It is ahead
-// of the actor, and cannot go back. So it keeps its latest results in a ring, and outlives the
-// subscription: the actor's next instance takes it over.
+// A mirror is a copy of the state, on which a client's subscription computes the results of
+// commands. It runs ahead of the actor, and cannot be rewound. To let a restarted actor resume, it
+// therefore keeps its latest results in a ring, and outlives the subscription: the actor's next
+// instance takes it over.
 type mirror struct {
 	all  *mirrors
 	ring *feed.Ring
-	// owner is the latest subscriber. Guarded by the mu of all.
+	// owner is the latest subscriber. Guarded by all.mu.
 	owner *subscriber
-	// lingeringBytes is the size of the state after the owner has ended, or zero. Guarded likewise.
+	// lingeringBytes is the size of the state once the owner has ended, and zero before. Guarded by
+	// all.mu.
 	lingeringBytes int64
-	// lock has a token while a subscription uses the fields below.
+	// lock is a semaphore that a subscription holds while it uses the fields below.
 	lock    chan struct{}
 	replica replica
-	// isBroken: the replica has failed, perhaps in the middle of a command.
+	// isBroken is true if the replica has failed, perhaps in the middle of a command.
 	isBroken bool
 }
 
-// mirrors are those of a client, oldest first. The zero value has none. They are safe for
+// mirrors lists the mirrors of a client, oldest first. The zero value is empty. It is safe for
 // concurrent use.
 type mirrors struct {
-	// budget limits the unused mirrors. Each change is reported to it after the release of mu.
+	// budget limits the memory of unused mirrors. Each change is reported to it after mu is
+	// unlocked.
 	budget *feed.Budget
 
 	mu   sync.Mutex
 	list []*mirror // guarded by mu
 }
 
-// add returns a new mirror for the commands after an index. It replaces an unused one, so that a
-// client never has more copies of the state than it has had subscriptions at once, and all
-// those of an earlier group.
+// add returns a new mirror for the commands after an index. It discards all mirrors of an earlier
+// group. It also discards one unused mirror, so that a client never has more copies of the state
+// than it has had concurrent subscriptions.
 func (all *mirrors) add(r *reader, start stateCopy, after raft.Index, owner *subscriber) *mirror {
 	m := &mirror{
 		all: all, ring: feed.New(0), owner: owner, lock: make(chan struct{}, 1),
@@ -67,8 +70,8 @@ func (all *mirrors) add(r *reader, start stateCopy, after raft.Index, owner *sub
 }
 
 // take returns an unused mirror that can continue after a cursor, or nil. Several actors may
-// restart at once, also with new PIDs. So it prefers the actor's own, and then the one that is
-// least ahead, which leaves the others to actors with a higher index.
+// restart at once, even with new PIDs. take therefore prefers the actor's own mirror, and then the
+// mirror that is least ahead, which leaves the others to actors with a higher index.
 func (all *mirrors) take(after cursor, owner *subscriber) (found *mirror) {
 	defer all.budget.Update(all)
 	all.mu.Lock()
@@ -92,9 +95,11 @@ func (all *mirrors) take(after cursor, owner *subscriber) (found *mirror) {
 	return found
 }
 
-// linger keeps the mirror of a subscription that has ended, for the next one.
+// linger keeps the mirror of an ended subscription for a while, so that the next subscription can
+// take it over.
 func (all *mirrors) linger(owner *subscriber) {
-	// The subscriber refers to its actor, which the timer must not keep when the mirror is gone.
+	// Use a weak pointer. The subscriber refers to its actor, which the timer must not keep alive
+	// once the mirror is gone.
 	ended := weak.Make(owner)
 	time.AfterFunc(feed.Linger, func() {
 		if owner := ended.Value(); owner != nil {
@@ -104,7 +109,8 @@ func (all *mirrors) linger(owner *subscriber) {
 	owner.whenEnded(func() { go all.measure(owner) })
 }
 
-// measure counts the mirror of an ended subscription in the budget, with its encoded size.
+// measure charges the mirror of an ended subscription to the budget, with the size of its encoded
+// state.
 func (all *mirrors) measure(owner *subscriber) {
 	m := all.ownedBy(owner)
 	if m == nil {
@@ -112,7 +118,7 @@ func (all *mirrors) measure(owner *subscriber) {
 	}
 	m.lock <- struct{}{}
 	defer func() { <-m.lock }()
-	bytes, _ := m.replica.encodedBytes(owner.encoding) // after an error, that of a part
+	bytes, _ := m.replica.encodedBytes(owner.encoding) // after an error, the size so far
 	defer all.budget.Update(all)
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -141,7 +147,7 @@ func (all *mirrors) LingeringBytes() (sum int64) {
 	return sum
 }
 
-// Shed implements [feed.Holder]. It removes the oldest mirror that counts.
+// Shed implements [feed.Holder]. It removes the oldest mirror that is charged to the budget.
 func (all *mirrors) Shed() {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -183,7 +189,8 @@ func (all *mirrors) remove(k int) {
 
 func (m *mirror) isUnused() bool { return m.owner.life.Err() != nil }
 
-// follow sends the commands after an index, as soon as the previous owner has ended.
+// follow waits until the mirror's previous owner has ended, and then sends the subscriber the
+// commands after an index.
 func (m *mirror) follow(ctx context.Context, to *subscriber, after raft.Index) (err error) {
 	cursor := m.ring.OpenAfter(after)
 	defer cursor.Close()
@@ -191,7 +198,7 @@ func (m *mirror) follow(ctx context.Context, to *subscriber, after raft.Index) (
 	defer func() {
 		if errors.Is(err, context.Canceled) {
 			m.all.linger(to)
-		} else { // also after a panic
+		} else { // including after a panic
 			m.isBroken = true
 			m.all.drop(to)
 		}
@@ -233,8 +240,8 @@ func (m *mirror) sendKept(to *subscriber, after raft.Index) (raft.Index, error) 
 	}
 }
 
-// commands returns those in the log after an index. The replica may be ahead of the index, but only
-// by entries that are no commands.
+// commands yields the commands in the log after an index. The replica may be ahead of the index,
+// but only by entries that are not commands. Otherwise the sequence yields an error.
 func (m *mirror) commands(ctx context.Context, after raft.Index) iter.Seq2[raft.Command, error] {
 	return func(yield func(raft.Command, error) bool) {
 		for c, err := range m.replica.commandsAfter(ctx, after) {

@@ -8,9 +8,9 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// encodeWithin is EncodeCommand, but stops at a size that the receiver would certainly reject. It
-// calls receiverLimit only for an encoding above usualBytesMax, because a client may have to
-// connect for the answer.
+// encodeWithin is EncodeCommand, but gives up at a size that the receiver would certainly reject.
+// It calls receiverLimit only if the encoding exceeds usualBytesMax, because a client may have to
+// connect to a member to learn the limit.
 func (e *Encoding) encodeWithin(
 	v any, usualBytesMax int, receiverLimit func() int,
 ) ([]byte, error) {
@@ -38,5 +38,5 @@ func (e *Encoding) encodeWithin(
 
 func (l *local) commandBytesMax() int { return l.machine.cfg.CommandBytesMax }
 
-// The members may have a higher CommandBytesMax than their client.
+// commandBytesMax returns the limit of the connected members, which may exceed the client's.
 func (r *remote) commandBytesMax() int { return r.group.RequestBytesMax() }

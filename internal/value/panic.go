@@ -7,12 +7,12 @@ import (
 	"strings"
 )
 
-// framesMax limits the frames of a panic in an error.
+// framesMax limits the number of stack frames in the error for a panic.
 const framesMax = 24
 
-// recoverAs is deferred, and turns a panic of the program's function into an error. That has the
-// stack from the panic up to the call by this package, without the root package's frames, which
-// only add the types.
+// recoverAs, when deferred, turns a panic in one of the application's functions into an error. The
+// error contains the stack from the panic up to this package's call. It omits the frames of the
+// root package, which only convert types.
 func recoverAs(err *error, function string) {
 	p := recover()
 	if p == nil {

@@ -14,17 +14,18 @@ import (
 	"example.com/raftactor/internal/value/feed"
 )
 
-// A Program has the application's types and its apply function. Each any is a pointer.
+// A Program gives access to the application's types and its apply function. Every argument and
+// result of type any is a pointer.
 type Program interface {
 	// NewState returns a zero state.
 	NewState() any
-	// SetMeta fills in what the group knows about a command, if that has a place for it.
+	// SetMeta fills in the command's Meta, if the command has one.
 	SetMeta(command any, from raft.Command)
-	// Apply calls the apply function. It sets the result also with an error.
+	// Apply calls the apply function. It sets result even if the function returns an error.
 	Apply(state, command, result any) error
 }
 
-// Config is a program with the options that concern its value.
+// Config contains a program, and the options that concern its value.
 type Config struct {
 	Program         Program
 	Command, Result reflect.Type
@@ -34,33 +35,35 @@ type Config struct {
 	Codec    Codec
 	Zones    codec.Zones
 	IsStrict bool
-	// IsDeterministic: Codec gives equal states equal bytes.
+	// IsDeterministic is true if Codec encodes equal states as equal bytes.
 	IsDeterministic bool
-	// Version is that of the apply function.
+	// Version is the version of the apply function.
 	Version uint32
-	// HasSkip reports that Options.Skip has an index that may be of this group.
+	// HasSkip is true if Options.Skip lists an index that may be meant for this group.
 	HasSkip bool
 	// CommandBytesMax is the limit in the options, or its default.
 	CommandBytesMax int
 	// HistoryBytes is the size of the commands that a member keeps even without subscribers.
 	HistoryBytes int
-	// Lingering limits what the ended subscriptions of the actor system keep.
+	// Lingering limits the memory that the ended subscriptions of the actor system keep.
 	Lingering *feed.Budget
-	// AskTimeout limits the requests of actors. HasDefaultTimeout: the program has not set it.
+	// AskTimeout is the timeout of requests from actors. HasDefaultTimeout is true if the
+	// application has not set it.
 	AskTimeout        time.Duration
 	HasDefaultTimeout bool
 	// Logger returns a logger that never blocks. Most values never need one.
 	Logger func() hclog.Logger
 }
 
-// A definition is what all parts of a value know about it. It is safe for concurrent use.
+// A definition contains the configuration and the type information that all parts of a value share.
+// It is safe for concurrent use.
 type definition struct {
 	cfg               Config
 	encoding          *Encoding
 	stateType         reflect.Type
 	commands, results *Cells
 	stamp             codec.Stamp // of the commands
-	// ambiguous has the names of the queries about which a warning was logged.
+	// ambiguous contains the ambiguous query names for which a warning was logged.
 	ambiguous sync.Map
 }
 
@@ -75,7 +78,7 @@ func newDefinition(cfg Config) *definition {
 	}
 }
 
-// decodeCommand decodes a command of the log, and fills its Meta in.
+// decodeCommand decodes a command from the log, and fills in its Meta.
 func (d *definition) decodeCommand(c raft.Command, o codec.Origin) (*Cell, error) {
 	command := d.commands.Get()
 	if err := d.encoding.DecodeCommand(c.Data, command.target(d.encoding), o); err != nil {
@@ -85,7 +88,7 @@ func (d *definition) decodeCommand(c raft.Command, o codec.Origin) (*Cell, error
 	return command, nil
 }
 
-// apply applies a command to a state, and returns the result, also with an error.
+// apply applies a command to a state. It returns the result's cell even with an error.
 func (d *definition) apply(state, command any) (*Cell, error) {
 	result := d.results.Get()
 	return result, d.cfg.Program.Apply(state, command, result.Pointer)

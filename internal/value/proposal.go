@@ -15,8 +15,9 @@ type Proposal struct {
 	err   error
 }
 
-// Submit sends a command as soon as there is room, and has its outcome recorded in p. If the
-// command could not be encoded, failure is that outcome.
+// Submit sends a command as soon as the in-flight limits allow, and records its outcome in p.
+// failure is the error from encoding the command. If it is not nil, it becomes the outcome, and
+// nothing is sent.
 func (v *Value) Submit(ctx context.Context, p *Proposal, command []byte, failure error) {
 	p.value, p.done = v, make(chan struct{})
 	if failure != nil {

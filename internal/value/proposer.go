@@ -20,14 +20,14 @@ type Proposer struct {
 	groupName  string
 	route      route
 	askTimeout *async.SharedTimeout
-	// hasDefaultTimeout: the program has not set askTimeout.
+	// hasDefaultTimeout is true if the application has not set askTimeout.
 	hasDefaultTimeout bool
-	// starts are the subscriptions that must not miss the next commands.
+	// starts tracks the subscriptions that are starting, and must not miss the next commands.
 	starts *starts
 	asks   reenter.Order
 }
 
-// A route leads to the log. It is a [groupRoute] or a [member.Fence].
+// A route sends commands to the group. It is a [groupRoute] or a [member.Fence].
 type route interface {
 	Propose(ctx context.Context, command []byte) (raft.Result, error)
 	// Ask is [client.Client.AskFor].
@@ -43,22 +43,23 @@ func NewProposer(g *group.Group, askTimeout time.Duration, isDefault bool) *Prop
 	}
 }
 
-// Fenced returns a proposer whose commands are only applied within one leadership. They wait for
-// the same subscriptions as those of p.
+// Fenced returns a proposer whose commands are applied only within one leadership. It shares p's
+// starting subscriptions, so they include its commands, too.
 func (p *Proposer) Fenced(f *member.Fence) *Proposer {
 	fenced := *p
 	fenced.route, fenced.asks.OnUnhandled = f, f.LogFailure
 	return &fenced
 }
 
-// TraceFailure gives a command that could not be encoded its span, and returns the failure.
+// TraceFailure records a failed span for a command that could not be encoded, and returns the
+// failure.
 func (p *Proposer) TraceFailure(ctx context.Context, failure error) error {
 	_, span := tracing.Begin(ctx, tracing.Propose, p.groupName, "")
 	span.End(0, failure)
 	return failure
 }
 
-// Propose returns the reply to a command.
+// Propose sends a command, and waits for its reply.
 func (p *Proposer) Propose(ctx context.Context, command []byte) (raft.Result, error) {
 	p.starts.wait(ctx)
 	report := p.starts.track()
@@ -69,8 +70,9 @@ func (p *Proposer) Propose(ctx context.Context, command []byte) (raft.Result, er
 	return reply, err
 }
 
-// Ask returns at once, and has done called in a later turn of the actor, unless it is nil. If the
-// command could not be encoded, done gets that failure in the same way.
+// Ask sends a command, and returns at once. done, which may be nil, is called in a later turn of
+// the actor. failure is the error from encoding the command. If it is not nil, nothing is sent, and
+// done gets it in the same way.
 func (p *Proposer) Ask(
 	ctx actor.Context, command []byte, failure error, done func(raft.Result, error),
 ) {
@@ -89,8 +91,8 @@ func (p *Proposer) Ask(
 	}
 }
 
-// tracked returns the callback for a command, which also informs the subscriptions that are
-// beginning. done may be nil.
+// tracked wraps the callback of a command, so that it also reports the outcome to the subscriptions
+// that are starting. done may be nil.
 func (p *Proposer) tracked(done func(raft.Result, error)) func(raft.Result, error) {
 	report := p.starts.track()
 	if report == nil {
@@ -106,7 +108,8 @@ func (p *Proposer) tracked(done func(raft.Result, error)) func(raft.Result, erro
 	}
 }
 
-// A groupRoute leads to any leader. Its errors have the failure of the member in this process.
+// A groupRoute sends commands to whichever member leads. If the member in this process has failed,
+// its errors include that failure.
 type groupRoute struct{ group *group.Group }
 
 func (r groupRoute) Propose(ctx context.Context, command []byte) (raft.Result, error) {
@@ -115,7 +118,7 @@ func (r groupRoute) Propose(ctx context.Context, command []byte) (raft.Result, e
 }
 
 func (r groupRoute) Ask(sender *actor.PID, c client.Call) {
-	if done := c.Done; done != nil { // without one, a result needs no turn of the client's worker
+	if done := c.Done; done != nil { // a nil Done saves the client's worker a wake-up
 		c.Done = func(reply raft.Result, err error) { done(reply, r.explain(err)) }
 	}
 	r.group.Client().AskFor(sender, c)

@@ -11,7 +11,7 @@ import (
 	"unsafe"
 )
 
-// queries has the queries of this program, so that its members can answer them for clients.
+// queries is the process-wide registry of queries, in which members look up the queries of clients.
 var queries = struct {
 	sync.RWMutex
 	byName map[queryName]registeredQuery
@@ -24,12 +24,13 @@ type queryName struct {
 
 type registeredQuery struct {
 	query *Query
-	// source is the place or the method of the query's function. A program may make the same query
-	// again.
+	// source identifies the code of the query's function, by its file and line or by its method
+	// name. A program may register a query again with the same source.
 	source string
 	// closure identifies the function together with its receiver, variables and type arguments.
 	closure unsafe.Pointer
-	// isAmbiguous: another closure has had the name, so the name does not determine the answer.
+	// isAmbiguous is true if different closures were registered under the name, so that the name
+	// does not determine the answer.
 	isAmbiguous bool
 }
 
@@ -51,8 +52,9 @@ func register(q *Query, function reflect.Value) {
 	queries.byName[name] = registeredQuery{q, source, closure, isAmbiguous}
 }
 
-// sourceOf describes the code of a function. Method values have no place of their own, and one
-// method can be reached through several types, so only its name counts.
+// sourceOf identifies the code of a function by its file and line. For a method value it uses only
+// the method's name, because its wrapper has no source position, and one method can be reached
+// through several types.
 func sourceOf(function reflect.Value) string {
 	entry := function.Pointer()
 	code := runtime.FuncForPC(entry)
@@ -64,7 +66,8 @@ func sourceOf(function reflect.Value) string {
 	return "method " + name[strings.LastIndex(name, ".")+1:]
 }
 
-// closureOf returns the pointer that a function value is. Go has no other way to compare two.
+// closureOf returns the pointer that represents a function value. Go has no other way to compare
+// two functions.
 func closureOf(function reflect.Value) unsafe.Pointer {
 	variable := reflect.New(function.Type())
 	variable.Elem().Set(function)
@@ -88,7 +91,7 @@ func (d *definition) lookUp(call []byte) registeredQuery {
 // process. Only the caller knows which one it means, so it has to answer the query itself.
 func (d *definition) isAmbiguous(call []byte) bool { return d.lookUp(call).isAmbiguous }
 
-// warnAmbiguous logs the first call of each ambiguous name.
+// warnAmbiguous logs a warning at the first call of each ambiguous name.
 func (d *definition) warnAmbiguous(call []byte) {
 	if _, hasWarned := d.ambiguous.LoadOrStore(nameIn(call), true); !hasWarned {
 		d.cfg.Logger().Warn("several queries have one name, so a client gets the whole state for "+
@@ -99,7 +102,7 @@ func (d *definition) warnAmbiguous(call []byte) {
 
 var errAmbiguous = errors.New("several queries have the name: ask again")
 
-// findCall decodes the call of a client.
+// findCall looks up the query in a client's encoded call, and decodes its argument.
 func (d *definition) findCall(encoded []byte) (*call, error) {
 	switch found := d.lookUp(encoded); {
 	case found.query == nil:

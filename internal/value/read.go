@@ -17,17 +17,18 @@ import (
 	"example.com/raftactor/internal/value/state"
 )
 
-// A view is a state with all commands up to its Index, or with more. It is a struct and not an
-// interface, so that the function of a read does not escape to the heap.
+// A view is a state that includes at least the commands up to its Index. It is a struct and not an
+// interface, so that a read's callback does not escape to the heap.
 type view struct {
 	stateCopy
-	// live is the state of the member in this process, which replaces the copy, or nil.
+	// live is the state of the member in this process, or nil. If it is set, it is used instead of
+	// the copy.
 	live *state.Guard
 	// liveIndex is the index of live in a local read, and otherwise nil.
 	liveIndex *atomic.Uint64
 }
 
-// show calls see with the state, unless it returns an error.
+// show calls see with the state. If it returns an error, see was not called.
 func (v view) show(ctx context.Context, see func(state any)) error {
 	if v.live == nil {
 		see(v.state)
@@ -44,7 +45,7 @@ func (v view) show(ctx context.Context, see func(state any)) error {
 	}
 }
 
-// Read calls see with a state that has all acknowledged commands.
+// Read calls see with a state that includes all acknowledged commands.
 func (v *Value) Read(ctx context.Context, see func(state any)) (err error) {
 	var present view
 	ctx, span := tracing.Begin(ctx, tracing.Read, v.group.Name(), "")
@@ -55,7 +56,8 @@ func (v *Value) Read(ctx context.Context, see func(state any)) (err error) {
 	return present.show(ctx, see)
 }
 
-// askContext returns the context for a read of an actor. It is in the trace of the actor's message.
+// askContext returns the context for an actor's read. It continues the trace of the actor's current
+// message.
 func askContext(ctx actor.Context, deadline time.Time) (context.Context, context.CancelFunc) {
 	traced := tracing.WithMessage(reenter.Of(ctx).Life(), ctx)
 	if hooks.KitOf(ctx.ActorSystem()) != nil {
@@ -64,7 +66,7 @@ func askContext(ctx actor.Context, deadline time.Time) (context.Context, context
 	return context.WithDeadline(traced, deadline)
 }
 
-// AskRead is Read for actors. It returns at once, and has see called in a later turn: with the
+// AskRead is Read for actors. It returns at once, and see is called in a later turn: with the
 // state, or with nil and an error.
 func (v *Value) AskRead(ctx actor.Context, see func(state any, err error)) {
 	timeout, cancel := askContext(ctx, time.Now().Add(v.cfg.AskTimeout))
@@ -72,7 +74,7 @@ func (v *Value) AskRead(ctx actor.Context, see func(state any, err error)) {
 	finish := v.seeLater(ctx, firstStateWait, see)
 	go func() {
 		defer cancel()
-		present, err := view{}, async.ErrGoexit // in the codec
+		present, err := view{}, async.ErrGoexit // stays if the codec calls runtime.Goexit
 		defer func() { finish(present, err) }()
 		defer func() { span.End(present.Index, err) }()
 		present, err = v.source.withGroup(timeout, func() (view, error) {
@@ -81,14 +83,14 @@ func (v *Value) AskRead(ctx actor.Context, see func(state any, err error)) {
 	}()
 }
 
-// firstStateWait is the time for which an actor waits for a command that is being applied. After
-// it, the actor continues with its messages until that command has ended. Its next try waits
-// longer, so that a series of slow commands cannot starve it.
+// firstStateWait is how long an actor's turn waits for the state's lock while a command is being
+// applied. After that, the actor handles other messages until the command has finished. Its next
+// attempt waits longer, so that a series of slow commands cannot starve it.
 const firstStateWait = 10 * time.Millisecond
 
-// seeLater returns a function that has see called in a later turn of the actor. That turn waits for
-// the state for a limited time. The state is not held until the turn begins: a busy actor would
-// hold up the member.
+// seeLater returns a function that schedules see for a later turn of the actor. That turn waits for
+// the state's lock for at most wait. The lock is not taken before the turn begins, because a busy
+// actor would then block the member.
 func (v *Value) seeLater(
 	ctx actor.Context, wait time.Duration, see func(any, error),
 ) (finish func(view, error)) {
@@ -110,7 +112,8 @@ func (v *Value) seeLater(
 	})
 }
 
-// A heldState is the state, which another goroutine locks for reading until released is closed.
+// A heldState is a read lock on the state. A helper goroutine takes the lock, and holds it until
+// released is closed.
 type heldState struct {
 	ready, released chan struct{}
 	// One of state and err is set when ready is closed.
@@ -134,7 +137,7 @@ func (v view) hold() *heldState {
 	return h
 }
 
-// await waits until h is ready, or returns an error.
+// await waits until h is ready, and returns an error if that takes longer than limit.
 func (h *heldState) await(limit time.Duration) error {
 	select {
 	case <-h.ready:

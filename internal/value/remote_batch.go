@@ -10,7 +10,7 @@ import (
 	"example.com/raftactor/internal/engine/share"
 )
 
-// batchPause is the time without batches after one has failed.
+// batchPause is how long a client sends no batches after a batch has failed.
 const batchPause = time.Minute
 
 // batches lets the concurrent queries of a client share requests. It is safe for concurrent use.
@@ -26,8 +26,9 @@ func newBatches(via func() *client.Client) *batches {
 	return b
 }
 
-// answer returns the result of a call. Without a result and an error, the caller asks alone. So
-// each query that fails or is denied gets its own rejection.
+// answer sends a call in a batch, and returns its result. If it returns neither a result nor an
+// error, the caller must send the call separately. That way, each query that fails or is denied
+// gets its own rejection.
 func (b *batches) answer(ctx context.Context, c *call) ([]byte, error) {
 	if len(c.encoded) > batchedBytesMax || c.query.isLarge.Load() || b.isPaused.Load() {
 		return nil, nil
@@ -42,8 +43,9 @@ func (b *batches) answer(ctx context.Context, c *call) ([]byte, error) {
 	return answers[position], nil
 }
 
-// send returns nil if the batch fails. A member before 0.6 does not know the request, and Authorize
-// may deny it. Further batches would then only cost each query a round trip.
+// send sends a batch, and returns its answers, or nil if it fails. After a failure, it pauses
+// batching. A member before release 0.6 does not know the request, and Authorize may deny it, so
+// further batches would only cost each query an extra round trip.
 func (b *batches) send(ctx context.Context, calls []*call, e *share.Explainer) (answers [][]byte) {
 	batch := querybatch.New(len(calls) * (len(requestAnswer) + len(calls[0].encoded) + 2))
 	for _, c := range calls {

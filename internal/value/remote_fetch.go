@@ -18,11 +18,11 @@ import (
 type fetches struct {
 	queue  share.Queue[struct{}, *encodedState]
 	reader *reader
-	// isSmall: the last state had one page.
+	// isSmall is true if the last state that was fetched fit into one page.
 	isSmall atomic.Bool
 }
 
-// An encodedState is immutable.
+// An encodedState is a fetched state that several callers decode. It is immutable.
 type encodedState struct {
 	header stateHeader
 	data   []byte
@@ -35,8 +35,8 @@ func newFetches(r *reader) *fetches {
 	return f
 }
 
-// fetch returns a copy of a state with all acknowledged commands. If a shared request brings none,
-// the caller makes its own, whose error has the cause.
+// fetch returns a copy of a state that includes all acknowledged commands. If the shared request
+// yields no state, fetch sends a separate request, whose error then gives the cause.
 func (f *fetches) fetch(ctx context.Context) (stateCopy, error) {
 	defer f.queue.Exit()
 	if f.queue.Enter(ctx) && f.isSmall.Load() {
@@ -56,7 +56,8 @@ func (f *fetches) fetch(ctx context.Context) (stateCopy, error) {
 	})
 }
 
-// send returns nil if the request fails, or the state is no single page.
+// send makes the shared request. It returns nil if the request fails, or if the state needs more
+// than one page.
 func (f *fetches) send(ctx context.Context, _ []struct{}, e *share.Explainer) (s *encodedState) {
 	_ = f.ask(ctx, e, func(pages *paging.Reader) {
 		var header stateHeader

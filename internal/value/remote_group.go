@@ -9,16 +9,17 @@ import (
 	"example.com/raftactor/internal/engine/client"
 )
 
-// A client outlives its group: after a deletion or a recovery, its calls go to the new group of the
-// name. A cursor therefore needs the id of the group that has answered, which no answer contains.
-// Usually the request has named the id, and the member has checked it. Otherwise, as at a client's
-// first request, the member's status has it.
+// A client can outlive its group: after a deletion or a recovery, its calls go to the new group of
+// the same name. A cursor therefore needs the ID of the group that has answered, but answers do not
+// contain it. Usually the request has named the ID, and the member has checked it. Otherwise, as in
+// a client's first request, the client reads the ID from the member's status.
 
-// identifyAttempts limits the requests whose member does not answer the request for its status.
+// identifyAttempts limits how often identify repeats a request because the member that answered it
+// does not return its status.
 const identifyAttempts = 3
 
-// identify makes a request, and returns the id of the group that has answered it. The id is zero if
-// the members do not name it.
+// identify makes a request, and returns the ID of the group that has answered it. The ID is zero if
+// the members do not report it.
 func (r *remote) identify(
 	ctx context.Context, request func() (client.Origin, error),
 ) (group uint64, _ error) {

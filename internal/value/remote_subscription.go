@@ -9,10 +9,11 @@ import (
 	"example.com/raftactor/internal/value/paging"
 )
 
-// A client gets results from the rings of the members if these keep a history. Otherwise each
-// subscription computes them on a copy of the state, its mirror.
+// A client gets the results of commands from the members' rings, if the members keep a history.
+// Otherwise each subscription computes the results on its mirror, a copy of the state.
 
-// subscribe begins after the state that the actor sees, or else after the present one.
+// subscribe starts a subscription after the state that the actor is reading, or else after the
+// group's current state.
 func (r *remote) subscribe(to *subscriber, seen *view, starts *starts) subscription {
 	if seen != nil {
 		return r.subscribeAfterState(to, seen.stateCopy)
@@ -46,7 +47,9 @@ func (r *remote) subscribe(to *subscriber, seen *view, starts *starts) subscript
 	}
 }
 
-// holdForCopy holds the value's commands back, unless the members are known to keep a history.
+// holdForCopy holds the value's commands back until release is called, so that they do not end up
+// in the copy of the state that the subscription fetches. It does nothing if the members are known
+// to keep a history.
 func (r *remote) holdForCopy(starts *starts) (isHeld bool, release func()) {
 	if r.hasHistory.Load() {
 		return false, func() {}
@@ -54,12 +57,13 @@ func (r *remote) holdForCopy(starts *starts) (isHeld bool, release func()) {
 	return true, starts.hold()
 }
 
-// fetchFixed returns the present state, and calls onFixed before each attempt to transfer one.
+// fetchFixed returns the current state. In each attempt, it calls onFixed as soon as the member has
+// captured the state, before the transfer.
 func (r *remote) fetchFixed(ctx context.Context, onFixed func()) (stateCopy, error) {
 	return r.fetchWith(func(read func(*paging.Reader), readOld func(raft.Result)) error {
 		q := client.Query{Payload: []byte(requestState)}
 		return r.ask(ctx, r.group.Client(), q, func(pages *paging.Reader) {
-			if pages.Err() == nil { // the member had room for the transfer
+			if pages.Err() == nil { // the member has accepted the transfer
 				onFixed()
 			}
 			read(pages)
@@ -70,18 +74,19 @@ func (r *remote) fetchFixed(ctx context.Context, onFixed func()) (stateCopy, err
 	})
 }
 
-// fetchStart returns a state without any of the own commands. It releases them when a member has
-// fixed the state. If the transfer then fails, the state of the next attempt may be too late.
+// fetchStart returns a state that includes none of the value's own commands since the call of
+// Subscribe. It releases the held commands as soon as a member has captured the state. If that
+// transfer fails, the state of the next attempt may include them, and fetchStart returns an error.
 func (r *remote) fetchStart(
 	ctx context.Context, own *ownCommands, isHeld bool, release func(),
 ) (stateCopy, error) {
-	var wasHeld bool // until the last attempt
+	var wasHeld bool // the commands were held until the last attempt
 	start, err := r.fetchFixed(ctx, func() {
 		wasHeld, isHeld = isHeld, false
 		release()
 	})
 	own.stop()
-	if err != nil || wasHeld || start.isPartial { // a partial state ends with errOutdated
+	if err != nil || wasHeld || start.isPartial { // a partial state fails later anyway
 		return start, err
 	}
 	after, err := own.startAfter(ctx, start.Index, r.cfg.AskTimeout)
@@ -91,15 +96,15 @@ func (r *remote) fetchStart(
 	return start, err
 }
 
-// subscribeAfterState runs while the actor is still reading the state.
+// subscribeAfterState starts a subscription after the state seen. It is called while the actor is
+// still reading that state.
 func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscription {
 	index, origin := seen.Index, seen.origin
 	after := cursor{group: seen.from.Group, index: index, isOfAnyGroup: seen.from.Group == 0}
 	var m *mirror
 	var failure error
 	if !r.hasHistory.Load() {
-		// The mirror exists from now on, because the actor may restart before a member has
-		// answered.
+		// Create the mirror now, because the actor may restart before a member has answered.
 		var start stateCopy
 		if start, failure = seen.copied(r.encoding); failure == nil && start.state != nil {
 			to.groupID = after.group
@@ -136,8 +141,8 @@ func (r *remote) subscribeAfter(to *subscriber, after cursor, starts *starts) su
 	return func(ctx context.Context) error {
 		defer release()
 		if m != nil {
-			// The mirror may have outlived its group. It needs no leader, so neither does this
-			// check.
+			// Check that the mirror has not outlived its group. Resuming from a mirror needs no
+			// leader, so use a local query.
 			if _, err := r.askForHistory(ctx, to, client.Query{IsLocal: true}); err != nil {
 				r.mirrors.linger(to)
 				return err
@@ -152,8 +157,9 @@ func (r *remote) subscribeAfter(to *subscriber, after cursor, starts *starts) su
 	}
 }
 
-// resume continues after a cursor for which this process has no mirror. Without a history, the
-// present state serves if no command has followed the cursor.
+// resume continues after a cursor for which this process has no mirror. If the members keep no
+// history, it can still start from the current state, provided that no command has followed the
+// cursor.
 func (r *remote) resume(ctx context.Context, to *subscriber, after cursor, release func()) error {
 	status, err := r.askForHistory(ctx, to, client.Query{})
 	if err == nil {
@@ -181,15 +187,15 @@ func (r *remote) resume(ctx context.Context, to *subscriber, after cursor, relea
 	return r.followCopy(ctx, to, after.index, start)
 }
 
-// followCopy sends the commands after an index, with their results on a new mirror.
+// followCopy sends the commands after an index, and computes their results on a new mirror.
 func (r *remote) followCopy(
 	ctx context.Context, to *subscriber, after raft.Index, start stateCopy,
 ) error {
 	return r.mirrors.add(r.reader, start, after, to).follow(ctx, to, after)
 }
 
-// askForHistory returns the status of a member, and sets the subscriber's group to that member's.
-// It sends q with the payload for that.
+// askForHistory requests a member's historyStatus, and sets the subscriber's group ID to the
+// member's. It sets the payload of q, and uses its other fields as they are.
 func (r *remote) askForHistory(
 	ctx context.Context, to *subscriber, q client.Query,
 ) (status historyStatus, err error) {

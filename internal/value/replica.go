@@ -14,22 +14,25 @@ import (
 type replica struct {
 	stateCopy
 	reader *reader
-	// groupID is that of the state. With zero, the client chooses the group of the commands.
+	// groupID is the ID of the group that the state comes from. If it is zero, the client chooses
+	// the group from which the commands come.
 	groupID uint64
-	// confirmed is the index up to which commands of a newer version lead to the group's state.
+	// confirmed is the index up to which confirm has verified the commands of a newer version.
 	confirmed raft.Index
-	// isOutdated: this program has had another effect before. It then confirms single commands
-	// only, because in a series a later command may hide a difference.
+	// isOutdated is true if this program's apply function has already produced a different state
+	// than the group's. confirm then verifies only single commands, because in a series, a later
+	// command may hide a difference.
 	isOutdated bool
 }
 
 // errOutdated ends a replica, which would otherwise show a state that the group never had.
 var errOutdated = errors.New("this program is older than the group's: upgrade it")
 
-// shortPause is the silence after which a stream has probably delivered all applied commands.
+// shortPause is the time without commands after which a stream has probably delivered all applied
+// commands.
 const shortPause = 100 * time.Millisecond
 
-// commands returns the group's commands after the state with which the replica has begun.
+// commands returns the group's commands after the replica's index.
 func (r *replica) commands(ctx context.Context) iter.Seq2[raft.Command, error] {
 	return r.commandsAfter(ctx, r.Index)
 }
@@ -62,7 +65,8 @@ func (r *replica) follow(
 	return ctx.Err()
 }
 
-// next returns the next command to apply, or errOutdated unless this program knows its effect.
+// next decodes the next command to apply. It returns errOutdated unless this program can apply the
+// command with the same effect as the group.
 func (r *replica) next(ctx context.Context, c raft.Command) (any, error) {
 	if r.isPartial {
 		return nil, fmt.Errorf("%w: the state has unknown fields", errOutdated)
@@ -78,9 +82,10 @@ func (r *replica) next(ctx context.Context, c raft.Command) (any, error) {
 	return command.Keep(), err
 }
 
-// confirm checks commands of a newer version. A client may have the group's apply function, and
-// only lack Options.Version, or it may have an older one. So confirm applies the commands from
-// first on to another copy, and compares that with the group's present state.
+// confirm verifies that this program applies commands of a newer version correctly. The client may
+// have the group's apply function and merely lack Options.Version, or its function may really be
+// older. To find out, confirm applies the commands from first on to a second copy of the state, and
+// compares the copy with the group's current state.
 func (r *replica) confirm(ctx context.Context, first raft.Command) error {
 	cfg, encoding := r.reader.cfg, r.reader.encoding
 	if r.confirmed == 0 && !r.isOutdated {
@@ -103,7 +108,8 @@ func (r *replica) confirm(ctx context.Context, first raft.Command) error {
 	if r.isOutdated || present.isPartial {
 		last = first.Index
 	}
-	// The last entries of the present state may be no commands. Then only a pause shows the end.
+	// The last entries before the current state's index may not be commands. In that case, only a
+	// pause in the stream shows that all commands have arrived.
 	for _, pause := range []time.Duration{shortPause, cfg.AskTimeout} {
 		if err := r.tryThrough(ctx, &trial, last, pause); err != nil {
 			return err
@@ -121,7 +127,8 @@ func (r *replica) confirm(ctx context.Context, first raft.Command) error {
 		first.Index)
 }
 
-// tryThrough applies the next commands to a copy, up to an index or a pause.
+// tryThrough applies the next commands to a copy, until it reaches the index last, or no command
+// arrives for the duration pause.
 func (r *replica) tryThrough(
 	ctx context.Context, trial *stateCopy, last raft.Index, pause time.Duration,
 ) error {
@@ -151,7 +158,7 @@ func (r *replica) tryThrough(
 	return nil
 }
 
-// try applies a command to a copy. An older apply function may panic at it.
+// try applies a command to a copy. It catches a panic, which an older apply function may raise.
 func (r *replica) try(trial *stateCopy, c raft.Command) (err error) {
 	defer func() {
 		if err != nil {

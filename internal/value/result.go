@@ -28,8 +28,9 @@ func (e *Encoding) encodeResult(r *Cell, refusal error) []byte {
 	return whole
 }
 
-// encodeAnswer differs from encodeResult in naming the value that cannot be encoded. The text of a
-// command's result must be the same in all releases, because members compare it.
+// encodeAnswer is encodeResult for a query. If the answer cannot be encoded, it returns the
+// encoder's error, which names the offending value. encodeResult cannot do that: members compare
+// the results of commands, so its text must be the same in all releases.
 func (e *Encoding) encodeAnswer(answer any, refusal error) []byte {
 	if refusal != nil {
 		return result.EncodeError(refusal)
@@ -47,15 +48,16 @@ func (e *Encoding) marshalResult(v any) ([]byte, error) {
 		return result.EncodeValue(encoded), err
 	}
 	whole, err := codec.MarshalAfter([]byte{result.KindValue}, v)
-	if len(whole) == 1 && codec.IsZero(v) { // only protobuf has values without bytes
+	if len(whole) == 1 && codec.IsZero(v) { // only protobuf encodes a value as no bytes
 		return nilResult, nil
 	}
 	return whole, err
 }
 
-// Protobuf has no bytes for a nil message, and none for an empty one. Members of all releases must
-// have the same bytes for a result, so the difference is in the detail. nilResult is the whole
-// result for nil in the default encoding. It is shared, and never changed.
+// nilResult is the complete result for a nil protobuf message in the default encoding. Protobuf
+// encodes both a nil and an empty message as no bytes. Members of all releases must produce the
+// same bytes for a result, so only the detail marks the message as nil. The slice is shared, and
+// must not be changed.
 var nilResult = slices.Clip(append([]byte{result.KindValue}, hooks.NilDetail...))
 
 // split returns a result without its detail, and the detail.
@@ -66,7 +68,8 @@ func (e *Encoding) split(whole []byte) (plain, detail []byte) {
 	return result.Split(whole)
 }
 
-// isNil reports whether a reply is [nilResult]. That of [replyOf] has all of it in Data.
+// isNil reports whether a reply is [nilResult]. In a member's reply, the marker is in Detail. In a
+// reply from [replyOf], it is still in Data.
 func (e *Encoding) isNil(reply raft.Result) bool {
 	return e.own == nil &&
 		(string(reply.Detail) == hooks.NilDetail || bytes.Equal(reply.Data, nilResult))
@@ -88,8 +91,8 @@ func Refusal(reply raft.Result) (reason string, isRefused bool) {
 
 var errForeignResult = errors.New("it is not that of a value: the members run another program")
 
-// DecodeResult decodes a reply that is no [Refusal]. The command may have had its effect even if
-// that fails.
+// DecodeResult decodes a reply that is not a [Refusal]. Even if decoding fails, the command may
+// have had its effect.
 func (e *Encoding) DecodeResult(reply raft.Result, into *Cell) error {
 	if e.isNil(reply) {
 		return nil // the cell has the zero value

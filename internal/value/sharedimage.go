@@ -8,18 +8,18 @@ import (
 	"example.com/raftactor/internal/platform/locks"
 )
 
-// A sharedImage keeps an image for a short time, so that many readers of the whole state need one
-// encoding. The zero value is empty, and safe for concurrent use.
+// A sharedImage caches an image for a short time, so that many readers of the whole state need only
+// one capture. The zero value is empty, and safe for concurrent use.
 type sharedImage struct {
 	mu      locks.Mutex   // held while the capture waits for the state
 	current *countedImage // guarded by mu
 	expiry  *time.Timer   // guarded by mu
 }
 
-// A countedImage is released by its last user.
+// A countedImage is an image with a reference count. The last Release releases the image.
 type countedImage struct {
 	image
-	// index is the applied one at the capture.
+	// index is the applied index at the time of the capture.
 	index raft.Index
 	users atomic.Int32
 }
@@ -30,8 +30,8 @@ func (c *countedImage) Release() {
 	}
 }
 
-// get returns an image with all commands up to minIndex, which the caller releases. If necessary,
-// it captures one, at the applied index.
+// get returns an image that includes all commands up to minIndex, which the caller must release. If
+// the cached image is too old, get captures a new one, at the index applied.
 func (s *sharedImage) get(
 	minIndex, applied raft.Index, capture func() (image, error),
 ) (*countedImage, error) {
@@ -46,7 +46,8 @@ func (s *sharedImage) get(
 		}
 		s.current = &countedImage{image: captured, index: applied}
 		s.current.users.Add(1)
-		// Watchers then hold commands up for a tenth of the time at most.
+		// Keep the image for ten times as long as its capture took, so that the captures for
+		// watchers block commands for at most a tenth of the time.
 		s.expiry = time.AfterFunc(max(time.Second, 10*time.Since(start)), s.drop)
 	}
 	s.current.users.Add(1)

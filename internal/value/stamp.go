@@ -2,11 +2,12 @@ package value
 
 import "example.com/raftactor/internal/value/codec"
 
-// The first command of a group decides its origin by the stamp after its JSON. Later commands need
-// no stamp, unless their type has times. A member knows its group's origin. A client outlives its
-// group, so it leaves the decision to each attempt, which names the group that it is meant for.
+// A stamp is white space after the JSON of a command. The stamp of a group's first command decides
+// the group's [codec.Origin]. Later commands need no stamp, unless their type contains times. A
+// member knows its group's origin, and trims the stamp here. A client can outlive its group, so it
+// decides separately for each attempt, which names the group that it is meant for.
 
-// Stamp returns the text with which the encoding may end a command, or "".
+// Stamp returns the text that the encoding may append to a command, or "".
 func (m *Machine) Stamp() string { return m.stamp.Text }
 
 // trim returns an encoded command without a stamp that the group no longer needs.

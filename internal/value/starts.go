@@ -13,13 +13,14 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// A subscription includes all commands that its value proposes after the call. It learns its first
-// index from a read, which such a command may overtake. So it records the indices of these
-// commands, and begins before the lowest one. Only a copy of the state cannot go back in this way:
-// for it, the gate holds commands until a member has fixed the state.
+// A subscription must include all commands that its value proposes after the call of Subscribe. It
+// learns its first index from a read, but one of these commands may overtake the read. The
+// subscription therefore records the indices of the commands, and begins before the lowest one. A
+// subscription with a copy of the state cannot begin earlier than its copy. In that case, the gate
+// holds the commands back until a member has captured the state.
 
-// starts are the subscriptions of a value that look for their first index. The zero value has
-// none. It is safe for concurrent use.
+// starts tracks the subscriptions of a value that are still determining their first index. The zero
+// value is empty. It is safe for concurrent use.
 type starts struct {
 	gate
 	isRecording atomic.Bool
@@ -28,8 +29,8 @@ type starts struct {
 	records   map[*ownCommands]struct{} // guarded by recordsMu
 }
 
-// ownCommands are those that a value has proposed between [starts.record] and stop. Their methods
-// belong to the subscription's goroutine.
+// ownCommands records the commands that a value has proposed between [starts.record] and stop. Only
+// the subscription's goroutine calls its methods.
 type ownCommands struct {
 	starts *starts
 	// settled is closed when pending is zero.
@@ -38,7 +39,7 @@ type ownCommands struct {
 
 	// Guarded by recordsMu.
 
-	// pending counts the commands without an outcome, and one more until stop.
+	// pending counts the commands without an outcome, plus one until stop is called.
 	pending    int
 	lowest     raft.Index
 	hasUnknown bool
@@ -57,7 +58,8 @@ func (s *starts) record() *ownCommands {
 	return own
 }
 
-// track precedes a command. Unless it returns nil, the caller reports the outcome exactly once.
+// track is called before a command is sent. Unless it returns nil, the caller must call report
+// exactly once, with the command's outcome.
 func (s *starts) track() (report func(raft.Result, error)) {
 	if !s.isRecording.Load() {
 		return nil
@@ -88,7 +90,8 @@ func (o *ownCommands) finishOne() {
 	}
 }
 
-// stop follows the read: later commands have a higher index. It may be called again.
+// stop ends the recording. It is called after the subscription's read, because later commands have
+// a higher index than the read anyway. Further calls do nothing.
 func (o *ownCommands) stop() {
 	s := o.starts
 	s.recordsMu.Lock()
@@ -100,8 +103,9 @@ func (o *ownCommands) stop() {
 	}
 }
 
-// first returns the lowest index of the commands, or the highest possible index. Its first call
-// stops the recording, and waits for their outcomes for a limited time.
+// first returns the lowest index of the recorded commands, or the maximum index if there is none.
+// isSure is false if the outcome of a command is pending or unknown. The first call stops the
+// recording, and waits up to limit for the outcomes.
 func (o *ownCommands) first(ctx context.Context, limit time.Duration) (_ raft.Index, isSure bool) {
 	if !o.hasWaited {
 		o.hasWaited = true
@@ -117,7 +121,7 @@ func (o *ownCommands) first(ctx context.Context, limit time.Duration) (_ raft.In
 	return o.lowest, o.pending == 0 && !o.hasUnknown
 }
 
-// startAfter returns the index after which a subscription begins, given that of its read.
+// startAfter returns the index after which a subscription begins. read is the index of its read.
 func (o *ownCommands) startAfter(
 	ctx context.Context, read raft.Index, limit time.Duration,
 ) (raft.Index, error) {

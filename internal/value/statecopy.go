@@ -9,19 +9,20 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// A stateCopy is a state that belongs to its reader.
+// A stateCopy is a private copy of the state, which its reader owns.
 type stateCopy struct {
 	stateHeader
 	state  any
 	origin codec.Origin
 	// from is the member that has sent the state. It is zero for the release 0.2.
 	from client.Origin
-	// isPartial: the group's state has fields that this program does not know.
+	// isPartial is true if the group's state has fields that this program does not know, and that
+	// the copy lacks.
 	isPartial bool
 }
 
-// copied returns a copy through the encoding, as a snapshot makes one, so that the two share
-// nothing.
+// copied returns a deep copy of the state, which it makes by encoding and decoding, like a
+// snapshot.
 func (c stateCopy) copied(e *Encoding) (stateCopy, error) {
 	var data bytes.Buffer
 	if err := c.encode(e, &data); err != nil {
@@ -40,7 +41,7 @@ func (c stateCopy) encodedBytes(e *Encoding) (_ int64, err error) {
 	return int64(count), err
 }
 
-// A byteCount discards what it gets.
+// A byteCount is a writer that only counts the bytes.
 type byteCount int64
 
 func (c *byteCount) Write(p []byte) (int, error) {
@@ -65,7 +66,7 @@ func (c stateCopy) encode(e *Encoding, to io.Writer) error {
 	return err
 }
 
-// isRestoredAs reports whether a state has the encoded content of one that was decoded.
+// isRestoredAs reports whether the state, after encoding and decoding, equals decoded.
 func (c stateCopy) isRestoredAs(e *Encoding, decoded any) bool {
 	restored, err := c.copied(e)
 	switch {

@@ -18,12 +18,13 @@ import (
 	"example.com/raftactor/internal/value/feed"
 )
 
-// Budgets limit what the ended subscriptions of each actor system keep.
+// Budgets holds the budget of each actor system, which limits the memory that ended subscriptions
+// keep.
 var Budgets = persystem.NewSlot[feed.Budget](nil)
 
-// Messages make the typed messages of a subscription.
+// Messages contains the functions that create the typed messages of a subscription.
 type Messages struct {
-	// Applied releases the command.
+	// Applied returns the message for a command, and releases the command's cell.
 	Applied func(index raft.Index, cursor string, command *Cell, reply raft.Result) any
 	Ended   func(error) any
 }
@@ -31,23 +32,28 @@ type Messages struct {
 // A subscription passes commands to its subscriber until it fails. It runs exactly once.
 type subscription func(context.Context) error
 
-// A subscriber is an instance of an actor, as its subscription's goroutine sees it.
+// A subscriber represents one instance of a subscribing actor. A restart creates a new instance.
+// The subscription's goroutine owns it.
 type subscriber struct {
 	*definition
-	// actor is the id of its PID, which a restart keeps.
+	// actor is the ID of the actor's PID, which stays the same across a restart.
 	actor string
-	// life ends with the instance or with the subscription.
+	// life is canceled when the instance or the subscription ends.
 	life     context.Context
 	stream   *reenter.Stream
 	messages Messages
-	// mayRestart reports whether the instance has ended, and its actor has not.
+	// mayRestart reports whether the instance has ended while its actor still exists, as during a
+	// restart.
 	mayRestart func() bool
-	// groupID is that of the commands. The subscription sets it before it sends one.
+	// groupID is the ID of the group that the commands come from. The subscription sets it before
+	// it sends the first command.
 	groupID uint64
-	// bootstrappedID is the id of a group that is known to have begun empty, or zero.
+	// bootstrappedID is the group's ID if the group is known to have been bootstrapped empty, and
+	// otherwise zero.
 	bootstrappedID uint64
 	cursors        cursorTexts
-	// cursorWarning logs a cursor without a group, which a subscription may check several times.
+	// cursorWarning logs the warning about a cursor without a group only once, although a
+	// subscription may check its cursor several times.
 	cursorWarning sync.Once
 }
 
@@ -58,8 +64,8 @@ func (s *subscriber) setGroup(id uint64, hasBegunEmpty bool) {
 	}
 }
 
-// Subscribe sends the actor a message for each command from now on, and maybe a last one with the
-// cause of the end.
+// Subscribe sends the actor a message for each command from now on. If the subscription ends by
+// itself, a last message gives the cause.
 func (v *Value) Subscribe(ctx actor.Context, m Messages) (stop func()) {
 	return v.subscribe(ctx, m, func(to *subscriber) subscription {
 		return v.source.subscribe(to, v.reading.Get(reenter.Of(ctx)), v.proposer.starts)
@@ -74,7 +80,7 @@ func (v *Value) SubscribeAfter(ctx actor.Context, index raft.Index, m Messages) 
 	})
 }
 
-// SubscribeFrom is Subscribe for the commands after the text of a cursor.
+// SubscribeFrom is Subscribe for the commands after a cursor, which is given as text.
 func (v *Value) SubscribeFrom(ctx actor.Context, text string, m Messages) (stop func()) {
 	return v.subscribe(ctx, m, func(to *subscriber) subscription {
 		after, err := parseCursor(text)
@@ -132,13 +138,14 @@ func (v *Value) subscribe(
 		if kit := hooks.KitOf(system); kit != nil {
 			kit.OnStreamEnd(v.group.Name(), err)
 		}
-		// An actor that subscribes again after each end must not spin.
+		// Delay the last message, so that an actor that subscribes again after each end does not
+		// spin.
 		_ = async.Sleep(life, reenter.RetryPause-time.Since(began))
 	}()
 	return cancel
 }
 
-// run runs a subscription, at most until the value ends.
+// run runs a subscription, and cancels it when the value ends.
 func (v *Value) run(life context.Context, s subscription) (err error) {
 	ctx, cancel := context.WithCancel(life)
 	defer cancel()
@@ -147,7 +154,7 @@ func (v *Value) run(life context.Context, s subscription) (err error) {
 	return s(ctx)
 }
 
-// send passes a command on, and waits while the actor has enough of them.
+// send delivers a command to the actor. It blocks while the actor's backlog is full.
 func (s *subscriber) send(a *hooks.Applied, o codec.Origin) error {
 	command, err := s.decodeCommand(a.Command, o)
 	if err != nil {
@@ -162,11 +169,13 @@ func (s *subscriber) send(a *hooks.Applied, o codec.Origin) error {
 	return nil
 }
 
-// restartTime is the time in which an actor that restarts subscribes again.
+// restartTime is the time within which a restarting actor is expected to subscribe again.
 const restartTime = time.Second
 
-// whenEnded calls linger, which leaves the subscription's memory to the budget of the actor system.
-// That waits for a restart, so that actors with large backlogs can restart together.
+// whenEnded calls linger, which charges the ended subscription's memory to the actor system's
+// budget, where it may be evicted. If the actor may be restarting, the call is delayed by
+// restartTime, so that several actors with large backlogs can restart together without losing
+// commands.
 func (s *subscriber) whenEnded(linger func()) {
 	if s.mayRestart() {
 		time.AfterFunc(restartTime, linger)
@@ -175,5 +184,5 @@ func (s *subscriber) whenEnded(linger func()) {
 	}
 }
 
-// handled returns an index up to which the actor is done with its commands.
+// handled returns an index up to which the actor has handled all commands.
 func (s *subscriber) handled() raft.Index { return raft.Index(s.stream.Handled()) }

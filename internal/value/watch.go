@@ -46,9 +46,10 @@ func (v *Value) watch(ctx context.Context, yield func(Change) bool) error {
 	}
 }
 
-// watch yields the state, as soon as it has reached the present one, and the following commands.
+// watch yields the state, and then the following commands. If the replica has started from an older
+// image, it first applies the commands up to Pending without yielding them.
 func (r *replica) watch(ctx context.Context, yield func(Change) bool) error {
-	commands := r.commands(ctx) // of the group that has this state
+	commands := r.commands(ctx) // from the group that this state belongs to
 	if r.Pending <= r.Index && !yield(Change{Index: r.Index, State: r.state}) {
 		return nil
 	}

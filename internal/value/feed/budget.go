@@ -2,24 +2,24 @@ package feed
 
 import "sync"
 
-// lingeringBytesMax limits what the ended subscriptions of an actor system keep, together.
+// lingeringBytesMax limits the total memory that the ended subscriptions of an actor system keep.
 const lingeringBytesMax = 64 << 20
 
-// CopyBytesMax is the most that one copy of a state counts. A copy cannot be kept in part, and a
-// subscriber of a large state could otherwise never resume.
+// CopyBytesMax is the most that one copy of a state is charged to the budget. A copy cannot be kept
+// in part, so without this cap, the subscriber of a large state could never resume.
 const CopyBytesMax = lingeringBytesMax * 3 / 4
 
 // A Holder keeps memory for ended subscriptions. Its methods must not call its budget.
 type Holder interface {
-	// LingeringBytes returns the size of what only ended subscriptions need.
+	// LingeringBytes returns the size of the data that only ended subscriptions need.
 	LingeringBytes() int64
-	// Shed frees the part of that which is least likely to be needed.
+	// Shed frees the part of that data that is least likely to be needed.
 	Shed()
 }
 
-// A Budget limits what its holders keep. The largest holder sheds first, so a busy group does not
-// take the few commands that a quiet one keeps. The zero value is empty, and nil has no limit. It
-// is safe for concurrent use.
+// A Budget limits the memory that its holders keep. The largest holder sheds first, so that a busy
+// group does not evict the few commands of a quiet one. The zero value is empty, and a nil Budget
+// has no limit. It is safe for concurrent use.
 type Budget struct {
 	mu sync.Mutex
 	// Guarded by mu.
@@ -28,7 +28,8 @@ type Budget struct {
 	total int64
 }
 
-// Update follows a change of a holder's bytes. The caller holds no lock of any holder.
+// Update must be called after a holder's size has changed. It sheds data if the total exceeds the
+// limit. The caller must not hold the lock of any holder.
 func (b *Budget) Update(h Holder) {
 	if b == nil {
 		return

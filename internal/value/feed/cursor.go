@@ -11,14 +11,14 @@ import (
 // Linger is the time for which the commands of an ended subscription stay available.
 const Linger = time.Minute
 
-// Cursors that close within mergeTime linger as one. Each eviction looks at all cursors, and a
-// program may end thousands of subscriptions in a minute.
+// Cursors that are closed within mergeTime of each other are merged into one. Each eviction visits
+// all cursors, and a program may end thousands of subscriptions in a minute.
 const mergeTime = time.Second
 
 // A Cursor is the position of a subscriber in a ring. One goroutine owns it.
 type Cursor struct {
 	ring *Ring
-	// Index is that of the last entry that the cursor has passed. The owner may raise it.
+	// Index is the index of the last entry that the cursor has passed. The owner may raise it.
 	Index node.Index
 
 	// Guarded by the ring's mu.
@@ -53,8 +53,9 @@ func (r *Ring) open(index node.Index) *Cursor {
 	return c
 }
 
-// Next passes at least one command, and returns them. The caller must not change them. An error is
-// a [*Gap], or that of ctx if Next would have to wait.
+// Next advances the cursor by at least one command, and returns these commands, which the caller
+// must not change. The error is a [*Gap], or the error of ctx if ctx is done and no command is
+// available.
 func (c *Cursor) Next(ctx context.Context) ([]hooks.Applied, error) {
 	for {
 		next, changed, err := c.poll()
@@ -89,22 +90,23 @@ func (c *Cursor) poll() (next []hooks.Applied, changed <-chan struct{}, err erro
 	return nil, r.changed, nil
 }
 
-// Release lets the ring evict the commands up to an index. Passing them is not enough: the actor
-// may crash before it has handled them.
+// Release lets the ring evict the commands up to an index. It is separate from Next, because the
+// actor may crash before it has handled the commands that Next has returned.
 func (c *Cursor) Release(handled node.Index) {
 	if c.release(handled) {
 		c.ring.updateBudget()
 	}
 }
 
-// release reports whether it may have left a block to the lingering cursors.
+// release implements Release. It reports whether a block may now be kept only for closed cursors,
+// so that the budget needs an update.
 func (c *Cursor) release(handled node.Index) bool {
 	r := c.ring
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := c.handled
 	c.handled = max(before, handled)
-	if r.search(before) < min(r.search(c.handled), len(r.blocks)-1) { // it has left a block
+	if r.search(before) < min(r.search(c.handled), len(r.blocks)-1) { // moved past a block
 		r.evict()
 		return r.lingeringCount > 0
 	}

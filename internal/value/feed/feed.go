@@ -1,9 +1,9 @@
-// Package feed keeps the latest commands that a machine has applied, with their results, for
-// subscribers. The log cannot do that, because it has no results.
+// Package feed keeps the latest commands that a state machine has applied, with their results, for
+// subscribers. The log cannot serve them, because it contains no results.
 //
-// A subscriber is a [Cursor] in the one [Ring] of its member. The machine evicts old commands, and
-// never waits for a cursor. Unless the program asks for a history, the ring keeps little more than
-// what its cursors still need, so a group without subscribers keeps nothing.
+// Each member has one [Ring], and each subscriber has a [Cursor] in it. The state machine evicts
+// old commands, and never waits for a cursor. Unless the program asks for a history, the ring keeps
+// little more than its cursors still need, so a group without subscribers keeps nothing.
 //
 // An actor that restarts has no cursor for a moment. So a closed cursor lingers, and keeps its
 // commands for the actor's next instance. A [Budget] limits what the closed cursors of all rings in
@@ -26,21 +26,23 @@ import (
 const (
 	// backlogBytesMax is how far a cursor may fall behind, unless the history is longer.
 	backlogBytesMax = 64 << 20
-	// marginBytes stay before the slowest cursor, for a subscriber that repeats a few commands.
+	// marginBytes is the size of the commands that are kept before the slowest cursor, for a
+	// subscriber that resumes a few commands earlier.
 	marginBytes = 256 << 10
-	// The machine yields once in yieldBytes while a cursor is more than lagBytes behind.
+	// While a cursor is more than lagBytes behind, the state machine yields the CPU once per
+	// yieldBytes of commands.
 	yieldBytes, lagBytes = 1 << 20, 2 << 20
 	// blockBytesMax is the size at which a block is full.
 	blockBytesMax = 64 << 10
-	// A ring with closed cursors updates its budget once in updateBytes.
+	// A ring with closed cursors updates its budget once per updateBytes of commands.
 	updateBytes = 4 << 10
 	// slabBytes is the size of an allocation for the data of small commands.
 	slabBytes = 2 << 10
-	// overheadBytes is the size of a command in addition to its data and its result.
+	// overheadBytes is added to the size of each command's data and result.
 	overheadBytes = 128
 )
 
-// Size returns the bytes that a command counts in all limits.
+// Size returns the size with which a command counts towards all limits.
 func Size(a *hooks.Applied) int { return overheadBytes + len(a.Command.Data) + len(a.Result) }
 
 // A block is the unit of eviction. Its commands never change, so cursors read them without a lock.
@@ -54,7 +56,7 @@ func (b *block) last() hooks.Position {
 	return hooks.PositionOf(b.commands[len(b.commands)-1].Command)
 }
 
-// A Ring has all commands after its floor. It is safe for concurrent use.
+// A Ring buffers all applied commands after its floor. It is safe for concurrent use.
 type Ring struct {
 	historyBytes, blockBytes int64
 	// budget is nil without a limit.
@@ -64,14 +66,14 @@ type Ring struct {
 	// Guarded by mu.
 
 	blocks []block
-	// slab has the data of the latest small commands, and room for more.
+	// slab contains the data of the latest small commands, and has spare capacity for more.
 	slab []byte
 	// floor is the last entry that the ring lacks, with the reason.
 	floor Gap
 	// end is the index of the last command or snapshot, and offset the size of all commands so far.
 	end    node.Index
 	offset int64
-	// cursors are open, or linger.
+	// cursors contains the open cursors, and the closed ones that still linger.
 	cursors        map[*Cursor]struct{}
 	lingeringCount int
 	// lastClosed is the latest cursor that has begun to linger, or nil.
@@ -85,7 +87,8 @@ type Ring struct {
 // A Gap is the error of a cursor that may have missed commands, up to a position.
 type Gap struct {
 	hooks.Position
-	// IsSnapshot reports that the machine has never had these commands.
+	// IsSnapshot is true if the state machine has restored a snapshot instead of applying these
+	// commands.
 	IsSnapshot bool
 }
 
@@ -110,9 +113,10 @@ func (r *Ring) Join(b *Budget) { r.budget.Store(b) }
 
 // Append adds a command, and copies its data. It ignores a command that the machine applies again.
 //
-// Go's scheduler can leave a subscriber in its global queue, behind thousands of writers, while a
-// few other writers and the machine wake each other for a second. shouldYield asks the machine to
-// go to the end of that queue, too. BenchmarkSubscriberBesideWriters shows the effect.
+// Go's scheduler can leave a subscriber in its global run queue, behind thousands of writers, while
+// a few other writers and the state machine keep waking each other for a second. shouldYield asks
+// the state machine to call runtime.Gosched, which puts it at the end of that queue, too.
+// BenchmarkSubscriberBesideWriters shows the effect.
 func (r *Ring) Append(a hooks.Applied) (shouldYield bool) {
 	shouldYield, hasGrown := r.add(a)
 	if hasGrown {
@@ -121,7 +125,7 @@ func (r *Ring) Append(a hooks.Applied) (shouldYield bool) {
 	return shouldYield
 }
 
-// add is Append without the budget, which has to know if hasGrown.
+// add is Append without the update of the budget. hasGrown reports whether that update is due.
 func (r *Ring) add(a hooks.Applied) (shouldYield, hasGrown bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -146,7 +150,8 @@ func (r *Ring) add(a hooks.Applied) (shouldYield, hasGrown bool) {
 		r.lingeringCount > 0 && before/updateBytes != r.offset/updateBytes
 }
 
-// Skip records that the machine has restored a snapshot, whose last command has this index at most.
+// Skip records that the state machine has restored a snapshot, so that the ring lacks all commands
+// up to the snapshot's position.
 func (r *Ring) Skip(snapshot hooks.Position) {
 	defer r.updateBudget()
 	r.mu.Lock()
@@ -258,7 +263,7 @@ func (r *Ring) search(index node.Index) int {
 	return sort.Search(len(r.blocks), func(k int) bool { return r.blocks[k].last().Index > index })
 }
 
-// offsetOf accepts the number of blocks for the end of the ring.
+// offsetOf returns the offset of a block. For len(r.blocks), it returns the end of the ring.
 func (r *Ring) offsetOf(block int) int64 {
 	if block == len(r.blocks) {
 		return r.offset

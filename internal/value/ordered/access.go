@@ -1,15 +1,15 @@
 package ordered
 
-// An Access describes the present use of the trees of a state. Only a goroutine that excludes all
-// others from the state may change it.
+// An Access describes how the trees of a state are currently being used. A goroutine may change it
+// only while it has exclusive access to the state.
 type Access struct {
-	// IsWriting: the caller may change the values that it gets.
+	// IsWriting is true if the caller may change the values that it gets from a tree.
 	IsWriting bool
-	// reader is the one whose reads are recorded, or nil.
+	// reader is the reader whose reads are being recorded, or nil.
 	reader *Reader
 }
 
-// An Attacher is a [Tree] of any types.
+// An Attacher is a [Tree] with any type arguments.
 type Attacher interface{ Attach(*Access) }
 
 func (a *Access) mayWrite() bool { return a == nil || a.IsWriting }
@@ -22,20 +22,22 @@ func (a *Access) Track(r *Reader, read func()) {
 	read()
 }
 
-// spansMax limits the memory of a reader. After that many reads, it depends on whole trees.
+// spansMax limits the memory of a reader. After that many reads, the reader depends on all keys of
+// each further tree that it reads.
 const spansMax = 256
 
-// A Reader depends on keys of trees.
+// A Reader records which keys it has read, and is notified when one of them is written.
 type Reader struct {
-	// Changed has a token when one of the keys was written. It must have room for one.
+	// Changed receives a value when one of the keys is written. It must have a buffer of one.
 	Changed chan struct{}
 	spans   []dependency
 }
 
-// A dependency is a span of a reader in one tree.
+// A dependency is a range of keys in one tree that a reader has read.
 type dependency interface {
 	remove()
-	// isAllOf reports whether the span has all keys of a tree, which is named by its spans.
+	// isAllOf reports whether the range covers all keys of a tree. The argument is the tree's
+	// *spans.
 	isAllOf(tree any) bool
 }
 
@@ -47,7 +49,8 @@ func (r *Reader) Notify() {
 	}
 }
 
-// Reset ends all dependencies, and takes the token. It is a write to the trees.
+// Reset removes all dependencies, and drains Changed. It modifies the trees, so the caller needs
+// exclusive access.
 func (r *Reader) Reset() {
 	for _, s := range r.spans {
 		s.remove()

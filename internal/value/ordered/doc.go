@@ -1,5 +1,5 @@
-// Package ordered is the storage of raftactor.Map: a copy-on-write tree that knows which readers
-// depend on which of its keys.
+// Package ordered implements raftactor.Map: a copy-on-write tree that knows which readers depend on
+// which of its keys.
 //
 // A [Tree] has no lock. Its owner allows one writer or several readers, and describes the present
 // use in an [Access] that all trees of a state share.

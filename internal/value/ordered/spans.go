@@ -21,7 +21,7 @@ func (b bound[K]) compare(other bound[K]) int {
 	return cmp.Compare(b.key, other.key)
 }
 
-// A span has the keys between its bounds, which belong to it.
+// A span is a range of keys, including both bounds.
 type span[K cmp.Ordered] struct{ from, to bound[K] }
 
 func everything[K cmp.Ordered]() span[K] {
@@ -36,8 +36,9 @@ func between[K cmp.Ordered](a, b bound[K]) span[K] {
 	return span[K]{a, b}
 }
 
-// spans finds the readers of a key in logarithmic time, so that a write costs nothing for the
-// others. It is an interval tree, balanced as a treap.
+// spans is the set of spans that readers depend on, as an interval tree that is balanced as a
+// treap. It finds the readers of a key in logarithmic time, so the readers of other keys do not
+// slow a write down.
 type spans[K cmp.Ordered] struct{ root *spanNode[K] }
 
 type spanNode[K cmp.Ordered] struct {
@@ -45,11 +46,12 @@ type spanNode[K cmp.Ordered] struct {
 	reader *Reader
 	owner  *spans[K]
 
-	// priority is random, and so is order, which decides between spans that begin at one key.
+	// priority is the random priority of the treap. order is also random, and breaks ties between
+	// spans that begin at the same key.
 	priority    uint32
 	order       uint64
 	left, right *spanNode[K]
-	// reach is the highest end of this span and of those below it.
+	// reach is the highest upper bound in this node's subtree.
 	reach bound[K]
 }
 
@@ -113,7 +115,7 @@ func (n *spanNode[K]) split(pivot *spanNode[K]) (before, after *spanNode[K]) {
 	}
 }
 
-// join returns the nodes of both trees. Those of n come first.
+// join merges two trees. All nodes of n must precede all nodes of after.
 func (n *spanNode[K]) join(after *spanNode[K]) *spanNode[K] {
 	switch {
 	case n == nil || after == nil:

@@ -14,26 +14,30 @@ import (
 // A Tree is an ordered map. The zero value is empty, and so is a nil Tree for all reads.
 type Tree[K cmp.Ordered, V any] struct {
 	items btree.Map[K, item[V]]
-	// changes counts the writes, so that a loop notices those of its body.
+	// changes counts the writes, so that an iteration notices when its body changes the tree.
 	changes uint64
-	// hasReferences: a copy of a V shares memory with the original. It is set by the first write.
+	// hasReferences is true if a copy of a V can share memory with the original. The first write
+	// sets it.
 	hasReferences bool
 
-	// access is that of the state, or nil for a tree that is not in a member's state.
+	// access is shared by all trees of a member's state. It is nil for a tree outside a member's
+	// state.
 	access *Access
 	// watched are the keys that readers depend on.
 	watched spans[K]
 
-	// views are the frozen copies that are not released, or nil. They may read the memory of all
-	// values, except those of the keys in owned. The slice never changes.
+	// views lists the frozen copies that have not been released, or is nil. A view may still read
+	// the memory that a value refers to, unless the value's key is in owned. The slice is replaced,
+	// and never modified.
 	views atomic.Pointer[[]*view[K, V]]
 	owned map[K]struct{}
-	// mu guards the replacing of views, and the copying of items, which readers may do at the same
-	// time.
+	// mu guards the replacement of views, and the copying of items, which concurrent readers may
+	// do.
 	mu sync.Mutex
 }
 
-// An item hides the methods of a value from package btree, which would call one named Copy.
+// An item wraps a value to hide its methods from package btree, which would call a method named
+// Copy.
 type item[V any] struct{ value V }
 
 // Len returns the number of keys.
@@ -92,7 +96,7 @@ func (t *Tree[K, V]) Ascend(from *K, yield func(K, V) bool) { t.walk(from, up, y
 // Descend is [Tree.Ascend] in the opposite direction.
 func (t *Tree[K, V]) Descend(from *K, yield func(K, V) bool) { t.walk(from, down, yield) }
 
-// The directions of a walk are the infinities of the bounds at which it ends.
+// The direction of a walk equals the infinity of the bound at which it ends.
 const up, down int8 = +1, -1
 
 func (t *Tree[K, V]) walk(from *K, direction int8, yield func(K, V) bool) {
@@ -135,8 +139,9 @@ func (t *Tree[K, V]) visitFrom(start bound[K], direction int8, visit func(K, ite
 	}
 }
 
-// lend returns a value for a caller. A writer may change it in place, as that of a Go map. So it
-// counts as written, and must not be the one that a view is reading.
+// lend prepares a value for returning it to a caller. A writer may change the value in place, as
+// with a Go map. For a writer, lend therefore notifies the key's watchers, and makes sure that no
+// view is still reading the value.
 func (t *Tree[K, V]) lend(key K, value V) V {
 	if !t.hasReferences || !t.access.mayWrite() {
 		return value
@@ -148,7 +153,7 @@ func (t *Tree[K, V]) lend(key K, value V) V {
 	return value
 }
 
-// isNaN reports whether a key has no order. Package btree would take it for any other key.
+// isNaN reports whether a key is NaN. Package btree would consider NaN equal to every other key.
 func isNaN[K cmp.Ordered](key K) bool { return key != key }
 
 // isShared reports whether a view may read memory that the values refer to.

@@ -11,11 +11,12 @@ import (
 // A view is a frozen copy of a tree.
 type view[K cmp.Ordered, V any] struct {
 	frozen *Tree[K, V]
-	// save is nil if writers get clones of the values.
+	// save encodes an entry for the view before a writer changes it. If it is nil, writers get
+	// clones of the values instead.
 	save func(key, value reflect.Value)
 }
 
-// Freeze implements [codec.Collection]. It is a write, as far as the owner's lock is concerned.
+// Freeze implements [codec.Collection]. The caller must hold the owner's write lock.
 func (t *Tree[K, V]) Freeze(
 	save func(key, value reflect.Value),
 ) (frozen codec.Collection, release func()) {
@@ -29,7 +30,7 @@ func (t *Tree[K, V]) Freeze(
 	}
 }
 
-// changeViews replaces the views by what change makes of a copy.
+// changeViews replaces the list of views with the result of change, which gets a copy of the list.
 func (t *Tree[K, V]) changeViews(change func([]*view[K, V]) []*view[K, V]) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -44,13 +45,14 @@ func (t *Tree[K, V]) changeViews(change func([]*view[K, V]) []*view[K, V]) {
 	}
 }
 
-// takeFromViews returns the value of a key as one that no view reads.
+// takeFromViews returns a key's value in a form that a writer may change. It either clones the
+// value, or has each view save the entry first.
 func (t *Tree[K, V]) takeFromViews(key K, value V) V {
 	views := t.views.Load()
 	if views == nil {
 		return value
 	}
-	if (*views)[0].save == nil { // the type of the values decides that, so all views are alike
+	if (*views)[0].save == nil { // depends only on the type V, so it is the same for all views
 		value = codec.Clone(value)
 		t.Set(key, value)
 		return value

@@ -1,9 +1,9 @@
-// Package paging carries an answer of any size through queries, whose replies are limited. The
-// reply to the query is the first page. The others are a stream, as package stream describes it,
-// from the member that has sent the first one.
+// Package paging sends an answer of any size in pages, because the size of a query's reply is
+// limited. The reply to the query is the first page. The remaining pages come from the same member,
+// as a stream of package stream.
 //
-// A page begins with a tag that no encoded state has, because a member of release 0.2 answers each
-// query with its whole state. Numbers have 8 bytes, big-endian.
+// A page begins with a tag with which no encoded state begins, because a member of release 0.2
+// answers each query with its whole state. Numbers have 8 bytes, big-endian.
 //
 //	page                    tag, kind (1 byte), transfer, data
 //	request of a page       tag, 'p', transfer, offset, bytes, offset up to which the reader is done
@@ -12,14 +12,14 @@
 //
 // Other requests begin with the tag and another letter.
 //
-// Releases 0.3 and 0.4 send pages of 1 MiB, one at a time, but accept any size. So a smaller first
-// page shows a reader that the member knows the other requests.
+// Releases 0.3 and 0.4 send pages of 1 MiB, one at a time, but accept pages of any size. A smaller
+// first page therefore shows the reader that the member is newer, and supports requests by offset.
 //
 // Only the first page waits for the member's apply function. The others come as fast as the
 // connection carries them, and the readers of a connection take turns. A member sends a limited
 // number of large answers at a time (sender.go). A canceled read frees its slot at once.
 //
-// If the connection is lost, a read waits for its member for as long as it has run so far, but at
-// most a minute. The member keeps the answer for only idleMax without a request. The read continues
-// if the connection is back within both limits, and otherwise begins again.
+// If the connection is lost, a read waits for its member for as long as the read has already taken,
+// but at most a minute. The member keeps the answer for only idleMax without a request. The read
+// continues if the connection is back within both limits, and otherwise begins again.
 package paging

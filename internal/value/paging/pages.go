@@ -9,23 +9,25 @@ import (
 	"example.com/raftactor/internal/engine/transfer/stream"
 )
 
-// Tag begins all requests and pages.
+// Tag is the prefix of all requests and pages.
 const Tag = "\x00value\x00\x01"
 
-// RequestPage begins the requests for a transfer that has begun.
+// RequestPage is the prefix of the requests that continue or end a transfer.
 const RequestPage = Tag + "p"
 
 // The kinds of pages.
 const (
 	kindLast byte = iota
 	kindMore
-	// kindLost has no data: the member does not know the transfer, or has no room for it.
+	// kindLost is a page without data: the member does not know the transfer, or has too many
+	// transfers to start it.
 	kindLost
 )
 
 const (
 	headerBytes = len(Tag) + 1 + 8
-	// blockBytes is the size in which an answer is produced, and that of a page in 0.3 and 0.4.
+	// blockBytes is the size of the blocks in which an answer is produced. It is also the page size
+	// of releases 0.3 and 0.4.
 	blockBytes = stream.RequestBytesMax
 )
 
@@ -42,7 +44,7 @@ func newRequest(numbers ...uint64) []byte {
 	return request
 }
 
-// blocks yields what write writes. The last element is the last block, or an error.
+// blocks yields the output of write in blocks. The last element is the last block, or an error.
 func blocks(write func(io.Writer) error) iter.Seq2[stream.Part, error] {
 	return func(yield func(stream.Part, error) bool) {
 		w := &blockWriter{yield: yield}

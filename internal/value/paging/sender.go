@@ -15,43 +15,47 @@ import (
 )
 
 const (
-	// largeMax limits the transfers of more than one block, because each may keep a state alive.
+	// largeMax limits the number of transfers of more than one block, because each may keep a state
+	// in memory.
 	largeMax = 32
-	// smallBytesMax limits the memory of the others. Beyond it, such an answer is a single page.
+	// smallBytesMax limits the total size of the transfers of one block. Beyond it, an answer of
+	// one block is sent as a single page.
 	smallBytesMax = 64 << 20
-	// idleMax is the time after which the receiver of a transfer counts as gone.
+	// idleMax is the time without a request after which a transfer's reader counts as gone.
 	idleMax = 30 * time.Second
-	// graceMin is that time while other readers wait. A reader cannot end its transfer if its
-	// process is killed, or if it gives up before the first page.
+	// graceMin replaces idleMax while other readers are waiting for a slot. A reader cannot end its
+	// transfer if its process is killed, or if it gives up before the first page.
 	graceMin = 2 * time.Second
 )
 
-// A Sender has the transfers of a member. The zero value is ready, and safe for concurrent use.
+// A Sender manages the transfers of a member. The zero value is ready to use, and safe for
+// concurrent use.
 type Sender struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
 	transfers         map[uint64]*transfer
 	large, smallBytes int
-	// evictionErrors counts the evicted transfers whose reader was only slow. Each one doubles the
-	// grace, until no transfer is left.
+	// evictionErrors counts the transfers that were evicted by mistake, because their reader was
+	// only slow. Each mistake doubles the grace period, until no transfer is left.
 	evictionErrors int
 	isClosed       bool
 }
 
-// A transfer is an answer that is written as fast as its pages are requested.
+// A transfer is an answer that is being sent. Its data is produced only as its pages are requested.
 type transfer struct {
 	id uint64
 	// smallBytes is the size of an answer that has one block, or zero.
 	smallBytes int
 
-	// usedAt is the time of the last request. isEvicted: the transfer does not count any more, and
-	// only waits for a request that shows the eviction to be an error. Guarded by the sender's mu.
+	// usedAt is the time of the last request. An evicted transfer no longer counts towards
+	// largeMax, and is kept only to detect a late request, which shows that the eviction was a
+	// mistake. Guarded by the sender's mu.
 	usedAt    time.Time
 	isEvicted bool
 
 	mu sync.Mutex
-	// source is nil after the end.
+	// source is nil once the transfer has ended.
 	source *stream.Source
 	stop   func()
 	idle   *time.Timer
@@ -75,8 +79,8 @@ func (s *Sender) Send(answer []byte) ([]byte, error) {
 	return append(newPage(kindLast, 0, len(answer)), answer...), nil
 }
 
-// Stream returns the first page of what write writes. It calls done when write is not needed any
-// more.
+// Stream starts a transfer of the output of write, and returns its first page. It calls done when
+// write is no longer needed.
 func (s *Sender) Stream(write func(io.Writer) error, done func()) ([]byte, error) {
 	s.evictIfFull()
 	t := &transfer{}
@@ -140,7 +144,8 @@ func (s *Sender) Close() {
 	}
 }
 
-// add gives a transfer its id, and reports whether there is room for it.
+// add registers a transfer under a new ID. It returns false if the limits allow no further
+// transfer, or if the sender is closed.
 func (s *Sender) add(t *transfer) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -162,7 +167,7 @@ func (s *Sender) add(t *transfer) bool {
 	return true
 }
 
-// use returns the transfer of a request, or nil.
+// use returns the transfer with an ID, or nil, and records the time of the request.
 func (s *Sender) use(id uint64) *transfer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -176,10 +181,11 @@ func (s *Sender) use(id uint64) *transfer {
 	return t
 }
 
-// grace is called with mu held.
+// grace returns the idle time after which a transfer may be evicted. The caller holds mu.
 func (s *Sender) grace() time.Duration { return graceMin << s.evictionErrors }
 
-// evictIfFull makes room for a large transfer, if the reader of another one seems to be gone.
+// evictIfFull frees a slot for a large transfer if all slots are taken, and the reader of the
+// longest idle transfer seems to be gone.
 func (s *Sender) evictIfFull() {
 	if t := s.takeEvictable(); t != nil {
 		t.mu.Lock()
@@ -207,23 +213,24 @@ func (s *Sender) takeEvictable() (oldest *transfer) {
 	return oldest
 }
 
-// begin is called with the transfer's lock, as are serve, end and release.
+// begin starts a transfer. The caller holds the transfer's lock, as for serve, end and release.
 func (s *Sender) begin(t *transfer, next func() (stream.Part, error), stop func()) {
 	t.source, t.stop = &stream.Source{Next: next}, stop
 	t.idle = time.AfterFunc(idleMax, func() { s.abort(t) })
 }
 
-// serve returns a page. The last one ends the transfer, unless the reader still lacks others.
+// serve returns a page. The last page ends the transfer, unless the reader still lacks earlier
+// pages.
 func (s *Sender) serve(t *transfer, r stream.Request) ([]byte, error) {
 	continues := false
 	defer func() {
-		if !continues { // also after a panic of write
+		if !continues { // including after a panic in write
 			s.end(t)
 		}
 	}()
 	page, err := t.source.Append(newPage(kindMore, t.id, 0), r)
 	switch {
-	case errors.Is(err, stream.ErrOutOfRange): // a late copy of a request
+	case errors.Is(err, stream.ErrOutOfRange): // a delayed duplicate of a request
 		continues = true
 		return newPage(kindLost, 0, 0), nil
 	case err != nil:

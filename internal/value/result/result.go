@@ -1,7 +1,7 @@
-// Package result is the encoding of what the function of a command or of a query has returned.
+// Package result encodes what an apply function or a query has returned.
 //
 // The first byte is the kind. A value follows in the encoding of its codec, and an error as its
-// text. A detail may follow the text:
+// text. The text may be followed by a detail, which identifies the errors that it wraps:
 //
 //	8 bytes each  the start of the SHA-256 of the text of the error, and of each that it wraps
 //	1 byte        their number
@@ -12,8 +12,8 @@
 //
 // Older releases do not know the detail, and their clients would show it as a part of the error's
 // text. The detail therefore travels in a field of its own. Older members also compare checksums of
-// results, and count their bytes for the eviction of sessions. To agree with these members, the
-// detail is in no checksum, in no count of bytes and in no snapshot.
+// results, and count their bytes for the eviction of sessions. To agree with those members, the
+// detail is left out of checksums, byte counts and snapshots.
 package result
 
 import (
@@ -33,11 +33,12 @@ const (
 )
 
 const (
-	// wrappedMax limits the errors that are visited, and sumsMax the different texts in a detail.
+	// wrappedMax limits the number of wrapped errors that are visited, and sumsMax the number of
+	// hashes in a detail.
 	wrappedMax = 1024
 	sumsMax    = 31
 	sumBytes   = 8
-	// partsMax limits the parts of a text between colons.
+	// partsMax limits the number of parts into which a text is split at colons.
 	partsMax = 7
 )
 
@@ -68,8 +69,9 @@ func EncodeError(err error) []byte {
 	return append(append(whole, strings.Join(sums, "")...), byte(len(sums)), 0)
 }
 
-// matchingTexts yields the texts of the errors that match these. The targets of a method Is are
-// unknown here, so the parts of that error's text between colons stand for them.
+// matchingTexts yields the texts of the targets that errors.Is would match for the given errors.
+// The targets of a custom Is method are unknown, so for an error with that method, it yields the
+// parts of its text between colons as an approximation.
 func matchingTexts(all []error) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, err := range all {
@@ -119,7 +121,9 @@ func appendTree(all []error, err error) (tree []error) {
 	return appendTree(tree, errors.Unwrap(err))
 }
 
-// isImitation reports whether an error only has the text of one by which callers judge a request.
+// isImitation reports whether an error has the text of a context error without being that error. It
+// must not match the real error, from which callers conclude that their request has timed out or
+// was canceled.
 func isImitation(err error) bool {
 	text := fmt.Sprint(err)
 	return text == context.Canceled.Error() && err != context.Canceled ||
@@ -139,9 +143,9 @@ func Split(whole []byte) (result, detail []byte) {
 	return whole[:end:end], whole[end:]
 }
 
-// Matches reports whether an error with a text and a detail was target, has wrapped it, or has its
-// text between colons. Callers judge a request by the errors of a context, so a text stands for
-// these only without a detail, as from members of release 0.2.
+// Matches reports whether an error with this text and detail was target, has wrapped target, or
+// contains target's text between colons. Callers draw conclusions about their request from context
+// errors, so these match by text only if there is no detail, as in a result from release 0.2.
 func Matches(text, detail string, target error) bool {
 	wanted := target.Error()
 	isContext := target == context.Canceled || target == context.DeadlineExceeded

@@ -2,6 +2,7 @@
 // read again when their part may have changed.
 //
 // A watcher depends on the keys that it has read in the Maps among the state's fields, and a write
-// to one of them wakes it at once. No one knows which other fields it has read. So a change of any
-// of those wakes all watchers in a sweep, and sweeps pause in proportion to their cost.
+// to one of those keys wakes it at once. Reads of other fields cannot be tracked. A change of any
+// other field therefore wakes all watchers, which is called a sweep. After each sweep comes a pause
+// in proportion to its cost.
 package state

@@ -11,8 +11,8 @@ import (
 	"example.com/raftactor/internal/value/ordered"
 )
 
-// A Guard has a state, which is a pointer of the same type in all methods. It is safe for
-// concurrent use.
+// A Guard protects a state with a read-write lock. In all methods, the state is a pointer of the
+// same type. A Guard is safe for concurrent use.
 type Guard struct {
 	shape shape
 	// onHoldUp is nil until [Guard.OnHoldUp].
@@ -28,7 +28,7 @@ type Guard struct {
 	sweeps  sweeps
 }
 
-// errInterrupted is the failure of a write that has ended its goroutine.
+// errInterrupted is the failure of a write that has not returned, as after runtime.Goexit.
 var errInterrupted = errors.New("apply has not returned")
 
 // New returns a guard of a state.
@@ -39,7 +39,8 @@ func New(state any) *Guard {
 	return &Guard{shape: s, state: state}
 }
 
-// Read calls see, which does not change the state, unless a write has failed.
+// Read calls see with the state, which see must not change. If a write has failed, Read returns
+// that failure instead.
 func (g *Guard) Read(see func(state any)) error {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
@@ -61,7 +62,8 @@ func (g *Guard) ReadWithin(ctx context.Context, see func(state any)) error {
 	return g.failure
 }
 
-// Write calls change. After an error of change, no reader sees the state any more.
+// Write calls change with exclusive access to the state. If change fails, the state may be half
+// changed, so all later reads and writes return that error.
 func (g *Guard) Write(change func(state any) error) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -76,7 +78,7 @@ func (g *Guard) Write(change func(state any) error) error {
 	return g.failure
 }
 
-// Replace replaces the state, and calls then before a reader sees the new one.
+// Replace replaces the state. It calls the function then before any reader sees the new state.
 func (g *Guard) Replace(state any, then func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -86,9 +88,9 @@ func (g *Guard) Replace(state any, then func()) {
 	g.scheduleSweep()
 }
 
-// Refill is like [Guard.Replace] with a state that fill has yet to fill. It gives up the old state
-// first, so that the two need no memory together. Readers wait meanwhile. After an error of fill,
-// no reader sees the state any more.
+// Refill is like [Guard.Replace], but takes an empty state, which fill then populates. It drops the
+// old state first, so that the two are never in memory together. Readers wait meanwhile. If fill
+// fails, all later reads return that error.
 func (g *Guard) Refill(state any, fill func() error) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -99,8 +101,8 @@ func (g *Guard) Refill(state any, fill func() error) error {
 	return g.failure
 }
 
-// Freeze calls capture, which may freeze the Maps of the state. It first passes each to attach, so
-// that the Map can tell the writer from readers.
+// Freeze calls capture with exclusive access, so that it can freeze the Maps of the state. capture
+// must first pass each Map to attach, which lets the Map distinguish the writer from readers.
 func (g *Guard) Freeze(capture func(state any, attach func(codec.Collection))) error {
 	defer g.timeHoldUp().Stop()
 	g.mu.Lock()

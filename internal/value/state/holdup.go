@@ -2,15 +2,16 @@ package state
 
 import "time"
 
-// holdUpTime is the time after which a watcher or a capture counts as holding up all readers.
+// holdUpTime is the time after which a watcher or a capture counts as blocking all readers.
 const holdUpTime = 250 * time.Millisecond
 
-// OnHoldUp sets a function that is called, on a goroutine of its own, when readers are kept out for
-// long by something other than a write. That is a watcher or a capture that hangs, or that waits
-// for a reader that hangs.
+// OnHoldUp sets a function that is called, on its own goroutine, when something other than a write
+// blocks readers for a long time. The cause is a watcher or a capture that hangs, or that waits for
+// a reader that hangs.
 func (g *Guard) OnHoldUp(report func()) { g.onHoldUp.Store(&report) }
 
-// timeHoldUp returns a timer that the caller stops when it no longer wants or holds the lock.
+// timeHoldUp starts the timer for the function of OnHoldUp. The caller stops the timer when it
+// neither waits for the lock nor holds it.
 func (g *Guard) timeHoldUp() *time.Timer {
 	return time.AfterFunc(holdUpTime, func() {
 		if report := g.onHoldUp.Load(); report != nil {

@@ -12,8 +12,9 @@ import (
 type shape struct {
 	// trees are the paths of fields that lead to the tree of a Map.
 	trees [][]int
-	// isFlat: the state refers to no memory except those trees, which share none. So a plain copy
-	// shows whether anything else has changed.
+	// isFlat is true if the state refers to no memory except those trees, and the trees share no
+	// memory. Comparing the state with a shallow copy then shows whether anything outside the trees
+	// has changed.
 	isFlat bool
 }
 
@@ -48,7 +49,8 @@ func isTree(t reflect.Type) bool {
 	return t.Kind() == reflect.Pointer && t.Implements(reflect.TypeFor[ordered.Attacher]())
 }
 
-// addUntracked adds a part whose trees have no path.
+// addUntracked adds a part of the state that no field path can reach, so that its trees cannot be
+// tracked.
 func (s *shape) addUntracked(t reflect.Type) {
 	part := shapeOf(t)
 	s.isFlat = s.isFlat && part.isFlat && len(part.trees) == 0

@@ -9,38 +9,42 @@ import (
 )
 
 const (
-	// pauseFactor is the pause after a sweep, or after a slow read, in relation to its cost. So
-	// watchers take about a twentieth of the writer's time for changes that are not theirs.
+	// pauseFactor is the pause after a sweep, as a multiple of the sweep's cost. Watchers thus take
+	// about a twentieth of the writer's time for changes that do not concern them. After a slow
+	// read, a watcher pauses for a quarter of this multiple.
 	pauseFactor = 20
-	// slowRead is the cost from which on a watcher pauses before it reads again.
+	// slowRead is the duration from which a read counts as slow, so that its watcher pauses before
+	// the next read.
 	slowRead = 200 * time.Microsecond
-	// wakeCost is that of waking a watcher's goroutine, in addition to its read.
+	// wakeCost is the estimated cost of waking a watcher's goroutine, without its read.
 	wakeCost = 2 * time.Microsecond
 	// sweepPauseMin keeps a few quick watchers from reading after each write.
 	sweepPauseMin = time.Millisecond
 )
 
-// A Watcher reads the state again and again. It belongs to one goroutine.
+// A Watcher reads the state repeatedly, and waits for changes in between. One goroutine owns it.
 type Watcher struct {
 	guard  *Guard
 	reader ordered.Reader
-	// cost is the time of the last read. It is written with the guard's lock.
+	// cost is the duration of the last read. It is written under the guard's lock.
 	cost time.Duration
-	// hasRead: the guard knows the watcher.
+	// hasRead is true once the first read has registered the watcher with the guard.
 	hasRead bool
-	// holdUp runs during each read. It is nil before the first one.
+	// holdUp is the timer that runs during each read. It is nil before the first read.
 	holdUp *time.Timer
 }
 
-// sweeps wake all watchers when the state has changed outside the trees that they track.
+// sweeps schedules the sweeps, which wake all watchers when the state has changed outside the
+// tracked trees.
 type sweeps struct {
 	watchers map[*Watcher]struct{}
 	// timer is not nil while a sweep is scheduled, and next is the earliest time for one.
 	timer *time.Timer
 	next  time.Time
-	// swept is a plain copy of a flat state, as all watchers have seen it or will see it.
+	// swept is a shallow copy of a flat state at the last sweep. All watchers have seen it, or will
+	// see it.
 	swept reflect.Value
-	// isForced: the next sweep wakes the watchers in any case.
+	// isForced makes the next sweep wake the watchers even if the state seems unchanged.
 	isForced bool
 }
 
@@ -83,7 +87,7 @@ func (w *Watcher) ReadWithin(ctx context.Context, see func(state any)) error {
 	return nil
 }
 
-// Wait returns when a read may see something else than the last one, or when ctx is done.
+// Wait returns when the state that the last read has seen may have changed, or when ctx is done.
 func (w *Watcher) Wait(ctx context.Context) error {
 	if w.cost >= slowRead {
 		select {
@@ -98,7 +102,7 @@ func (w *Watcher) Wait(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// Close ends the watcher. It does not wait for the state, which a function that hangs may hold.
+// Close ends the watcher. It does not wait for the state's lock, which a hanging function may hold.
 func (w *Watcher) Close() {
 	if !w.hasRead {
 		return
@@ -126,7 +130,8 @@ func (w *Watcher) closeAndUnlock() {
 	}
 }
 
-// scheduleSweep is called with the lock after each write, as are isChanged and recordSwept.
+// scheduleSweep is called after each write. The caller holds the lock, as for isChanged and
+// recordSwept.
 func (g *Guard) scheduleSweep() {
 	if s := &g.sweeps; s.watchers != nil && s.timer == nil {
 		s.timer = time.AfterFunc(time.Until(s.next), g.sweep)
