@@ -8,10 +8,12 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 )
 
-// An Any has its message as bytes, and anypb.New writes the entries of maps in a random order. So
-// two members that pack the same message have different bytes, although their states are equal.
+// A protobuf Any stores its message as bytes, and anypb.New writes the entries of maps in a random
+// order. Two members that pack the same message can therefore have different bytes, although their
+// states are equal. This file removes that difference for comparisons and hashes.
 
-// anyDepthMax limits the levels of Any within Any that are unpacked. Each copies all inner ones.
+// anyDepthMax limits how many levels of nested Anys are unpacked. Each level copies all inner
+// levels.
 const anyDepthMax = 32
 
 // equalMessages reports whether two messages have the same content.
@@ -19,7 +21,8 @@ func equalMessages(a, b proto.Message) bool {
 	return proto.Equal(a, b) || proto.Equal(canonicalMessage(a), canonicalMessage(b))
 }
 
-// canonicalMessage returns a message whose Anys are encoded deterministically. m does not change.
+// canonicalMessage returns a message equal to m, in which each Any is encoded deterministically. It
+// does not change m.
 func canonicalMessage(m proto.Message) proto.Message {
 	if !mayHaveAny(m.ProtoReflect().Descriptor()) {
 		return m
@@ -29,8 +32,9 @@ func canonicalMessage(m proto.Message) proto.Message {
 	return m
 }
 
-// repackAnys encodes each Any in a message again. One that this program cannot unpack stays: it
-// has come from a command, with the same bytes for all members.
+// repackAnys re-encodes each Any in a message deterministically. It leaves an Any unchanged if this
+// program cannot unpack it. That Any must have come from a command, and so has the same bytes on
+// all members.
 func repackAnys(m protoreflect.Message, depth int) {
 	packed, isAny := m.Interface().(*anypb.Any)
 	if !isAny {
@@ -50,7 +54,7 @@ func repackAnys(m protoreflect.Message, depth int) {
 	}
 }
 
-// anyHolders has the result of mayHaveAny for each descriptor.
+// anyHolders caches the result of mayHaveAny for each descriptor.
 var anyHolders sync.Map
 
 func mayHaveAny(d protoreflect.MessageDescriptor) bool {

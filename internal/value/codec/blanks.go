@@ -6,9 +6,10 @@ import (
 	"sync"
 )
 
-// blanksOf returns the paths in a message that protobuf does not restore: see extendedMessage. It
-// fails on a cycle, on which protobuf would overflow the stack, and on so many paths to shared
-// messages that it would never end.
+// blanksOf returns the paths of the blanks in a message. A blank is an empty map or a nil element,
+// which protobuf does not restore: see extendedMessage. blanksOf fails on a cycle, on which
+// protobuf would overflow the stack. It also fails if so many paths lead to shared messages that
+// encoding would practically never end.
 func blanksOf(v reflect.Value) ([]string, error) {
 	w := blankWalker{trail: trail{depthMax: messageDepthMax}, whole: v}
 	if err := w.value(v); err != nil {
@@ -18,7 +19,8 @@ func blanksOf(v reflect.Value) ([]string, error) {
 	return w.blanks, nil
 }
 
-// restoreBlanks corrects a decoded message. It ignores a path that the message no longer has.
+// restoreBlanks restores the blanks in a decoded message. It ignores a path that no longer exists
+// in the message.
 func restoreBlanks(v reflect.Value, blanks []string) error {
 	if len(blanks) == 0 {
 		return nil
@@ -37,8 +39,8 @@ type blankWalker struct {
 	visits int
 }
 
-// A visit of a field or an element stands for at least visitBytes of an encoding. The walker counts
-// the paths of a message that has more than countedVisitsMin.
+// Each field or element that the walker visits takes at least visitBytes in the encoding. After
+// countedVisitsMin visits, the walker checks once that shared parts are not repeated excessively.
 const (
 	visitBytes       = 4
 	countedVisitsMin = measuredBytesMin / visitBytes
@@ -81,8 +83,8 @@ func (w *blankWalker) isBlank() bool {
 
 func (w *blankWalker) value(v reflect.Value) error { return forParts(v, w.child) }
 
-// forParts calls visit for the fields, elements and values directly within a part of a message that
-// may be or have blanks. setNil is nil for a field.
+// forParts calls visit for each direct field, element or map value of v that may be a blank or
+// contain one. v is a part of a message. setNil is nil for a field.
 func forParts(
 	v reflect.Value, visit func(s step, v reflect.Value, setNil func()) error,
 ) (err error) {
@@ -130,7 +132,8 @@ func containersOf(t reflect.Type) (all []container) {
 	return all
 }
 
-// A pathCounter estimates the size of a message, and visits each shared part once.
+// A pathCounter estimates the encoded size of a message, including the repetitions of shared parts,
+// but visits each shared part only once.
 type pathCounter struct {
 	seen map[reference]int64
 	size size
@@ -144,7 +147,7 @@ func (c *pathCounter) count(v reflect.Value, depth int) {
 	}
 	before := c.size.total()
 	if c.size.distinct += visitBytes; r.address != 0 {
-		c.seen[r] = 0 // for a cycle, which the walker reports
+		c.seen[r] = 0 // ends a cycle, which the walker reports
 		defer func() { c.seen[r] = c.size.total() - before }()
 	}
 	_ = forParts(v, func(_ step, part reflect.Value, _ func()) error {

@@ -10,8 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Clone returns a deep copy. Pointers and maps that are the same in v are the same in the copy. It
-// shares the keys of maps. It is only for the types that canClone accepts.
+// Clone returns a deep copy of v. Pointers and maps that are shared within v are shared in the same
+// way within the copy. The keys of maps are not copied deeply. Use Clone only for types that
+// canClone accepts.
 func Clone[T any](v T) T {
 	if !HasReferences[T]() {
 		return v
@@ -29,9 +30,9 @@ func HasReferences[T any]() bool {
 	return !isScalar(t.Kind()) && layoutOf(t).hasReferences
 }
 
-// canClone reports whether Clone knows what the memory of a type means. It does not know that of a
-// type with hidden fields, which may be a lock or point into each other, nor that of a type whose
-// methods may restore more than its fields show, such as pointers to parents.
+// canClone reports whether Clone can safely copy a type. It cannot copy a type with unexported
+// fields, which may contain a lock or point into each other. Nor can it copy a type whose methods
+// may restore more than its fields show, such as pointers to parents.
 func canClone(t reflect.Type) bool { return isPlain(t, map[reflect.Type]bool{}) }
 
 func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
@@ -46,9 +47,10 @@ func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
 	return !slices.ContainsFunc(p.children(), func(p *plan) bool { return !isPlain(p.t, seen) })
 }
 
-// isFlat reports whether a type consists of scalars, as an ID or an amount of money does. Such
-// memory has no lock, and points nowhere. A hidden pointer may have a meaning by its address, so
-// only that of the most common decimal counts, which never changes.
+// isFlat reports whether a type consists only of scalars, like an ID or an amount of money, so that
+// it contains no lock and no pointer. An unexported pointer is not flat, because its address may
+// have a meaning. The exception is the widely used shopspring/decimal, whose pointer refers to
+// immutable data.
 func isFlat(t reflect.Type) bool {
 	switch kind, path := t.Kind(), t.PkgPath(); {
 	case isImmutable(t), path == "github.com/shopspring/decimal":
@@ -62,11 +64,11 @@ func isFlat(t reflect.Type) bool {
 	}
 }
 
-// A layout is what a cloner knows about a type.
+// A layout caches what a cloner needs to know about a type.
 type layout struct {
 	hasReferences bool
 	form          form
-	fields        []int // of a struct: those with references
+	fields        []int // the indices of a struct's fields that contain references
 }
 
 var layouts sync.Map // reflect.Type to *layout
@@ -93,8 +95,8 @@ func layoutOf(t reflect.Type) *layout {
 	return l
 }
 
-// isImmutable reports whether a type only refers to memory that never changes, and whose address
-// may have a meaning.
+// isImmutable reports whether a type refers only to memory that never changes. Clone does not copy
+// that memory, because its address may have a meaning.
 func isImmutable(t reflect.Type) bool {
 	switch t {
 	case reflect.TypeFor[time.Time](), reflect.TypeFor[*time.Location](), reflect.TypeFor[error](),
@@ -104,9 +106,11 @@ func isImmutable(t reflect.Type) bool {
 	return t.PkgPath() == "unique" || t.PkgPath() == "weak"
 }
 
-// A cloner replaces the references in a plain copy.
+// A cloner turns a shallow copy into a deep copy, by replacing each reference with a reference to a
+// copy.
 type cloner struct {
-	// The first copy needs no map, and most values have only one pointer.
+	// first and firstCopy record the first copy outside the map, because most values contain only
+	// one pointer.
 	first     reference
 	firstCopy reflect.Value
 	copies    map[reference]reflect.Value
@@ -202,7 +206,7 @@ func (c *cloner) detachReference(v reflect.Value, depth int) {
 	}
 }
 
-// reuse sets v to the copy of r, and reports whether there is one.
+// reuse sets v to the existing copy of r, and reports whether there is one.
 func (c *cloner) reuse(r reference, v reflect.Value) bool {
 	copied, ok := c.firstCopy, r == c.first
 	if !ok {
@@ -225,19 +229,21 @@ func (c *cloner) record(r reference, copied reflect.Value) {
 	}
 }
 
-// cloneMessage copies through protobuf, because readers of a message write to its hidden fields.
+// cloneMessage copies a message by encoding and decoding it. It must not copy the struct directly,
+// because even readers of a message write to its internal fields.
 func cloneMessage(to, from reflect.Value) {
 	var blanks []string
 	var err error
 	if p := planOf(from.Type()); p.hasContainers || p.isRecursive {
 		blanks, err = blanksOf(from)
 	}
-	if err != nil { // it has a cycle or is too deep, and no encoding
+	if err != nil { // it has a cycle or is too deep, and cannot be encoded
 		to.Set(from)
 		return
 	}
 	to.SetZero()
-	// Merge would drop a negative zero. It is for a message without an encoding.
+	// proto.Merge would drop a negative zero, so it is only the fallback for a message that cannot
+	// be encoded.
 	data, err := proto.MarshalOptions{AllowPartial: true}.Marshal(messageOf(from))
 	options := proto.UnmarshalOptions{
 		AllowPartial: true, NoLazyDecoding: true, RecursionLimit: messageDepthMax,

@@ -13,7 +13,7 @@ type Default struct{}
 // compare the checksums of results.
 func (Default) Marshal(v any) ([]byte, error) { return MarshalAfter(nil, v) }
 
-// MarshalAfter is Default.Marshal, but returns a copy of prefix before the encoding.
+// MarshalAfter is Default.Marshal, but prepends a copy of prefix to the encoding.
 func MarshalAfter(prefix []byte, v any) ([]byte, error) {
 	return Settings{}.marshal(prefix, v, modePlain)
 }
@@ -22,32 +22,35 @@ func MarshalAfter(prefix []byte, v any) ([]byte, error) {
 // the members would otherwise have different states.
 func (Default) Unmarshal(data []byte, v any) error { return unmarshal(data, v, storedRules) }
 
-// Settings are the choices of a program. The functions may be nil, and are called on any goroutine.
+// Settings contains the options that a program has chosen. The functions may be nil, and may be
+// called on any goroutine.
 type Settings struct {
 	Zones Zones
-	// OnLocalTime is called for each time that goes into time.Local for lack of a choice.
+	// OnLocalTime is called for each time that is put into time.Local because the program has not
+	// set Zones.
 	OnLocalTime func()
-	// IsStrict makes it an error if the methods of a type change a command, or a state that has no
-	// other encoding.
+	// IsStrict makes it an error if a type's own methods change a command, or change a part of a
+	// state that has no other encoding.
 	IsStrict bool
-	// OnEdit is called for each value of a state for which IsStrict would have been an error.
+	// OnEdit is called for each value in a state that IsStrict would have rejected.
 	OnEdit func(error)
 	// KeepsUnknownFields keeps the unknown fields of the messages in a state, as protobuf does.
 	KeepsUnknownFields bool
 
 	limit sizeLimit
-	// finds gets the unknown fields of structs, gaps the missing ones, and kept writes the unknown
-	// ones. Each may be nil.
+	// While decoding, finds collects the unknown fields of structs, and gaps the missing fields.
+	// While encoding, kept writes the unknown fields back. Each may be nil.
 	finds *KeptFields
 	gaps  *gaps
 	kept  *keptWriter
 }
 
-// MarshalCommand encodes a command. Unlike Default.Marshal, it marks zeros with a meaning, so that
-// a program without their fields rejects them.
+// MarshalCommand encodes a command. Unlike Default.Marshal, it marks the values that look like zero
+// but are not, so that a program without their fields rejects the command.
 func (s Settings) MarshalCommand(v any) ([]byte, error) { return s.marshal(nil, v, modeCommand) }
 
-// UnmarshalCommand is Default.Unmarshal for a command of a group with an origin.
+// UnmarshalCommand is Default.Unmarshal for a command in the log. o is the group's origin, which
+// decides the zones of times.
 func (s Settings) UnmarshalCommand(data []byte, v any, o Origin) error {
 	if s.isLocal(o) && isOfRelease03(data) {
 		s.Zones = ZonesFixed
@@ -66,9 +69,9 @@ func (s Settings) UnmarshalLenient(data []byte, v any) error {
 	return unmarshal(data, v, r)
 }
 
-// Decode reads a state into a zero value, and returns the origin of its group. Unless the state is
-// one protobuf message, it holds only a small part of the input at a time. With lenient, it skips
-// unknown fields.
+// Decode reads a state into a zero value, and returns the origin of its group. It streams the
+// input, unless the state is a single protobuf message. If lenient is true, it skips unknown
+// fields.
 func (s Settings) Decode(r io.Reader, state any, lenient bool) (Origin, error) {
 	p, v, err := rootOf(state)
 	if err != nil {
@@ -146,8 +149,9 @@ func (d *decoder) rootValue(p *plan, v reflect.Value) error {
 	return d.wrap("decoding", d.whole(p, v))
 }
 
-// asMessage returns the plan of the struct that makes a whole value a protobuf message, or nil. The
-// struct is a message or embeds one, and the value is that struct or points to it.
+// asMessage returns the plan of the message struct if a top-level value is encoded as protobuf, and
+// otherwise nil. That is the case for a struct that is or embeds a message, and for a pointer to
+// such a struct.
 func (p *plan) asMessage() *plan {
 	if p.kind == reflect.Pointer {
 		p = p.elem
@@ -158,7 +162,8 @@ func (p *plan) asMessage() *plan {
 	return nil
 }
 
-// whole encodes a whole state, command or result. A message is protobuf if that has all of it.
+// whole encodes a whole state, command or result. It writes a message as protobuf, unless protobuf
+// would lose a part of it.
 func (e *encoder) whole(p *plan, v reflect.Value) error {
 	outer := p.asMessage()
 	if outer == nil {
@@ -185,9 +190,10 @@ func (e *encoder) whole(p *plan, v reflect.Value) error {
 	return e.rescue(outer, v)
 }
 
-// isOnlyMessage reports whether a struct has nothing to encode besides m, which is invalid for nil.
+// isOnlyMessage reports whether the struct v has nothing to encode besides its message m. m is the
+// invalid Value if the message is nil.
 func (e *encoder) isOnlyMessage(p *plan, v, m reflect.Value) bool {
-	if e.preamble != "" && e.preamble != preambles[OriginOld] { // protobuf has no place for it
+	if e.preamble != "" && e.preamble != preambles[OriginOld] { // protobuf has no preamble
 		return false
 	}
 	if p.message != nil && (e.mode == modeHash || e.mode == modeState && !m.IsValid()) {

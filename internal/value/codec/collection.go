@@ -2,38 +2,44 @@ package codec
 
 import "reflect"
 
-// A Collection is an ordered map. It is encoded as a Go map of the same types is, in its own order,
-// so the two read each other's data. An empty one is an object, and also read from null.
+// A Collection is an ordered map: the storage of a raftactor.Map. It is encoded like a Go map of
+// the same types, but in its own order, so each can decode the other's data. An empty Collection is
+// encoded as an empty object, and also decodes from null.
 //
-// A frozen collection may have others among its values, and is read without the lock of the state.
-// So IsEmpty and Entries use nothing but the entries: only Observe knows of watchers.
+// The values of a frozen collection may contain further collections, which are then read without
+// the state's lock. IsEmpty and Entries must therefore access only the entries. Only Observe may
+// access the watchers.
 type Collection interface {
 	// Types returns the types of keys and values. It works on a nil pointer.
 	Types() (key, value reflect.Type)
 	IsEmpty() bool
 	// Observe makes the watcher that is reading the state, if any, depend on all keys.
 	Observe()
-	// Entries yields in ascending order. Both are addressable, and valid only during the call.
+	// Entries yields the entries in ascending order. The key and the value are addressable, and
+	// valid only during the call of yield.
 	Entries(yield func(key, value reflect.Value) bool)
-	// Insert makes a plain copy of both. The caller gives up the memory that they refer to.
+	// Insert stores shallow copies of the key and the value. The caller must no longer use the
+	// memory that they refer to.
 	Insert(key, value reflect.Value)
-	// Freeze takes constant time. frozen never changes, and is safe for concurrent reads. Until the
-	// release, a writer gets a [Clone] of a value that frozen has, too. If save is not nil, it gets
-	// the value itself, after save has got the entry of frozen. It must not be read from then on.
+	// Freeze returns an immutable view in constant time. frozen is safe for concurrent reads. Until
+	// release is called, a writer that takes a value which frozen also contains gets a [Clone] of
+	// it. If save is not nil, the collection instead passes frozen's entry to save, and the writer
+	// gets the original. That value must then no longer be read through frozen.
 	Freeze(save func(key, value reflect.Value)) (frozen Collection, release func())
-	// Copy returns another collection with plain copies of the values.
+	// Copy returns a new collection with shallow copies of the values.
 	Copy() Collection
 }
 
 // A Slot holds a Collection. The codec treats a struct whose only field is an embedded Slot as that
-// Collection, and ignores its methods. It has no exported field or method, which that struct would
-// have, too.
+// Collection, and ignores the struct's methods. Slot has no exported fields or methods, because the
+// embedding struct would inherit them.
 type Slot[T any, P interface {
 	*T
 	Collection
 }] struct{ held P }
 
-// In returns the place of a Slot's Collection, which is nil or empty if there are no entries.
+// In returns a pointer to the Slot's Collection. The Collection is nil or empty if there are no
+// entries.
 func In[T any, P interface {
 	*T
 	Collection

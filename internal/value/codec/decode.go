@@ -15,22 +15,26 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// rules are what a decoder accepts.
+// rules decide what a decoder accepts.
 type rules struct {
 	depthMax   int
 	isExtended bool    // it accepts extended forms
 	isState    bool    // the input was written from a state
-	rejects    content // in an unknown field
-	// hasExactNames: an encoder of this package has written the input, and it was never applied.
+	rejects    content // the content that makes an unknown field an error
+	// hasExactNames is true if an encoder of this package has written the input, and the input is
+	// not a command. A second member whose name differs only in case is then unknown, instead of
+	// overwriting the field.
 	hasExactNames bool
-	// keepsUnknown: the unknown fields of a protobuf message stay in it, and are no error.
+	// keepsUnknown leaves the unknown fields of a protobuf message in the message, instead of
+	// rejecting them.
 	keepsUnknown bool
 
-	// isLocal puts a time with the offset of the process into time.Local, and calls onLocal unless
-	// that is nil.
+	// isLocal puts a time whose offset equals the process's offset into time.Local. onLocal, if not
+	// nil, is called for each such time.
 	isLocal bool
 	onLocal func()
-	// onDrop, if not nil, decides about data that a method has dropped.
+	// onDrop, if not nil, is called when an UnmarshalJSON has dropped data. Decoding fails if it
+	// returns an error.
 	onDrop func(error) error
 }
 
@@ -44,7 +48,7 @@ var (
 	}
 )
 
-// A decoder sets values from its input.
+// A decoder decodes its input into values.
 type decoder struct {
 	scanner
 	trail
@@ -54,15 +58,16 @@ type decoder struct {
 	tolerated  error       // the first of them
 	finds      *KeptFields // if not nil, it gets the unknown fields
 	gaps       *gaps       // if not nil, it gets the missing fields
-	// skippedNames, if not nil, gets the names of the skipped members that have a value.
+	// skippedNames, if not nil, collects the names of the skipped members whose values are not
+	// zero.
 	skippedNames []string
 
 	origin    Origin // of a state
 	labelled  labelledValues
 	linked    linked
-	isInEntry bool // of a collection that can be frozen
-	// scratch, if not nil, is the memory of decoded strings and bytes. The caller reuses it when it
-	// has dropped the value.
+	isInEntry bool // within an entry of a collection that can be frozen
+	// scratch, if not nil, provides the memory for decoded strings and byte slices. The caller
+	// reuses it once it has dropped the decoded value.
 	scratch []byte
 }
 
@@ -107,9 +112,9 @@ func (d *decoder) open(c byte, p *plan) error {
 	return nil
 }
 
-// child decodes a value within the present one.
+// child decodes a value that is nested in the current one.
 func (d *decoder) child(s step, p *plan, v reflect.Value) error {
-	if d.isAtBareScalar(p) { // most values are, and only an error needs their step
+	if d.isAtBareScalar(p) { // the common case: push the step only for an error
 		err := d.scalar(p, v)
 		if err != nil {
 			_ = d.push(s)
@@ -186,7 +191,7 @@ func (d *decoder) pointer(p *plan, v reflect.Value) error {
 	return d.value(p.elem, allocated(v))
 }
 
-// null sets a value to nil, if it has one.
+// null consumes a null, and sets the value to nil if its type allows that.
 func (d *decoder) null(p *plan, v reflect.Value) error {
 	switch p.kind {
 	case reflect.Pointer, reflect.Map, reflect.Slice, reflect.Interface:
@@ -330,7 +335,7 @@ func (d *decoder) array(p *plan, v reflect.Value) error {
 	}
 }
 
-// truncate removes the elements of a slice after the first n, or zeroes those of an array.
+// truncate removes the elements of a slice after the first n. In an array, it zeroes them.
 func truncate(v reflect.Value, n int) {
 	switch {
 	case v.Kind() == reflect.Array:
@@ -386,9 +391,10 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 	}
 }
 
-// name consumes the name of a member, and returns the index of its field, or else -1 and the name.
-// An encoder writes the fields in their order, so the input is first compared with the likely one,
-// and with those that follow it if it may be left out.
+// name consumes the name of a JSON member. It returns the index of the field with that name, or
+// else -1 and the name. An encoder writes the fields in order, so name first compares the input
+// with the field at the index likely, and with the following fields as long as fields may be
+// omitted.
 func (d *decoder) name(fields []field, likely int) (index int, name []byte, err error) {
 	rest := d.buf[d.next:]
 	for i := likely; i < len(fields); i++ {
@@ -421,7 +427,8 @@ func lookUp(fields []field, name []byte, likely int) int {
 	return -1
 }
 
-// A fieldSet has indices of fields, up to a limit that few structs reach.
+// A fieldSet is a bit set of field indices. It ignores indices from fieldSetMax on, which few
+// structs reach.
 type fieldSet [fieldSetMax / 64]uint64
 
 const fieldSetMax = 256
@@ -434,9 +441,10 @@ func (s *fieldSet) add(i int) {
 
 func (s *fieldSet) has(i int) bool { return i < fieldSetMax && s[i/64]&(1<<(i%64)) != 0 }
 
-// inOtherCase returns the field for a member whose name no field has, or -1. Like encoding/json, it
-// takes a field with that name in another case. But the member is unknown if the writer has both
-// fields: it has marked the name then, or written the other one.
+// inOtherCase returns the field for a JSON member whose name matches no field exactly, or -1. Like
+// encoding/json, it accepts a field whose name differs only in case. But if the writer's struct has
+// both fields, the member is unknown. The writer has then marked the name, or has also written the
+// other field.
 func (d *decoder) inOtherCase(name string, fields []field, seen *fieldSet) int {
 	i := slices.IndexFunc(fields, func(f field) bool { return strings.EqualFold(f.name, name) })
 	if i < 0 || d.rules.hasExactNames && seen.has(i) || d.followsAll(exactMark) {
@@ -467,7 +475,7 @@ func (d *decoder) field(f *field, outer reflect.Value) error {
 	return err
 }
 
-// quoted decodes the string of a field with the option string.
+// quoted decodes a field with the tag option "string".
 func (d *decoder) quoted(p *plan, v reflect.Value) error {
 	text, err := d.string()
 	if err != nil {
@@ -480,7 +488,7 @@ func (d *decoder) quoted(p *plan, v reflect.Value) error {
 	isNumeric := len(text) > 0 && (literal.IsDigit(text[0]) || text[0] == '-')
 	isString := target.kind == reflect.String && target.form != formNumber
 	if isNumeric && !isString && !target.unmarshals() {
-		return setNumber(allocated(v), text) // also with leading zeros
+		return setNumber(allocated(v), text) // even with leading zeros
 	}
 	if err = decodeJSON(text, p, v, d.rules); err != nil && target.isOwn {
 		own := literal.AppendString(nil, string(text)) // the type's own string
@@ -489,7 +497,7 @@ func (d *decoder) quoted(p *plan, v reflect.Value) error {
 	return err
 }
 
-// decodeJSON decodes a part that is at hand.
+// decodeJSON decodes a value from a complete piece of JSON in memory.
 func decodeJSON(data []byte, p *plan, v reflect.Value, r rules) error {
 	d := newDecoder(data, "", r)
 	defer d.release()

@@ -41,14 +41,18 @@ type differ struct {
 	// isLoose ignores what plain JSON is known to lose: whether an empty value is nil, zones, white
 	// space and precisions.
 	isLoose bool
-	// trustsGraphs treats the types that have their own graphs like those with hidden fields.
+	// trustsGraphs compares a type that restores its own pointer graph (see hasOwnGraph) through
+	// its encoding, like a type with unexported fields.
 	trustsGraphs bool
-	// allowsEdits accepts the edits of the methods of such types. The first value is the original.
+	// allowsEdits accepts the edits that the methods of these types make. The first value must then
+	// be the original.
 	allowsEdits bool
-	// isInOpaque: the present value is within one of such a type.
+	// isInOpaque is true while the current value is nested in a value that is compared through its
+	// encoding.
 	isInOpaque bool
 
-	// seen has the references of recursive types, or with remembersAll those of all.
+	// seen contains the pairs of references that were already compared. It covers only recursive
+	// types, unless remembersAll is set.
 	seen         map[[2]reference]bool
 	remembersAll bool
 }
@@ -121,11 +125,12 @@ func (d *differ) isSameLeaf(p *plan, a, b reflect.Value) bool {
 	return bytes.Equal(a.Bytes(), b.Bytes()) && (d.isLoose || a.IsNil() == b.IsNil())
 }
 
-// opaque compares values that only their methods can restore. Their hidden fields may be caches.
+// opaque compares two values that only their own methods can restore. It ignores their unexported
+// fields, which may be caches, and compares their encodings and exported fields.
 func (d *differ) opaque(p *plan, a, b reflect.Value) error {
 	edit := editOf(p, a, b)
 	if edit == editChange && d.isInOpaque && b.IsZero() {
-		edit = editLoss // the value around it has left it out
+		edit = editLoss // the enclosing value's method has omitted it
 	}
 	if d.allowsEdits && edit == editChange {
 		return nil
@@ -253,8 +258,9 @@ func (d *differ) entries(p *plan, a, b entrySeq) error {
 	return nil
 }
 
-// sortedEntries returns the entries of a map in an order that only depends on the keys' contents.
-// A look-up would not find a key with a pointer in it, such as a time.
+// sortedEntries returns the entries of a map in an order that depends only on the contents of the
+// keys. Two maps must be compared in this way, because a lookup would not find an equal key that
+// contains a pointer, such as a time.
 func sortedEntries(p *plan, v reflect.Value) entrySeq {
 	type entry struct {
 		text       string
@@ -265,7 +271,7 @@ func sortedEntries(p *plan, v reflect.Value) entrySeq {
 	entries := make([]entry, 0, v.Len())
 	for iter := v.MapRange(); iter.Next(); {
 		key := addressable(iter.Key())
-		text, _ := e.keyText(p.key, key) // without one, the order is random
+		text, _ := e.keyText(p.key, key) // after an error, the order is random
 		entries = append(entries, entry{text.text, key, addressable(iter.Value())})
 	}
 	slices.SortFunc(entries, func(a, b entry) int {

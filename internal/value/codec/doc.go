@@ -5,20 +5,34 @@
 // of Go 1.26 does, whichever Go builds them. Unlike that package, they stream, name the path of a
 // value in errors, and have extended forms for the parts of a state that JSON loses.
 //
-// A plan describes a type, once. The encoder, the decoder and the differ follow a plan through a
-// value, and each keeps a trail, which has the path and guards the stack. Every reflect.Value in
-// this package is addressable.
+// A plan describes a type, and is computed once. The encoder, the decoder and the differ follow a
+// plan through a value. Each keeps a trail, which records the path for errors and guards against a
+// stack overflow. Every reflect.Value in this package is addressable.
 //
-// # Usual commands and results
+// # Terms
+//
+//   - A type's own encoding is what its MarshalJSON or MarshalText writes. Its structure is what
+//     the codec writes from its fields or elements, without those methods.
+//   - An extended form stores a value that JSON cannot express, and is not valid JSON (signs.go).
+//   - A mark is white space that shows whether a value is zero (zero.go). A note is white space
+//     that encodes a text, such as a time's zone (note.go). A label is a note that identifies a
+//     shared pointer or map (shared.go).
+//   - A stamp is white space after a command, and a preamble is white space before a state. Both
+//     record the group's origin (origin.go).
+//   - A collection is the storage of a raftactor.Map. To freeze it is to take a copy-on-write view
+//     of it, which a snapshot encodes later.
+//
+// # Common commands and results
 //
 // A write to a group of three encodes or decodes nine times, so the cost of package reflect and of
-// the trail adds up. Usual values therefore take a quick path, which finds their parts by offsets
-// (layout.go, internal/quick). It has the same bytes and values as the general path. It declines
-// whatever is unusual or wrong, so only the general path makes errors. States never take it.
+// the trail adds up. Common values therefore take a quick path, which accesses fields by their
+// offsets (layout.go, internal/quick). It produces the same bytes and values as the general path.
+// It declines anything unusual or invalid, so only the general path produces errors. States never
+// take the quick path.
 //
 // The leader decodes a command only to check it, unless the command has a version. That check
-// builds no value, or reuses one protobuf message ([Root.Accepts]). All other messages are new,
-// because the program gets them and may keep them.
+// builds no value, or reuses one protobuf message ([Root.Accepts]). All other messages are newly
+// allocated, because the program gets them and may keep them.
 //
 // The codec does not call the methods that vtprotobuf generates. They are faster, but in v0.6.0
 // they write the entries of a map in a random order, leave out -0, and accept invalid UTF-8 and
@@ -31,25 +45,25 @@
 // get the state that it would have built itself, or fail.
 //
 // The extended forms of a state are invalid JSON on purpose. An older member thus fails at such a
-// snapshot, instead of restoring another state.
+// snapshot, instead of restoring a different state.
 //
 // Labels of shared pointers, and the zones of times, are common in states, and should not stop an
 // older member. They are notes in white space (note.go), which members of release 0.2 skip.
 //
-// A program accepts an unknown field only if it is zero. But JSON shows a pointer to 0 as it shows
-// 0, and only the sender can tell them apart. The sender therefore marks a zero that has a meaning
-// (zero.go). The mark is white space, which older members ignore.
+// A program accepts an unknown field only if it is zero. But in JSON, a pointer to 0 looks the same
+// as 0, and only the sender can tell them apart. The sender therefore marks a value that only looks
+// like zero (zero.go). The mark is white space, which older members ignore.
 //
 // Releases 0.2 and 0.3 decode some times into different zones. Older members also apply new
 // commands, so a mark that chose the zone for each command would make them diverge. Instead, the
-// first command of a group decides the zones of its times for good (origin.go).
+// first command of a group decides the zones of its times permanently (origin.go).
 //
 // # Shared values
 //
 // Older members cannot read a reference to an earlier value, nor can a program that lacks the field
 // with that value. A snapshot therefore repeats a shared value in each place, and uses references
-// only if the repetitions would exceed a budget (shared.go). References are the last new form that
-// the format gets.
+// only if the repetitions would exceed a budget (shared.go). The format is frozen: it gets no
+// further forms.
 //
 // Hashing a shared value again for each path to it could take far too long. A hash therefore
 // replaces each large value by its digest (summary.go). It does so whether the value is shared or
@@ -59,7 +73,7 @@
 //
 // The methods that encode a type may change a value on purpose: they set a default, round or sort.
 // They may also lose a part of it. Release 0.2 accepted both, but a loss changes acknowledged data.
-// A snapshot therefore accepts an edit, and rejects a loss (edit.go).
+// A snapshot therefore accepts a deliberate change, called an edit, and rejects a loss (edit.go).
 //
 // A MarshalJSON that follows pointers encodes a shared object once for every path to it. The method
 // should write the IDs of shared objects instead.
@@ -70,11 +84,12 @@
 // place, as it would in a Go map. The Map therefore copies a value when the apply function takes it
 // during a snapshot (frozen.go).
 //
-// Some values cannot be copied safely. Reflection misreads a value with hidden memory, and a copy
-// through a type's own methods would put their losses into the running state. The snapshot encodes
-// such a value at once instead, and the apply function keeps the original (escrow.go).
+// Some values cannot be copied safely. Reflection cannot know what a value's unexported fields
+// mean, and a copy through a type's own methods would put their losses into the running state. The
+// snapshot encodes such a value at once instead, and the apply function keeps the original
+// (escrow.go).
 //
-// A state may have the pointers of a Map in a second place, such as jobs by their ID and in a heap.
-// A copy on write would separate the two places. Such a Map is not frozen, and is encoded as a Go
-// map is (linked.go).
+// A state may refer to the values of a Map from a second place, for example to jobs by their ID and
+// from a heap. Copy-on-write would make the two places refer to different copies. This kind of Map
+// is called linked. It is not frozen, but encoded at once, like a Go map (linked.go).
 package codec

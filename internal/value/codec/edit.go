@@ -11,20 +11,21 @@ import (
 )
 
 // The methods of a type may change a value on purpose: they set a default, round, or sort. A type
-// with hidden fields has no other encoding, so its snapshots accept such an edit, but not a loss.
+// with unexported fields has no other encoding, so a snapshot accepts these edits, but not a loss
+// of data.
 
-// An edit is what a round trip does to the encoding of a value, from the least to the worst.
+// An edit classifies how a round trip has changed the encoding of a value, from harmless to worst.
 type edit uint8
 
 const (
 	editNone    edit = iota
-	editDefault      // it has a value in place of a zero
-	editOrder        // it has the values in another order
-	editChange       // it has another value
-	editLoss         // it has a zero, or nothing, in place of a value
+	editDefault      // a zero was replaced by a value
+	editOrder        // the values have a different order
+	editChange       // a value was replaced by a different one
+	editLoss         // a value was replaced by a zero, or is missing
 )
 
-// editOf compares the own encoding of a value with that of what it has been restored as.
+// editOf compares the own encodings of a value and of its restored copy.
 func editOf(p *plan, original, restored reflect.Value) edit {
 	x, errX := appendOwn(nil, p, original, false)
 	y, errY := appendOwn(nil, p, restored, false)
@@ -38,10 +39,11 @@ func editOf(p *plan, original, restored reflect.Value) edit {
 			return editOrder
 		}
 		return editNone
-	case !isSameEncoding(p, original, original): // it shows nothing
+	case !isSameEncoding(p, original, original): // the encoding is not repeatable
 		return editNone
 	}
-	// Large integers may differ although they are the same float64.
+	// The encodings differ, so this is at least editDefault. editOfJSON may miss the difference,
+	// because it compares large integers as float64.
 	return max(editDefault, editOfJSON(x, y))
 }
 
@@ -53,7 +55,7 @@ func editOfJSON(x, y []byte) edit {
 	return editBetween(before, after)
 }
 
-// editBetween compares two documents as package json decodes them.
+// editBetween compares two documents that encoding/json has decoded into an any.
 func editBetween(before, after any) (worst edit) {
 	switch before := before.(type) {
 	case map[string]any:
@@ -73,7 +75,7 @@ func editBetween(before, after any) (worst edit) {
 			worst = max(worst, editBetween(before[i], elements[i]))
 		}
 		if worst == editLoss && !countValues(elements).lacksSomeOf(countValues(before)) {
-			return editChange // the elements of a set have other positions
+			return editChange // the elements of a set have only moved
 		}
 		return worst
 	}
@@ -86,7 +88,7 @@ func editBetween(before, after any) (worst edit) {
 	return editChange
 }
 
-// valueCounts has the number of scalars that are not zero, by the name of their member.
+// valueCounts counts the nonzero scalars in a JSON document, by the name of their member.
 type valueCounts map[string]int
 
 func countValues(document any) valueCounts {
@@ -128,14 +130,16 @@ func (c valueCounts) total() (sum int) {
 	return sum
 }
 
-// hasFewerValues reports whether JSON has lost values, wherever the others have moved.
+// hasFewerValues reports whether the JSON after contains fewer nonzero values than the JSON before,
+// regardless of their positions.
 func hasFewerValues(after, before []byte) bool {
 	var x, y any
 	return json.Unmarshal(before, &x) == nil && json.Unmarshal(after, &y) == nil &&
 		countValues(y).total() < countValues(x).total()
 }
 
-// droppedName returns the first name that has fewer values in JSON than it had before, or "".
+// droppedName returns the first member name with fewer nonzero values in the JSON after than in the
+// JSON before, or "".
 func droppedName(before, after []byte) string {
 	var x, y any
 	if json.Unmarshal(before, &x) != nil || json.Unmarshal(after, &y) != nil {
@@ -157,7 +161,8 @@ func isZeroDocument(document any) bool {
 	return document == nil || document == zeroTime || reflect.ValueOf(document).IsZero()
 }
 
-// isEdited reports whether an exported value has come back with a default, rounded or sorted.
+// isEdited reports whether the difference between an exported value and its restored copy is only a
+// default, rounding or sorting.
 func isEdited(p *plan, original, restored reflect.Value) bool {
 	switch {
 	case original.IsZero():

@@ -19,13 +19,15 @@ import (
 type mode uint8
 
 const (
-	// modePlain writes the bytes of encoding/json, and fails where that would replace a character.
+	// modePlain writes the same bytes as encoding/json, but fails on invalid UTF-8 instead of
+	// replacing it.
 	modePlain mode = iota
-	// modeCommand also marks zeros with a meaning.
+	// modeCommand also marks the values that only look like zero.
 	modeCommand
 	// modeState loses nothing, and uses extended forms where necessary.
 	modeState
-	// modeHash is never decoded. It leaves out what may differ between two healthy members.
+	// modeHash is for hashing, and is never decoded. It omits whatever may differ between two
+	// healthy members.
 	modeHash
 )
 
@@ -42,27 +44,30 @@ type encoder struct {
 	buf   []byte
 	limit sizeLimit
 
-	sink       io.Writer // if not nil, it gets the buffer whenever that has flushBytes
+	// sink, if not nil, receives the buffer whenever the buffer has reached flushBytes.
+	sink       io.Writer
 	flushBytes int
-	flushed    int64 // the bytes before the buffer
-	// postpone, if not nil, is called in place of encoding a collection that has entries.
+	flushed    int64 // the number of bytes that sink has received
+	// postpone, if not nil, is called instead of encoding a collection that is not empty.
 	postpone func(*plan, Collection) error
 	linked   linked      // the collections that are not postponed
-	labels   *labels     // nil unless the encoder keeps what is shared
+	labels   *labels     // nil unless the encoder preserves sharing
 	kept     *keptWriter // nil unless the state has unknown fields; with it, buf is never flushed
 
 	preamble  string    // of a whole state
 	summaries summaries // for modeHash
 	reach     reach     // not zero if modeHash only measures
-	// unmeasured is the whole value of a plain encoding, until that is large enough to be measured.
+	// unmeasured is the top-level value of a plain encoding. Once the buffer is large, the encoder
+	// checks the value for excessive repetitions, and clears the field.
 	unmeasured typedValue
 
-	nonZeros   int  // the values so far that an unknown field must not have
-	isInMap    bool // encoding/json would not have the address of the present value
-	isInRescue bool // the present value is within the structure of one whose own encoding failed
-	// omitsTwins leaves out a zero field that a method with encoding/json might take for its twin.
+	nonZeros   int  // counts the values written so far that do not look like zero
+	isInMap    bool // encoding/json could not take the address of the current value
+	isInRescue bool // the current value is nested in a value that rescue is writing
+	// omitsTwins omits a zero field that has a twin (see field.hasTwin). An UnmarshalJSON that uses
+	// encoding/json might otherwise overwrite the twin with the zero.
 	omitsTwins  bool
-	hasOwnBytes bool // a method has written a part, maybe in a random order
+	hasOwnBytes bool // a type's own method has written a part, maybe in a random order
 }
 
 // A typedValue is a value with its plan.
@@ -82,7 +87,7 @@ func newEncoder(m mode, root string) *encoder {
 	return e
 }
 
-// sibling returns another encoder that writes values as e does.
+// sibling returns a new encoder with the same mode and checks as e.
 func (e *encoder) sibling() *encoder {
 	other := newEncoder(e.mode, "")
 	other.readBack, other.reach = e.readBack, e.reach
@@ -108,7 +113,7 @@ func (e *encoder) flushTo(w io.Writer) error {
 	return err
 }
 
-// position returns the number of bytes so far.
+// position returns the number of bytes written so far.
 func (e *encoder) position() int64 { return e.flushed + int64(len(e.buf)) }
 
 func (e *encoder) write(s string) { e.buf = append(e.buf, s...) }
@@ -116,7 +121,7 @@ func (e *encoder) write(s string) { e.buf = append(e.buf, s...) }
 // isExtended reports whether the encoder may use extended forms.
 func (e *encoder) isExtended() bool { return e.mode >= modeState }
 
-// child encodes a value within the present one.
+// child encodes a value that is nested in the current one.
 func (e *encoder) child(s step, p *plan, v reflect.Value) error {
 	err := e.push(s)
 	if err == nil && p.isRecursive {
@@ -279,7 +284,8 @@ func (e *encoder) reference(p *plan, v reflect.Value) (err error) {
 	default:
 		err = e.child(step{index: -1}, planOf(v.Elem().Type()), addressable(v.Elem()))
 	}
-	// In a command, an empty list may mean "remove all". In a state, it has nothing to lose.
+	// Mark an empty slice or map only in a command, where it may mean "remove all". In a state,
+	// dropping it loses nothing.
 	if e.isAtField() && (e.mode == modeCommand || !isContainer || v.Len() > 0) {
 		e.markIfZero(nonZeros)
 	}
@@ -364,7 +370,8 @@ func (e *encoder) object(fields []field, v reflect.Value) error {
 	return nil
 }
 
-// omits reports whether a field is left out. In a state, only a field that is restored as it is.
+// omits reports whether a field is omitted. In a state, a field is omitted only if decoding would
+// restore it exactly.
 func (e *encoder) omits(f *field, v reflect.Value) bool {
 	switch {
 	case !e.isExtended():
@@ -373,13 +380,13 @@ func (e *encoder) omits(f *field, v reflect.Value) bool {
 		return false
 	case f.plan.form == formRaw: // null would be restored as four bytes
 		return v.IsNil()
-	case e.kept != nil: // it may have unknown fields, or would look renamed beside one
+	case e.kept != nil: // it may contain unknown fields, or look renamed next to one
 		return false
 	}
 	return f.isOmitted(v) && v.IsZero() && !(v.CanFloat() && math.Signbit(v.Float()))
 }
 
-// quoted encodes a field with the option string.
+// quoted encodes a field with the tag option "string".
 func (e *encoder) quoted(s step, p *plan, v reflect.Value) error {
 	start, sink, nonZeros := len(e.buf), e.sink, e.nonZeros
 	e.sink = nil

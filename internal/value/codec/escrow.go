@@ -6,10 +6,12 @@ import (
 )
 
 // An escrow lets a frozen collection share values with the running state although they cannot be
-// cloned. It has a lock for each key, and the encodings of the entries that apply has taken.
+// cloned. Before the apply function takes a value, the escrow saves its encoding for the snapshot.
+// A lock for each key keeps the apply function and the snapshot from using a value at the same
+// time.
 //
-// A copy through the methods of the type would need no lock. But it would replace a running value
-// by what those methods restore, at a moment that differs between members.
+// Copying the value through its own methods would need no lock. But it would replace a live value
+// with whatever those methods restore, at a moment that differs between members.
 type escrow struct {
 	mu       sync.Mutex
 	unlocked sync.Cond
@@ -18,7 +20,7 @@ type escrow struct {
 	saved    map[any]*savedEntry
 }
 
-// A savedEntry is the encoding of a key and its value, or the reason why there is none.
+// A savedEntry is the encoding of a key and its value, or the error from encoding them.
 type savedEntry struct {
 	data     []byte
 	nonZeros int
@@ -46,7 +48,7 @@ func (s *escrow) lock(key reflect.Value) *savedEntry {
 	return saved
 }
 
-// unlock unlocks a key, and records its entry unless that is nil.
+// unlock unlocks a key, and records saved as its entry unless saved is nil.
 func (s *escrow) unlock(key reflect.Value, saved *savedEntry) {
 	k := key.Interface()
 	s.mu.Lock()

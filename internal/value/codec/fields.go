@@ -14,21 +14,21 @@ import (
 type field struct {
 	name   string // in JSON
 	goName string
-	quoted string // name
+	quoted string // name, as a JSON string
 	index  []int
 	plan   *plan
 
-	isTagged   bool // the tag has the name
+	isTagged   bool // the name comes from the tag
 	isIndirect bool // it is within an embedded pointer
 	omitsEmpty bool
 	omitsZero  bool
 	isQuoted   bool
-	// hasTwin is set if another field has this name in another case.
+	// hasTwin is set if the struct has another field whose name differs only in case: its twin.
 	hasTwin bool
 }
 
 // exactMark follows the name of a field that has a twin. A program that lacks the field would
-// otherwise take it for that twin.
+// otherwise mistake it for the twin.
 const exactMark = "\r\r"
 
 // planFields fills in the fields and the parts of a struct.
@@ -41,7 +41,8 @@ func (made planner) planFields(p *plan) {
 		}
 	}
 	for f := range p.t.Fields() {
-		// Only a struct around a message is accepted with unexported fields and without methods.
+		// Unexported fields are parts only in a struct that embeds a message. Check rejects any
+		// other struct that has unexported fields and no methods.
 		isKept := !isHidden(f) || p.message != nil && f.Name != "_"
 		if isKept && f.Tag.Get("json") != "-" && isEncodable(f.Type, map[reflect.Type]bool{}) {
 			p.parts = append(p.parts, field{
@@ -62,7 +63,7 @@ func findTwins(fields []field) {
 	}
 }
 
-// flatten returns the fields of the last struct in a chain of embedded ones, in order.
+// flatten returns the JSON fields of the last struct in a chain of embedded structs, in order.
 func (made planner) flatten(p *plan, chain []reflect.Type, outer field) (fields []field) {
 	for f := range chain[len(chain)-1].Fields() {
 		t, tag := f.Type, f.Tag.Get("json")
@@ -105,7 +106,8 @@ func (f field) losesTo(other field) bool {
 	return other.isTagged || !f.isTagged
 }
 
-// isFlattened reports whether the fields of a field are members of the outer object.
+// isFlattened reports whether f is an embedded struct whose fields become members of the outer JSON
+// object.
 func isFlattened(f reflect.StructField) bool {
 	t := pointedAt(f.Type)
 	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
@@ -113,15 +115,15 @@ func isFlattened(f reflect.StructField) bool {
 		!isCollection(t) && !isMessage(t)
 }
 
-// isHidden reports whether a field is out of the reach of JSON.
+// isHidden reports whether JSON cannot access a field, because it is not exported.
 func isHidden(f reflect.StructField) bool {
 	return !f.IsExported() && (!f.Anonymous || f.Type.Kind() != reflect.Struct)
 }
 
-// isLeftOut reports whether JSON does not have a field.
+// isLeftOut reports whether JSON omits a field, because it is hidden or tagged "-".
 func isLeftOut(f reflect.StructField) bool { return isHidden(f) || f.Tag.Get("json") == "-" }
 
-// isVoid reports whether a field cannot have a value, such as a marker for a compiler or a tool.
+// isVoid reports whether a field cannot hold data, like a marker for the compiler or a tool.
 func isVoid(f reflect.StructField) bool { return f.Type.Size() == 0 || f.Name == "_" }
 
 func isScalar(kind reflect.Kind) bool {
@@ -175,7 +177,8 @@ func create(v reflect.Value, index []int) reflect.Value {
 	return v
 }
 
-// allocated follows a pointer, which it allocates if it is nil. Other values stay as they are.
+// allocated dereferences a pointer, and allocates its target if it is nil. It returns other values
+// unchanged.
 func allocated(v reflect.Value) reflect.Value {
 	if v.Kind() != reflect.Pointer {
 		return v

@@ -7,10 +7,12 @@ import (
 	"slices"
 )
 
-// A frozen is a collection at one moment. Its methods may be called concurrently, until release.
+// A frozen is a point-in-time view of a collection, which is encoded later. Its methods may be
+// called concurrently, until release.
 //
-// The apply function may change a value in place meanwhile. The collection gives it a clone if the
-// type allows that. Otherwise it calls save first, and apply keeps the original.
+// The apply function may change a value in place meanwhile. If the type allows it, the collection
+// gives the apply function a clone. Otherwise the collection first calls save, and the apply
+// function keeps the original.
 type frozen struct {
 	view     Collection
 	release  func()
@@ -21,13 +23,13 @@ type frozen struct {
 	isField  bool
 	name     string // unique in the state, for labels
 
-	// escrow and saver are nil if the collection clones its values. The writer of the state owns
-	// saver.
+	// escrow and saver are nil if the collection clones its values. Only the goroutine that writes
+	// to the state uses saver.
 	escrow *escrow
 	saver  *entryCodec
 }
 
-// freeze freezes the present value, which is a collection. found is as in [Settings.Capture].
+// freeze freezes the current value, the collection c. found is as in [Settings.Capture].
 func (e *encoder) freeze(p *plan, c Collection, name string, found func(Collection)) *frozen {
 	if found != nil {
 		found(c)
@@ -44,7 +46,8 @@ func (e *encoder) freeze(p *plan, c Collection, name string, found func(Collecti
 	return f
 }
 
-// save encodes an entry before apply gets its value. It waits while that entry is being read.
+// save encodes an entry before the apply function gets its value. It waits while the snapshot is
+// reading that entry.
 func (f *frozen) save(key, value reflect.Value) {
 	if f.escrow.lock(key) != nil {
 		return
@@ -60,13 +63,13 @@ func (f *frozen) save(key, value reflect.Value) {
 		saved.err = f.saver.check(key, value)
 	}
 	if saved.err != nil {
-		f.saver = nil // its trails still lead to the fault
+		f.saver = nil // an entryCodec is unusable after an error
 	}
 	saved.data, saved.nonZeros = bytes.Clone(e.buf), e.nonZeros
 }
 
-// read calls use while the value of a key cannot change. If apply has taken the value, read returns
-// the saved entry instead.
+// read calls use while it holds the key's lock, so that the value cannot change. If the apply
+// function has already taken the value, read returns the saved entry instead.
 func (f *frozen) read(key reflect.Value, use func() error) (*savedEntry, error) {
 	if f.escrow != nil {
 		if saved := f.escrow.lock(key); saved != nil {
@@ -82,7 +85,7 @@ func (f *frozen) encode(w io.Writer) (err error) {
 	c := f.newEntryCodec(f.name)
 	defer c.release()
 	e, separator := c.encoder, "{"
-	if f.escrow == nil && f.mode == modeState { // with an escrow, apply would wait for w
+	if f.escrow == nil && f.mode == modeState { // never write to w under a key's lock
 		e.sink = w
 	}
 	f.view.Entries(func(key, value reflect.Value) bool {
@@ -108,8 +111,8 @@ func (f *frozen) encode(w io.Writer) (err error) {
 	return e.flushTo(w)
 }
 
-// verify encodes and decodes each entry, and compares the result with the original, unless the
-// types make that needless.
+// verify encodes and decodes each entry, and compares the result with the original. It skips the
+// check if the types cannot lose data.
 func (f *frozen) verify(progress io.Writer) (err error) {
 	if f.plan.hasLosslessEntries() {
 		return nil
@@ -134,8 +137,8 @@ func (f *frozen) verify(progress io.Writer) (err error) {
 	return err
 }
 
-// An entryCodec encodes the entries of a frozen collection, each on its own, and reads them back.
-// It is of no use after an error.
+// An entryCodec encodes the entries of a frozen collection one at a time, and decodes them again to
+// check them. It is unusable after an error.
 type entryCodec struct {
 	plan    *plan
 	encoder *encoder
@@ -187,8 +190,9 @@ func (c *entryCodec) check(key, value reflect.Value) error {
 		c.differ.start(e.root, stateDepthMax)
 		c.key, c.value = reflect.New(key.Type()).Elem(), reflect.New(value.Type()).Elem()
 	}
-	// Without scratch memory, the garbage raises the peak of a snapshot from 1.0 to 1.6 times the
-	// memory at rest. But methods, and the cache of zones, may keep a string.
+	// Decode strings into reusable scratch memory. Otherwise the garbage raises the peak memory of
+	// a snapshot from 1.0 to 1.6 times the memory at rest. That is not safe if a type's own method
+	// or the cache of zones may keep a string.
 	d := c.decoder
 	d.buf, d.next, d.scratch, d.labelled = e.buf, 0, nil, labelledValues{}
 	if !e.hasOwnBytes && bytes.IndexByte(e.buf, signStructure) < 0 {

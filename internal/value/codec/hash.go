@@ -19,12 +19,12 @@ func (d *digest) Write(data []byte) (int, error) {
 
 func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli) }
 
-// Hash hashes a state, which must not change during the call. It only freezes the collections. sum
-// hashes and releases them: call it exactly once, on any goroutine. found is as in
-// [Settings.Capture].
+// Hash starts hashing a state, which must not change during the call. It hashes everything outside
+// the collections, and only freezes the collections. sum then hashes and releases them: call it
+// exactly once, on any goroutine. found is as in [Settings.Capture].
 //
-// The hash is the same in all processes of one program. It does not cover the zones of times, and
-// whether an empty map or slice is nil, or a pointer is shared.
+// The hash is the same in all processes of one program. It ignores the zones of times, whether an
+// empty map or slice is nil, and whether a pointer is shared.
 func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 	var all []*frozen
 	isFrozen := map[Collection]bool{}
@@ -46,7 +46,7 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 }
 
 // CountEntries returns the number of entries in the collections of a state. It may count a shared
-// collection only once. If the state cannot be encoded, it counts those before the fault.
+// collection only once. If the state cannot be encoded, it counts the entries before the error.
 func CountEntries(state any) (count int) {
 	if hasCollection(reflect.TypeOf(state), map[reflect.Type]bool{}) {
 		_, _ = hashOutside(state, false, func(_ *encoder, _ *plan, c Collection) {
@@ -58,8 +58,8 @@ func CountEntries(state any) (count int) {
 	return count
 }
 
-// hashOutside passes the collections to found. With hashesLinked, it hashes the linked ones
-// instead.
+// hashOutside hashes the part of a state outside its collections, and passes each collection to
+// found. If hashesLinked is true, it hashes the linked collections instead of passing them on.
 func hashOutside(
 	state any, hashesLinked bool, found func(*encoder, *plan, Collection),
 ) (*digest, error) {

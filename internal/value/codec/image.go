@@ -11,13 +11,15 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// An Image is a state at one moment. Its methods may be called concurrently, until Release.
+// An Image is a point-in-time capture of a state. Its methods may be called concurrently, until
+// Release.
 type Image struct {
 	plan     *plan
 	settings Settings
 	origin   Origin
 	pieces   []piece
-	// hasOwnBytes is set if a method has encoded a part. The encoder has read each of those back.
+	// hasOwnBytes is set if a type's own method has encoded a part. The encoder has already
+	// verified each of those parts.
 	hasOwnBytes bool
 	hasLabels   bool
 	refers      bool
@@ -29,7 +31,7 @@ type piece struct {
 	*frozen
 }
 
-// A writerFunc is an io.Writer that writes all or fails.
+// A writerFunc is an io.Writer that either writes all data or fails.
 type writerFunc func([]byte) error
 
 func (f writerFunc) Write(data []byte) (int, error) {
@@ -39,9 +41,9 @@ func (f writerFunc) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// Capture returns an image of the state of a group with an origin. The state must not change during
-// the call. It only freezes the collections that are not linked, and encodes the rest. found, if
-// not nil, gets each before that.
+// Capture returns an image of a state. o is the origin of its group. The state must not change
+// during the call. Capture freezes the collections that are not linked, and encodes everything
+// else. found, if not nil, is called with each collection before it is frozen.
 func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, error) {
 	p, v, err := rootOf(state)
 	if err != nil {
@@ -72,7 +74,7 @@ func (m *Image) newEncoder() *encoder {
 	e.readBack = readBack{m.settings.IsStrict, m.settings.OnEdit, m.settings.KeepsUnknownFields}
 	if e.kept = m.settings.kept; e.kept != nil {
 		e.kept.beginPass()
-		e.flushBytes = math.MaxInt // it compares the encodings of whole structs
+		e.flushBytes = math.MaxInt // the keptWriter needs whole structs in the buffer
 	}
 	if m.origin != OriginOld || e.kept != nil || m.plan.encodesTimes(map[*plan]bool{}) {
 		e.preamble = preambles[m.origin]
@@ -80,7 +82,7 @@ func (m *Image) newEncoder() *encoder {
 	return e
 }
 
-// capture adds the pieces of a state.
+// capture encodes a state into the image's pieces.
 func (m *Image) capture(e *encoder, state reflect.Value, found func(Collection)) error {
 	e.linked = linkedIn(m.plan)
 	e.sink = writerFunc(func(data []byte) error {
@@ -101,8 +103,8 @@ func (m *Image) capture(e *encoder, state reflect.Value, found func(Collection))
 	return e.wrap("encoding", err)
 }
 
-// inlineCollections returns a postpone that writes the same bytes at once, so that the buffer has
-// the whole encoding of the struct around a collection.
+// inlineCollections returns a function for encoder.postpone that encodes a collection at once, with
+// the same bytes. The buffer then contains the complete encoding of the enclosing struct.
 func (e *encoder) inlineCollections() func(*plan, Collection) error {
 	count := 0
 	return func(p *plan, c Collection) error {
@@ -116,7 +118,8 @@ func (e *encoder) inlineCollections() func(*plan, Collection) error {
 	}
 }
 
-// WriteTo writes the encoding, and holds only a small part of each collection at a time.
+// WriteTo writes the encoding. It streams the collections, so only a small part of each is in
+// memory at a time.
 func (m *Image) WriteTo(w io.Writer) (written int64, err error) {
 	counter := writerFunc(func(data []byte) error {
 		if len(data) == 0 {
@@ -139,7 +142,7 @@ func (m *Image) WriteTo(w io.Writer) (written int64, err error) {
 	return written, err
 }
 
-// Release frees the image. Another call does nothing.
+// Release frees the image. Further calls do nothing.
 func (m *Image) Release() {
 	for _, p := range m.pieces {
 		if p.frozen != nil {
@@ -149,9 +152,10 @@ func (m *Image) Release() {
 	m.pieces = nil
 }
 
-// Verify reads the encoding back, and returns an error with the path if it restores another state.
-// It holds the part outside of the collections, and one of their entries at a time. Between
-// them, it makes empty writes to progress, which may pause it, or end it with an error.
+// Verify decodes the image, and returns an error with the path of the difference if that restores a
+// different state. It keeps the part outside the collections in memory, and one entry of a
+// collection at a time. Between entries, it makes empty writes to progress, which may block to
+// pause the check, or fail to end it.
 func (m *Image) Verify(progress io.Writer) error {
 	if err := m.verifyOutside(); err != nil {
 		return err
@@ -179,8 +183,9 @@ func (m *Image) outside() io.Reader {
 	return io.MultiReader(readers...)
 }
 
-// verifyOutside decodes the part outside of the collections. The original has changed since, so it
-// encodes the result again, and compares the encodings without their marks.
+// verifyOutside checks the part outside the collections. The original state may have changed since
+// the capture, so verifyOutside decodes the part, encodes it again, and compares the two encodings
+// without their white space.
 func (m *Image) verifyOutside() error {
 	again := reflect.New(m.plan.t)
 	_, err := Settings{Zones: ZonesFixed}.Decode(m.outside(), again.Interface(), false)
@@ -195,7 +200,7 @@ func (m *Image) verifyOutside() error {
 		e.scan(func(e *encoder) error { return e.whole(m.plan, again.Elem()) })
 		e.labels.refers = m.refers
 	}
-	e.flushBytes = 0 // so that the path is that of the difference
+	e.flushBytes = 0 // flush each value, so that an error has the exact path
 	e.sink = writerFunc(func(data []byte) error {
 		for _, c := range data {
 			if !literal.IsSpace(c) && !original.accept(c) {

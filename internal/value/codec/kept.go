@@ -12,31 +12,33 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// KeptFields has the fields of one state that its program does not know, so that a state which a
-// newer program has written outlasts a rollback. The zero value has none.
+// KeptFields preserves the fields of a state that its program does not know, so that the fields of
+// a newer program survive a rollback. The zero value is empty.
 //
-// A Go struct has no room for such fields, so they are kept beside the state, by the home of their
-// struct. That home is the nearest pointer, and the names and keys from there. An element of a
-// slice has no home, because its index changes. A state with unknown fields there does not decode.
-// An unknown map or slice that is empty comes back as nil.
+// A Go struct cannot store unknown fields, so they are kept next to the state, indexed by the home
+// of their struct. The home is the nearest pointer above the struct, plus the field names and map
+// keys from there. An element of a slice has no home, because its index can change, so a state with
+// unknown fields in one fails to decode. An unknown map or slice that is empty comes back as nil.
 //
-// A home is only a guess: s.Open.Number = 2 and s.Open = invoice{Number: 2} look alike, and no rule
-// can tell them apart. So the fields stay at their home, and the caller gets [Doubts].
+// A home is only a guess at a struct's identity: s.Open.Number = 2 and s.Open = invoice{Number: 2}
+// look alike, and no rule can tell them apart. So the fields stay at their home, and the caller
+// gets [Doubts].
 type KeptFields struct {
-	// Doubts are those of the last Decode or Encode.
+	// Doubts contains the doubts of the last Decode or Encode.
 	Doubts Doubts
 
 	byHome map[home]*unknownFields
-	// shape is that of the last encoding.
+	// shape describes the state at the last encoding.
 	shape
 }
 
-// Doubts describe what may have gone wrong with unknown fields. Each is nil or the first case.
+// Doubts describes what may have gone wrong with unknown fields. Each field is nil, or describes
+// the first case that was found.
 type Doubts struct {
 	// Misplaced is a field that may be lost, or may now be in a struct that never had it.
 	Misplaced error
-	// Moved is a field that the program may have moved. Unlike Misplaced, it can arise from a state
-	// that no turn has changed.
+	// Moved is a field that the program may have moved to a different struct. Unlike Misplaced, it
+	// can occur even if no turn has changed the state.
 	Moved error
 }
 
@@ -47,17 +49,17 @@ type home struct {
 	t       reflect.Type
 }
 
-// unknownFields are those of one struct.
+// unknownFields contains the unknown fields of one struct.
 type unknownFields struct {
-	// text has the members of the JSON object, each after a comma.
+	// text contains the fields as JSON members, each preceded by a comma.
 	text []byte
-	// names are those of the fields, and innerNames those of the fields within them.
+	// names lists the names of the fields, and innerNames the names of the fields nested in them.
 	names, innerNames []string
-	// path is that of the struct when it was decoded.
+	// path is the path of the struct when it was decoded.
 	path string
 }
 
-// quotedNames returns the names for a message.
+// quotedNames formats the names for an error message.
 func (f *unknownFields) quotedNames() string {
 	quoted := make([]string, len(f.names))
 	for i, name := range f.names {
@@ -72,13 +74,14 @@ func (f *unknownFields) errorf(format string, args ...any) error {
 		"unused", ErrUnknownField, f.quotedNames(), f.path, fmt.Sprintf(format, args...))
 }
 
-// replacedErrorf is errorf for fields whose values may belong into others now.
+// replacedErrorf is errorf for fields that other fields may have replaced, so that their values
+// should be copied.
 func (f *unknownFields) replacedErrorf(format string, args ...any) error {
 	return fmt.Errorf("%w, and copies its value to any field that replaces it",
 		f.errorf(format, args...))
 }
 
-// Decode is [Settings.Decode], and replaces the kept fields by those of the data.
+// Decode is [Settings.Decode], and replaces the kept fields with the unknown fields in data.
 func (k *KeptFields) Decode(s Settings, data []byte, state any) error {
 	*k = KeptFields{}
 	s.finds = k
@@ -88,8 +91,9 @@ func (k *KeptFields) Decode(s Settings, data []byte, state any) error {
 	if err := k.checkMoves(s, data, reflect.TypeOf(state).Elem()); err != nil {
 		return err
 	}
-	// The decoder knows only whole paths. An encoding finds their homes, and shows that it reaches
-	// them all, which it does not within a type that encodes itself.
+	// The decoder knows only each struct's path from the root. Encode the state once to find the
+	// homes. That also shows whether the encoder reaches all of them: it cannot reach into a type
+	// that encodes itself.
 	w := &keptWriter{from: k, hasWholePaths: true}
 	if _, err := w.encode(s, state); err != nil {
 		return err
@@ -101,8 +105,8 @@ func (k *KeptFields) Decode(s Settings, data []byte, state any) error {
 	return nil
 }
 
-// Encode returns the encoding of the state of Decode with the kept fields. It drops the fields of
-// the structs that are gone, unless they may have been copied to a new home.
+// Encode encodes the state that Decode has filled, together with the kept fields. It drops the
+// fields of structs that are gone, but fails if they may have been copied to a new home.
 func (k *KeptFields) Encode(s Settings, state any) ([]byte, error) {
 	if k.Doubts = (Doubts{}); len(k.byHome) == 0 {
 		return s.marshalState(state)
@@ -121,7 +125,7 @@ func (k *KeptFields) Encode(s Settings, state any) ([]byte, error) {
 	return data, nil
 }
 
-// first returns the fields with the lowest path among those whose home matches, or nil.
+// first returns the fields with the smallest path whose home matches, or nil.
 func first(all map[home]*unknownFields, matches func(home) bool) (found *unknownFields) {
 	for h, fields := range all {
 		if (found == nil || fields.path < found.path) && matches(h) {
@@ -142,7 +146,8 @@ func (s Settings) marshalState(state any) ([]byte, error) {
 	return data.Bytes(), err
 }
 
-// keepUnknown is unknown for a decoder that keeps the field.
+// keepUnknown skips an unknown field like the method unknown. Instead of rejecting the field, it
+// adds its text to fields.
 func (d *decoder) keepUnknown(name string, fields *unknownFields) error {
 	quoted := literal.AppendString([]byte(","), name)
 	if d.followsAll(exactMark) {
@@ -155,7 +160,7 @@ func (d *decoder) keepUnknown(name string, fields *unknownFields) error {
 	d.skippedNames = nil
 	d.peek() // the marks and notes belong to the value
 	text := d.held(start)
-	// The labels of shared values are numbered anew in each encoding.
+	// A field that contains a label cannot be kept, because each encoding numbers the labels anew.
 	if !errors.Is(err, ErrUnknownField) || bytes.Contains(text, []byte(noteLabel)) {
 		return err
 	}
@@ -165,8 +170,8 @@ func (d *decoder) keepUnknown(name string, fields *unknownFields) error {
 	return nil
 }
 
-// keep records the unknown fields of a struct. If its data also lacks a field, the program may have
-// renamed that field, and would continue with its zero value.
+// keep records the unknown fields of a struct. It fails if the data also lacks a known field: the
+// program may have renamed that field, and would silently continue with its zero value.
 func (d *decoder) keep(p *plan, unknown unknownFields, seen *fieldSet) error {
 	unknown.path = d.path()
 	for i, f := range p.fields {
@@ -182,8 +187,8 @@ func (d *decoder) keep(p *plan, unknown unknownFields, seen *fieldSet) error {
 	return nil
 }
 
-// noteDropped records a doubt if the method of a type may have dropped a field, although it has
-// left as many values as it has got.
+// noteDropped records a doubt if a type's UnmarshalJSON may have dropped a field, although the
+// total number of values has not decreased.
 func (d *decoder) noteDropped(p *plan, before, after []byte) {
 	if name := droppedName(before, after); name != "" {
 		d.finds.Doubts.Misplaced = cmp.Or(d.finds.Doubts.Misplaced, fmt.Errorf("%w %.80q in %s "+

@@ -10,24 +10,25 @@ import (
 	"unsafe"
 )
 
-// A shape has what one encoding has found out about the structs of a state. The next encoding
-// compares its own with it.
+// A shape records what one encoding has found out about the structs of a state. The next encoding
+// compares its own shape with it, to detect structs that were added or replaced.
 type shape struct {
-	// places counts the structs, for each type that has had unknown fields.
+	// places counts the structs at each place, for each type that has had unknown fields.
 	places map[reflect.Type]map[place]int
-	// contents has a hash of each unit.
+	// contents contains a hash of each unit's encoding.
 	contents map[unit]uint64
 }
 
-// A place tells an old struct from a new one. An element of a slice has only its content for that.
+// A place identifies a struct, so that a new struct can be told from an old one. An element of a
+// slice has no home, and is identified by the hash of its content.
 type place struct {
 	home
 	contentHash uint64
 }
 
-// A unit is the most that one assignment can replace without going through a pointer: a struct that
-// is held by value, and is within no other such struct. Without a path, it stands for the structs
-// that the target of the pointer embeds.
+// A unit is the largest struct that one assignment can replace without going through a pointer: a
+// struct that is stored by value, and is not nested in another struct stored by value. A unit with
+// an empty path stands for the structs that the pointer's target embeds.
 type unit struct {
 	pointer unsafe.Pointer
 	path    string
@@ -37,19 +38,21 @@ var contentSeed = maphash.MakeSeed()
 
 func newShape() shape { return shape{map[reflect.Type]map[place]int{}, map[unit]uint64{}} }
 
-// A keptWriter adds the kept fields to one encoding.
+// A keptWriter writes the kept fields into one encoding of the state.
 type keptWriter struct {
 	from *KeptFields
-	// hasWholePaths: the homes in from begin at the state, also behind a pointer.
+	// hasWholePaths is true if the homes in from are paths from the root of the state, even for
+	// structs behind a pointer. The decoder records them in that form.
 	hasWholePaths bool
 
 	shape
 	written, unwritten map[home]*unknownFields
-	// units has the unit around each struct of a type in places.
+	// units maps each struct whose type is in places to the unit that contains it.
 	units map[home]unit
-	// hasNew has the types with a struct at a new place.
+	// hasNew contains the types of which a struct has appeared at a new place.
 	hasNew map[reflect.Type]bool
-	// pointer is the nearest one above the present value, which has depth steps before it.
+	// pointer is the nearest pointer above the current value, and depth is the number of steps that
+	// lead to that pointer.
 	pointer unsafe.Pointer
 	depth   int
 }
@@ -59,7 +62,7 @@ func (w *keptWriter) encode(s Settings, state any) ([]byte, error) {
 	return s.marshalState(state)
 }
 
-// beginPass forgets an earlier pass over the state.
+// beginPass resets the writer for a new pass over the state.
 func (w *keptWriter) beginPass() {
 	w.shape, w.units, w.hasNew = newShape(), map[home]unit{}, map[reflect.Type]bool{}
 	w.written, w.unwritten = map[home]*unknownFields{}, maps.Clone(w.from.byHome)
@@ -71,14 +74,15 @@ func (w *keptWriter) beginPass() {
 // follow makes a pointer the nearest one until leave is called.
 func (w *keptWriter) follow(pointer reflect.Value, depth int) (leave func()) {
 	outer, outerDepth := w.pointer, w.depth
-	if pointer.Type().Elem().Size() > 0 { // otherwise all have the same address
+	if pointer.Type().Elem().Size() > 0 { // zero-size targets all share one address
 		w.pointer, w.depth = pointer.UnsafePointer(), depth
 	}
 	return func() { w.pointer, w.depth = outer, outerDepth }
 }
 
-// textOf records the struct at the end of some steps, and returns its unknown fields, or nil. known
-// is the encoding of its other fields, and embedded the part of it that is from embedded structs.
+// textOf records the struct that steps lead to, and returns the text of its unknown fields, or nil.
+// known is the encoding of its known fields, and embedded is the part of known that comes from
+// embedded structs.
 func (w *keptWriter) textOf(t reflect.Type, steps []step, known, embedded []byte) []byte {
 	own := steps[w.depth:]
 	toUnit := stepsToUnit(own)
@@ -117,7 +121,8 @@ func (w *keptWriter) textOf(t reflect.Type, steps []step, known, embedded []byte
 	return fields.text
 }
 
-// stepsToUnit shortens the steps from a pointer to a struct, so that they lead to its unit.
+// stepsToUnit takes the steps from a pointer to a struct, and returns the prefix that leads to the
+// struct's unit.
 func stepsToUnit(steps []step) []step {
 	for i := 1; i < len(steps); i++ {
 		if steps[i].name != "" {
@@ -148,20 +153,23 @@ func (w *keptWriter) doubt(state reflect.Type) error {
 	return nil
 }
 
-// mayBeReplaced reports whether a struct is within one that is held by value, and has changed.
+// mayBeReplaced reports whether the struct at h may have been replaced, because the unit that
+// contains it has changed.
 func (w *keptWriter) mayBeReplaced(h home) bool {
 	hasChanged := func(u unit) bool { return w.contents[u] != w.from.contents[u] }
 	return hasChanged(w.units[h]) || hasChanged(unit{pointer: h.pointer})
 }
 
-// hides reports whether a state can have a struct where a keptWriter does not see it.
+// hides reports whether a state can contain a struct of type t where a keptWriter does not see it:
+// in a collection, or in a type with its own encoding.
 func hides(state, t reflect.Type) bool {
 	return reaches(state, func(part reflect.Type) bool {
 		return (isCollection(part) || planOf(part).isOwn) && Contains(part, t)
 	})
 }
 
-// exactPath is join without the method String of keys, which may be the same for two.
+// exactPath formats a path like join, but does not call the String method of keys, which may return
+// the same text for different keys.
 func exactPath(steps []step) string {
 	var path strings.Builder
 	for _, s := range steps {

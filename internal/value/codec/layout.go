@@ -14,7 +14,7 @@ func (p *plan) wholeLayout() *quick.Layout {
 	return layoutsByPlan{}.of(p)
 }
 
-// layoutsByPlan has the known layouts, so that a type in many fields is described once.
+// layoutsByPlan caches layouts, so that a type that occurs in many fields is described only once.
 type layoutsByPlan map[*plan]*quick.Layout
 
 // of returns the layout of a type that is not recursive, or nil.
@@ -59,8 +59,8 @@ func (known layoutsByPlan) describeStruct(p *plan) *quick.Layout {
 	return quick.Struct(p.t, fields)
 }
 
-// marshalQuickly returns the prefix and the encoding of a result, or the encoding of a command,
-// unless the quick path declines.
+// marshalQuickly encodes a command, or a result after the prefix, on the quick path. It returns
+// false if the quick path declines.
 func (s Settings) marshalQuickly(prefix []byte, p *plan, v reflect.Value, m mode) ([]byte, bool) {
 	if m == modeCommand {
 		return p.layout().EncodeCommand(v, s.stampOf(p))
@@ -68,7 +68,8 @@ func (s Settings) marshalQuickly(prefix []byte, p *plan, v reflect.Value, m mode
 	return p.layout().Encode(prefix, v)
 }
 
-// unmarshalQuickly decodes a command or a result, and reports whether the quick path has taken it.
+// unmarshalQuickly decodes a command or a result on the quick path. It returns false if the quick
+// path declines.
 func unmarshalQuickly(data []byte, p *plan, v reflect.Value, r rules) bool {
 	if r.isLocal { // the general path chooses the zone of each time, and warns
 		return p.layout().Decode(data, v, nil)

@@ -12,13 +12,15 @@ import (
 // ErrTooLarge reports that the encoding of a command would exceed its limit.
 var ErrTooLarge = errors.New("the encoding is too large")
 
-// MarshalCommandWithin is MarshalCommand, but gives up with [ErrTooLarge] where the encoding would
-// exceed bytesMax. JSON can take six times the bytes of a text, and a growing buffer several times
-// that again. The limit only bounds this cost: a result may still be somewhat larger.
+// MarshalCommandWithin is MarshalCommand, but gives up with [ErrTooLarge] as soon as the encoding
+// would exceed bytesMax. JSON can take six times the size of a string, and a growing buffer several
+// times that again. The limit only bounds this cost: the returned encoding may still be somewhat
+// larger.
 func (s Settings) MarshalCommandWithin(v any, bytesMax int) ([]byte, error) {
 	s.limit = sizeLimit(max(bytesMax, quick.BytesLimit))
 	data, err := s.MarshalCommand(v)
-	// Up to 0.5, a command without times had no stamp, and so was within the limit.
+	// Omit an optional stamp if it alone exceeds the limit. Up to release 0.5, a command without
+	// times had no stamp, and so this command was accepted.
 	if len(data)-1 == bytesMax {
 		data = s.StampOf(v).Omit(data)
 	}
@@ -37,7 +39,8 @@ func (l sizeLimit) check(bytes int) error {
 	return nil
 }
 
-// measures reports whether a text is long enough to be measured before it is written.
+// measures reports whether a text of this size is long enough that its encoded size should be
+// checked before it is written.
 func (l sizeLimit) measures(bytes int) bool { return l != noLimit && bytes > chunkBytes }
 
 func (l sizeLimit) appendString(b []byte, s string) ([]byte, error) {

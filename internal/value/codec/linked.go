@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// linked has the types of those collections in a state that cannot be frozen, with the reason. They
-// are encoded as Go maps are, with labels across their entries.
+// linked lists the types of the collections in a state that cannot be frozen, with the reason.
+// These collections are encoded at once, like Go maps, and their labels apply across entries.
 type linked map[reflect.Type]linkage
 
 // A linkage is the reason why a collection is not frozen.
@@ -16,18 +16,19 @@ type linkage uint8
 
 const (
 	notLinked linkage = iota
-	// linkedByPointers: its values may also be reached in another way, such as jobs by their ID and
-	// in a heap. A copy on write would separate the two.
+	// linkedByPointers: the state may also refer to its values from a second place, for example to
+	// jobs by their ID and from a heap. Copy-on-write would make the two places refer to different
+	// copies.
 	linkedByPointers
-	// linkedByMethods: the methods of its values may use a collection, which needs the lock of the
-	// state.
+	// linkedByMethods: the encoding methods of its values may read a collection, which requires the
+	// state's lock.
 	linkedByMethods
 )
 
 var linkedByState sync.Map // reflect.Type to linked
 
-// HasLinkedCollections reports whether a command can change a value in a collection of a state,
-// although it does not use that collection.
+// HasLinkedCollections reports whether a command can change a value in one of a state's collections
+// without accessing that collection, through a second pointer to the value.
 func HasLinkedCollections(state reflect.Type) bool {
 	return slices.Contains(slices.Collect(maps.Values(linkedIn(planOf(state)))), linkedByPointers)
 }
@@ -57,12 +58,13 @@ func linkedIn(state *plan) linked {
 // encodesCollection reports whether a type has its own encoding, and a collection within it.
 func encodesCollection(t reflect.Type) bool { return planOf(t).isOwn && reaches(t, isCollection) }
 
-// A census describes the types within a state.
+// A census counts how often each type occurs within a state's type.
 type census struct {
 	// places counts the paths that lead to a type, up to two.
 	places map[reflect.Type]int
-	// isRecord has the pointers that are the values of a collection, or stand outside of all. Those
-	// that are only fields of values, such as optional addresses, count as parts of these values.
+	// isRecord contains the pointer types that are the values of a collection, or occur outside all
+	// collections. A pointer that is only a field of a collection's value, such as an optional
+	// address, counts as a part of that value instead.
 	isRecord map[reflect.Type]bool
 }
 
@@ -82,7 +84,7 @@ func (c census) count(p *plan) {
 	}
 }
 
-// findRecords finds those outside of the collections.
+// findRecords finds the record pointers outside the collections.
 func (c census) findRecords(p *plan, seen map[reflect.Type]bool) {
 	if seen[p.t] || p.form == formCollection {
 		return

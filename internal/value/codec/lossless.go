@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// Reading the entries of a Map back takes three times as long as encoding them. Most types need no
-// such check: numbers, strings and bytes have an extended form for each value that JSON lacks.
+// Verifying the entries of a Map takes three times as long as encoding them. Most types need no
+// verification, because numbers, strings and bytes have an extended form for each value that JSON
+// cannot express.
 
 // hasLosslessEntries reports whether the types of a collection guarantee that a snapshot restores
 // each entry.
@@ -35,7 +36,7 @@ func (p *plan) isLossless() bool {
 
 // mayLose reports whether a field is unusual, or has a type that is not lossless.
 func (f field) mayLose() bool {
-	// A struct or an array counts as zero although it has a -0.
+	// omitzero treats a struct or an array as zero even if it contains a -0.
 	hidesSign := f.omitsZero && (f.plan.kind == reflect.Struct || f.plan.kind == reflect.Array)
 	return len(f.index) > 1 || f.isQuoted || f.hasTwin || hidesSign || !f.plan.isLossless()
 }

@@ -14,7 +14,7 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// A keyText is a key as the name of a member, or its extended form.
+// A keyText is a map key, encoded as the name of a JSON member or in its extended form.
 type keyText struct {
 	text       string
 	isExtended bool
@@ -46,7 +46,7 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 	}
 	slices.SortFunc(entries, func(a, b entry) int {
 		if order := strings.Compare(a.text, b.text); order != 0 || e.reach != 0 {
-			return order // a measurement needs none
+			return order // a measurement needs no exact order
 		}
 		keyA, keyB := keys.Index(a.index), keys.Index(b.index)
 		if e.mode == modeHash && p.key.hasTimes {
@@ -66,20 +66,22 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 	return nil
 }
 
-// compareExactly orders two keys whose hashes are equal, such as the same words in another order.
+// compareExactly orders two keys whose texts are equal by their exact encoding. In a hash, for
+// example, the same words in a different order have the same text.
 func compareExactly(p *plan, a, b reflect.Value) int {
 	exact := func(key reflect.Value) string {
 		e := newEncoder(modeState, "")
 		defer e.release()
-		_ = e.value(p, key) // without an encoding, the order is random
+		_ = e.value(p, key) // after an error, the order is random
 		return string(e.buf)
 	}
 	return strings.Compare(exact(a), exact(b))
 }
 
-// withoutLocalZone returns a copy of a key in which one fixed zone stands for time.Local, so that
-// all processes order the key alike. No real zone is one minute west of UTC. So the key stays apart
-// from others, and has the place that time.Local has in a process in UTC.
+// withoutLocalZone returns a copy of a key in which time.Local is replaced by a fixed zone, so that
+// all processes sort the key alike. The zone is one minute west of UTC, which no real zone is. The
+// key therefore stays distinct from other keys, and sorts where time.Local does in a process that
+// runs in UTC.
 func withoutLocalZone(key reflect.Value) reflect.Value {
 	var replace func(reflect.Value)
 	replace = func(v reflect.Value) {
@@ -103,8 +105,9 @@ func withoutLocalZone(key reflect.Value) reflect.Value {
 	return key
 }
 
-// collection encodes a collection. A state distinguishes an empty one from the zero value, because
-// only the copies of the first are the same collection.
+// collection encodes a collection. In a state, it distinguishes an empty collection from the zero
+// value, because copies of an empty collection share their entries, and copies of the zero value do
+// not.
 func (e *encoder) collection(p *plan, s slot) error {
 	if !e.isExtended() {
 		s.observe()
@@ -147,7 +150,8 @@ func (e *encoder) entries(p *plan, c Collection) (err error) {
 	return err
 }
 
-// keepKeys copies the keys of a trail, because those of a collection are valid only for a moment.
+// keepKeys copies the keys in a trail, so that an error can name them later. The keys that a
+// collection yields are valid only during the call.
 func (t *trail) keepKeys() {
 	for i := len(t.steps) - 1; i >= 0 && !t.steps[i].isKept; i-- {
 		if t.steps[i].isKept = true; t.steps[i].key.IsValid() {
@@ -229,7 +233,7 @@ func marshalText(v reflect.Value) (text []byte, err error) {
 	return text, err
 }
 
-// checkKey returns an error if a text is decoded as another key.
+// checkKey returns an error if text does not decode to key.
 func checkKey(p *plan, key reflect.Value, text string) error {
 	d := newDecoder(nil, "", stateRules)
 	defer d.release()
@@ -265,7 +269,7 @@ func (d *decoder) entries(p *plan, v reflect.Value) error {
 	}
 }
 
-// insert decodes an entry through key and value, and adds it to v.
+// insert decodes an entry into the temporaries key and value, and adds it to v.
 func (d *decoder) insert(p *plan, v, key, value reflect.Value) error {
 	decode := d.entry
 	if p.form == formCollection && d.linked[p.t] == notLinked {
@@ -282,7 +286,8 @@ func (d *decoder) insert(p *plan, v, key, value reflect.Value) error {
 	return nil
 }
 
-// ownedEntry decodes an entry of a collection that can be frozen.
+// ownedEntry decodes an entry of a collection that can be frozen. The entry shares no values with
+// the rest of the state.
 func (d *decoder) ownedEntry(p *plan, key, value reflect.Value) error {
 	shared, wasInEntry := d.labelled.shared, d.isInEntry
 	d.labelled.shared, d.isInEntry = nil, true

@@ -13,19 +13,20 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// messageDepthMax limits the fields, elements and keys on a path within a message. A level of
-// messages has up to three, and protobuf decodes 10,000 levels.
+// messageDepthMax limits the number of fields, elements and keys on a path within a message. Each
+// level of nested messages takes up to three steps, and protobuf decodes 10,000 levels.
 const messageDepthMax = 3 * commandDepthMax
 
 // An extendedMessage is the extended form of a message.
 type extendedMessage struct {
 	Message []byte
-	// Blanks has the paths of empty maps, which protobuf restores as nil, and of nil messages in
+	// Blanks lists the paths of empty maps, which protobuf restores as nil, and of nil messages in
 	// lists and maps, which it restores as empty.
 	Blanks []string
 }
 
-// isMessage reports whether a pointer to a type is a protobuf message, and not by embedding one.
+// isMessage reports whether a pointer to a type is a protobuf message itself, and does not merely
+// embed one.
 func isMessage(t reflect.Type) bool { return hasMessage(t) && embeddedMessage(t) == nil }
 
 func hasMessage(t reflect.Type) bool {
@@ -51,8 +52,9 @@ func embedsMessage(f reflect.StructField) bool {
 	return f.Anonymous && hasMessage(pointedAt(f.Type))
 }
 
-// messageFieldName returns the Go name of a field of a message, or "" if the field is one of the
-// runtime. The opaque API hides the fields behind a prefix. The name is the same with each API.
+// messageFieldName returns the Go name of a message's field, or "" if the field belongs to the
+// protobuf runtime. It removes the prefix with which the opaque API hides fields, so that the name
+// is the same with each API.
 func messageFieldName(f reflect.StructField) string {
 	name, isOpaque := strings.CutPrefix(f.Name, "xxx_hidden_")
 	if isOpaque || f.IsExported() && !strings.HasPrefix(name, "XXX_") {

@@ -10,27 +10,31 @@ import (
 	"strings"
 )
 
-// If a program moves a field into another struct, the stored value is unknown at the old place, and
-// the field is missing at the new one. The program would continue with zero, as after a renaming.
+// If a program moves a field into a different struct, the stored value is unknown at the old place,
+// and missing at the new one. The program would silently continue with zero, as after a rename.
+// This file detects such moves.
 
-// gaps are the fields that the data of a state lacks, by their names in lower case.
+// gaps records the fields that the encoded state lacks, by their lower-case names.
 type gaps struct {
 	byName map[string]gap
-	// searched has the structs whose fields are all recorded, and whether only as optional ones.
+	// searched contains the structs whose fields are all recorded. The value is true if they were
+	// recorded only as optional.
 	searched map[*plan]bool
 }
 
 type gap struct {
-	// path is that of the struct that lacks the field, or a field around it.
+	// path is the path of the struct that lacks the field, or lacks a field that contains it.
 	path string
-	// isOptional: the data may lack the field although its writer has it.
+	// isOptional is true if the data may lack the field even though the writer's type has it, for
+	// example because of omitempty.
 	isOptional bool
 }
 
-// checkMoves returns an error if an unknown field has the name of one that the data lacks. It only
-// records a doubt if the writer may have left that one out, or if the name is within the unknown
-// field, where it may be any key or a namesake. Few states have unknown fields, so the gaps come
-// from a second decoding, and cost the others nothing.
+// checkMoves returns an error if an unknown field has the same name as a field that the data lacks.
+// It records only a doubt if the writer may have omitted the missing field. It also records only a
+// doubt if the name is nested in the unknown field, where it may be a map key or an unrelated
+// field. The gaps come from a second decoding, so that the many states without unknown fields pay
+// nothing for this check.
 func (k *KeptFields) checkMoves(s Settings, data []byte, state reflect.Type) error {
 	s.finds, s.gaps = new(KeptFields), &gaps{map[string]gap{}, map[*plan]bool{}}
 	again := reflect.New(state).Interface()
@@ -50,7 +54,7 @@ func (k *KeptFields) checkMoves(s Settings, data []byte, state reflect.Type) err
 	return nil
 }
 
-// match returns an error about some fields if one of the names is that of a gap of the given sort.
+// match returns an error for fields if one of the names matches a gap whose isOptional is as given.
 func (all *gaps) match(fields *unknownFields, names []string, isOptional bool) error {
 	for _, name := range names {
 		if g, ok := all.byName[strings.ToLower(name)]; ok && g.isOptional == isOptional {
@@ -60,8 +64,9 @@ func (all *gaps) match(fields *unknownFields, names []string, isOptional bool) e
 	return nil
 }
 
-// movedError names both causes with their remedies. A removed field and an unrelated new one of the
-// same name leave the same data as a move, and a copy would then put a wrong value into the state.
+// movedError names both possible causes with their remedies. Removing a field and adding an
+// unrelated one of the same name leaves the same data as a move, and copying the value would then
+// put a wrong value into the state.
 func (f *unknownFields) movedError(to, name string) error {
 	return fmt.Errorf("%w %s in %s may have moved to %s, which lacks %q, or may be an old field "+
 		"that only has the same name: deploy a program that declares %[2]s in %[3]s, even if it "+
@@ -70,7 +75,7 @@ func (f *unknownFields) movedError(to, name string) error {
 		ErrUnknownField, f.quotedNames(), f.path, to, name)
 }
 
-// noteGaps records the fields that the data of a struct lacks, or has as nil.
+// noteGaps records the fields that a struct's data lacks, and the fields behind its nil pointers.
 func (d *decoder) noteGaps(fields []field, v reflect.Value, seen *fieldSet) {
 	for i := range fields[:min(len(fields), fieldSetMax)] {
 		f := &fields[i]
@@ -82,7 +87,7 @@ func (d *decoder) noteGaps(fields []field, v reflect.Value, seen *fieldSet) {
 	}
 }
 
-// noteGap records a field, and those within it.
+// noteGap records a missing field, and the fields nested in it.
 func (d *decoder) noteGap(f *field, isOptional bool) {
 	isOptional = isOptional || f.omitsEmpty || f.omitsZero || f.isIndirect || f.plan.form == formRaw
 	name := strings.ToLower(f.name)

@@ -5,7 +5,7 @@ import (
 	"reflect"
 )
 
-// IsZero reports whether a pointer points to a zero value, or a [*Root] has one.
+// IsZero reports whether the value behind a pointer or in a [*Root] is zero.
 func IsZero(value any) bool {
 	_, v, err := rootOf(value)
 	return err == nil && v.IsZero()
@@ -20,7 +20,8 @@ func FilledMessage(original, decoded any) (path string, isFound bool) {
 
 // A nilFinder walks a value and its decoded copy side by side.
 type nilFinder struct {
-	// seen has the pointers of the copy on the present path, because methods may build cycles.
+	// seen contains the copy's pointers on the current path, because a type's methods may build
+	// cycles.
 	seen map[uintptr]bool
 }
 

@@ -6,9 +6,9 @@ import (
 	"reflect"
 )
 
-// A note follows a value of a state, and has what its JSON leaves out. It is written in white
-// space. So a member of 0.2 restores the state as it would from its own snapshot, and does not
-// stop.
+// A note follows a value in a state, and carries information that the value's JSON lacks. It is
+// written as white space, so a member of release 0.2 ignores it, and restores the state as it would
+// from its own snapshot instead of stopping.
 //
 // A note is its opener, a space (0) or a tab (1) for each bit of its text, and a line feed.
 type note string
@@ -16,11 +16,12 @@ type note string
 const (
 	// noteLabel names a pointer, a map or a collection that occurs more than once.
 	noteLabel note = "\n\r\n"
-	// noteExact has the zone of a time, or the extended form of another value.
+	// noteExact contains the zone of a time, or the extended form of a different kind of value.
 	noteExact note = "\n\r\r"
 )
 
-// exactBytesMax limits the extended form in a note, which has eight times its size.
+// exactBytesMax limits the size of an extended form in a note, because the note is eight times as
+// large.
 const exactBytesMax = 64
 
 func (e *encoder) note(opener note, text string) {
@@ -53,8 +54,9 @@ func (d *decoder) note(opener note) (text []byte, err error) {
 	return text, nil
 }
 
-// rescueInNote is rescue for a value that its own encoding, from start on, restores except for
-// details. If the extended form is short, it follows that encoding as a note.
+// rescueInNote is rescue for a value whose own encoding loses only details. That encoding is in the
+// buffer from start on. If the extended form is short, rescueInNote keeps the own encoding, and
+// appends the extended form as a note.
 func (e *encoder) rescueInNote(p *plan, v reflect.Value, start int) error {
 	own, flushed := bytes.Clone(e.buf[start:]), e.flushed
 	e.buf = e.buf[:start]

@@ -5,8 +5,9 @@ import (
 	"reflect"
 )
 
-// A method may write the elements of a set in the random order of a Go map. Then two encodings of
-// one value differ, and only their content can be compared. For a queue, the order is the content.
+// A MarshalJSON may write the elements of a set in the random order of a Go map. Two encodings of
+// one value then differ, and can be compared only regardless of order. For a queue, in contrast,
+// the order is part of the content.
 
 const fnvOffset, fnvPrime = 14695981039346656037, 1099511628211
 
@@ -59,18 +60,20 @@ func sumOfWords(text []byte) (sum uint64) {
 	return sum + mix(word)
 }
 
-// What is known of the order in which the methods of a type write.
+// These values record whether a type's methods write in a stable order.
 const (
 	orderUnknown uint32 = iota
 	orderRandom
 	orderKept
 )
 
-// A map of two elements changes its order in one of eight loops, so a decision takes many trials.
+// A Go map of two elements changes its order in only one of eight iterations, so it takes many
+// trials to rule out a random order.
 const orderTrials, orderTrialBytesMax = 128, 64 << 20
 
-// keepsOrder reports whether the order of a type's encoding has a meaning. data is the encoding of
-// a value. An ordered map and a set both have a Go map, so only trials distinguish them.
+// keepsOrder reports whether a type's methods write in a stable order, which then counts as
+// meaningful. data is the encoding of v. An ordered map and a set both contain a Go map, so only
+// repeated trials can distinguish them.
 func (p *plan) keepsOrder(v reflect.Value, data []byte) bool {
 	if known := p.ordering.Load(); known != orderUnknown {
 		return known == orderKept
@@ -90,7 +93,8 @@ func (p *plan) keepsOrder(v reflect.Value, data []byte) bool {
 	return true
 }
 
-// restoredEncoding returns the own encoding of what data is decoded as, or else data.
+// restoredEncoding decodes data, and returns the own encoding of the result. After an error, it
+// returns data.
 func restoredEncoding(p *plan, data []byte) []byte {
 	again := reflect.New(p.t).Elem()
 	if decodeJSON(data, p, again, stateRules) != nil {

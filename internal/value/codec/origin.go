@@ -7,45 +7,49 @@ import (
 	"time"
 )
 
-// The releases disagree about a time whose offset is that of the process. 0.2 puts it into
-// time.Local, as package json does, and 0.3 into a fixed zone. Their data looks alike, and an
-// apply function that adds a month has different effects.
+// Releases differ in how they decode a time whose offset equals the process's offset. Release 0.2
+// puts it into time.Local, as encoding/json does, and release 0.3 into a fixed zone. Their data
+// looks alike, but an apply function that adds a month gets different results.
 //
-// So the decision belongs to the group, and never changes. A group that began after those releases
-// uses fixed zones. In an older one, Settings.Zones decides, also for new commands: during an
-// upgrade, the old members apply those, too.
+// The choice therefore belongs to the group, and never changes. A group that began after those
+// releases uses fixed zones. In an older group, Settings.Zones decides. That includes new commands,
+// because old members apply them, too, during an upgrade.
 
-// Zones is a program's choice for the times with the offset of the process.
+// Zones is a program's choice of zone for the times whose offset equals the process's offset.
 type Zones uint8
 
 const (
 	// ZonesByOrigin is ZonesFixed in a new group, and ZonesLocal in an old one.
 	ZonesByOrigin Zones = iota
-	// ZonesLocal also makes a group an old one if it begins with a command of this program.
+	// ZonesLocal uses time.Local in an old group. A group whose first command comes from a program
+	// with this choice counts as old.
 	ZonesLocal
 	ZonesFixed
 )
 
-// An Origin says when a group began. It is a part of the replicated state: the first command
-// decides it, and images keep it.
+// An Origin records whether a group is old or new, for the purpose of zones. It is part of the
+// replicated state: the first command decides it, and images store it.
 type Origin uint8
 
 const (
-	// OriginUnknown is that of a group without any command.
+	// OriginUnknown is the origin of a group that has not applied a command.
 	OriginUnknown Origin = iota
-	// OriginOld also stands for a group whose first command had no stamp for another reason.
+	// OriginOld is the origin of a group from release 0.2 or 0.3, and of any other group whose
+	// first command lacked stampOfNew.
 	OriginOld
 	OriginNew
 )
 
-// A stamp is white space after a command in JSON. The two releases write none, and 0.4 and 0.5 only
-// if the type has times. But a later release of the program may add the first time, when the origin
-// is decided. So every command with a struct gets a stamp. A number or a text cannot get a field,
-// and programs parse its bytes without a decoder of JSON. Programs also compare the bytes of
-// structs, so a sender that knows the origin to be decided omits the stamp of a type without times.
+// A stamp is white space after a command's JSON. Releases 0.2 and 0.3 write none, and 0.4 and 0.5
+// write one only if the type contains times. But the application may add its first time field
+// later, when the origin is already decided, so every command that contains a struct gets a stamp.
+// A number or a string gets none: it cannot gain a field, and applications parse its bytes without
+// a JSON decoder. Applications also compare the bytes of structs, so a sender omits the stamp of a
+// type without times once it knows that the origin is decided.
 const stampOfNew, stampOfLocal = '\r', '\n'
 
-// metaTime is the name of the time in raftactor.Meta, which no command in the log has.
+// metaTime is the JSON name of the time in raftactor.Meta, which never occurs in a command in the
+// log.
 const metaTime = "meta.time"
 
 func (p *plan) encodesTimes(seen map[*plan]bool) bool {
@@ -70,10 +74,11 @@ func (s Settings) stampOf(p *plan) string {
 	return string(stampOfNew)
 }
 
-// A Stamp describes the stamp of the commands of one type. The zero value is for those without one.
+// A Stamp describes the stamp of the commands of one type. The zero value means that they have
+// none.
 type Stamp struct {
 	Text string
-	// IsOptional: only the first command of a group needs it.
+	// IsOptional is true if only the first command of a group needs the stamp.
 	IsOptional bool
 }
 
@@ -99,11 +104,12 @@ func (p *plan) hasStruct() bool {
 	return p.kind == reflect.Struct || p.isRecursive || p.elem != nil && p.elem.hasStruct()
 }
 
-// preambles are white space before a state, by its origin. They also show that each time has its
-// zone. An old state without times needs none.
+// preambles contains the white space that precedes a state, for each origin. A preamble also shows
+// that each time in the state is stored with its zone. The state of an old group needs no preamble
+// if it contains no times.
 var preambles = [...]string{OriginOld: "\r\r", OriginNew: "\r\t", OriginUnknown: "\t\r"}
 
-// After returns the origin of a group that has applied a command.
+// After returns the group's origin after it has applied command.
 func (o Origin) After(command []byte) Origin {
 	switch {
 	case o != OriginUnknown:
@@ -114,8 +120,9 @@ func (o Origin) After(command []byte) Origin {
 	return OriginOld
 }
 
-// isOfRelease03 reports whether a command shows that release 0.3 has written it: it has the tab of
-// a mark, but no stamp. Indented JSON of another encoder has lines.
+// isOfRelease03 reports whether a command was evidently written by release 0.3: it contains the tab
+// of a mark, but no stamp. Indented JSON from a different encoder may contain tabs, too, but it
+// also contains line feeds.
 func isOfRelease03(command []byte) bool {
 	return bytes.IndexByte(command, mark) >= 0 && bytes.IndexByte(command, stampOfLocal) < 0 &&
 		command[len(command)-1] != stampOfNew
@@ -124,7 +131,7 @@ func isOfRelease03(command []byte) bool {
 // isLocal reports whether the times of a group with an origin go into time.Local.
 func (s Settings) isLocal(o Origin) bool { return o == OriginOld && s.Zones != ZonesFixed }
 
-// withZones returns rules for data that does not have the zones of its times.
+// withZones adds the choice of zones to r, for data that does not store the zones of its times.
 func (s Settings) withZones(r rules, o Origin) rules {
 	if r.isLocal = s.isLocal(o); s.Zones == ZonesByOrigin {
 		r.onLocal = s.OnLocalTime
@@ -132,7 +139,7 @@ func (s Settings) withZones(r rules, o Origin) rules {
 	return r
 }
 
-// readPreamble reads that of a state, if it has one.
+// readPreamble reads a state's preamble, if there is one.
 func (d *decoder) readPreamble() {
 	for origin, preamble := range preambles {
 		if d.rules.isState && d.followsAll(preamble) {
@@ -143,8 +150,9 @@ func (d *decoder) readPreamble() {
 	}
 }
 
-// keepsLocal reports whether a parsed time stays in time.Local. If that is UTC, the releases differ
-// only in the address of the zone, and snapshots of both have restored time.UTC.
+// keepsLocal reports whether a parsed time stays in time.Local. It does not if the local zone is
+// UTC. The releases then differ only in the address of the zone, and the snapshots of both have
+// restored time.UTC.
 func (r rules) keepsLocal(t time.Time) bool {
 	if !r.isLocal || t.Location() != time.Local || isAlwaysUTC(t) {
 		return false

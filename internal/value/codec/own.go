@@ -14,7 +14,7 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// readBack says how an encoder checks what the methods of a type write.
+// readBack configures how an encoder verifies the output of a type's own methods.
 type readBack struct {
 	isStrict bool
 	onEdit   func(error)
@@ -22,12 +22,13 @@ type readBack struct {
 	keepsUnknown bool
 }
 
-// ownRepeatsMax is the allowance for repetitions in a value whose fields can stand in for its own
-// encoding. It is small, because a state may have many.
+// ownRepeatsMax is the allowance for repeated shared values in a value's own encoding. Beyond it,
+// the value's structure is written instead. It is small, because a state may contain many of these
+// values.
 const ownRepeatsMax = 64 << 10
 
-// own encodes a value whose type has its own encoding. In a state, it reads the result back at
-// once, and writes the structure instead if the value has changed.
+// own encodes a value whose type has its own encoding. In a state, it decodes the result at once,
+// and writes the value's structure instead if the round trip has changed the value.
 func (e *encoder) own(p *plan, v reflect.Value) error {
 	canDescend := p.isOpen && (!p.hasOwnGraph() || e.reach == toAllFields)
 	switch {
@@ -71,7 +72,7 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 	return err
 }
 
-// finishOwn records that a method has written the buffer from start on.
+// finishOwn completes a value that its own method has written to the buffer from start on.
 func (e *encoder) finishOwn(p *plan, v reflect.Value, start int) {
 	own := e.buf[start:]
 	if !slices.Contains([]string{"0", `""`, "false", "{}"}, string(own)) && !e.takesForZero(own) {
@@ -82,8 +83,9 @@ func (e *encoder) finishOwn(p *plan, v reflect.Value, start int) {
 	}
 }
 
-// tolerate keeps the own encoding of a value that has no other, from start on, unless that loses
-// data. change is the difference that the encoder has found.
+// tolerate accepts an own encoding that has changed its value, because the value has no other
+// encoding. It returns an error if the change loses data. The encoding is in the buffer from start
+// on, and change is the difference that the encoder has found.
 func (e *encoder) tolerate(p *plan, v reflect.Value, start int, change error) error {
 	if err := checkOwn(p, v, e.buf[start:], e.verifier()); err != nil {
 		return err
@@ -96,11 +98,12 @@ func (e *encoder) tolerate(p *plan, v reflect.Value, start int, change error) er
 	return nil
 }
 
-// verifier returns a differ for an original and its restored value.
+// verifier returns a differ that compares an original with its restored copy.
 func (r readBack) verifier() differ { return differ{trustsGraphs: true, allowsEdits: !r.isStrict} }
 
-// hasOwnGraph reports whether the methods of a type may be all that keeps pointers to parents out
-// of its encoding, and may restore them.
+// hasOwnGraph reports whether a type may manage its own pointer graph: it is recursive, and has
+// methods to marshal and unmarshal itself. These methods may omit pointers to parents and restore
+// them, while following the fields would run into a cycle.
 func (p *plan) hasOwnGraph() bool {
 	return p.isRecursive && p.marshals() && p.unmarshals() && p.form != formMessage
 }
@@ -110,14 +113,15 @@ func hasCycle(p *plan, v reflect.Value) bool {
 	return err != nil
 }
 
-// callsMarshaler reports whether a method encodes the present value.
+// callsMarshaler reports whether the current value is encoded by its own method.
 func (e *encoder) callsMarshaler(p *plan) bool {
 	useJSON, useText := p.marshalers(e.isInMap)
 	return useJSON || useText
 }
 
-// marshalers returns the methods that may encode a value. In a map, encoding/json does not call
-// those of the pointer. That only restores a type that is decoded by its structure.
+// marshalers reports which methods may encode a value. For a value in a map, encoding/json does not
+// call methods with a pointer receiver. The codec imitates that only for a type that is decoded by
+// its structure, because any other type would not be restored.
 func (p *plan) marshalers(isInMap bool) (useJSON, useText bool) {
 	if isInMap && !p.unmarshals() {
 		return p.valueMarshalsJSON, p.valueMarshalsText
@@ -125,8 +129,9 @@ func (p *plan) marshalers(isInMap bool) (useJSON, useText bool) {
 	return p.marshalsJSON, p.marshalsText
 }
 
-// readsBack reports whether the encoder checks the own encoding of a type. In a command, the
-// methods decide what arrives, unless the program is strict and the type cannot unmarshal itself.
+// readsBack reports whether the encoder verifies a type's own encoding by decoding it. It does in a
+// state. In a command, the methods decide what arrives, unless the program is strict and the type
+// cannot unmarshal itself.
 func (e *encoder) readsBack(p *plan) bool {
 	return e.mode == modeState && !isTrusted(p.t) ||
 		e.mode == modeCommand && e.isStrict && !p.unmarshals()
@@ -138,9 +143,9 @@ func isTrusted(t reflect.Type) bool {
 		t == reflect.TypeFor[big.Rat]()
 }
 
-// checkFields returns an error if a method should not get a value whose fields it follows. With a
-// cycle, or more levels than JSON has, it could overflow the stack. With many paths to shared
-// values, it might never return.
+// checkFields returns an error if it is unsafe to pass a value to a method that follows its fields.
+// With a cycle, or more levels than JSON allows, the method could overflow the stack. With many
+// paths to shared values, it might never return.
 func (e *encoder) checkFields(p *plan, v reflect.Value) error {
 	allowance := int64(plainRepeatsMax)
 	if e.isExtended() {
@@ -211,7 +216,7 @@ func hasInvalidString(v reflect.Value) (isFound bool) {
 	return isFound
 }
 
-// checkOwn returns an error if data is decoded as another value than v.
+// checkOwn returns an error if data does not decode to v.
 func checkOwn(p *plan, v reflect.Value, data []byte, d differ) error {
 	again := reflect.New(p.t).Elem()
 	if err := decodeJSON(data, p, again, stateRules); err != nil {
@@ -234,8 +239,8 @@ func notRestored(p *plan, err error) error {
 		"does, or none: %w", p.t, err)
 }
 
-// sumOfOwn is a hash of the own encoding of a value. It is that of the restored value, because a
-// member that has restored a snapshot has the defaults that the methods set.
+// sumOfOwn hashes the own encoding of a value. It hashes the value as it would be restored, because
+// a member that has restored a snapshot already has the defaults that the methods set.
 func sumOfOwn(p *plan, data []byte) uint64 {
 	if (!p.isOpen || p.hasOwnGraph()) && p.unmarshals() && !isTrusted(p.t) {
 		data = restoredEncoding(p, data)
@@ -264,7 +269,7 @@ func (e *encoder) raw(p *plan, v reflect.Value) error {
 	return nil
 }
 
-// rescue writes the extended form of a value whose own encoding would lose it.
+// rescue writes the extended form of a value whose own encoding would lose data.
 func (e *encoder) rescue(p *plan, v reflect.Value) (err error) {
 	if p.form == formMessage {
 		return e.extendedMessage(p, v)
@@ -326,7 +331,8 @@ func (d *decoder) own(p *plan, v reflect.Value) error {
 	return d.structure(p, v)
 }
 
-// unmarshalJSON passes a copy of data, like unmarshalText. Some methods keep their argument.
+// unmarshalJSON calls the type's UnmarshalJSON. Like unmarshalText, it passes a copy of data,
+// because some methods keep their argument.
 func (d *decoder) unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
 	if p.form == formRaw {
 		v.SetBytes(bytes.Clone(data))
@@ -344,7 +350,8 @@ func (d *decoder) unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
 	return err
 }
 
-// checkKept reports data that a method has dropped, which may be that of a newer program.
+// checkKept checks whether a type's UnmarshalJSON has dropped a part of data, which a newer program
+// may have written.
 func (d *decoder) checkKept(p *plan, v reflect.Value, data []byte) error {
 	again, err := appendOwn(nil, p, v, false)
 	if err != nil || bytes.Equal(again, data) {

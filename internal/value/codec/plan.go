@@ -13,11 +13,11 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/quick"
 )
 
-// A form selects the code for a type.
+// A form selects the code that encodes and decodes a type.
 type form uint8
 
 const (
-	formKind form = iota // the reflect.Kind selects it
+	formKind form = iota // the reflect.Kind selects the code
 	formBytes
 	formNumber
 	formRaw
@@ -27,8 +27,8 @@ const (
 	formCollection
 )
 
-// A plan describes how values of a type are encoded. After planOf returns it, only its ordering
-// changes.
+// A plan describes how values of a type are encoded. After planOf has returned it, only the field
+// ordering changes.
 type plan struct {
 	t    reflect.Type
 	name string // of t
@@ -45,22 +45,23 @@ type plan struct {
 	isOwn bool
 	// isBare is set for a boolean, a number or a string without methods.
 	isBare bool
-	// isOpen is set if the structure has the whole value, so that it can replace the own encoding.
+	// isOpen is set if the structure contains the whole value, so that it can replace the type's
+	// own encoding.
 	isOpen        bool
 	isRecursive   bool // a value may be arbitrarily deep
 	hasTimes      bool
 	hasContainers bool // it may have a map, or a slice of pointers
 	// message is the path of fields to the protobuf message that a struct embeds.
 	message []int
-	// ownZero returns the result of encodeOwnZero.
+	// ownZero caches the result of encodeOwnZero.
 	ownZero func() []byte
-	// layout returns the result of wholeLayout.
+	// layout caches the result of wholeLayout.
 	layout func() *quick.Layout
-	// isFlatMessage returns the result of hasNoInnerMessages.
+	// isFlatMessage caches the result of hasNoInnerMessages.
 	isFlatMessage func() bool
-	// writesTimes returns the result of encodesTimes.
+	// writesTimes caches the result of encodesTimes.
 	writesTimes func() bool
-	// nestsItself returns the result of that function for t.
+	// nestsItself caches the result of the function nestsItself for t.
 	nestsItself func() bool
 	ordering    atomic.Uint32
 }
@@ -69,7 +70,7 @@ type plan struct {
 type methods struct {
 	marshalsJSON, marshalsText     bool
 	unmarshalsJSON, unmarshalsText bool
-	// The type itself has these, so encoding/json also calls them on values in a map.
+	// These methods have a value receiver, so encoding/json also calls them on values in a map.
 	valueMarshalsJSON, valueMarshalsText bool
 }
 
@@ -154,7 +155,7 @@ func formOf(t reflect.Type) form {
 }
 
 func methodsOf(t reflect.Type) methods {
-	// The methods of a collection are for other encoders. So are any of json.Number.
+	// Ignore the methods of a collection and of json.Number, which are meant for other encoders.
 	if hasSlot(t) || t == reflect.TypeFor[json.Number]() {
 		return methods{}
 	}
@@ -189,19 +190,19 @@ func within(t reflect.Type) (types []reflect.Type) {
 	return types
 }
 
-// Contains reports whether a value of type outer may have one of type inner within it.
+// Contains reports whether a value of type outer may contain a value of type inner.
 func Contains(outer, inner reflect.Type) bool {
 	return reaches(outer, func(t reflect.Type) bool { return t == inner })
 }
 
-// nestsItself reports whether a value of a type may have another one within it.
+// nestsItself reports whether a value of a type may contain another value of the same type.
 func nestsItself(t reflect.Type) bool {
 	return slices.ContainsFunc(within(t), func(inner reflect.Type) bool {
 		return Contains(inner, t)
 	})
 }
 
-// reaches reports whether a type matches, or one at any depth within it.
+// reaches reports whether t, or any type nested in it, matches.
 func reaches(t reflect.Type, matches func(reflect.Type) bool) bool {
 	seen := map[reflect.Type]bool{}
 	for queue := []reflect.Type{t}; len(queue) > 0; queue = queue[1:] {
@@ -215,8 +216,8 @@ func reaches(t reflect.Type, matches func(reflect.Type) bool) bool {
 	return false
 }
 
-// isRecursive reports whether a type has a cycle or an interface. isActive has the visited types,
-// and is true for those on the path to t.
+// isRecursive reports whether a type contains a cycle or an interface. isActive contains the
+// visited types, and is true for the types on the path to t.
 func isRecursive(t reflect.Type, isActive map[reflect.Type]bool) bool {
 	if active, isSeen := isActive[t]; isSeen {
 		return active
@@ -275,7 +276,7 @@ func isFloat(kind reflect.Kind) bool   { return kind == reflect.Float32 || kind 
 // pointerTo returns the address of a value of type T.
 func pointerTo[T any](v reflect.Value) *T { return (*T)(v.Addr().UnsafePointer()) }
 
-// addressable returns a plain copy of a value.
+// addressable returns an addressable shallow copy of a value.
 func addressable(v reflect.Value) reflect.Value {
 	copied := reflect.New(v.Type()).Elem()
 	copied.Set(v)

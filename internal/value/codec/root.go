@@ -8,16 +8,16 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A Root is a whole value with the plan of its type. The functions that encode and decode take a
-// *Root in place of a pointer to the value, and then need not search for the plan. The zero value
-// is empty. All values of one Root have the same type.
+// A Root is a top-level value together with the plan of its type. The functions that encode and
+// decode accept a *Root in place of a pointer to the value, and then need not look the plan up. The
+// zero value is empty. All values of one Root must have the same type.
 type Root struct {
 	typedValue
-	// spare is the empty message into which Accepts decodes, or nil. No program ever gets it.
+	// spare is the empty message into which Accepts decodes, or nil. The application never gets it.
 	spare proto.Message
 }
 
-// Fill sets the value to which a pointer points, unless r has a value.
+// Fill sets r's value to the target of pointer, unless r already has a value.
 func (r *Root) Fill(pointer any) {
 	if r.value.IsValid() {
 		return
@@ -30,9 +30,9 @@ func (r *Root) Fill(pointer any) {
 // Clear forgets the value, and keeps the plan.
 func (r *Root) Clear() { r.value = reflect.Value{} }
 
-// Accepts reports whether [UnmarshalProposed] is sure to decode data without an error, and into a
-// value that is not nil. It is for a caller that does not need the value: it allocates less, and
-// leaves the value of r as it is. If it returns false, only UnmarshalProposed can decide.
+// Accepts reports whether [UnmarshalProposed] would certainly decode data without an error, and
+// into a value that is not nil. It is for a caller that does not need the value: it allocates less,
+// and does not change r's value. If it returns false, only UnmarshalProposed can decide.
 func (r *Root) Accepts(data []byte) bool {
 	m := r.plan.plainMessage()
 	if m == nil {
@@ -46,7 +46,7 @@ func (r *Root) Accepts(data []byte) bool {
 	return ok
 }
 
-// rootOf returns the value that v points to, or that it has as a *Root.
+// rootOf returns the plan and the value behind v, which is a pointer or a *Root.
 func rootOf(v any) (*plan, reflect.Value, error) {
 	if r, ok := v.(*Root); ok {
 		return r.plan, r.value, nil
@@ -58,9 +58,9 @@ func rootOf(v any) (*plan, reflect.Value, error) {
 	return planOf(pointer.Type().Elem()), pointer.Elem(), nil
 }
 
-// MayReferToItself reports whether a decoded value of a type may have a pointer to its own memory,
-// so that a copy depends on the original. Only methods make such pointers: those of a tree may give
-// each child its parent.
+// MayReferToItself reports whether a decoded value of a type may contain a pointer to its own
+// memory, so that a shallow copy depends on the original. Only unmarshal methods create such
+// pointers. The method of a tree, for example, may point each child to its parent.
 func MayReferToItself(t reflect.Type) bool {
 	switch form := formOf(t); {
 	case form != formKind:
@@ -71,7 +71,7 @@ func MayReferToItself(t reflect.Type) bool {
 	return isInline(t) && slices.ContainsFunc(within(t), MayReferToItself)
 }
 
-// isInline reports whether the parts of a value are in its own memory.
+// isInline reports whether the parts of a value are stored in the value itself.
 func isInline(t reflect.Type) bool {
 	return t.Kind() == reflect.Struct || t.Kind() == reflect.Array
 }

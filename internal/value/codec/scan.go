@@ -17,18 +17,19 @@ import (
 type scanner struct {
 	buf     []byte
 	next    int // in buf
-	dropped int // the bytes of the input before buf
+	dropped int // the number of input bytes before buf
 
 	reader  io.Reader
 	readErr error
 
-	holds     int // while there are any, the input from heldFrom on stays in buf
+	holds     int // while positive, the input from heldFrom on stays in buf
 	heldFrom  int
 	unescaped []byte
 }
 
-// setReader sets the input. A small one in memory is taken whole: a durable grain decodes its state
-// in each turn, and spent a fifth of its time on buffers of chunkBytes.
+// setReader sets the input. If it is small and already in memory, setReader copies it into a buffer
+// of exactly its size. A durable grain decodes its state in each turn, and would spend a fifth of
+// its time on allocating buffers of chunkBytes.
 func (s *scanner) setReader(r io.Reader) {
 	small, ok := r.(*bytes.Reader)
 	if !ok || small.Len() >= chunkBytes {
@@ -36,7 +37,7 @@ func (s *scanner) setReader(r io.Reader) {
 		return
 	}
 	s.buf = make([]byte, small.Len())
-	_, _ = small.Read(s.buf) // it fails only without any bytes
+	_, _ = small.Read(s.buf) // fails only if the input is empty
 }
 
 // fill reads more input, and reports whether there was any. It may move the contents of buf.
@@ -65,7 +66,8 @@ func (s *scanner) fill() bool {
 	return false
 }
 
-// has reports whether there is a byte at an offset from the next one.
+// has reports whether the input has a byte at this offset from the next byte, and reads more input
+// if necessary.
 func (s *scanner) has(offset int) bool {
 	return s.next+offset < len(s.buf) || s.fillTo(offset)
 }
@@ -146,7 +148,8 @@ func (s *scanner) end() error {
 	return nil
 }
 
-// hold keeps the input from the next token on, and returns its position for held.
+// hold keeps the input from the next token on in the buffer, and returns the token's position for a
+// later call of held.
 func (s *scanner) hold() (start int) {
 	s.peek()
 	start = s.dropped + s.next
@@ -162,7 +165,8 @@ func (s *scanner) held(start int) []byte {
 	return s.buf[start-s.dropped : s.next]
 }
 
-// more reports whether an object or an array goes on, and consumes the comma or the end.
+// more reports whether an object or an array has another element, and consumes the comma or the
+// closing bracket.
 func (s *scanner) more(end byte, isFirst bool) (bool, error) {
 	switch next := s.peek(); {
 	case next == end:

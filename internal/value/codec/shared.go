@@ -10,28 +10,30 @@ import (
 	"strings"
 )
 
-// stateRepeatsMax is the allowance for the repetitions of shared values in a state, or in the
-// entries of a collection. Older members cannot read what is beyond it.
+// stateRepeatsMax is the allowance for repetitions of shared values in a state, or in the entries
+// of a collection. Beyond it, the encoder uses references, which older members cannot read.
 const stateRepeatsMax = 8 << 20
 
-// labels restores the sharing of pointers and maps: two fields that refer to one job still do after
-// a snapshot. Each place has the whole value before a label, so a decoder may skip any of them. If
-// that would be too large, only the first place has it, and the others refer to its label.
+// labels preserves the sharing of pointers and maps: two fields that point to one job still do
+// after a restore. Normally, each occurrence is written in full and followed by a label, so a
+// decoder may skip any of them. If that would be too large, only the first occurrence is written in
+// full, and the others are references to its label.
 //
-// A first pass finds what is shared. It covers the part of a state outside of the frozen
-// collections, or one entry of those, which shares nothing with the rest.
+// A first pass finds the shared values. It covers either the part of a state outside the frozen
+// collections, or one entry of a frozen collection, which shares nothing with the rest.
 type labels struct {
 	isFirstPass bool
-	seen        map[reference]int64 // with the size of its encoding
-	shared      map[reference]int   // what was seen twice, with its number once that is written
-	// size is that of all passes so far, as far as they repeat values.
+	seen        map[reference]int64 // the size of each value's encoding
+	shared      map[reference]int   // values seen twice; the label's number, once written
+	// size accumulates the distinct and the repeated bytes of all first passes so far.
 	size size
-	// refers is the decision for the second pass.
+	// refers is true if the second pass writes references instead of repeating values.
 	refers bool
-	// hasProbed: the first pass has written fields in place of an own encoding.
+	// hasProbed is true if the first pass has written a value's fields instead of its own encoding,
+	// so that its output cannot be used.
 	hasProbed bool
 
-	prefix string // of the numbers, so that they are unique in the state
+	prefix string // precedes each label's number, to make it unique in the state
 	last   int
 }
 
@@ -42,13 +44,15 @@ func newLabels(prefix string) *labels {
 	return &labels{seen: map[reference]int64{}, shared: map[reference]int{}, prefix: prefix}
 }
 
-// canBeShared reports whether a value may have a label. A slice only gets one for a reference.
+// canBeShared reports whether a value may get a label. A slice gets one only if references are
+// used.
 func (p *plan) canBeShared() bool {
 	return p.kind == reflect.Pointer && p.elem.t.Size() > 0 || p.kind == reflect.Map ||
 		p.form == formCollection || p.kind == reflect.Slice && p.isRecursive
 }
 
-// identityOf returns the reference of a value that can be shared. Otherwise its address is 0.
+// identityOf returns the reference that identifies a value. Its address is 0 if the value cannot be
+// shared.
 func identityOf(p *plan, v reflect.Value) reference {
 	switch {
 	case !p.canBeShared() || p.kind == reflect.Slice && v.Len() == 0:
@@ -100,8 +104,9 @@ func (e *encoder) record(id reference, p *plan, v reflect.Value) error {
 
 var errShared = errors.New("a part of the value is shared")
 
-// needsFields reports whether the fields of a value must stand in for its own encoding, which has
-// no labels. It is for the nodes of a graph. The first pass follows their fields to find out.
+// needsFields reports whether a value must be written by its fields, because it contains shared
+// values, and its own encoding cannot carry labels. It is called for the nodes of a graph. The
+// first pass always follows their fields, to find the shared values.
 func (l *labels) needsFields(p *plan, v reflect.Value) bool {
 	if l.isFirstPass {
 		l.hasProbed = true
@@ -113,9 +118,10 @@ func (l *labels) needsFields(p *plan, v reflect.Value) bool {
 	return len(l.shared) > 0 && e.structure(p, v) != nil
 }
 
-// firstPass calls encode, which uses e, and decides about references.
+// firstPass runs the first pass by calling encode with e, and decides whether the second pass uses
+// references.
 func (l *labels) firstPass(e *encoder, encode func(*encoder) error) error {
-	if len(l.seen) > 64 { // clear takes as long as the map has ever been large
+	if len(l.seen) > 64 { // the cost of clear depends on the map's largest size so far
 		l.seen, l.shared = map[reference]int64{}, map[reference]int{}
 	}
 	clear(l.seen)
@@ -133,8 +139,8 @@ func (l *labels) firstPass(e *encoder, encode func(*encoder) error) error {
 
 func (l *labels) needsSecondPass() bool { return len(l.shared) > 0 || l.hasProbed }
 
-// scan makes the first pass for the encoder's labels, and writes nothing. The second pass reports
-// the errors.
+// scan runs the first pass for the encoder's labels, and discards the output. It ignores errors,
+// which the second pass reports.
 func (e *encoder) scan(encode func(*encoder) error) {
 	first := e.sibling()
 	defer first.release()
@@ -142,7 +148,7 @@ func (e *encoder) scan(encode func(*encoder) error) {
 	_ = e.labels.firstPass(first, encode)
 }
 
-// mayShare reports whether a value can have two parts of one type that can be shared.
+// mayShare reports whether a value may contain the same pointer or map twice, judging by its type.
 func mayShare(p *plan, seen map[*plan]bool, isRepeated bool) bool {
 	if p.canBeShared() {
 		if isRepeated || seen[p] {
@@ -161,16 +167,17 @@ func mayShare(p *plan, seen map[*plan]bool, isRepeated bool) bool {
 	})
 }
 
-// labelledValues are the values that a decoder has read, by their labels.
+// labelledValues contains the labelled values that a decoder has read, by their labels.
 type labelledValues struct {
-	// shared are those that replace a later value with their label. An entry of a collection that
-	// can be frozen begins with none, so it owns its values even if a map has shared them.
+	// shared contains the values that replace each later value with the same label. It starts empty
+	// for each entry of a collection that can be frozen, so the entry owns its values even if they
+	// were shared when the collection was a Go map.
 	shared map[string]reflect.Value
-	// inState and inEntry are all that a reference may name, by the scope of the label.
+	// inState and inEntry contain all values that a reference may name, by the scope of the label.
 	inState, inEntry map[string]reflect.Value
 }
 
-// scopeOf returns the map that has a label for references.
+// scopeOf returns the map in which references look a label up.
 func (l *labelledValues) scopeOf(label string) *map[string]reflect.Value {
 	if strings.Contains(label, entrySeparator) {
 		return &l.inEntry
@@ -178,8 +185,8 @@ func (l *labelledValues) scopeOf(label string) *map[string]reflect.Value {
 	return &l.inState
 }
 
-// share reads the label after a value, if it has one. It replaces the value by the first with that
-// label, unless the program has changed the type of one of the two.
+// share reads the label after a value, if there is one. It replaces the value with the first value
+// that had the same label, unless the program has since changed the type of one of them.
 func (d *decoder) share(p *plan, v reflect.Value) error {
 	if !p.canBeShared() {
 		return nil
@@ -196,7 +203,7 @@ func (d *decoder) share(p *plan, v reflect.Value) error {
 		v.Set(first)
 		return nil
 	}
-	if p.kind == reflect.Slice { // an append to one place must not reach another
+	if p.kind == reflect.Slice { // an append at one place must not affect the others
 		v.SetCap(v.Len())
 	}
 	first := addressable(v)

@@ -6,8 +6,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Most commands and results in protobuf are a pointer to a message, which needs no encoder and no
-// decoder. The shortcuts here leave all other values, and all errors, to those.
+// Most protobuf commands and results are a plain pointer to a message, which needs neither an
+// encoder nor a decoder. The shortcuts in this file handle that case, and leave all other values
+// and all errors to the general path.
 
 // plainMessage returns the plan of the message to which a value points, or nil.
 func (p *plan) plainMessage() *plan {
@@ -17,7 +18,8 @@ func (p *plan) plainMessage() *plan {
 	return nil
 }
 
-// marshalPlainMessage returns the prefix and the encoding of a command or a result.
+// marshalPlainMessage returns the prefix followed by the encoding of a command or a result. It
+// returns false if the shortcut does not apply.
 func marshalPlainMessage(prefix []byte, p *plan, v reflect.Value, l sizeLimit) ([]byte, bool) {
 	if m := p.plainMessage(); m == nil || m.isRecursive || v.IsNil() {
 		return nil, false
@@ -34,7 +36,8 @@ func marshalPlainMessage(prefix []byte, p *plan, v reflect.Value, l sizeLimit) (
 	return data, err == nil
 }
 
-// unmarshalPlainMessage decodes a command or a result into a nil pointer, and reports its success.
+// unmarshalPlainMessage decodes a command or a result into a nil pointer, and reports whether it
+// has succeeded.
 func unmarshalPlainMessage(data []byte, p *plan, v reflect.Value, r rules) bool {
 	m := p.plainMessage()
 	if m == nil || !v.IsNil() {
@@ -50,7 +53,8 @@ func unmarshalPlainMessage(data []byte, p *plan, v reflect.Value, r rules) bool 
 
 func (p *plan) newMessage() proto.Message { return reflect.New(p.t).Interface().(proto.Message) }
 
-// mergeMessage decodes data into an empty message with the plan p, and reports its success.
+// mergeMessage decodes data into an empty message with the plan p, and reports whether it has
+// succeeded.
 func mergeMessage(data []byte, p *plan, message proto.Message, r rules) bool {
 	if len(data) > 0 && data[0] == signWhole {
 		return false
@@ -67,7 +71,7 @@ func mergeMessage(data []byte, p *plan, message proto.Message, r rules) bool {
 	return checkFields(message.ProtoReflect()) == nil
 }
 
-// hasNoInnerMessages reports whether no message of a type has another one within it.
+// hasNoInnerMessages reports whether messages of this type cannot contain other messages.
 func (p *plan) hasNoInnerMessages() bool {
 	d := p.newMessage().ProtoReflect().Descriptor()
 	return d != nil && !mayHaveMessages(d) // a dynamic message has no descriptor yet

@@ -8,20 +8,21 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/quick"
 )
 
-// summaryBytesMin is the size from which on a value is replaced by its summary. A smaller one is
-// encoded again in each place, which costs less than remembering it.
+// summaryBytesMin is the smallest encoding that is replaced by its summary. A smaller value is
+// encoded again at each occurrence, which costs less than remembering it.
 const summaryBytesMin = 512
 
-// summaries keep the work for a hash in proportion to the objects of a state, however many paths
-// lead to each. A large pointer, map or slice is replaced by the digest of its encoding, and that
-// is remembered. Only the content decides what is replaced, so a hash does not show what is shared.
+// summaries keeps the work for a hash proportional to the number of objects in a state, however
+// many paths lead to each. The encoding of a large pointer, map or slice is replaced by its digest,
+// which is cached. Only the content decides what is replaced, so the hash does not depend on which
+// values are shared.
 type summaries struct {
 	known map[reference]summary
-	// shared, if not nil, has the values at which the encoder fails with errShared.
+	// shared, if not nil, lists the values at which the encoder fails with errShared.
 	shared map[reference]int
 	// start is the position in the buffer of the innermost value that may get a summary.
 	start int
-	size  size // of all that digests have replaced
+	size  size // of all encodings that digests have replaced
 }
 
 // A summary stands for the encoding of a value.
@@ -30,18 +31,19 @@ type summary struct {
 	bytes int64 // of that encoding, without any summaries
 }
 
-// A size is that of an encoding which has each shared value in all of its places.
+// A size is the size of an encoding that repeats each shared value at every occurrence.
 type size struct {
-	// distinct has the first place of each value, and repeated all others.
+	// distinct counts the bytes of each value's first occurrence, and repeated the bytes of all
+	// further occurrences.
 	distinct, repeated int64
 }
 
-// repeat adds another place of a value. The sum stops growing long before it overflows.
+// repeat adds a further occurrence of a value. The sum saturates long before it could overflow.
 func (s *size) repeat(bytes int64) { s.repeated = min(s.repeated+bytes, 1<<60) }
 
 func (s size) total() int64 { return s.distinct + s.repeated }
 
-// exceeds reports whether the repetitions are above an allowance, and out of proportion.
+// exceeds reports whether the repetitions exceed the allowance plus eight times the distinct bytes.
 func (s size) exceeds(allowance int64) bool { return s.repeated > allowance+8*s.distinct }
 
 // summarized encodes a value for a hash.
@@ -73,7 +75,8 @@ func (e *encoder) summarized(p *plan, v reflect.Value) error {
 	return err
 }
 
-// fold replaces the encoding so far of the innermost value by its digest, and returns that.
+// fold replaces the part of the innermost value that is in the buffer with its digest, and returns
+// the digest.
 func (e *encoder) fold() uint64 {
 	s := &e.summaries
 	var d digest
@@ -83,19 +86,19 @@ func (e *encoder) fold() uint64 {
 	return d.sum()
 }
 
-// A reach says how far measure follows the fields of types that have their own methods.
+// A reach decides how far measure follows the fields of types that have their own methods.
 type reach uint8
 
 const (
-	// toMethods ends at a value that only its methods can encode, or whose methods may keep
-	// pointers to parents out.
+	// toMethods stops at a value that only its own methods can encode, or whose methods may omit
+	// pointers to parents.
 	toMethods reach = iota + 1
-	// toAllFields also follows the fields of the latter.
+	// toAllFields also follows the fields of a value whose methods may omit pointers to parents.
 	toAllFields
 )
 
-// measure returns the size of the fields of a value, and calls none of its methods. It returns an
-// error if the value has a cycle, or is deeper than depthMax.
+// measure estimates the encoded size of a value from its fields, without calling its methods. It
+// returns an error if the value has a cycle, or is deeper than depthMax.
 func measure(p *plan, v reflect.Value, r reach, depthMax int) (size, error) {
 	e := newEncoder(modeHash, "")
 	defer e.release()
@@ -105,16 +108,17 @@ func measure(p *plan, v reflect.Value, r reach, depthMax int) (size, error) {
 	return e.summaries.size, err
 }
 
-// Plain JSON has no references. A few shared values, such as tasks that point to their
-// dependencies, can have an encoding that would never end.
+// Plain JSON has no references, so it repeats a shared value for each path to it. Even a few shared
+// values, such as tasks that point to their dependencies, can have a practically endless encoding.
 const (
-	// measuredBytesMin is the size at which the encoder looks at what is still to come.
+	// measuredBytesMin is the buffer size at which the encoder measures the whole value.
 	measuredBytesMin = quick.BytesLimit
 	// plainRepeatsMax is the allowance for repetitions.
 	plainRepeatsMax = 256 << 20
 )
 
-// checkRepeats returns an error if the plain encoding of a value is out of all proportion.
+// checkRepeats returns an error if the plain encoding of a value would repeat shared values
+// excessively.
 func checkRepeats(p *plan, v reflect.Value) error {
 	if s, _ := measure(p, v, toMethods, stateDepthMax); s.exceeds(plainRepeatsMax) {
 		return errRepeats(p.t)

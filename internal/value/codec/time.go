@@ -13,8 +13,8 @@ import (
 	"example.com/raftactor/internal/platform/descriptors"
 )
 
-// localLayout has ten digits after the point. That marks a time of a state in time.Local. An older
-// member ignores the last digit, and chooses time.Local because the offset fits.
+// localLayout has ten fractional digits, which mark a time in a state as being in time.Local. An
+// older member ignores the last digit, and chooses time.Local because the offset matches.
 const localLayout = "2006-01-02T15:04:05.000000000" + "0" + "Z07:00"
 
 // fractionEnd is the position after those digits.
@@ -63,7 +63,8 @@ func (e *encoder) time(v reflect.Value) error {
 	return e.extended(&x)
 }
 
-// zonedTime writes a time with a note: the name of its zone in the database, or of a fixed one.
+// zonedTime writes a time, followed by a note with the name of its zone. That is a zone from the
+// time zone database, or a fixed zone.
 func (e *encoder) zonedTime(t time.Time) (err error) {
 	e.buf, err = t.AppendText(append(e.buf, '"'))
 	if e.write(`"`); isFixed(t) {
@@ -89,7 +90,7 @@ func setZone(v reflect.Value, text string) error {
 	return err
 }
 
-// extended writes the struct that is the extended form of the present value.
+// extended writes form, a struct, as the extended form of the current value.
 func (e *encoder) extended(form any) error {
 	e.buf = append(e.buf, signStructure)
 	v, labels := reflect.ValueOf(form).Elem(), e.labels
@@ -148,8 +149,9 @@ func inFixedZone(t time.Time) time.Time {
 	return t.In(fixedZone("", offset))
 }
 
-// zones has one location for each name and offset, so that decoded times can be compared with ==,
-// and be keys. It only gets names from the database, and whole minutes.
+// zones caches one location for each name and each offset, so that decoded times can be compared
+// with ==, and used as map keys. It contains only names from the time zone database, and offsets in
+// whole minutes.
 var zones sync.Map // the name or the offset, to *time.Location
 
 func fixedZone(name string, offset int) *time.Location {
@@ -196,14 +198,15 @@ func (d *decoder) extendedTime(v reflect.Value) (err error) {
 	return nil
 }
 
-// extended reads the struct that is the extended form of the present value.
+// extended reads the extended form of the current value into form, a struct.
 func (d *decoder) extended(form any) error {
 	v := reflect.ValueOf(form).Elem()
 	return d.structure(planOf(v.Type()), v)
 }
 
-// fixZones corrects the times that a method has parsed from data. Package time puts them into
-// time.Local if their offset happens to be that of the process. They stay there if a note says so.
+// fixZones corrects the zones of the times that a type's own method has parsed from data. Package
+// time puts a time into time.Local if its offset happens to equal the process's offset. fixZones
+// moves it to a fixed zone, unless a note or the rules ask for time.Local.
 func (d *decoder) fixZones(v reflect.Value, data []byte) {
 	if !bytes.ContainsAny(data, "+-") {
 		return
@@ -233,8 +236,8 @@ func (d *decoder) fixZones(v reflect.Value, data []byte) {
 // with the text "L".
 const localNote = string(noteExact) + " \t  \t\t  \n"
 
-// hasLocalTimes reports whether a value has times that a method will parse as in time.Local, and
-// all of them are.
+// hasLocalTimes reports whether a value contains times that its method will parse into time.Local,
+// and whether all of these times really are in time.Local.
 func hasLocalTimes(p *plan, v reflect.Value) bool {
 	local, others := 0, 0
 	if p.hasTimes {

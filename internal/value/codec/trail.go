@@ -9,14 +9,15 @@ import (
 
 // The limits of nesting.
 const (
-	commandDepthMax = 10_000 // that of encoding/json, with which older members decode
+	commandDepthMax = 10_000 // the limit of encoding/json, which older members use
 	stateDepthMax   = 2_000_000
 	stackDepthMax   = 4096 // the levels on the stack of one goroutine
 )
 
 var errCycle = errors.New("the value contains itself: refer to it by an ID instead of a pointer")
 
-// A trail is the path from a root to the present value. After an error, it leads to the fault.
+// A trail is the path from the root to the current value. After an error, it leads to the value
+// that has failed.
 type trail struct {
 	root     string
 	steps    []step
@@ -31,7 +32,7 @@ type step struct {
 
 	isKept bool // key is a copy
 
-	reference reference // zero if the value is none, or was not checked
+	reference reference // zero if the value is not a reference, or was not checked
 	anchor    int       // the earlier step that later ones compare their references with
 }
 
@@ -52,7 +53,7 @@ func referenceOf(v reflect.Value) reference {
 	return reference{}
 }
 
-// start begins a new path, and keeps the memory of the last one unless that was long.
+// start begins a new path. It reuses the memory of the previous path, unless that was long.
 func (t *trail) start(root string, depthMax int) {
 	if cap(t.steps) > stackDepthMax {
 		t.steps = nil
@@ -78,8 +79,9 @@ func (t *trail) tooDeep() error {
 }
 
 // checkCycle records the value of the last step, and returns an error if the trail has passed it
-// before. This is Brent's algorithm: it compares with one earlier step, which moves on whenever the
-// depth has doubled. So it finds a cycle within a few laps, without a set.
+// before. It uses Brent's algorithm: it compares the value with one earlier step, the anchor, which
+// advances whenever the depth has doubled. It thus finds a cycle within a few laps, without a set
+// of visited values.
 func (t *trail) checkCycle(v reflect.Value) error {
 	depth := len(t.steps) - 1
 	last := &t.steps[depth]
@@ -98,7 +100,7 @@ func (t *trail) checkCycle(v reflect.Value) error {
 	return nil
 }
 
-// isAtField reports whether the present value is a field of a struct.
+// isAtField reports whether the current value is a field of a struct.
 func (t *trail) isAtField() bool { return len(t.steps) > 0 && t.steps[len(t.steps)-1].name != "" }
 
 // isStackFull reports whether the caller must continue with onNewStack.
@@ -112,7 +114,7 @@ func onNewStack(f func() error) error {
 	return <-done
 }
 
-// guarded returns a panic of f as an error.
+// guarded calls f, and returns a panic as an error.
 func guarded(f func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -122,7 +124,7 @@ func guarded(f func() error) (err error) {
 	return f()
 }
 
-// path returns the trail for a message, without the middle of a long one.
+// path formats the trail for an error message. It omits the middle of a long trail.
 func (t *trail) path() string {
 	const kept = 12
 	if n := len(t.steps); n > 2*kept {

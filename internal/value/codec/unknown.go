@@ -8,19 +8,22 @@ import (
 	"strconv"
 )
 
-// ErrUnknownField matches the error for data of a program that has other fields than this one.
+// ErrUnknownField matches the error for data that contains a field which this program does not
+// know.
 var ErrUnknownField = errors.New("unknown field")
 
-// content describes a value that was skipped. Without any of these, it is Go's zero value.
+// content is a set of flags that describe a skipped value. If no flag is set, the value is Go's
+// zero value.
 type content uint8
 
 const (
 	hasValue       content = 1 << iota // a value that is not zero, or is marked
 	hasEmptyObject                     // {}, which an older program also writes for a pointer
-	hasSet                             // {} as a member
+	hasSet                             // an object with a member {}, as in a set
 )
 
-// unknown skips a field after its name. It returns an error if the field may have a meaning.
+// unknown skips the value of an unknown field, whose name was already consumed. It returns an error
+// if dropping the value may lose data.
 func (d *decoder) unknown(name string) error {
 	if err := d.expect(':'); err != nil {
 		return err
@@ -40,7 +43,8 @@ func (d *decoder) unknown(name string) error {
 	return nil
 }
 
-// surplus skips an element after the end of an array. Stored commands may have any.
+// surplus skips an element beyond the length of a Go array. Only in a state is it an error if the
+// element is not zero, because stored commands may contain any.
 func (d *decoder) surplus(index int) error {
 	found, err := d.skipChild()
 	if err == nil && d.rules.isState && found&d.rules.rejects != 0 {
@@ -49,7 +53,7 @@ func (d *decoder) surplus(index int) error {
 	return err
 }
 
-// raw returns the next value as it is.
+// raw consumes the next value, and returns its unparsed bytes.
 func (d *decoder) raw() ([]byte, error) {
 	start := d.hold()
 	_, err := d.skip()
@@ -159,7 +163,8 @@ func (d *decoder) skipContainer(end byte) (found content, err error) {
 	}
 }
 
-// skipKey returns the name of a member if the decoder collects those, and otherwise "".
+// skipKey consumes the name of a member. It returns the name if the decoder collects skippedNames,
+// and otherwise "".
 func (d *decoder) skipKey() (name string, err error) {
 	var text []byte
 	if d.acceptSign(signStructure) {
@@ -176,8 +181,9 @@ func (d *decoder) skipKey() (name string, err error) {
 	return name, d.expect(':')
 }
 
-// computed decodes the structure of a type that can only marshal itself. Its method may add fields
-// that are computed from the others. They are not unknown if the decoded value has them again.
+// computed decodes the structure of a type that can marshal but not unmarshal itself. Its
+// MarshalJSON may add members that it computes from the fields. These do not count as unknown if
+// marshaling the decoded value produces them again.
 func (d *decoder) computed(p *plan, v reflect.Value) error {
 	start := d.hold()
 	d.isTolerant = true
@@ -195,7 +201,8 @@ func (d *decoder) computed(p *plan, v reflect.Value) error {
 	return nil
 }
 
-// contains reports whether JSON has all values of another one, except zeros.
+// contains reports whether the JSON document all has a value wherever the document some has a
+// nonzero one.
 func contains(all, some any) bool {
 	switch some := some.(type) {
 	case map[string]any:

@@ -2,8 +2,9 @@ package codec
 
 import "reflect"
 
-// walk calls visit for a value and for those within it, exported or not, to the depth that JSON can
-// have. It writes only where visit does, which reports whether it has changed its argument.
+// walk calls visit for a value and for all values nested in it, exported or not, up to the depth
+// that JSON allows. visit reports whether it has changed its argument. walk writes to a value only
+// to store such a change.
 func walk(v reflect.Value, visit func(reflect.Value) bool) {
 	w := walker{visit: visit}
 	w.value(v, 0)
@@ -14,7 +15,7 @@ type walker struct {
 	seen  map[reference]bool
 }
 
-// value reports whether the memory of v itself has changed.
+// value visits v and its parts, and reports whether the memory of v itself has changed.
 func (w *walker) value(v reflect.Value, depth int) (isChanged bool) {
 	if depth > 2*commandDepthMax || w.isSeen(v) {
 		return false

@@ -20,8 +20,9 @@ func Warnings(t reflect.Type, role string) []string {
 	return append(risks, IgnoredMethods(t, role)...)
 }
 
-// IgnoredMethods returns those of the [Warnings] that name a method of encoding/json/v2. The format
-// is frozen, so the codec never calls one. Go 1.26 lacks their interfaces, so only the names count.
+// IgnoredMethods returns only the [Warnings] about methods of encoding/json/v2. The format is
+// frozen, so the codec never calls these methods. Go 1.26 lacks their interfaces, so they are
+// recognized by name.
 func IgnoredMethods(t reflect.Type, role string) []string {
 	return describeParts(planOf(t), role, func(p *plan) string {
 		_, marshals := reflect.PointerTo(p.t).MethodByName("MarshalJSONTo")

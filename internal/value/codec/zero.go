@@ -7,12 +7,13 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/quick"
 )
 
-// A program accepts an unknown field only if it is zero. Two marks follow a field whose JSON would
-// mislead it. They are white space, so a program that knows the field takes no notice.
+// A program accepts an unknown field only if it is zero, but JSON does not always show whether a
+// value is zero. Two marks after the value correct that. They are white space, so a program that
+// knows the field ignores them.
 const (
-	// mark follows a value that looks like zero, but is not: a pointer to 0, or a set.
+	// mark follows a value that looks like zero, but is not, such as a pointer to 0, or a set.
 	mark = quick.Mark
-	// zeroMark follows a value that is zero, but does not look so: a time, or an array.
+	// zeroMark follows a value that is zero, but does not look like it, such as a time or an array.
 	zeroMark = quick.ZeroMark
 )
 
@@ -33,12 +34,12 @@ func (e *encoder) markZero(nonZeros int) {
 	e.nonZeros = nonZeros
 }
 
-// hidesZero reports whether JSON does not show if a value is zero.
+// hidesZero reports whether the JSON of this type fails to show whether a value is zero.
 func (p *plan) hidesZero() bool {
 	return p.isOwn && p.form != formMessage || p.kind == reflect.Array || p.form == formNumber
 }
 
-// markedValue encodes a field whose type hides zero.
+// markedValue encodes a field whose JSON does not show whether it is zero, and adds the mark.
 func (e *encoder) markedValue(p *plan, v reflect.Value) error {
 	start, flushed, nonZeros := len(e.buf), e.flushed, e.nonZeros
 	if err := e.value(p, v); err != nil {
@@ -53,8 +54,8 @@ func (e *encoder) markedValue(p *plan, v reflect.Value) error {
 	return nil
 }
 
-// takesForZero reports whether an older program that keeps unknown fields would drop the own
-// encoding of a value, such as {"a":0}, unless that has a mark.
+// takesForZero reports whether a value's own encoding, such as {"a":0}, looks like zero. Without a
+// mark, an older program that keeps unknown fields would drop it.
 func (e *encoder) takesForZero(own []byte) bool {
 	if !e.keepsUnknown {
 		return false
@@ -74,8 +75,9 @@ func (p *plan) encodeOwnZero() []byte {
 	return data
 }
 
-// empty writes an object that has no members and is Go's zero value. In a field, a space
-// distinguishes it from the {} of an older program, which may be a pointer, and from that in a set.
+// empty writes an object that has no members, and is Go's zero value. In a field, it writes "{ }".
+// The space distinguishes it from an older program's {}, which may be a pointer, and from the {} in
+// a set.
 func (e *encoder) empty() {
 	if e.marks() && e.isAtField() {
 		e.write("{ }")
@@ -84,7 +86,8 @@ func (e *encoder) empty() {
 	}
 }
 
-// marked returns the content of a skipped value, as corrected by its mark.
+// marked consumes any note after a skipped value, and returns the value's content as corrected by
+// its mark.
 func (d *decoder) marked(found content) (content, error) {
 	_, err := d.note(noteExact)
 	switch {

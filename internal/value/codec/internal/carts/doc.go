@@ -1,2 +1,2 @@
-// Package carts has one message in each API of generated code, for the tests of the codec.
+// Package carts defines one message in each API of generated protobuf code, for the codec's tests.
 package carts

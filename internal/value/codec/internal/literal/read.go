@@ -15,7 +15,7 @@ func IsSpace(c byte) bool { return c == ' ' || c == '\n' || c == '\r' || c == '\
 // IsDigit reports whether c is a decimal digit.
 func IsDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-// IsInNumber reports whether a number may have the character c.
+// IsInNumber reports whether c can occur in a number.
 func IsInNumber(c byte) bool {
 	return IsDigit(c) || c == '-' || c == '+' || c == '.' || c == 'e' || c == 'E'
 }
@@ -47,7 +47,7 @@ func parseDigits(text []byte) (n int64, ok bool) {
 	return n, len(text) > 0 && len(text) <= 18
 }
 
-// IsNumber reports whether a text is a number of JSON.
+// IsNumber reports whether s is a valid JSON number.
 func IsNumber[S string | []byte](s S) bool {
 	i := 0
 	accept := func(a, b byte) bool {
@@ -104,7 +104,7 @@ func PlainLen(data []byte) (n int) {
 	return n
 }
 
-// AppendUnescaped appends the contents of a string, and replaces its escape sequences. What is not
+// AppendUnescaped appends the contents of a string, and replaces its escape sequences. Invalid
 // Unicode becomes the replacement character.
 func AppendUnescaped(b, text []byte) ([]byte, error) {
 	for len(text) > 0 {

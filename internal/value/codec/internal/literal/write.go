@@ -8,7 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// escapes has the replacement of each ASCII character in a string, or "".
+// escapes contains the escape sequence for each ASCII character in a string, or "" if it needs
+// none.
 var escapes = func() (table [utf8.RuneSelf]string) {
 	const hex = "0123456789abcdef"
 	for c := range table {
@@ -36,8 +37,8 @@ func escapeAt[S string | []byte](s S, i int) (escape string, size int) {
 	return "", 1
 }
 
-// needNoEscape reports whether eight bytes are ASCII without a replacement. It works as arePlain
-// does. The characters < and > differ in one bit.
+// needNoEscape reports whether eight bytes are all ASCII characters that need no escaping. It works
+// like arePlain. One test covers both < and >, which differ in one bit.
 func needNoEscape(bytes uint64) bool {
 	const ones = 0x0101010101010101
 	angles, ampersands := ((bytes|2*ones)^'>'*ones)-ones, (bytes^'&'*ones)-ones

@@ -1,14 +1,14 @@
-// Package quick writes and reads the JSON of usual commands and results by the offsets of their
-// fields.
+// Package quick writes and reads the JSON of common commands and results, and accesses their fields
+// by offsets.
 //
 // A write to a group of three encodes or decodes nine times. The codec's general path takes each
-// step through package reflect, and records a path for its errors. A usual value needs neither: it
+// step through package reflect, and records a path for its errors. A common value needs neither: it
 // consists of numbers, strings, times, structs, pointers, slices, and maps with string keys.
 //
 // The codec describes such a type as a [Layout]. Its methods either do exactly what the general
-// path does, or decline. They decline all that would be an error, and all that is rare: an unknown
-// field, fields in another order, an extended form, a very large value. The general path then
-// starts from the beginning, so it alone decides what is valid.
+// path does, or decline. They decline everything that would be an error, and everything rare: an
+// unknown field, fields in a different order, an extended form, a very large value. The general
+// path then starts from the beginning, so it alone decides what is valid.
 //
 // The package uses unsafe, but its API is safe: offsets and sizes come from package reflect, and
 // each entry point checks the type of its value. The tests are in package codec, where they compare

@@ -16,7 +16,8 @@ type Layout struct {
 	t    reflect.Type
 	size uintptr
 
-	// elem is that of a pointer, a slice or a map. If it is nil, only a value without any passes.
+	// elem is the layout of the elements of a pointer, a slice or a map. If it is nil, every value
+	// with elements is declined.
 	elem    *Layout
 	members []member   // of a struct
 	entries *sync.Pool // of a map: its unused *entry
@@ -50,7 +51,7 @@ type Field struct {
 	OmitsEmpty, OmitsZero bool
 }
 
-// A member is a Field with its place in the struct.
+// A member is a Field with its offset in the struct.
 type member struct {
 	layout                *Layout
 	offset                uintptr
@@ -64,8 +65,8 @@ type sliceHeader struct {
 	len, cap int
 }
 
-// An entry has room for a key and a value of a map, whose own entries have no address. Both are
-// zero while the entry is unused.
+// An entry is addressable temporary storage for one key and value of a map, whose own entries are
+// not addressable. Both are zero while the entry is unused.
 type entry struct {
 	key, value reflect.Value
 	iterator   reflect.MapIter
@@ -124,7 +125,7 @@ func Reference(t reflect.Type, elem *Layout) *Layout {
 }
 
 // Struct returns the layout of a struct. It returns nil if a field has no layout, is within an
-// embedded pointer, or is omitted by a method of the program.
+// embedded pointer, or has the option omitzero and its own IsZero method.
 func Struct(t reflect.Type, fields []Field) *Layout {
 	l := newLayout(kindStruct, t)
 	for _, f := range fields {
@@ -178,7 +179,7 @@ func (l *Layout) load(p unsafe.Pointer) uint64 {
 	return *(*uint64)(p)
 }
 
-// store sets a boolean or a number to as many of the low bits as it has.
+// store stores the low bits of bits in a boolean or a number.
 func (l *Layout) store(p unsafe.Pointer, bits uint64) {
 	switch l.size {
 	case 1:
@@ -192,13 +193,14 @@ func (l *Layout) store(p unsafe.Pointer, bits uint64) {
 	}
 }
 
-// signed returns the integer that consists of as many of the low bits as the type has.
+// signed truncates bits to the size of the type, and sign-extends the result.
 func (l *Layout) signed(bits uint64) int64 {
 	unused := 64 - 8*l.size
 	return int64(bits<<unused) >> unused
 }
 
-// isCleared reports whether all bits of a value are zero. For reflect, -0 is also zero.
+// isCleared reports whether all bits of a value are zero. reflect.Value.IsZero would also accept
+// -0.
 func (l *Layout) isCleared(p unsafe.Pointer) bool {
 	return bytes.Count(unsafe.Slice((*byte)(p), l.size), []byte{0}) == int(l.size)
 }
@@ -206,7 +208,7 @@ func (l *Layout) isCleared(p unsafe.Pointer) bool {
 // isNil reports whether a pointer, a slice or a map is nil. Each of them begins with an address.
 func isNil(p unsafe.Pointer) bool { return *(*unsafe.Pointer)(p) == nil }
 
-// release returns an entry to its pool, where it must not keep a part of a value alive.
+// release clears an entry, so that it keeps no value alive, and returns it to its pool.
 func (l *Layout) release(e *entry) {
 	e.key.SetZero()
 	e.value.SetZero()

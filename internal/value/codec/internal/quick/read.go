@@ -12,19 +12,19 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// A reader sets zero values from its input. Its methods return false to decline, and may then have
-// set a part of the value.
+// A reader decodes its input into zero values. Its methods return false to decline, and may then
+// have set a part of the value.
 type reader struct {
 	data   []byte
 	next   int // in data
 	inZone func(time.Time) time.Time
 }
 
-// Decode sets an addressable value from all of data. It declines a value that is not zero, and
-// leaves a value as it was if it declines. The value does not refer to data.
+// Decode decodes all of data into an addressable value. It declines if the value is not zero. When
+// it declines, it leaves the value unchanged. The decoded value does not refer to data.
 //
-// inZone returns a time that is not in UTC in the zone that it must have. If inZone is nil, Decode
-// declines such a time.
+// inZone moves a time that is not in UTC into its final zone. If inZone is nil, Decode declines
+// these times.
 func (l *Layout) Decode(data []byte, v reflect.Value, inZone func(time.Time) time.Time) (ok bool) {
 	if l == nil {
 		return false
@@ -110,7 +110,8 @@ func (r *reader) scalar(l *Layout) (bits uint64, ok bool) {
 	return math.Float64bits(f), err == nil
 }
 
-// number consumes a number, and returns its text. That is empty if the input has no valid number.
+// number consumes a number, and returns its text. The text is empty if the input has no valid
+// number.
 func (r *reader) number() []byte {
 	rest, n := r.data[r.next:], 0
 	for n < len(rest) && literal.IsDigit(rest[n]) {
@@ -157,7 +158,8 @@ func (r *reader) string(s *string) bool {
 		*s = string(text)
 		return ok
 	}
-	// No escape sequence is shorter than its character, and only the string has the new memory.
+	// Unescaping never makes the text longer. The new buffer is not used for anything else, so it
+	// can become the string without a copy.
 	text, err := literal.AppendUnescaped(make([]byte, 0, len(text)), text)
 	*s = unsafe.String(unsafe.SliceData(text), len(text))
 	return ok && err == nil
@@ -247,8 +249,9 @@ func (r *reader) bytes(data *[]byte) bool {
 	return ok && err == nil
 }
 
-// array grows a slice as the general path does. Its capacity decides whether an append in the apply
-// function changes a copy of the slice, so it must be the same on all members.
+// array reads a slice, and grows it exactly as the general path does. The capacity decides whether
+// an append in the apply function also changes a copy of the slice, so it must be the same on all
+// members.
 func (r *reader) array(l *Layout, p unsafe.Pointer) bool {
 	slice, header := l.valueAt(p), (*sliceHeader)(p)
 	if r.acceptAll("[]") {

@@ -7,14 +7,14 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// Accepts reports whether data is a value other than null that Decode takes if it has a function
-// for zones. It builds no value, so it rarely allocates.
+// Accepts reports whether data is a value other than null that Decode would accept with an inZone
+// function. It builds no value, so it rarely allocates.
 func (l *Layout) Accepts(data []byte) bool {
 	r := reader{data: data}
 	return l != nil && !r.acceptAll("null") && r.skip(l) && r.isAtEnd()
 }
 
-// skip is value without a place for the result.
+// skip checks and consumes a value like the method value, but does not store it.
 func (r *reader) skip(l *Layout) bool {
 	switch l.kind {
 	case kindBool, kindInt, kindUint, kindFloat:
@@ -45,7 +45,7 @@ func (r *reader) skip(l *Layout) bool {
 	return r.skip(l.elem)
 }
 
-// stackBytes is the room on the stack for a text that is decoded only to check it.
+// stackBytes is the size of the stack buffer for a text that is decoded only to check it.
 const stackBytes = 256
 
 func (r *reader) skipString() bool {

@@ -14,21 +14,22 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// BytesLimit is the size of the shortest encoding that a Layout declines to write. From there on,
-// the general path checks that shared parts are not repeated without end.
+// BytesLimit is the size from which a Layout declines to write an encoding. At that size, the
+// general path checks that shared values are not repeated excessively.
 const BytesLimit = 1 << 20
 
-// The marks of a command follow a field whose JSON would mislead a program that lacks the field.
+// In a command, a mark follows a field whose JSON does not show whether it is zero. A program that
+// lacks the field needs to know that.
 const (
 	// Mark follows a value that looks like zero, but is not.
 	Mark = '\t'
-	// ZeroMark follows a value that is zero, but does not look so.
+	// ZeroMark follows a value that is zero, but does not look like it.
 	ZeroMark = "\r\t"
 )
 
 const zeroTime = `"0001-01-01T00:00:00Z"`
 
-// pooledBytesMax limits the buffer of an unused writer.
+// pooledBytesMax is the largest buffer with which a writer is returned to the pool.
 const pooledBytesMax = 256 << 10
 
 // A writer appends values to its buffer. Its methods return false to decline.
@@ -74,7 +75,7 @@ func (l *Layout) encode(
 func (w *writer) write(s string)   { w.buf = append(w.buf, s...) }
 func (w *writer) writeByte(c byte) { w.buf = append(w.buf, c) }
 
-// fits reports whether the encoding stays below BytesLimit with some more bytes.
+// fits reports whether the encoding stays below BytesLimit if bytes more are written.
 func (w *writer) fits(bytes int) bool { return bytes < BytesLimit-len(w.buf) }
 
 // value writes the value at p. marks is set for a field of a command, and for what it points to.
@@ -119,7 +120,8 @@ func (w *writer) scalar(l *Layout, p unsafe.Pointer) bool {
 	return true
 }
 
-// float also declines -0, which is zero although its bits are not.
+// float writes a finite number. It also declines -0, which counts as zero although its bits are
+// not.
 func (w *writer) float(f float64, bits int) bool {
 	if math.IsNaN(f) || math.IsInf(f, 0) || f == 0 && math.Signbit(f) {
 		return false
@@ -245,14 +247,14 @@ func (w *writer) array(elem *Layout, s *sliceHeader) bool {
 	return true
 }
 
-// A span is the place of an entry of a map in the buffer.
+// A span is the position of a map's entry in the buffer.
 type span struct {
 	key        string
 	start, end int
 }
 
-// entries writes those of a map as they come, and then sorts their text by the keys. Sorting them
-// first would need a copy of all values.
+// entries writes the entries of a map in iteration order, and then sorts their text by key. Sorting
+// them first would require a copy of all values.
 func (w *writer) entries(l *Layout, m reflect.Value) bool {
 	e := l.entries.Get().(*entry)
 	defer l.release(e)
@@ -281,7 +283,8 @@ func (w *writer) entries(l *Layout, m reflect.Value) bool {
 	return true
 }
 
-// sort orders the entries at the end of the buffer. It uses the room after them for a copy.
+// sort sorts the entries at the end of the buffer. It uses the space after them for a temporary
+// copy.
 func (w *writer) sort(spans []span) {
 	start, end := spans[0].start, len(w.buf)
 	slices.SortFunc(spans, func(a, b span) int { return strings.Compare(a.key, b.key) })
