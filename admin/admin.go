@@ -20,14 +20,15 @@ const (
 	probeTimeout = 2 * time.Second
 	// updateInterval is the time between two updates of an open page.
 	updateInterval = time.Second
-	// writeTimeout ends the connection of a reader that is too slow.
+	// writeTimeout limits each write of a response, so that a client that reads too slowly is
+	// disconnected.
 	writeTimeout = 10 * time.Second
 )
 
 // Options configure a handler.
 type Options struct {
-	// Authorize reports whether a request may do an action on a group. The page has buttons for
-	// the actions that its own requests may do. Default: no request may do any.
+	// Authorize reports whether a request may perform an action on a group. The page shows buttons
+	// only for the actions that its own requests may perform. By default, all actions are denied.
 	//
 	// Check a credential, not the client's address: with DNS rebinding, any web site can send
 	// requests from an operator's browser. The handler does not check the Host header.
@@ -46,11 +47,11 @@ const (
 	ChangeMembers      Action = "members"
 	TransferLeadership Action = "transfer"
 	TakeSnapshot       Action = "snapshot"
-	Backup             Action = "backup" // it contains all data
+	Backup             Action = "backup" // a backup contains all of the group's data
 )
 
-// A Group is a group with a member in this process, or with a client. Every *raftactor.Value is
-// one, and documents the methods.
+// A Group is a Raft group of which this process runs a member or a client. Every *raftactor.Value
+// implements it, and documents the methods.
 type Group interface {
 	Name() string
 	PID() *actor.PID
@@ -70,10 +71,11 @@ type handler struct {
 	Options
 	groups *groupSet
 	survey survey
-	// stopping is done when a server shuts down: it waits for the end of all requests.
+	// stopping is done when an HTTP server shuts down. It ends the event streams, because the
+	// server waits for all requests to end.
 	stopping context.Context
 	stop     context.CancelFunc
-	servers  sync.Map // those that call stop
+	servers  sync.Map // the servers that will call stop when they shut down
 }
 
 // Handler returns a handler for one or more groups. It does nothing between requests.
@@ -86,7 +88,7 @@ func Handler(o Options, group Group, more ...Group) http.Handler {
 }
 
 // SystemHandler returns a handler for all groups that package raftactor has opened in an actor
-// system, and for those that it opens later. A group that is closed or deleted disappears. One
+// system, and for those that it opens later. A group that is closed or deleted disappears. A group
 // whose member has failed stays until it is closed, deleted or opened again.
 //
 // The probes cover only the open groups, so serve them after the program has opened its own.
@@ -133,7 +135,7 @@ func (h *handler) routes() map[string]http.HandlerFunc {
 	}
 }
 
-// protect limits what a browser and a client may do with the handler.
+// protect adds security headers to each response, and rejects requests with a body.
 func protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
@@ -143,7 +145,8 @@ func protect(next http.Handler) http.Handler {
 		header.Set("X-Frame-Options", "DENY")
 		header.Set("X-Content-Type-Options", "nosniff")
 		header.Set("Cross-Origin-Resource-Policy", "same-origin")
-		// With no-referrer, a form has the origin null, which is all that plain HTTP shows of it.
+		// Do not use no-referrer. Forms would then be sent with the origin null, and over plain
+		// HTTP the origin is the only evidence for the cross-origin check.
 		header.Set("Referrer-Policy", "same-origin")
 		header.Set("Cache-Control", "no-cache")
 		if r.ContentLength != 0 { // a form could contradict the URL
@@ -155,7 +158,8 @@ func protect(next http.Handler) http.Handler {
 	})
 }
 
-// find returns the group of a request, or replies that there is none.
+// find returns the group that a request names. If there is none, it replies with an error, and
+// returns nil.
 func (h *handler) find(w http.ResponseWriter, r *http.Request) *watcher {
 	name := r.FormValue("group")
 	if name == "" && h.groups.count() > 1 {

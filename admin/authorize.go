@@ -5,7 +5,7 @@ import (
 	"net/http"
 )
 
-// allowed returns the actions that a request may do.
+// allowed returns the actions that a request may perform.
 func (h *handler) allowed(r *http.Request, group string) []Action {
 	allowed := []Action{}
 	for _, a := range []Action{ChangeMembers, TransferLeadership, TakeSnapshot, Backup} {
@@ -16,7 +16,7 @@ func (h *handler) allowed(r *http.Request, group string) []Action {
 	return allowed
 }
 
-// allow returns a handler that does an action, if the request may.
+// allow returns a handler that performs an action if the request is authorized for it.
 func (h *handler) allow(
 	action Action, do func(http.ResponseWriter, *http.Request, Group),
 ) http.HandlerFunc {

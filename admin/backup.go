@@ -12,10 +12,10 @@ import (
 	"example.com/raftactor/internal/platform/printable"
 )
 
-// backup sends a backup. After an error in the middle, the connection breaks, so that the client
-// does not take a part for the whole.
+// backup sends a backup. After an error in the middle, it aborts the connection, so that the client
+// does not mistake a partial backup for a complete one.
 func backup(w http.ResponseWriter, r *http.Request, g Group) {
-	if !r.ProtoAtLeast(1, 1) { // a broken connection would look like the end
+	if !r.ProtoAtLeast(1, 1) { // in HTTP/1.0, an abort looks like a normal end
 		http.Error(w, "admin: a backup needs HTTP/1.1 or newer, also from a proxy",
 			http.StatusHTTPVersionNotSupported)
 		return
@@ -28,7 +28,8 @@ func backup(w http.ResponseWriter, r *http.Request, g Group) {
 		http.Error(w, printable.Text(err.Error()), http.StatusServiceUnavailable)
 		return
 	}
-	// The copy may come from another member, and only one of them may know of a conflict.
+	// Ask all members for their problems. The backup may come from a different member, and perhaps
+	// only one member knows of a conflict.
 	problems := surveyFrom(r.Context(), g, status, new(group.Silence)).Verdict().Problems
 	for _, doubt := range []raft.Problem_Kind{raft.Problem_DIVERGED, raft.Problem_GROUP_CONFLICT} {
 		isDoubt := func(p verdict.Problem) bool { return p.Kind == doubt.String() }
@@ -39,7 +40,8 @@ func backup(w http.ResponseWriter, r *http.Request, g Group) {
 	out := &download{ResponseWriter: w, name: g.Name() + ".backup"}
 	if err := g.Backup(r.Context(), out); err != nil {
 		if out.isStarted {
-			// The deadline also works if middleware recovers from the panic.
+			// Expire the write deadline, which aborts the response even if middleware recovers from
+			// the panic.
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Unix(1, 0))
 			panic(http.ErrAbortHandler)
 		}
@@ -47,7 +49,7 @@ func backup(w http.ResponseWriter, r *http.Request, g Group) {
 	}
 }
 
-// A download is a response of any length. It fails when the client has stopped reading.
+// A download is a response of unlimited length. It fails if the client stops reading.
 type download struct {
 	http.ResponseWriter
 	name      string

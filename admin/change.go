@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// changeTimeout limits the time of a change. A new voter has to catch up in it.
+// changeTimeout limits the time of a change. A new voter has to catch up within it.
 const changeTimeout = 20 * time.Second
 
-// change returns a handler that changes a group, if the request may.
+// change returns a handler that changes a group if the request is authorized for it.
 func (h *handler) change(
 	action Action, do func(context.Context, Group, *http.Request) error,
 ) http.HandlerFunc {

@@ -1,5 +1,5 @@
-// Package admin serves a status page for operators, and what their tools need: probes, the status
-// as JSON, and changes of the members.
+// Package admin serves a status page for operators, and the endpoints that their tools need:
+// probes, the status as JSON, and membership changes.
 //
 //	mux.Handle("/raft/", http.StripPrefix("/raft", admin.Handler(admin.Options{}, bank)))
 //
@@ -18,14 +18,15 @@
 //	POST   /snapshot have the member in this process save a snapshot
 //	POST   /backup   download all data, for raftctl restore
 //
-// A backup has the state of one member. If any reports DIVERGED or GROUP_CONFLICT, others may have
-// another state, and the reply names the problem in the header Raftactor-Problem. The question
-// delays a backup by up to two seconds while a member is silent.
+// A backup contains the state of one member. If any member reports DIVERGED or GROUP_CONFLICT,
+// other members may have a different state, and the response names the problem in the header
+// Raftactor-Problem. This check delays a backup by up to two seconds if a member is silent.
 //
-// Parameters are in the URL; a request with a body is rejected. With several groups, the parameter
-// group is required, except that probes without it cover all. These fail only for what a
-// restart or another process can cure, and not for a problem that all members of a group have. The
-// last five paths need [Options.Authorize]. These paths are about all groups:
+// Parameters go in the URL, and a request with a body is rejected. With several groups, the
+// parameter group is required, except for probes. A probe without it covers all groups, and fails
+// only for a problem that a restart or a different process can solve, not for one that all members
+// of a group share. The last five paths need [Options.Authorize]. The following paths cover all
+// groups:
 //
 //	GET /groups        JSON: one verdict, and a summary of each group, the worst first
 //	GET /groups/events server-sent events: "groups" and "tables" when they change, or "alive"

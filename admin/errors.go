@@ -13,7 +13,7 @@ import (
 func fail(w http.ResponseWriter, err error) {
 	text := err.Error()
 	if rejected := (*raft.RejectedError)(nil); errors.As(err, &rejected) {
-		text = cmp.Or(rejected.Detail, text) // for people
+		text = cmp.Or(rejected.Detail, text) // the human-readable part
 	}
 	http.Error(w, printable.Text(text), statusCode(err))
 }
@@ -21,7 +21,7 @@ func fail(w http.ResponseWriter, err error) {
 // errParameter is the error of a request with an invalid parameter.
 var errParameter = errors.New("admin: invalid parameter")
 
-// statusCode returns 504 if the change may still happen.
+// statusCode returns the HTTP status for an error. It is 504 if the change may still take effect.
 func statusCode(err error) int {
 	switch {
 	case errors.Is(err, errParameter), errors.Is(err, raft.ErrInvalid):

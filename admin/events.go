@@ -10,11 +10,11 @@ import (
 // A statusEvent is the data of a server-sent event "status".
 type statusEvent struct {
 	*view
-	// Samples are those since the last event.
+	// Samples contains the samples since the last event.
 	Samples []sample `json:"samples"`
 	Allowed []Action `json:"allowed"`
-	// Groups are the groups in this process. With the parameter groups=false, no other group is
-	// asked, and it has only this one.
+	// Groups lists the groups in this process. With the parameter groups=false, no other group is
+	// queried, and the list contains only this group.
 	Groups     []groupLink `json:"groups"`
 	GroupCount int         `json:"group_count"`
 }
@@ -24,8 +24,8 @@ type groupLink struct {
 	Level verdict.Level `json:"level"`
 }
 
-// events sends the status of a group each second, and new log records. The page of the only group
-// also gets the program's tables.
+// events sends the status of a group each second, and new log records. If the process has only one
+// group, it also sends the program's tables.
 func (h *handler) events(w http.ResponseWriter, r *http.Request) {
 	g := h.find(w, r)
 	if g == nil {
@@ -67,8 +67,8 @@ func (h *handler) groupLinks(ctx context.Context) []groupLink {
 	return links
 }
 
-// overviewEvents sends each new overview, and the program's tables. In a second without an
-// overview, it sends a sign of life.
+// overviewEvents sends each new overview, and the program's tables. In a second without a new
+// overview, it sends a keepalive.
 func (h *handler) overviewEvents(w http.ResponseWriter, r *http.Request) {
 	var sent *overview
 	h.stream(w, r, func(s *stream) bool {

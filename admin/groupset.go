@@ -10,14 +10,15 @@ import (
 	local "example.com/raftactor/internal/member"
 )
 
-// A groupSet has the groups of a handler. It is safe for concurrent use.
+// A groupSet contains the groups that a handler serves. It is safe for concurrent use.
 type groupSet struct {
-	// system is the one that the set follows, or nil. It is set before the handler serves.
+	// system is the actor system whose groups the set follows, or nil. It is set before the handler
+	// serves.
 	system *actor.ActorSystem
 
 	mu sync.Mutex
-	// byName has a watcher for each member in this process. Only a group of raftactor.OpenLocal has
-	// more than one, and the first serves its page. Guarded by mu.
+	// byName contains a watcher for each member in this process. Only a group of
+	// raftactor.OpenLocal has more than one, and the first serves the group's page. Guarded by mu.
 	byName map[string][]*watcher
 }
 

@@ -11,10 +11,10 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// A cursor is the number of samples and records that a page has.
+// A cursor counts the samples and log records that a page has already received.
 type cursor struct{ samples, records int }
 
-// since returns the samples and records after a cursor, and moves it.
+// since returns the samples and records after a cursor, and advances the cursor.
 func (w *watcher) since(c *cursor) ([]sample, []record) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -25,8 +25,9 @@ func (w *watcher) since(c *cursor) ([]sample, []record) {
 }
 
 func (w *watcher) addRecords(m *member, events []*raft.Event) {
-	// The numbers begin again with each start of the member, and its clock may be set back. So all
-	// events are new unless the last one in the records is among them.
+	// Neither numbers nor times show which events are new: the numbers restart with the member, and
+	// its clock may be set back. So add the events after the last recorded one, or all events if
+	// that one is not among them.
 	isLast := func(e *raft.Event) bool { return proto.Equal(e, m.lastEvent) }
 	for _, e := range events[slices.IndexFunc(events, isLast)+1:] {
 		m.lastEvent = e
@@ -36,8 +37,8 @@ func (w *watcher) addRecords(m *member, events []*raft.Event) {
 	w.records = w.records[max(0, len(w.records)-recordsMax):]
 }
 
-// addLeaders adds the changes of the leader in the log records of a member. So the history has
-// those of the time in which no page was open. The caller holds mu.
+// addLeaders adds the leader changes in a member's log records to the history, so that it also
+// covers the time in which no page was open. The caller holds mu.
 func (w *watcher) addLeaders(events []*raft.Event) {
 	for _, e := range events {
 		change := raftstatus.LeaderChangeOf(e)
@@ -55,7 +56,8 @@ func (w *watcher) addLeaders(events []*raft.Event) {
 	}
 }
 
-// updateHistory adds the leader and a sample, and drops old ones. The caller holds mu.
+// updateHistory adds the current leader and a new sample to the history, and drops old entries. The
+// caller holds mu.
 func (w *watcher) updateHistory(now time.Time, best, leader *raft.Status) {
 	if best == nil {
 		return

@@ -9,7 +9,7 @@ import (
 	"example.com/raftactor/internal/group/verdict"
 )
 
-// An overview is all groups at one time.
+// An overview summarizes all groups at one point in time.
 type overview struct {
 	TimeUnixMs int64           `json:"time_unix_ms"`
 	Verdict    verdict.Verdict `json:"verdict"`

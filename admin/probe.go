@@ -25,8 +25,9 @@ import (
 const (
 	// reasonsMax limits the lines in the reply to a probe.
 	reasonsMax = 20
-	// comparisonTimeout limits the time for which a probe waits for the other members of a group,
-	// or for its own. The default timeout of a probe in Kubernetes is a second.
+	// comparisonTimeout limits how long a probe waits for the statuses of a group's members,
+	// including its own member. It is short, because the default timeout of a probe in Kubernetes
+	// is a second.
 	comparisonTimeout = 400 * time.Millisecond
 )
 
@@ -34,18 +35,18 @@ const (
 type probe struct {
 	// problem is raft.ErrNotLive or raft.ErrNotReady.
 	problem error
-	// system is nil unless the handler has all groups of an actor system.
+	// system is nil unless the handler serves all groups of an actor system.
 	system   *actor.ActorSystem
 	passed   []Group
 	troubles []trouble
 	silent   group.Silence
 }
 
-// A trouble is a group whose health matches the problem of a probe.
+// A trouble is a group whose Health matches the error that the probe checks for.
 type trouble struct {
 	group Group
 	err   error
-	// isExcused: it does not fail the probe of the whole process.
+	// isExcused is true if the trouble does not fail the probe of the whole process.
 	isExcused bool
 }
 
@@ -73,7 +74,7 @@ func (h *handler) probe(problem error) http.HandlerFunc {
 	}
 }
 
-// check sorts groups by their health.
+// check adds each group to troubles or to passed, depending on its health.
 func (p *probe) check(ctx context.Context, groups ...*watcher) {
 	for _, g := range groups {
 		switch err := g.group.Health(ctx); {
@@ -86,7 +87,8 @@ func (p *probe) check(ctx context.Context, groups ...*watcher) {
 	}
 }
 
-// checkReopened adds the groups that lack their member in this process since a repair.
+// checkReopened adds a trouble if a repair has emptied groups that the program has not opened
+// again.
 func (p *probe) checkReopened() {
 	if p.system == nil {
 		return
@@ -96,8 +98,8 @@ func (p *probe) checkReopened() {
 	}
 }
 
-// excuse drops the troubles that do not fail the probe of a process. After it has found one that
-// does, it examines no more: the probe fails anyway.
+// excuse drops the troubles that should not fail the probe of a whole process. It stops examining
+// troubles once one of them fails the probe.
 func (p *probe) excuse(ctx context.Context) {
 	servesNothing := p.problem == raft.ErrNotReady && len(p.passed) == 0
 	if len(p.troubles) == 0 || servesNothing {
@@ -118,7 +120,8 @@ func (p *probe) excuse(ctx context.Context) {
 	p.troubles = slices.DeleteFunc(p.troubles, func(t trouble) bool { return t.isExcused })
 }
 
-// failsProcess compares a member in trouble with the other members of its group.
+// failsProcess reports whether a member's trouble should fail the probe of the whole process. It
+// decides by comparing the member with the other members of its group.
 func (p *probe) failsProcess(ctx context.Context, g Group, hasPeers bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, comparisonTimeout)
 	defer cancel()
@@ -137,8 +140,8 @@ func (p *probe) failsProcess(ctx context.Context, g Group, hasPeers bool) bool {
 		FailsLiveness(rafterr.FailureOf(failed), failed.IsDurable, len(p.passed) > 0)
 }
 
-// staysUnready reports whether a member is unready until ctx is done. Of equally slow members, one
-// is ready a moment before the others.
+// staysUnready reports whether a member remains unready until ctx is done. Even among equally slow
+// members, one becomes ready a moment before the others, which must not fail their probes.
 func staysUnready(ctx context.Context, g Group) bool {
 	for range async.Attempts(ctx, group.PauseMin, comparisonTimeout/8) {
 		if !errors.Is(g.Health(ctx), raft.ErrNotReady) {
@@ -148,7 +151,7 @@ func staysUnready(ctx context.Context, g Group) bool {
 	return true
 }
 
-// hasPeers reports whether one of the groups that have passed needs another process.
+// hasPeers reports whether any group that has passed the probe has a voter in another process.
 func (p *probe) hasPeers(ctx context.Context) bool {
 	return slices.ContainsFunc(p.passed, func(g Group) bool {
 		s, _ := briefly(g).Status(ctx)

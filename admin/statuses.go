@@ -14,11 +14,11 @@ import (
 	local "example.com/raftactor/internal/member"
 )
 
-// statuses are the replies of the members of one group. A member replies without a turn, so an idle
-// group stays idle.
+// statuses contains the statuses of one group's members. Members reply without running a turn, so
+// asking does not wake an idle group.
 type statuses struct {
-	// Own in Group is the status of the member in this process, or of another one if that has
-	// failed. It is nil if no member has answered.
+	// Group.Own is the status of the member in this process, or of another member if the local one
+	// has failed. It is nil if no member has answered.
 	*verdict.Group
 	// ownErr is the error of the first request. failedID is the member in this process if it has
 	// failed, and otherwise 0.
@@ -26,8 +26,9 @@ type statuses struct {
 	failedID uint64
 }
 
-// briefly returns a group whose statuses lack their details, if it is a member that the handler has
-// found in its actor system. A process may have thousands of these.
+// briefly returns a wrapper of g that requests statuses without their details, because a process
+// may have thousands of groups. It wraps only the members that the handler has found in its actor
+// system, and returns other groups unchanged.
 func briefly(g Group) Group {
 	if m, ok := g.(*local.Member); ok {
 		return briefGroup{g, m.Brief()}
@@ -60,8 +61,8 @@ func requestStatuses(ctx context.Context, g Group, silent *group.Silence) status
 	return statuses{Group: surveyFrom(ctx, g, own, silent)}
 }
 
-// lastStatus is the method Status, which also returns the last status of a member in this process
-// that has failed.
+// lastStatus calls g.Status. If the member in this process has failed, it returns the member's last
+// status and its failure, together with the error.
 func lastStatus(ctx context.Context, g Group) (*raft.Status, *group.Failure, error) {
 	own, err := g.Status(ctx)
 	if failed, ok := errors.AsType[*group.Failure](err); ok {
@@ -70,19 +71,19 @@ func lastStatus(ctx context.Context, g Group) (*raft.Status, *group.Failure, err
 	return own, nil, err
 }
 
-// surveyFrom asks the other members in the status of one.
+// surveyFrom requests the statuses of the other members that own lists.
 func surveyFrom(
 	ctx context.Context, g Group, own *raft.Status, silent *group.Silence,
 ) *verdict.Group {
 	byID := silent.Skip(func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		return g.MemberStatus(ctx, group.IDOf(member))
 	})
-	// MemberStatus uses the address that own has, also if another member knows a newer one.
+	// MemberStatus uses the address in own, even if another member knows a newer one.
 	ask := func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		address := raftstatus.AddressOf(own, group.IDOf(member))
 		return byID(ctx, actor.NewPID(address, member.Id))
 	}
-	all, _ := group.Survey{Group: g.Name(), Ask: ask}.All(ctx, own, nil) // has own
+	all, _ := group.Survey{Group: g.Name(), Ask: ask}.All(ctx, own, nil) // includes own
 	return all
 }
 

@@ -55,7 +55,7 @@ func (s *stream) sendTables(tables []Table) {
 	}
 }
 
-// marshal returns JSON for the page, in which invisible characters are visible.
+// marshal returns JSON for the page, with invisible characters replaced by visible escapes.
 func marshal[T any](value T) []byte {
 	text, err := json.Marshal(value)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// agePerGroup is the time for which requests share an overview, for each group in it. So open
-	// pages cost the same with any number of groups: an overview of 1,000 lasts for 5 s.
+	// agePerGroup, times the number of groups, is how long requests share an overview. Open pages
+	// thus cost the same with any number of groups: an overview of 1,000 groups lasts for 5 s.
 	agePerGroup = 5 * time.Millisecond
 	// surveyorsMax limits the groups that are asked at the same time.
 	surveyorsMax = 16
@@ -28,15 +28,15 @@ type survey struct {
 	latest *surveyRound // guarded by mu; nil before the first
 }
 
-// A surveyRound makes one overview. Its other fields are valid when done is closed.
+// A surveyRound computes one overview. Its other fields are valid once done is closed.
 type surveyRound struct {
 	done     chan struct{}
 	overview *overview
 	expires  time.Time
 }
 
-// current returns an overview that has not expired, or nil if ctx is done first. The round goes on
-// then, for the next call.
+// current returns an overview that has not expired, or nil if ctx is done first. In that case the
+// round continues, and the next call gets its result.
 func (s *survey) current(ctx context.Context) *overview {
 	s.mu.Lock()
 	if s.latest == nil || isClosed(s.latest.done) && time.Now().After(s.latest.expires) {

@@ -18,7 +18,7 @@ type Table struct {
 
 // A Row is a row of a [Table].
 type Row struct {
-	// Cells has a text for each column.
+	// Cells contains a text for each column.
 	Cells []string `json:"cells"`
 	// IsProblem marks the row, and moves it before the others on the page.
 	IsProblem bool `json:"is_problem"`

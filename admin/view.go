@@ -11,7 +11,7 @@ import (
 	"example.com/raftactor/internal/group/verdict"
 )
 
-// A view is a group at one time.
+// A view is the state of a group at one point in time.
 type view struct {
 	Group      string          `json:"group"`
 	TimeUnixMs int64           `json:"time_unix_ms"`
@@ -30,14 +30,14 @@ type memberView struct {
 	Status         json.RawMessage `json:"status"`           // a Status, without members and events
 }
 
-// A leadership is the time of a leader. It ends with the next one.
+// A leadership is the period of one leader. It ends when the next one begins.
 type leadership struct {
 	Leader      uint64 `json:"leader"` // 0: none
 	Term        uint64 `json:"term"`   // 0: none
 	SinceUnixMs int64  `json:"since_unix_ms"`
 }
 
-// A sample is a point in the charts. The latencies are those of the leader, or null.
+// A sample is a point in the charts. The latencies come from the leader, or are null.
 type sample struct {
 	TimeUnixMs       int64         `json:"time_unix_ms"`
 	CommitsPerSecond float64       `json:"commits_per_second"`
@@ -53,7 +53,7 @@ type record struct {
 	Text       string `json:"text"`
 }
 
-// encode returns a message as JSON, with the names of its definition.
+// encode returns a message as JSON, with the field names from its .proto file.
 func encode(m proto.Message) json.RawMessage {
 	if !m.ProtoReflect().IsValid() {
 		return nil

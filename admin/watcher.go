@@ -40,19 +40,19 @@ type watcher struct {
 	leaders []leadership
 	samples []sample
 	records []record
-	// sampleCount and recordCount include the dropped ones.
+	// sampleCount and recordCount count all samples and records so far, including the dropped ones.
 	sampleCount, recordCount int
 	// commit and commitMs are the commit index in the last view, and its time.
 	commit   uint64
 	commitMs int64
 }
 
-// A member has the known state of a member.
+// A member contains what the watcher knows about one member.
 type member struct {
 	id uint64
-	// info is the leader's view of the member. It is old if there is no leader.
+	// info is the leader's view of the member. It is stale if there is no leader.
 	info *raft.MemberInfo
-	// status is the latest one from the member itself, or nil.
+	// status is the latest status from the member itself, or nil.
 	status      *raft.Status
 	answeredMs  int64 // the time of status
 	isAnswering bool
@@ -110,7 +110,8 @@ func isClosed(done <-chan struct{}) bool {
 	}
 }
 
-// updateMembers replaces the members by those of the best status, and keeps their known state.
+// updateMembers replaces the members with those that the best status lists, and keeps what is known
+// about each.
 func (w *watcher) updateMembers(
 	now time.Time, best *raft.Status, isLeader bool, answers map[uint64]*raft.Status,
 ) {
