@@ -12,7 +12,7 @@ import (
 // A place is a line of the user's test, as FILE:LINE.
 type place string
 
-// callersPlace returns the line that has called its caller.
+// callersPlace returns the line from which its caller was called.
 func callersPlace() place {
 	_, file, line, _ := runtime.Caller(2)
 	if f := flag.Lookup("test.fullpath"); f == nil || f.Value.String() != "true" {
@@ -21,8 +21,8 @@ func callersPlace() place {
 	return place(fmt.Sprintf("%s:%d", file, line))
 }
 
-// A placedT reports failures at the call of Run or Explore. Helper cannot do that, because the
-// goroutines of a bubble do not have that call on their stacks.
+// A placedT reports failures at the line that has called Run or Explore. t.Helper cannot do that,
+// because the goroutines of a synctest bubble do not have that call on their stacks.
 type placedT struct {
 	testing.TB
 	place place

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// rounds is how often each command is applied and compared, because a small Go map has the same
-	// order in many loops.
+	// rounds is how often each command is applied and compared. One round is not enough, because a
+	// small Go map often iterates in the same order.
 	rounds = 8
 	// alarmsMax limits the alarms that follow one command, and those after the last one.
 	alarmsMax = 1000
@@ -44,7 +44,7 @@ var strict = codec.Settings{IsStrict: true}
 // misses a dependence on the host, its files or its environment, and a change between two versions.
 //
 // An error from apply is a result like any other. The commands are one second apart in
-// [raftactor.Meta].Time. Alarms are applied when they are due, also after the last command.
+// [raftactor.Meta].Time. Alarms are applied when they are due, including after the last command.
 //
 // Of the options, only Codec, Version and Strict apply. Snapshots are always checked strictly. The
 // time for each command grows with the size of the state.
@@ -75,8 +75,8 @@ type run[S, C, R any] struct {
 	options raftactor.Options
 	apply   func(*S, C) (R, error)
 
-	// kept has applied all commands. busy has, too, but each while a snapshot was open. restored is
-	// read from a snapshot of kept after each command.
+	// kept has applied all commands. busy has too, but applies each command while a snapshot is
+	// being written. restored is restored from a snapshot of kept after each command.
 	kept, busy, restored *S
 
 	index uint64
@@ -100,7 +100,7 @@ func (r *run[S, C, R]) all(commands []C) error {
 	return nil
 }
 
-// alarms applies the alarms up to a time.
+// alarms applies the alarms that are due until a time.
 func (r *run[S, C, R]) alarms(until time.Time) error {
 	alarmer, ok := any(r.kept).(raftactor.Alarmer[C])
 	if !ok {
@@ -172,7 +172,7 @@ func (r *run[S, C, R]) messages() raftactor.Messages[C, R] {
 }
 
 // applyDuringSnapshot applies a command to busy, between the start and the end of a snapshot. The
-// other states must not have the command yet.
+// other states must not have applied the command yet.
 func (r *run[S, C, R]) applyDuringSnapshot(proposed *raft.Propose) (result string, err error) {
 	if r.options.Codec != nil || r.index == 1 { // no command can change such a snapshot
 		return r.applyTo(r.busy, proposed)
@@ -207,7 +207,7 @@ func (r *run[S, C, R]) applyTo(state *S, proposed *raft.Propose) (result string,
 	return r.describe(r.apply(state, command))
 }
 
-// compare returns an error if another state, or its result, differs from that of kept.
+// compare returns an error if another state or its result differs from kept or its result.
 func (r *run[S, C, R]) compare(keptResult, otherResult string, other *S) error {
 	if keptResult != otherResult {
 		return fmt.Errorf("one member has %s, and another %s", keptResult, otherResult)
@@ -253,8 +253,8 @@ func (r *run[S, C, R]) checkNil(result *R, own raftactor.Codec, encoded []byte) 
 	return nil
 }
 
-// difference returns the path at which a state differs from kept, or "". An own Codec may leave
-// parts of a state out, so only what it restores counts.
+// difference returns the path at which a state differs from kept, or "". A custom Codec may omit
+// parts of a state, so only the parts that it restores are compared.
 func (r *run[S, C, R]) difference(other *S) string {
 	if r.options.Codec == nil {
 		return codec.Diff(r.kept, other)
@@ -285,7 +285,7 @@ func (r *run[S, C, R]) roundTrip(state *S) (*S, error) {
 	return restore[S](image)
 }
 
-// restore writes an image as a member does, and reads it.
+// restore writes and verifies an image as a member does, and decodes it into a new state.
 func restore[S any](image *codec.Image) (*S, error) {
 	var data bytes.Buffer
 	if _, err := image.WriteTo(&data); err != nil {

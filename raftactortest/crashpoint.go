@@ -5,16 +5,17 @@ import (
 	"time"
 )
 
-// momentWait limits the time for which a kill waits for a moment.
+// momentWait limits how long a kill waits for one moment.
 const momentWait = time.Second
 
-// A moment is a step of a program at which a crash does the most harm. Two steps that belong
-// together are less than a millisecond apart, so a kill at a random time does not separate them.
+// A moment is a point in a program at which a crash does the most harm, such as between a side
+// effect and the command that records it. These steps are less than a millisecond apart, so a kill
+// at a random time would not hit between them.
 type moment int
 
 const (
 	beforeWrite moment = iota
-	// beforeBackgroundWrite leaves out the commands with the context of Work.
+	// beforeBackgroundWrite is beforeWrite only for commands that do not use the context of Work.
 	beforeBackgroundWrite
 	afterWrite
 )
@@ -27,7 +28,8 @@ type crash struct {
 	kill func(request string)
 }
 
-// reach is called at each moment, with the description of the request.
+// reach is called at each moment, and kills the process if a crash is pending for that moment.
+// request describes the request.
 func (c *crashPoint) reach(m moment, request string) {
 	next := c.pending.Load()
 	if next != nil && next.at == m && c.pending.CompareAndSwap(next, nil) {
@@ -35,8 +37,8 @@ func (c *crashPoint) reach(m moment, request string) {
 	}
 }
 
-// killAt waits for one moment after the other, and kills the process at the first that comes, or
-// after the last wait.
+// killAt waits for each of the moments in turn, and kills the process at the first one that occurs.
+// If none occurs in time, it kills the process anyway.
 func (p *Process[A]) killAt(moments ...moment) {
 	point, killed := &p.current().interceptor.crashPoint, make(chan struct{})
 	for _, m := range moments {

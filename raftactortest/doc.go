@@ -46,18 +46,19 @@
 //
 // # Design
 //
-// The processes are those of the simulation in which raftactor tests itself. They have real stores,
-// and the real protocol on their connections. A [Program] has no type of this package in its
-// signature, so that the function that a test starts can be the one that main calls.
+// The processes come from the simulation in which raftactor tests itself. They have real stores,
+// and speak the real protocol on their connections. The signature of a [Program] uses no type of
+// this package, so a test can start the same function that main calls.
 //
 // Members compare their results only once in thousands of commands, which few tests reach. So a
 // fleet compares the result of each command itself (witness.go). It leaves the comparison of states
 // to the members, and gives them the time for it.
 //
-// Faults alone rarely make a request fail, because the library repeats it until the fault is over.
-// So each process has an interceptor between the program and the library (interceptor.go), which
-// gives requests and turns the outcomes that the API allows (fates.go). Such a failure comes at
-// once: the timeouts would cost most of a run's time.
+// Faults alone rarely make a request fail, because the library retries it until the fault is over.
+// So each process has an interceptor between the program and the library (interceptor.go). It
+// injects each outcome that the API allows into requests and turns. These outcomes are called fates
+// (fates.go). An injected failure is returned at once, because waiting for the timeouts would take
+// most of a run's time.
 //
 // A rolling upgrade that changes the effect of old commands leaves no trace if all members apply
 // their whole logs again, because they then agree on the changed state. In production, some member

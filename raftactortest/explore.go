@@ -16,8 +16,9 @@ import (
 	"example.com/raftactor/internal/harness/simtest"
 )
 
-// seedsVariable replaces the seeds of Explore. A flag could collide with one of the user's, and
-// "go test ./..." would fail in the packages that lack it.
+// seedsVariable is the environment variable that overrides the seeds of Explore. It is not a flag,
+// because a flag could collide with one of the user's, and "go test ./..." would fail in the
+// packages that lack it.
 const seedsVariable = "RAFTACTORTEST_SEEDS"
 
 // A Scenario is a program with its workload and its check, for [Explore].
@@ -97,7 +98,7 @@ type Scenario[A any] struct {
 //
 // # Counters
 //
-// With "go test -v", each run logs how often the program has met these events:
+// With "go test -v", each run logs how often the program has encountered these events:
 //
 //   - not-applied: a command or a read fails with ErrNotApplied, or a call of a grain with
 //     ErrNotDelivered or ErrDiscarded.
@@ -151,7 +152,8 @@ func Explore[A any](t *testing.T, seeds int, scenario func(t *testing.T) Scenari
 // A scenarioRun is the body of a subtest of Explore.
 type scenarioRun[A any] func(s Scenario[A], t placedT, w *simtest.World, j *journal, seed uint64)
 
-// chooseSeeds returns the range in the variable's text, and otherwise that of the test.
+// chooseSeeds returns the range of seeds in text, the value of seedsVariable. If text is empty, it
+// returns 1 to count.
 func chooseSeeds(count int, text string) (first, last uint64, err error) {
 	if count < 1 {
 		return 0, 0, fmt.Errorf("the number of seeds is %d, want at least 1", count)
@@ -194,7 +196,7 @@ func (s Scenario[A]) run(t placedT, w *simtest.World, j *journal, seed uint64) {
 	}
 	d.run()
 	f.AwaitReady()
-	d.pause(calmMax) // the work also meets the processes as the faults have left them
+	d.pause(calmMax) // let Work run against the state that the faults have left
 	load.finish()
 	if err := load.failure(); err != nil {
 		t.Fatalf("raftactortest: %v", err)
@@ -209,13 +211,14 @@ func (s Scenario[A]) run(t placedT, w *simtest.World, j *journal, seed uint64) {
 	}
 }
 
-// startUnevenly starts the founders with one slow network, one slow disk, or both. Equal
-// founders would pass through all steps of the founding before their programs could notice one.
+// startUnevenly starts the founders with one slow network, one slow disk, or both. Equally fast
+// founders would pass through all steps of the bootstrap before their programs could observe any of
+// them.
 func (f *Fleet[A]) startUnevenly(seed uint64) {
 	// The delays only have to change the order of events. A program may have short deadlines at its
 	// start, which takes about twenty fsyncs and round trips.
 	const linkDelay, syncTime = 2 * time.Millisecond, 4 * time.Millisecond
-	random := rand.New(rand.NewPCG(seed, math.MaxUint64)) // the faults of a seed stay the same
+	random := rand.New(rand.NewPCG(seed, math.MaxUint64)) // separate, so a seed keeps its faults
 	pick := func() *Process[A] { return f.processes[random.IntN(len(f.processes))] }
 	if p := pick(); seed%3 != 0 {
 		f.journal.add("start %v with a slow network", p)

@@ -12,9 +12,10 @@ import (
 const (
 	// One in failureOdds requests fails, so that some retries fail, too.
 	failureOdds = 6
-	// failuresPerSecondMax keeps a workload with large bursts from consisting of failures.
+	// failuresPerSecondMax keeps injected failures from dominating a workload with large bursts.
 	failuresPerSecondMax = 10
-	// retriesMax limits the further tries of rare fates, which some requests can never have.
+	// retriesMax limits how often rare fates are tried again, because some requests can never get
+	// them.
 	retriesMax = 10
 )
 
@@ -22,8 +23,9 @@ var writeFates = []fatetest.Fate{
 	fatetest.ReplyLost, fatetest.RequestLost, fatetest.Delayed, fatetest.Rejected,
 }
 
-// possibleFates has what the API allows for each class. A letter is never rejected, because it
-// would lose its place in the order, which does not happen to a grain without failures of its own.
+// possibleFates lists the fates that the API allows for each class of request. The turn of a letter
+// (a message of Tell, or a reminder) is never rejected. It would lose its place in the order of
+// messages, which in production happens only if the grain itself fails.
 var possibleFates = map[fatetest.Class][]fatetest.Fate{
 	fatetest.Command:       writeFates,
 	fatetest.FencedCommand: writeFates,
@@ -34,17 +36,18 @@ var possibleFates = map[fatetest.Class][]fatetest.Fate{
 	fatetest.LetterTurn:    {fatetest.Repeated},
 }
 
-// rareFates has the fates that a seed uses only once, by the seed's remainder. A check allows for
-// each unknown outcome, so lost requests hide doubled effects, and lost replies hide lost effects.
+// rareFates lists the fates that a seed injects only once per target, indexed by the seed modulo 3.
+// A check has to allow for both results of each unknown outcome. Lost requests would therefore hide
+// doubled effects, and lost replies would hide lost effects, so some seeds avoid one or the other.
 var rareFates = [][]fatetest.Fate{
 	{},
 	{fatetest.RequestLost},
 	{fatetest.ReplyLost, fatetest.Delayed},
 }
 
-// A fateChooser decides which requests and turns fail. It first tries each possible fate on each
-// target, so that rare requests fail, too, and then goes on at random. The zero value fails none.
-// It is safe for concurrent use.
+// A fateChooser decides which requests and turns fail. It first injects each possible fate into
+// each target once, so that rare requests fail, too, and then continues at random. The zero value
+// fails no request. It is safe for concurrent use.
 type fateChooser struct {
 	late lateReplies
 
@@ -54,10 +57,10 @@ type fateChooser struct {
 	// random is nil while no request is to fail.
 	random *rand.Rand
 	rare   []fatetest.Fate
-	// owed has the fates that a target has not met yet.
+	// owed lists, for each target, the fates that are still to be injected.
 	owed    map[target][]fatetest.Fate
 	retries int
-	// failures counts the random ones in the Unix time second.
+	// failures counts the random failures within second, which is a Unix time.
 	second   int64
 	failures int
 }
@@ -92,7 +95,7 @@ func (c *fateChooser) choose(t target) fatetest.Fate {
 	possible := possibleFates[t.class]
 	owed, isKnown := c.owed[t]
 	if !isKnown {
-		for _, fate := range possible { // the retry after each of them succeeds
+		for _, fate := range possible { // let the retry after each fate succeed
 			owed = append(owed, fate, fatetest.Untouched)
 		}
 	}
@@ -114,7 +117,7 @@ func (c *fateChooser) choose(t target) fatetest.Fate {
 	return fate
 }
 
-// retry has a rare fate tried again, after another fault has kept it from taking place.
+// retry schedules a rare fate again, after a different fault has kept it from taking effect.
 func (c *fateChooser) retry(t target, fate fatetest.Fate) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,25 +8,26 @@ import (
 )
 
 const (
-	// A fault lasts for up to faultMax, which is longer than an election and a lease of the module
-	// cluster. Some are over before any timeout.
+	// A fault lasts for up to faultMax, which is longer than an election, and than a lease of the
+	// module cluster. Some faults last only up to shortFaultMax, and so end before any timeout.
 	faultMax, shortFaultMax = 6 * time.Second, 300 * time.Millisecond
 	// replacementTime is longer than an election, and shorter than the timeout of Ask.
 	replacementTime = 3 * time.Second
 
 	slowSyncTime, slowLinkDelay = 200 * time.Millisecond, 100 * time.Millisecond
-	// slowSnapshotsTime is for all groups of a process together.
+	// slowSnapshotsTime is the total delay of the snapshots of all groups in a process.
 	slowSnapshotsTime = time.Second
 )
 
-// A fault begins, calls last, and ends.
+// A fault is one kind of failure. cause starts it, calls last to wait for its duration, and ends
+// it.
 type fault[A any] struct {
 	// processesMin is the size of the smallest fleet in which the fault makes sense.
 	processesMin int
 	cause        func(target, other *Process[A], last func())
 }
 
-// faults returns at most faultsPerRun.
+// faults returns the faults that suit the size of the fleet. There are at most faultsPerRun.
 func (d *disturber[A]) faults() []fault[A] {
 	all := []fault[A]{
 		{1, d.killLeader},
@@ -70,8 +71,8 @@ func (d *disturber[A]) leaderOr(p *Process[A]) *Process[A] {
 	return p
 }
 
-// leaveAllBehind leaves one process after the other behind. The first is a leader, whose cut
-// outlasts the timeouts of its requests and its leases.
+// leaveAllBehind calls leaveBehind for each process in turn. It begins with a leader, whose
+// partition outlasts the timeouts of its requests and its leases.
 func (d *disturber[A]) leaveAllBehind() {
 	if len(d.processes) == 1 {
 		return
@@ -89,7 +90,7 @@ func (d *disturber[A]) leaveAllBehind() {
 	}
 }
 
-// leaveBehind cuts a process off while requests are on their way, until the others have compacted
+// leaveBehind partitions a process while requests are in flight, until the others have compacted
 // their logs. Its members then restore snapshots while they run, and their streams have a gap.
 func (d *disturber[A]) leaveBehind(p *Process[A], last func()) {
 	d.stopIfFailed()
@@ -105,7 +106,8 @@ func (d *disturber[A]) leaveBehind(p *Process[A], last func()) {
 	d.AwaitReady()
 }
 
-// killLeader prefers the moment at which a leader's job has done its work, and wants to record it.
+// killLeader kills a leader, preferably just before a background job on it proposes the command
+// that records its work.
 func (d *disturber[A]) killLeader(p, _ *Process[A], last func()) {
 	d.AwaitReady()
 	p = d.leaderOr(p)
@@ -114,7 +116,8 @@ func (d *disturber[A]) killLeader(p, _ *Process[A], last func()) {
 	p.Start()
 }
 
-// cutOffLeader lets the requests of a replaced leader reach its successor.
+// cutOffLeader partitions a leader until it is replaced, so that its pending requests reach its
+// successor.
 func (d *disturber[A]) cutOffLeader(p, other *Process[A], _ func()) {
 	d.AwaitReady()
 	d.cutOff(d.leaderOr(p), other, func() { time.Sleep(replacementTime) })
@@ -126,8 +129,9 @@ func (d *disturber[A]) stop(p, _ *Process[A], last func()) {
 	p.Start()
 }
 
-// killAfterSnapshot makes the members restore their states, and not only apply their logs. The
-// snapshots are slow, so that commands are applied while their views are open.
+// killAfterSnapshot kills a process after a snapshot, so that its members restore their states
+// instead of only replaying their logs. The snapshots are slow, so that commands are applied while
+// they are being written.
 func (d *disturber[A]) killAfterSnapshot(p, _ *Process[A], last func()) {
 	d.AwaitReady()
 	groups := max(1, len(p.current().interceptor.running()))
@@ -153,7 +157,8 @@ func (d *disturber[A]) killAll(_, _ *Process[A], last func()) {
 	}
 }
 
-// wipe waits before and after the loss of the disk, so that a majority always has the data.
+// wipe kills a process and erases its disk. It waits for readiness before and after, so that a
+// quorum always has the data.
 func (d *disturber[A]) wipe(p, _ *Process[A], last func()) {
 	d.AwaitReady()
 	// A member of raft.Spawn would need an operator to add it again.
@@ -179,7 +184,8 @@ func (d *disturber[A]) cutLink(p, other *Process[A], last func()) {
 	p.Heal()
 }
 
-// slowDisk ends with a kill, which then meets commands between their proposal and their commit.
+// slowDisk slows a process's disk, and then kills the process, so that the kill hits commands
+// between their proposal and their commit.
 func (d *disturber[A]) slowDisk(p, _ *Process[A], last func()) {
 	d.journal.addFault("slow down the disk of %v", p)
 	p.machine.Disk.SetSyncTime(slowSyncTime)
@@ -189,7 +195,7 @@ func (d *disturber[A]) slowDisk(p, _ *Process[A], last func()) {
 	p.Start()
 }
 
-// slowLink ends with a kill for the same reason.
+// slowLink is like slowDisk, but slows the network.
 func (d *disturber[A]) slowLink(p, _ *Process[A], last func()) {
 	d.journal.addFault("slow down the network of %v", p)
 	p.machine.SetLink(simtest.Link{Delay: slowLinkDelay})

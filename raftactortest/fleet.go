@@ -125,8 +125,8 @@ func (f *Fleet[A]) add(machine *simtest.Process, program Program[A]) *Process[A]
 	return p
 }
 
-// checkFounding fails the test if the program has ignored its options. Each process would then
-// have a group of its own, and no fault would have any effect.
+// checkFounding fails the test if the program has ignored its options. Each process would then have
+// a group of its own, and no fault would have any effect.
 func (f *Fleet[A]) checkFounding() {
 	statuses := f.processes[0].current().statuses()
 	isShared := func(s *raft.Status) bool { return len(s.Members) > 1 }
@@ -208,7 +208,7 @@ func (f *Fleet[A]) findLeader(group string) (*Process[A], error) {
 	return nil, errors.New("a quorum of its voters must run, and reach each other")
 }
 
-// groups returns the names of the groups with a member in a process that runs, in order.
+// groups returns the sorted names of the groups that have a member in a running process.
 func (f *Fleet[A]) groups() (names []string) {
 	for _, p := range f.running() {
 		names = append(names, raftactor.Groups(p.current().system)...)
@@ -231,7 +231,7 @@ func (f *Fleet[A]) AwaitReady() {
 				return fmt.Errorf("%v: %w", p, err)
 			}
 		}
-		for _, group := range f.groups() { // a member notices the loss of its majority late
+		for _, group := range f.groups() { // a member is slow to notice a lost quorum
 			if _, err := f.findLeader(group); err != nil {
 				return fmt.Errorf("the group %q has no leader: %w", group, err)
 			}
@@ -257,18 +257,20 @@ func (f *Fleet[A]) Upgrade(program Program[A]) {
 	}
 }
 
-// upgrade is the step for p in an upgrade of all.
+// upgrade upgrades p, as one step of a rolling upgrade of all.
 func (f *Fleet[A]) upgrade(p *Process[A], program Program[A], all []*Process[A]) {
 	f.t.Helper()
 	f.AwaitReady()
-	// A single process has no other to compare with. The test sees what its log leads to now.
+	// The last process takes a snapshot, so that it keeps the old program's state for the
+	// comparison. A single process has no other to compare with, so it replays its log, and the
+	// test sees the result.
 	if p == all[len(all)-1] && len(all) > 1 {
 		p.snapshot()
 	}
 	f.deploy(p, program)
 }
 
-// deploy restarts a process with another program.
+// deploy restarts a process with a different program.
 func (f *Fleet[A]) deploy(p *Process[A], program Program[A]) {
 	f.t.Helper()
 	p.Stop()
@@ -325,8 +327,8 @@ func (f *Fleet[A]) await(what string, check func() error) {
 	}
 }
 
-// checkProcesses fails the test for each process whose program or member has failed. It reports
-// whether there is none.
+// checkProcesses fails the test for each process whose program or member has failed. It returns
+// true if none has.
 func (f *Fleet[A]) checkProcesses() bool {
 	f.t.Helper()
 	isSound := true
@@ -350,7 +352,7 @@ func (f *Fleet[A]) compareStates() {
 	}
 }
 
-// close makes the last checks, and ends all processes.
+// close runs the final checks, and ends all processes.
 func (f *Fleet[A]) close() {
 	f.fates.end()
 	f.compareStates()

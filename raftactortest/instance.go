@@ -20,11 +20,11 @@ import (
 // questionTimeout limits a request for the status or the health of a member in the same process.
 const questionTimeout = time.Second
 
-// An instance is a process from one start to its end. It is safe for concurrent use.
+// An instance is one run of a process, from its start to its end. It is safe for concurrent use.
 type instance[A any] struct {
 	system      *actor.ActorSystem
 	interceptor *interceptor
-	// ctx is that of the program.
+	// ctx is the program's context.
 	ctx    context.Context
 	cancel context.CancelFunc
 
@@ -32,7 +32,7 @@ type instance[A any] struct {
 	started chan struct{}
 	app     A
 	err     error
-	// isReported: the test has failed with the instance's failure.
+	// isReported is true once the instance's failure has been reported to the test.
 	isReported atomic.Bool
 
 	// closed is closed when nothing of the instance runs, and closeErr is final.
@@ -48,8 +48,8 @@ func newInstance[A any](system *actor.ActorSystem) *instance[A] {
 
 // start calls the program, without waiting for it.
 func (in *instance[A]) start(program Program[A], o raftactor.Options) {
-	// The first look at the members reads the system's address, which the program's Open sets
-	// without a lock.
+	// Call members once now. Its first call reads the actor system's address, which would race with
+	// the program's Open, because that sets the address without a lock.
 	in.members()
 	go func() {
 		defer close(in.started)
@@ -61,7 +61,7 @@ func (in *instance[A]) start(program Program[A], o raftactor.Options) {
 	}()
 }
 
-// recovered returns the error or the panic of a function of the user.
+// recovered calls a function of the user, and returns its error, or its panic as an error.
 func recovered(f func() error) (err error) {
 	defer func() {
 		switch reason := recover(); {
@@ -128,7 +128,7 @@ func (in *instance[A]) ready() error {
 	return nil
 }
 
-// statuses returns those of the members that answer.
+// statuses returns the statuses of the members that answer.
 func (in *instance[A]) statuses() (all []*raft.Status) {
 	for _, group := range raftactor.Groups(in.system) {
 		if s := in.status(group); s != nil {
@@ -138,7 +138,7 @@ func (in *instance[A]) statuses() (all []*raft.Status) {
 	return all
 }
 
-// status returns that of the member of a group, or nil.
+// status returns the status of a group's member, or nil.
 func (in *instance[A]) status(group string) *raft.Status {
 	for _, a := range in.interceptor.running() {
 		if a.Group == group {
@@ -148,8 +148,9 @@ func (in *instance[A]) status(group string) *raft.Status {
 	return nil
 }
 
-// close ends all that runs in the process. After a kill, the members and the service end first, so
-// that they start nothing while the program closes. powerOff ends the traffic and the writes.
+// close ends everything that runs in the process. After a kill, the members and the service end
+// first, so that they start nothing new while the program closes. powerOff cuts the process's
+// network and disk.
 func (in *instance[A]) close(isKilled bool, powerOff func()) {
 	defer close(in.closed)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -158,7 +159,7 @@ func (in *instance[A]) close(isKilled bool, powerOff func()) {
 		if service := simtest.ServiceOf(in.system); service != nil {
 			service.Abort()
 		}
-		_ = in.closeMembers(ctx) // their disk fails
+		_ = in.closeMembers(ctx) // errors are expected, because the disk is off
 	}
 	<-in.started
 	if in.err == nil {
@@ -197,8 +198,8 @@ func closeApp(ctx context.Context, app any) error {
 	return nil
 }
 
-// stopActors stops all actors, which the shutdown of their system does not. Their timers would
-// otherwise keep a process active that has ended.
+// stopActors stops all actors, because shutting their system down does not. Their timers would
+// otherwise keep firing after the process has ended.
 func stopActors(system *actor.ActorSystem) {
 	var ids []string
 	for _, bucket := range system.ProcessRegistry.LocalPIDs.LocalPIDs {

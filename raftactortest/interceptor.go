@@ -32,10 +32,10 @@ type interceptor struct {
 	// isServing reports whether the program has returned, and its process has not ended.
 	isServing func() bool
 
-	// losesReply: the test has called LoseReply since the last command.
+	// losesReply is true if the test has called LoseReply since the last command.
 	losesReply atomic.Bool
-	// doubted describes the last request of the present call of Work that has its effect despite
-	// its error. It may be nil.
+	// doubted describes the last request in the current call of Work that took effect despite its
+	// error. It may be nil.
 	doubted atomic.Pointer[string]
 }
 
@@ -52,7 +52,8 @@ func (i *interceptor) OnRequest(
 	ctx context.Context, r fatetest.Request,
 ) (fatetest.Fate, func(fatetest.Outcome)) {
 	caller := persystem.CallerOf(ctx)
-	// The library makes reads, too, which only their contexts distinguish from the program's.
+	// Leave the library's own requests alone. Its reads differ from the program's only by their
+	// contexts.
 	if !i.isServing() || persystem.IsManaged(i.system, r.Group) ||
 		r.Class == fatetest.Read && caller == persystem.OtherCaller {
 		return fatetest.Untouched, nil
@@ -113,8 +114,8 @@ func (i *interceptor) fateOf(ctx context.Context, r fatetest.Request) fatetest.F
 	return i.fates.choose(targetOf(r))
 }
 
-// record counts and notes the end of a request. It returns the fate that has taken place, which
-// another fault may have changed.
+// record counts the outcome of a request, and adds it to the journal. It returns the request's
+// actual fate, which differs from the chosen one if another fault has interfered.
 func (i *interceptor) record(
 	text string, chosen fatetest.Fate, outcome fatetest.Outcome,
 ) (actual fatetest.Fate) {

@@ -16,8 +16,8 @@ const (
 	requestsMax = 10
 )
 
-// A journal records what a test does to its processes, and what their requests meet until the test
-// fails. It is safe for concurrent use.
+// A journal records what a test does to its processes, and which of their requests fail, for the
+// report of a failure. It is safe for concurrent use.
 type journal struct {
 	advice string
 
@@ -26,13 +26,15 @@ type journal struct {
 
 	t     testing.TB
 	start time.Time
-	// lines is the schedule, and requests has the requests and turns that have failed.
+	// lines is the schedule, and requests lists the requests and turns that have failed.
 	lines, requests []string
-	// fault is the last one before the failure. repetition is the first request that has run twice.
+	// fault is the last fault before the test failed. repetition is the first request that has run
+	// twice.
 	fault, repetition string
 	// failure names the time and the place at which the test was first seen to have failed.
 	failure string
-	// activeUntil is the time of the last line or applied command, or the end of an Advance.
+	// activeUntil is the time of the last journal line or applied command, or the end of an
+	// Advance.
 	activeUntil time.Time
 }
 
@@ -70,7 +72,7 @@ func (j *journal) addRepetition(format string, args ...any) {
 	})
 }
 
-// untilFailure calls record with the lock, unless the test has failed.
+// untilFailure calls record with mu held, unless the test has failed.
 func (j *journal) untilFailure(record func()) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -79,8 +81,8 @@ func (j *journal) untilFailure(record func()) {
 	}
 }
 
-// noticeFailure records the present place if the test has failed since the last call. The program
-// reports to its t directly, so the kit can only look.
+// noticeFailure records the current time and place if the test has failed since the last call. The
+// program reports failures directly to its t, so the kit can only poll for them.
 func (j *journal) noticeFailure(format string, args ...any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -89,13 +91,14 @@ func (j *journal) noticeFailure(format string, args ...any) {
 	}
 }
 
-// line returns a line with the present time. The caller holds mu.
+// line formats a line with the current time. The caller holds mu.
 func (j *journal) line(format string, args ...any) string {
 	at := time.Since(j.start).Round(time.Millisecond)
 	return fmt.Sprintf("%12v  %s\n", at, fmt.Sprintf(format, args...))
 }
 
-// report is a [simtest.Report]. The causes and the advice come last, where a reader begins.
+// report is a [simtest.Report]. The causes and the advice come last, because readers look at the
+// end of the output first.
 func (j *journal) report(records []string) string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -115,7 +118,7 @@ func (j *journal) report(records []string) string {
 		section("the failure was noticed", j.failure) + j.advice
 }
 
-// section returns nothing if the lines are empty.
+// section formats lines under a title. It returns "" if the lines are empty.
 func section(title string, lines ...string) string {
 	text := strings.Join(lines, "")
 	if text == "" {

@@ -7,21 +7,21 @@ import (
 	"time"
 )
 
-// For lateRepliesTime, each reply is late by up to replyDelayMax.
+// For a period of lateRepliesTime, each reply is delayed by up to replyDelayMax.
 const lateRepliesTime, replyDelayMax = 6 * time.Second, 2 * time.Second
 
-// lateReplies holds back the results of the commands of Work, as a pause of their caller does. A
-// result may then be outdated when it arrives. It is safe for concurrent use.
+// lateReplies delays the results of the commands of Work, as a pause of the caller would. A result
+// may then be outdated when it arrives. It is safe for concurrent use.
 type lateReplies struct {
-	// hasReplies: a command of Work has succeeded.
+	// hasReplies is true once a command of Work has succeeded.
 	hasReplies  atomic.Bool
 	endUnixNano atomic.Int64
 	// seed and count determine the next delay.
 	seed, count atomic.Uint64
 }
 
-// delay returns the time for the next reply to wait, which is usually zero. It leaves the caller
-// half of its time.
+// delay returns how long to delay the next reply, which is zero outside the period of late replies.
+// It takes at most half of the time until the caller's deadline.
 func (l *lateReplies) delay(ctx context.Context) time.Duration {
 	l.hasReplies.Store(true)
 	random := rand.New(rand.NewPCG(l.seed.Load(), l.count.Add(1)))
@@ -32,7 +32,8 @@ func (l *lateReplies) delay(ctx context.Context) time.Duration {
 	return max(0, d.Truncate(time.Millisecond))
 }
 
-// delayReplies spends no time on a workload without commands.
+// delayReplies runs the period of late replies. It skips the period if no command of Work has
+// succeeded.
 func (d *disturber[A]) delayReplies() {
 	if late := &d.fates.late; late.hasReplies.Load() {
 		d.stopIfFailed()

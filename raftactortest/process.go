@@ -15,8 +15,8 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// startWait limits the time for which Start waits for a program. One that needs a majority returns
-// only when the test has started further processes.
+// startWait limits how long Start waits for a program to return. A program that needs a quorum
+// returns only when the test has started further processes.
 const startWait = 5 * time.Second
 
 // A Process is one process of a [Fleet], on a simulated host of its own. It keeps its address and
@@ -27,7 +27,7 @@ type Process[A any] struct {
 	machine *simtest.Process
 	program Program[A]
 
-	// instance is nil while the process is down. Any goroutine reads it.
+	// instance is nil while the process is down. Any goroutine may read it.
 	instance atomic.Pointer[instance[A]]
 	// previous is the instance that has ended last, or nil.
 	previous *instance[A]
@@ -38,7 +38,7 @@ func (p *Process[A]) String() string { return fmt.Sprint("process ", p.number) }
 
 func (p *Process[A]) current() *instance[A] { return p.instance.Load() }
 
-// isClient reports whether a process that runs is no founder, and has no member.
+// isClient reports whether a running process is not a founder, and has no member.
 func (p *Process[A]) isClient() bool {
 	return p.machine.Options.Join != "" && len(raftactor.Groups(p.current().system)) == 0
 }
@@ -237,7 +237,7 @@ func (p *Process[A]) mustBeDown(operation string) {
 	p.mustEnd()
 }
 
-// snapshot has all members of the process save their states.
+// snapshot makes all members of the process take snapshots.
 func (p *Process[A]) snapshot() {
 	t := p.fleet.t
 	t.Helper()
@@ -247,7 +247,7 @@ func (p *Process[A]) snapshot() {
 	}
 }
 
-// compact is snapshot, after which the members drop their logs.
+// compact makes all members of the process take snapshots, and compact their logs.
 func (p *Process[A]) compact() {
 	t := p.fleet.t
 	t.Helper()
@@ -255,10 +255,11 @@ func (p *Process[A]) compact() {
 	if err := p.current().interceptor.compact(); err != nil {
 		t.Errorf("raftactortest: %v: saving a snapshot of %v", p, err)
 	}
-	time.Sleep(pollPause) // fake time passes only when the members have done it
+	time.Sleep(pollPause) // returns only once the members are idle, and so have compacted
 }
 
-// awaitClosed reports whether a channel is closed within a time.
+// awaitClosed waits for a channel to be closed, and reports whether that happened within the
+// timeout.
 func awaitClosed(done <-chan struct{}, timeout time.Duration) bool {
 	select {
 	case <-done:

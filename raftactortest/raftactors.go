@@ -15,8 +15,8 @@ import (
 	"example.com/raftactor/internal/engine/registry"
 )
 
-// raftActors has the latest member of each group in one instance of a process, whether the program
-// has opened or spawned it. It is safe for concurrent use.
+// raftActors tracks the latest member of each group in one instance of a process, whether the
+// program has opened or spawned it. It is safe for concurrent use.
 type raftActors struct {
 	system *actor.ActorSystem
 
@@ -27,7 +27,7 @@ type raftActors struct {
 type raftActor struct {
 	hooks.RaftActor
 	leads bool
-	// firstIndex is the lowest one that the state machine has applied or restored, or zero.
+	// firstIndex is the lowest index that the state machine has applied or restored, or zero.
 	firstIndex uint64
 	failure    error
 }
@@ -59,8 +59,8 @@ func (r *raftActors) swapLeads(group string, leads bool) (hasLed bool) {
 	return hasLed
 }
 
-// advance records an index that a state machine has reached. It reports whether that state machine
-// has had an earlier state.
+// advance records an index that a group's state machine has reached. It reports whether that state
+// machine had reached a lower index before.
 func (r *raftActors) advance(group string, index uint64) (hadState bool) {
 	r.change(group, func(a *raftActor) {
 		hadState = a.firstIndex != 0 && a.firstIndex < index
@@ -71,7 +71,7 @@ func (r *raftActors) advance(group string, index uint64) (hadState bool) {
 	return hadState
 }
 
-// all returns copies, in the order of their groups.
+// all returns copies of the records, sorted by group.
 func (r *raftActors) all() (all []raftActor) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -89,12 +89,13 @@ func (r *raftActors) running() []raftActor {
 	return slices.DeleteFunc(r.all(), func(a raftActor) bool { return !r.isRunning(a.Group) })
 }
 
-// spawned returns the running members of raft.Spawn.
+// spawned returns the running members that were started with raft.Spawn.
 func (r *raftActors) spawned() []raftActor {
 	return slices.DeleteFunc(r.running(), func(a raftActor) bool { return !a.IsSpawned })
 }
 
-// spawnedFailure returns the error of a member of raft.Spawn that has no successor, or nil.
+// spawnedFailure returns the error of a member of raft.Spawn that has failed and was not spawned
+// again, or nil.
 func (r *raftActors) spawnedFailure() error {
 	for _, a := range r.all() {
 		if a.IsSpawned && a.failure != nil && !r.isRunning(a.Group) {
@@ -112,7 +113,8 @@ func (r *raftActors) status(a raftActor) *raft.Status {
 	return status
 }
 
-// each calls f for the members that run, and returns the errors of those that still run afterwards.
+// each calls f for each running member. It ignores the errors of members that have stopped in the
+// meantime.
 func (r *raftActors) each(f func(context.Context, *raft.Client, raftActor) error) (errs error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -134,7 +136,8 @@ func (r *raftActors) snapshot() error {
 	})
 }
 
-// compact has the members save snapshots, and asks them to drop the entries that those cover.
+// compact makes the members take snapshots, and asks them to drop the entries that the snapshots
+// cover.
 func (r *raftActors) compact() error {
 	return r.each(func(ctx context.Context, c *raft.Client, a raftActor) error {
 		index, err := c.TakeSnapshot(ctx, a.PID)
@@ -145,7 +148,8 @@ func (r *raftActors) compact() error {
 	})
 }
 
-// lead asks for the leadership of all groups. A member that is not meant to lead does not get it.
+// lead tries to make this process the leader of all groups. It ignores errors, because a member may
+// not be meant to lead.
 func (r *raftActors) lead() {
 	_ = r.each(func(ctx context.Context, c *raft.Client, a raftActor) error {
 		ctx, cancel := context.WithTimeout(ctx, questionTimeout)

@@ -7,24 +7,25 @@ import (
 	"example.com/raftactor/internal/harness/simtest"
 )
 
-// An apply function that compares a deadline with time.Now agrees with itself for as long as all
-// members apply a command at about the same time. Only a much later replay shows the mistake.
+// An apply function that compares a deadline with time.Now looks deterministic as long as all
+// members apply a command at about the same time. Only a much later replay reveals the mistake.
 //
-// That replay is a run of its own, because the faults of a seed compact the logs, and would leave
-// only the last commands. It is an option, because the kit cannot stop the timers of a test's
-// fakes, and because a scenario may count its runs or the starts of its program.
+// That replay is a separate run, because the faults of a seed compact the logs, and would leave
+// only the last commands to replay. It is optional, because the kit cannot stop the timers of a
+// test's fakes, and because a scenario may count its runs or the starts of its program.
 
 const (
 	// replayWorkTime is the time for which each version of the program fills the log.
 	replayWorkTime = 10 * time.Second
-	// downtime outlasts a deadline of a year.
+	// downtime is longer than a deadline of a year.
 	downtime = 400 * 24 * time.Hour
-	// A periodic alarm may catch up with one command for each missed period, and these would take
-	// no fake time. Slow disks limit their number. A start may have short deadlines, though.
+	// A periodic alarm may catch up with one command for each missed period, and these commands
+	// would take no fake time. Slow disks limit their number. The disks are faster during the
+	// start, because a program's start may have short deadlines.
 	startSyncTime, replaySyncTime = 4 * time.Millisecond, 100 * time.Millisecond
 )
 
-// replayLate is the run for Scenario.LateReplay. The end of its fleet compares the states.
+// replayLate is the run for Scenario.LateReplay. The states are compared when its fleet is closed.
 func (s Scenario[A]) replayLate(t placedT, w *simtest.World, j *journal, seed uint64) {
 	f := newFleet(t, w, j, cmp.Or(s.Processes, 3), s.Program)
 	f.start()
@@ -44,8 +45,9 @@ func (s Scenario[A]) replayLate(t placedT, w *simtest.World, j *journal, seed ui
 	}
 }
 
-// restartLate starts all processes again after the downtime. One of several keeps its state in a
-// snapshot, because the members that apply their logs would agree on a wrong state.
+// restartLate kills all processes, and starts them again after the downtime. If there are several,
+// one first saves its state in a snapshot. Otherwise all members would replay their logs, and agree
+// on the same wrong state.
 func (f *Fleet[A]) restartLate() {
 	if len(f.processes) > 1 {
 		f.processes[0].snapshot()

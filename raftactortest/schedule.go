@@ -7,9 +7,11 @@ import (
 )
 
 const (
-	// faultsPerRun is the length of a schedule, without deployments and leaveAllBehind.
+	// faultsPerRun is the number of faults in a schedule, not counting deployments and
+	// leaveAllBehind.
 	faultsPerRun = 10
-	// calmMax limits the time between two faults. The next may come before all is well again.
+	// calmMax limits the time between two faults. The next fault may begin before the processes
+	// have recovered.
 	calmMax = 2 * time.Second
 	// canaryTime is the time for which a canary leads.
 	canaryTime = 4 * time.Second
@@ -27,10 +29,11 @@ type disturber[A any] struct {
 
 // run follows the schedule until its end, or until the test has failed.
 //
-// A fault can erase the traces of an earlier one before the check sees them: a restart those in the
-// memory of a process, and a snapshot those in a state. So the order depends on the seed.
+// A fault can erase the evidence of an earlier fault before the check sees it: a restart clears a
+// process's memory, and a restored snapshot replaces a member's state. The order of the phases
+// therefore varies with the seed.
 func (d *disturber[A]) run() {
-	time.Sleep(time.Second) // the first fault finds a state
+	time.Sleep(time.Second) // let Work build a state before the first fault
 	if d.seed%3 == 2 {
 		d.leaveAllBehind()
 		d.causeFaults()
@@ -72,7 +75,7 @@ func (d *disturber[A]) causeFaults() {
 		d.stopIfFailed()
 		d.disturb(faults[number%len(faults)])
 	}
-	d.calm() // the memory of the last process to start also meets failed requests
+	d.calm() // let requests also fail in the process that started last
 	d.AwaitReady()
 	time.Sleep(calmMax)
 	d.stopIfFailed()
@@ -80,8 +83,8 @@ func (d *disturber[A]) causeFaults() {
 	d.journal.add("let no more requests fail")
 }
 
-// tryCanary deploys the next program to one process, and rolls it back. The former program then
-// has to read the canary's commands, its snapshots and the states of its grains.
+// tryCanary deploys the new program to one process, and rolls it back. The old program then has to
+// read the canary's commands, its snapshots and the states of its grains.
 func (d *disturber[A]) tryCanary(p *Process[A]) {
 	d.AwaitReady()
 	d.journal.add("make %v a canary", p)
@@ -105,7 +108,8 @@ func (d *disturber[A]) calm() {
 
 func (d *disturber[A]) pause(limit time.Duration) { time.Sleep(durationBelow(d.random, limit)) }
 
-// stopIfFailed precedes each fault, because a restart would hide the failure of a member.
+// stopIfFailed ends the test if it has failed. It is called before each fault, because a restart
+// would hide the failure of a member.
 func (d *disturber[A]) stopIfFailed() {
 	if !d.checkProcesses() || d.t.Failed() {
 		d.t.FailNow()

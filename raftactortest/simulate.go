@@ -22,7 +22,7 @@ const (
 	standstill = 30 * time.Second
 )
 
-// simulate runs a test in a world of its own. The advice ends the report of a failure.
+// simulate runs a test in its own simulated world. advice is appended to the report of a failure.
 func simulate(
 	t *testing.T, at place, advice string, test func(*testing.T, *simtest.World, *journal),
 ) {
@@ -58,8 +58,9 @@ func refuseNesting(t *testing.T) {
 	}
 }
 
-// watchClock explains a test whose fake time stands still, which would otherwise hang without a
-// word. It fails no test, because the cause may be a debugger. Call it outside of the bubble.
+// watchClock prints an explanation if a test's fake time stands still, because the test would
+// otherwise hang silently. It does not fail the test, because the cause may be a debugger. Call it
+// outside the bubble.
 func watchClock(test string, world *atomic.Pointer[simtest.World]) (stop func()) {
 	done := make(chan struct{})
 	go func() {
@@ -80,7 +81,7 @@ func watchClock(test string, world *atomic.Pointer[simtest.World]) (stop func())
 	return func() { close(done) }
 }
 
-// bubbleName is how the first line of a goroutine's stack ends.
+// bubbleName matches the name of a synctest bubble in the first line of a goroutine's stack.
 var bubbleName = regexp.MustCompile(`synctest bubble \d+\b`)
 
 // ownStack returns the beginning of the caller's stack.

@@ -8,19 +8,20 @@ import (
 	"time"
 )
 
-// stallTime is the fake time without any event after which a test waits for ever. It is longer
-// than all timeouts of raftactor and of the fleet.
+// stallTime is the fake time without any event after which a test counts as blocked forever. It is
+// longer than all timeouts of raftactor and of the fleet.
 const stallTime = 15 * time.Minute
 
-// samplePeriod is the time between two looks at a quiet test. It is odd, so that the test's own
-// timers do not end at the same instants.
+// samplePeriod is the interval at which a quiet test is inspected. It is not a round number, so
+// that it does not coincide with the test's own timers.
 const samplePeriod = 61003 * time.Millisecond
 
 var goroutineName = regexp.MustCompile(`^goroutine \d+ `)
 
-// call runs a function of the user's test. If that waits for ever, as a request with t.Context does
-// after all members have failed, call ends the test, and with it that context. Only the test's own
-// goroutine can do so, which is why the function gets another one.
+// call runs a function of the user's test. The function may block forever, as a request with
+// t.Context does after all members have failed. call then fails the test, which cancels that
+// context. Only the test's own goroutine can end the test, so the function runs on a separate
+// goroutine.
 func (f *Fleet[A]) call(t testing.TB, test func()) {
 	placed := f.t
 	f.t = t // the fleet's methods now have the user's lines on their stacks
@@ -35,7 +36,7 @@ func (f *Fleet[A]) call(t testing.TB, test func()) {
 	}()
 	t.Cleanup(func() {
 		if !awaitClosed(done, patience) {
-			synctest.Wait() // tells the race detector that the function rests
+			synctest.Wait() // shows the race detector that the function is blocked
 		}
 		f.t = placed
 	})
@@ -46,7 +47,8 @@ func (f *Fleet[A]) call(t testing.TB, test func()) {
 	}
 }
 
-// awaitStall waits until a goroutine is done, or else returns the stack on which it waits in vain.
+// awaitStall waits until done is closed. If the named goroutine stalls first, it returns the
+// goroutine's stack and true.
 func (j *journal) awaitStall(goroutine string, done <-chan struct{}) (stack string, ok bool) {
 	for !awaitClosed(done, samplePeriod-min(j.quietTime(), 0)) {
 		if j.quietTime() < samplePeriod {
@@ -65,7 +67,7 @@ func (j *journal) awaitStall(goroutine string, done <-chan struct{}) (stack stri
 	return "", false
 }
 
-// noteActivity records that the test makes progress, now and for a further time.
+// noteActivity records that the test is making progress, now and for the further duration d.
 func (j *journal) noteActivity(d time.Duration) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

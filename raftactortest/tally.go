@@ -6,7 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// A tally counts what the program has met in processes that run. It is safe for concurrent use.
+// A tally counts the events that the program has encountered in running processes. It is safe for
+// concurrent use.
 type tally struct {
 	requests, notApplied atomic.Int64
 	// The kit knows the effect of an unknown outcome only if it has caused that outcome itself.
@@ -16,7 +17,7 @@ type tally struct {
 
 	hasGrains                               atomic.Bool
 	discardedTurns, repeatedMessages, moves atomic.Int64
-	// hosts has the name of the process in which a grainName has last started.
+	// hosts maps each grainName to the name of the process in which the grain last started.
 	hosts sync.Map
 }
 

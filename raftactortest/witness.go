@@ -16,7 +16,7 @@ import (
 // quotedBytesMax limits a command or a result in the text of a failure.
 const quotedBytesMax = 200
 
-// okMark begins each result of a value that is no error. The text of a failure leaves it out.
+// okMark is the first byte of each successful result of a value. Failure messages omit it.
 const okMark = "\x00"
 
 // A witness fails the test at the first sign that members have diverged. It is safe for concurrent
@@ -30,16 +30,16 @@ type witness struct {
 	// Guarded by mu.
 
 	results map[application]result
-	// hasNews: a member has applied a command since the last call of takeNews.
+	// hasNews is true if a member has applied a command or started since the last call of takeNews.
 	hasNews    bool
 	isDiverged bool
 	// hint follows the text of a failure.
 	hint string
 }
 
-// An application identifies a command, and the version of the program that applies it. Another
-// version may add a field to the result. The term and the time distinguish the commands of a group
-// that was founded again.
+// An application identifies a command, together with the version of the program that applies it,
+// because a different version may add a field to the result. The term and the time distinguish the
+// commands of a group that was bootstrapped again.
 type application struct {
 	group        string
 	version      uint32
@@ -47,11 +47,11 @@ type application struct {
 	timeUnixNano int64
 }
 
-// A result is the first one that any member has had for a command.
+// A result is the first result that any member has produced for a command.
 type result struct {
 	process string
 	hash    uint64
-	// start has the first bytes.
+	// start contains the first bytes of the result.
 	start string
 }
 
@@ -59,11 +59,11 @@ func newWitness(t placedT, j *journal) *witness {
 	return &witness{t: t, journal: j, seed: maphash.MakeSeed(), results: map[application]result{}}
 }
 
-// watch follows the members that a process will have in an actor system. The caller passes their
-// commands to onApplied.
+// watch subscribes to the Diverged events in a process's actor system. The caller also passes the
+// members' commands to onApplied.
 func (w *witness) watch(system *actor.ActorSystem, process string) {
 	w.mu.Lock()
-	w.hasNews = true // a snapshot may restore another state
+	w.hasNews = true // a snapshot may restore a different state
 	w.mu.Unlock()
 	system.EventStream.Subscribe(func(event any) {
 		// An event for several indices is about results, which onApplied has compared.
@@ -105,7 +105,8 @@ func (w *witness) onDiverged(process string, d *raft.Diverged) {
 		"commands, or a snapshot restores another state", d.Member, process, d.Peer, d.First))
 }
 
-// fail reports only the first difference, from which the others follow. The caller holds mu.
+// fail reports only the first difference, because all later ones follow from it. The caller holds
+// mu.
 func (w *witness) fail(group, detail string) {
 	if !w.isDiverged {
 		w.isDiverged = true
@@ -116,7 +117,7 @@ func (w *witness) fail(group, detail string) {
 	}
 }
 
-// setHint names the likely cause of any later difference.
+// setHint sets a likely cause, which is appended to the report of any later difference.
 func (w *witness) setHint(hint string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

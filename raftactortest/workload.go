@@ -19,15 +19,15 @@ const (
 	workPauseMax = 200 * time.Millisecond
 )
 
-// A workload calls Scenario.Work in each process that runs.
+// A workload calls Scenario.Work in each running process.
 type workload[A any] struct {
 	t    placedT
 	work func(context.Context, A, *rand.Rand) error
-	// finishing is done when no further call is to begin.
+	// finishing is done once no further call may begin.
 	finishing context.Context
 	cancel    context.CancelFunc
 	workers   sync.WaitGroup
-	// isResting: no call is to begin for now.
+	// isResting is true while no new call may begin.
 	isResting atomic.Bool
 
 	mu sync.Mutex
@@ -79,14 +79,14 @@ func (w *workload[A]) call(p *Process[A], in *instance[A], random *rand.Rand) {
 	w.hasSucceeded, w.lastErr = w.hasSucceeded || err == nil, err
 }
 
-// rest lets time pass in which no call begins.
+// rest pauses the workload for a time. Calls in progress continue.
 func (w *workload[A]) rest(d time.Duration) {
 	w.isResting.Store(true)
 	defer w.isResting.Store(false)
 	time.Sleep(d)
 }
 
-// finish waits for the calls that have begun. It may be called again.
+// finish ends the workload, and waits for the calls in progress. It may be called more than once.
 func (w *workload[A]) finish() {
 	w.cancel()
 	done := make(chan struct{})
