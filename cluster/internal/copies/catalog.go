@@ -7,78 +7,84 @@ import (
 	"example.com/raftactor/cluster/internal/durable"
 )
 
-// A Catalog is a part of the cluster's replicated state. It never changes: Apply returns another.
-// A nil Catalog is empty.
+// A Catalog records where the partitions' replicas are and should be. It is part of the cluster's
+// replicated state. It is immutable: Apply returns a new one. A nil Catalog is empty.
 type Catalog struct {
 	// Revision counts the changes.
 	Revision uint64
-	// Sites are in the order of their addresses.
+	// Sites is sorted by address.
 	Sites []Site
-	// Partitions is empty until they are founded, or a leader has reported.
+	// Partitions is empty until the partitions are bootstrapped, or a leader has reported.
 	Partitions []Partition
 }
 
-// A Site is a process that can hold copies.
+// A Site is a process that can hold copies (replicas) of partitions.
 type Site struct {
-	// Address is that of its raft members, and System the ID of its actor system.
+	// Address is the address of the site's raft members, and System is the ID of its actor system.
 	Address, System string
 	Zone            string
-	// Kinds, in order, and Partitions are from its options.
+	// Kinds, which is sorted, and Partitions come from the site's options.
 	Kinds      []string
 	Partitions int
-	// HasSeenData: its directory has known partitions that were founded.
+	// HasSeenData is true if the site's directory records that the partitions were bootstrapped.
 	HasSeenData bool
-	// IsLeaving: it stops, or a new process replaces it. Its copies are to move, and it gets no
-	// others.
+	// IsLeaving is true if the site is stopping, or a new process is replacing it. Its copies
+	// should move away, and it gets no new ones.
 	IsLeaving bool
 }
 
-// A Partition has the addresses of sites, in order.
+// A Partition describes where one partition's copies are. Its lists contain the sorted addresses of
+// sites.
 type Partition struct {
-	// Holders should have a copy. Without any, the plan adopts the voters.
+	// Holders lists the sites that should have a copy. If it is empty, the next plan adopts the
+	// current voters.
 	Holders []string
-	// IsNew: the holders found the partition. No leader has reported yet.
+	// IsNew is true if the holders should bootstrap the partition. It is cleared when the first
+	// leader reports.
 	IsNew bool
 	Report
-	// Rival is the report of another founding, which has come while the first one had a leader.
-	// Founders without their directories cannot know that the other processes have data.
+	// Rival is the report of a second group for the same partition, which arrived while the first
+	// group had a leader. This can happen because founders that have lost their directories cannot
+	// know that other processes have the data.
 	Rival Report
 }
 
-// A Report is the last one of a partition's leader.
+// A Report is what the leader of a partition has last reported.
 type Report struct {
-	// System is the leader's actor system. It is empty, as the route is, after the leader has
-	// ended.
+	// System is the ID of the leader's actor system. It and Host.Route are cleared when the
+	// leadership has ended.
 	System  string
 	GroupID uint64
 	Voters  []string
 	Host    durable.Report
 }
 
-// A Change has one of its pointers.
+// A Change is a change of the catalog. Exactly one of its fields is set.
 type Change struct {
 	Site   *Site         `json:",omitzero"`
 	Report *ReportChange `json:",omitzero"`
 	Plan   *Plan         `json:",omitzero"`
 }
 
-// A ReportChange is about one of so many partitions.
+// A ReportChange sets the report of one partition. Partitions is the total number of partitions.
 type ReportChange struct {
 	Partition, Partitions int
 	Report
-	// HasEnded withdraws the report with this system and epoch. IsRival sets Partition.Rival.
+	// HasEnded withdraws the report if its system and route still match. IsRival makes the change
+	// apply to Partition.Rival.
 	HasEnded, IsRival bool
 }
 
-// A Plan has an effect only on the revision for which it was made.
+// A Plan changes the holders and the sites. It takes effect only on the revision for which it was
+// made.
 type Plan struct {
 	Revision uint64
-	// Founded is the number of partitions that the Founders are to found, or zero.
+	// Founded is the number of partitions that the Founders should bootstrap, or zero.
 	Founded  int
 	Founders []string
-	// Holders are the new ones of some partitions.
+	// Holders contains the new holders of the partitions that change.
 	Holders map[int][]string
-	// Forgotten are the addresses of sites that are gone, and have no copies.
+	// Forgotten lists the addresses of the sites to remove, which are gone and have no copies.
 	Forgotten []string
 }
 
@@ -113,8 +119,8 @@ func (c *Catalog) setSite(s Site) {
 	}
 }
 
-// setReport lets the last report win. A leader that sees a late one of its predecessor reports
-// again.
+// setReport applies a report, and the last report wins. If a late report from an earlier leader
+// overwrites the current leader's, the current leader reports again.
 func (c *Catalog) setReport(r ReportChange) {
 	if len(c.Partitions) == 0 {
 		c.Partitions = make([]Partition, r.Partitions)
@@ -151,7 +157,7 @@ func (c *Catalog) follow(plan Plan) {
 	})
 }
 
-// Kinds returns the durable kinds of all sites, in order.
+// Kinds returns the sorted durable kinds of all sites.
 func (c *Catalog) Kinds() (kinds []string) {
 	for _, s := range c.Sites {
 		kinds = append(kinds, s.Kinds...)
@@ -163,7 +169,7 @@ func (c *Catalog) Kinds() (kinds []string) {
 // A View is the cluster as a process has last seen it.
 type View struct {
 	Catalog
-	// Running has the actor systems that hold a lease, and are not suspected.
+	// Running contains the IDs of the actor systems that hold a lease, and are not suspected.
 	Running map[string]bool
 	// Replaced is closed when there is a newer view.
 	Replaced <-chan struct{}
@@ -186,7 +192,8 @@ func (v View) takesCopies(s Site) bool {
 	return v.Running[s.System] && !s.IsLeaving && s.Partitions == len(v.Partitions)
 }
 
-// countTakers returns the number of sites that can become holders now, besides one.
+// countTakers returns the number of sites that can become holders now, not counting the site at the
+// address besides.
 func (v View) countTakers(besides string) (count int) {
 	for _, s := range v.Sites {
 		if v.takesCopies(s) && s.Address != besides {
@@ -199,7 +206,8 @@ func (v View) countTakers(besides string) (count int) {
 // stays reports whether the site at an address runs, and is not leaving.
 func (v View) stays(address string) bool { return v.takesCopies(v.site(address)) }
 
-// hasSeenData reports whether the partitions were founded, although the catalog may lack them.
+// hasSeenData reports whether any site knows that the partitions were bootstrapped, even if the
+// catalog lacks them.
 func (v View) hasSeenData() bool {
 	return slices.ContainsFunc(v.Sites, func(s Site) bool { return s.HasSeenData })
 }
@@ -207,8 +215,8 @@ func (v View) hasSeenData() bool {
 // IsFounded reports whether the partitions exist.
 func (v View) IsFounded() bool { return len(v.Partitions) > 0 || v.hasSeenData() }
 
-// IsWithdrawn reports whether a rollback has taken the majority of each partition. A voter that is
-// only away keeps its site.
+// IsWithdrawn reports whether a rollback has removed the sites of a quorum of each partition. A
+// voter that is merely down keeps its site.
 func (v View) IsWithdrawn() bool {
 	return len(v.Partitions) > 0 && !slices.ContainsFunc(v.Partitions, func(p Partition) bool {
 		if v.IsLed(p) || len(p.Voters) == 0 {
@@ -221,8 +229,8 @@ func (v View) IsWithdrawn() bool {
 	})
 }
 
-// Kinds returns the durable kinds, in order. Before the founding and after a withdrawal, only the
-// sites that run count.
+// Kinds returns the sorted durable kinds. Before the bootstrap and after a withdrawal, only running
+// sites count.
 func (v View) Kinds() []string {
 	if v.IsFounded() && !v.IsWithdrawn() {
 		return v.Catalog.Kinds()
@@ -230,7 +238,7 @@ func (v View) Kinds() []string {
 	return v.running().Kinds()
 }
 
-// running returns a catalog with the sites that run.
+// running returns a catalog that contains only the running sites.
 func (v View) running() *Catalog {
 	return &Catalog{Sites: slices.DeleteFunc(slices.Clone(v.Sites), func(s Site) bool {
 		return !v.Running[s.System]
@@ -248,8 +256,8 @@ func (v View) PlanWithdrawal(address string) *Plan {
 // IsLed reports whether the last leader of a partition still runs, and has no rival.
 func (v View) IsLed(p Partition) bool { return v.Running[p.System] && !v.Running[p.Rival.System] }
 
-// Routes returns the route to each partition. One with a rival has none, because its grains would
-// have two states.
+// Routes returns the route to each partition. A partition with a rival has no route, because its
+// grains would have two states.
 func (v View) Routes() []durable.Route {
 	routes := make([]durable.Route, len(v.Partitions))
 	for k, p := range v.Partitions {
@@ -272,10 +280,10 @@ func (v View) IsServing(expectsKinds bool) bool {
 	return !slices.ContainsFunc(v.Partitions, func(p Partition) bool { return !v.IsLed(p) })
 }
 
-// IsMoving reports whether the voters of a partition are to change.
+// IsMoving reports whether a partition's voters differ from its holders.
 func (p Partition) IsMoving() bool { return p.Holders != nil && !slices.Equal(p.Holders, p.Voters) }
 
-// CountCopies returns the number of each partition's voters that run.
+// CountCopies returns the number of running voters of each partition.
 func (v View) CountCopies() []int {
 	counts := make([]int, len(v.Partitions))
 	for k, p := range v.Partitions {

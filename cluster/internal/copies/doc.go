@@ -1,20 +1,24 @@
-// Package copies decides which processes have the partitions of durable grains, and moves them.
+// Package copies decides which processes store the partitions of durable grains, and moves the
+// partitions between them. A copy is a replica of a partition: one member of the partition's Raft
+// group. A holder is a process that should have a copy.
 //
-// The cluster's raft group has a [Catalog]. Each process that can hold copies enters itself there
-// as a [Site], and the leader of each partition enters its voters. One site compares these with
-// the wanted holders, and changes the holders of a few partitions (plan.go). The rest follows
-// without a coordinator (keeper.go):
+// The state of the cluster's raft group contains a [Catalog]. Each process that can hold copies
+// registers there as a [Site], and the leader of each partition reports its voters. One site
+// compares the voters with the holders, and changes the holders of a few partitions at a time
+// (plan.go). The rest needs no coordinator (keeper.go):
 //
 //  1. A holder without a member joins the partition, and becomes a voter when it has caught up.
-//  2. The partition's leader removes a member that is no holder, if three good copies remain. If
-//     that member is away, this comes before the vote of the new holder.
+//  2. The partition's leader removes a member that is not a holder, if three healthy copies remain.
+//     If that member is down, it is removed before the new holder becomes a voter.
 //  3. The removed member deletes its data.
 //
-// A deployment discards the directory of each process that it stops, and goes on when the next new
-// process is ready. So a process that stops moves its copies away if it can (leave.go), and a new
-// process takes the copies of those that are away, and is ready only then (newcomer.go).
+// A deployment may discard the directory of each process that it stops, and continues when the next
+// new process is ready. A stopping process therefore moves its copies away if it can (leave.go). A
+// new process takes over the copies of the processes that are down, and becomes ready only after
+// that (newcomer.go).
 //
-// No data depends on the catalog. The cluster's group may be founded again, empty: the sites and
-// the leaders then enter themselves again, and the voters become the holders. Only the founding of
-// the partitions must not be repeated, so it needs all founders, and no site that has seen data.
+// No data depends on the catalog. If the cluster's group is bootstrapped again with an empty state,
+// the sites and the leaders register again, and the current voters become the holders. Only the
+// bootstrap of the partitions must never be repeated. It therefore requires that all founders run,
+// and that no site has seen data.
 package copies

@@ -17,25 +17,28 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// leaderlessTime is the time after which a member that knows no leader looks for the cause.
+// leaderlessTime is the time after which a member without a leader checks whether it was removed.
 const leaderlessTime = 5 * time.Second
 
-// A keeper has the member of one partition in this process, for as long as that is needed.
+// A keeper manages this process's member of one partition. It opens the member when the process
+// needs a copy, and deletes it when the copy has moved away.
 type keeper struct {
 	*Process
 	partition int
 	group     string
-	// member is nil without a copy. failure is the error of the last step, or nil.
+	// member is nil if this process has no copy. failure is the error of the last step, or nil.
 	member     atomic.Pointer[raftactor.Member]
 	failure    atomic.Pointer[error]
 	isCaughtUp atomic.Bool
 
-	// run owns the other fields. mayHaveData: the directory has to be searched for the partition.
+	// run owns the remaining fields. mayHaveData is true if the store may contain the partition,
+	// and has to be checked.
 	mayHaveData bool
-	// ledAt is the last time at which the partition was known to have a leader, or could have one.
+	// ledAt is the last time at which the partition was known to have a leader, or at which this
+	// process could not yet expect one.
 	ledAt time.Time
-	// failingSince has the time since which each voter of a partition that this process leads has
-	// not been good, by its address.
+	// failingSince records, by address, since when each voter has been unhealthy. It is used only
+	// while this process leads the partition.
 	failingSince map[string]time.Time
 }
 
@@ -60,8 +63,8 @@ func (k *keeper) run(ctx context.Context) {
 	}
 }
 
-// record keeps an error for the status. Those of requests that may succeed later are no problems:
-// the catalog shows if a move does not end.
+// record stores the error of a step for the status. It ignores the errors of requests that may
+// succeed later, because the catalog shows it anyway if a move does not finish.
 func (k *keeper) record(err error) {
 	if err == nil || errors.Is(err, raft.ErrNotApplied) || errors.Is(err, raft.ErrUnknown) ||
 		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
@@ -89,7 +92,7 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	select {
-	case <-m.Done(): // as after a restart, it begins with its data
+	case <-m.Done(): // open it again with its data, as after a restart
 		k.member.Store(nil)
 		k.mayHaveData = true
 		err := errors.Join(m.Err(), m.Close(ctx))
@@ -122,8 +125,9 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 	return nil
 }
 
-// remove removes a member. A leader leaves its own removal to its successor, because a transfer
-// takes place even if the running turns outlast the step.
+// remove removes a member. A leader does not remove itself, but steps down and leaves its removal
+// to its successor. Unlike the removal, the transfer still happens if the running turns outlast the
+// step's timeout.
 func remove(ctx context.Context, m *raftactor.Member, own *raft.Status, id uint64) error {
 	if id == own.Id {
 		if err := m.StepDown(ctx); !errors.Is(err, raft.ErrFailedPrecondition) {
@@ -133,8 +137,8 @@ func remove(ctx context.Context, m *raftactor.Member, own *raft.Status, id uint6
 	return m.Remove(ctx, id)
 }
 
-// needsNoCatchUp reports whether a process without a member is known to be no holder, or has waited
-// in vain for a leader to join.
+// needsNoCatchUp reports whether a process without a member may count as caught up. That is the
+// case if it is known not to be a holder, or has waited in vain for the partition to have a leader.
 func (k *keeper) needsNoCatchUp(v View, p Partition) bool {
 	if !v.Running[k.Site.System] || v.IsLed(p) {
 		k.ledAt = time.Now()
@@ -143,7 +147,8 @@ func (k *keeper) needsNoCatchUp(v View, p Partition) bool {
 	return v.Running[k.Site.System] && !isHolder || time.Since(k.ledAt) > leaderlessTime
 }
 
-// end follows the deletion of the member's data.
+// end is called with the result of deleting the member's data. After a success, it forgets the
+// member.
 func (k *keeper) end(err error) error {
 	if err == nil {
 		k.member.Store(nil)
@@ -164,15 +169,15 @@ func (k *keeper) open(p Partition) error {
 	}
 	switch join := strings.Join(without(p.Voters, k.Site.Address), ","); {
 	case hasData && slices.Contains(k.Founders, k.Site.Address):
-	case hasData: // the founders need not have this partition, so their absence is no problem
+	case hasData: // the founders need not hold this partition, so do not expect them
 		o.Founders = ""
 	case !slices.Contains(p.Holders, k.Site.Address) || k.isLeaving():
 		return nil
 	case p.IsNew:
 		o.Join = ""
-	case join == "": // the process would found an empty partition alone
+	case join == "": // the process would bootstrap an empty partition alone
 		return errors.New("its only replica was in this process, whose directory lacks it now")
-	default: // never with Founders, so that it is not founded again
+	default: // join without Founders, so that the partition is never bootstrapped again
 		if err := k.Service.CheckRoom(); err != nil {
 			return fmt.Errorf("taking a replica: %w", err)
 		}
@@ -187,7 +192,7 @@ func (k *keeper) open(p Partition) error {
 	return nil
 }
 
-// report keeps the catalog current about a partition that this process leads, or has led.
+// report keeps the catalog's report up to date for a partition that this process leads, or has led.
 func (k *keeper) report(ctx context.Context, v View, p Partition, status *raft.Status) error {
 	host, isHosted := k.Service.Report(k.partition)
 	host.Problems = append(host.Problems, k.failingCopies(v, status)...)
@@ -200,7 +205,8 @@ func (k *keeper) report(ctx context.Context, v View, p Partition, status *raft.S
 	if change.IsRival {
 		known = p.Rival
 	}
-	// The status may be older than the host, and lack the ID of a group that has just been founded.
+	// Compare the group ID, too. An earlier report may have used a status that was older than host,
+	// and so lacked the ID of a group that had just been bootstrapped.
 	isCurrent := known.GroupID == change.GroupID && slices.Equal(known.Voters, change.Voters) &&
 		known.Host.Equal(host)
 	switch isOwn := known.System == k.Site.System; {
@@ -212,8 +218,8 @@ func (k *keeper) report(ctx context.Context, v View, p Partition, status *raft.S
 	return k.propose(ctx, Change{Report: change})
 }
 
-// failingCopies returns a problem for each process that runs, and whose voter has not been good for
-// a while. Only the leader sees that.
+// failingCopies returns a problem for each running process whose voter has been unhealthy for a
+// while. Only the leader can detect that.
 func (k *keeper) failingCopies(v View, status *raft.Status) (problems []string) {
 	failingSince := map[string]time.Time{}
 	for _, m := range status.Members {
@@ -242,7 +248,8 @@ func votersIn(status *raft.Status) (addresses []string) {
 	return addresses
 }
 
-// addressOf knows that the configuration has no address for the only member of a restored group.
+// addressOf returns a member's address. For the reporting member, it uses the status, because the
+// configuration contains no address for the only member of a restored group.
 func addressOf(m *raft.MemberInfo, status *raft.Status) string {
 	if m.Id == status.Id {
 		return status.Address
@@ -250,9 +257,10 @@ func addressOf(m *raft.MemberInfo, status *raft.Status) string {
 	return m.Address
 }
 
-// spareIn returns a member that a leader should remove, or zero. A voter goes only if enough others
-// are good. In place of a voter that is not good, a new holder counts even without a vote: it takes
-// none beside such a voter.
+// spareIn returns a member that the leader should remove, or zero. A voter is removed only if
+// enough other voters are healthy. If the voter itself lags, an up-to-date new holder counts as one
+// of them even before its promotion, because a learner does not promote itself while a voter is
+// unhealthy.
 func spareIn(status *raft.Status, v View, p Partition) uint64 {
 	if status.Role != raft.Status_LEADER || len(p.Holders) == 0 {
 		return 0
@@ -265,7 +273,7 @@ func spareIn(status *raft.Status, v View, p Partition) uint64 {
 			good++
 		}
 		mayGo := !spare.Voter || good >= wanted || good == 1 && v.mayLeaveAlone(p, address)
-		// Beside three good voters, one that is away only raises the majority.
+		// With three healthy voters, a fourth that is down only increases the quorum.
 		isBurden := spare.Voter && !raftstatus.IsCopy(status, spare) && !v.isRunning(address)
 		if mayGo && (isBurden || !slices.Contains(p.Holders, address)) {
 			return spare.Id
@@ -274,15 +282,15 @@ func spareIn(status *raft.Status, v View, p Partition) uint64 {
 	return 0
 }
 
-// hasNewHolder reports whether a holder is up to date, and has no vote yet.
+// hasNewHolder reports whether a holder is up to date, but is not a voter yet.
 func hasNewHolder(leader *raft.Status, p Partition) bool {
 	return slices.ContainsFunc(leader.Members, func(m *raft.MemberInfo) bool {
 		return !m.Voter && slices.Contains(p.Holders, m.Address) && raftstatus.IsUpToDate(leader, m)
 	})
 }
 
-// isLeftBehind reports whether the partition has removed a member that cannot learn of it, because
-// all others that it knows have moved, too.
+// isLeftBehind reports whether the partition has removed this member without the member learning of
+// it. That happens if all the other members that it knows have moved away, too.
 func (k *keeper) isLeftBehind(ctx context.Context, p Partition, own *raft.Status) bool {
 	client := raft.NewClient(k.System)
 	defer client.Close()

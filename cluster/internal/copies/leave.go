@@ -17,10 +17,11 @@ func (p *Process) isLeaving() bool {
 	}
 }
 
-// Leave has the copies of this process move, while other sites can take them. It returns the number
-// of those that remain, when no copy of the cluster has moved for the time of Patience. If a
-// partition would lose its majority, it waits for ReplaceAfter instead. It also reports whether the
-// copies simply have nowhere to go, as in a cluster of three. It is called once.
+// Leave moves the copies of this process away, for as long as other sites can take them, and
+// returns the number of copies that remain. It gives up when no copy in the cluster has moved for
+// the duration of Patience. If stopping would cost a partition its quorum, it waits for
+// ReplaceAfter instead. lacksSites is true if the copies simply have nowhere to go, as in a cluster
+// of three. Call Leave only once.
 func (p *Process) Leave(ctx context.Context) (remaining int, lacksSites bool) {
 	close(p.leaving)
 	former, lastMove := p.Cluster.View(), time.Now()
@@ -29,7 +30,7 @@ func (p *Process) Leave(ctx context.Context) (remaining int, lacksSites bool) {
 		if !slices.EqualFunc(v.Partitions, former.Partitions, haveSameVoters) {
 			former, lastMove = v, time.Now()
 		}
-		// Two other sites are enough for a majority, if they take the place of one that is away.
+		// Two other sites are enough for a quorum, if one of them replaces a voter that is down.
 		isNeeded := p.Cluster.HasLease() && (p.canLeave(v) || v.countTakers(p.Site.Address) == 2) &&
 			slices.ContainsFunc(v.Partitions, p.isNeededIn(v))
 		if isNeeded {
@@ -45,8 +46,8 @@ func (p *Process) Leave(ctx context.Context) (remaining int, lacksSites bool) {
 
 func haveSameVoters(a, b Partition) bool { return slices.Equal(a.Voters, b.Voters) }
 
-// isNeededIn returns a test for the partitions that work, and whose voters that stay are no
-// majority.
+// isNeededIn returns a function that reports whether a working partition would lose its quorum
+// without this process.
 func (p *Process) isNeededIn(v View) func(Partition) bool {
 	return func(partition Partition) bool {
 		staying := 0
@@ -60,7 +61,8 @@ func (p *Process) isNeededIn(v View) func(Partition) bool {
 	}
 }
 
-// canLeave reports whether three other sites can take the copies, or the only other one has them.
+// canLeave reports whether three other sites can take the copies, or the only other site already
+// has them.
 func (p *Process) canLeave(v View) bool {
 	others := v.countTakers(p.Site.Address)
 	hasThirdVoter := func(partition Partition) bool { return len(partition.Voters) > 2 }
@@ -76,14 +78,14 @@ func (p *Process) countMembers() (count int) {
 	return count
 }
 
-// Stop closes the members, each when the running turns of its partition are committed. It is called
-// once, and Run has its errors.
+// Stop closes the members, each as soon as the running turns of its partition are committed. Call
+// it only once. Run returns the errors.
 func (p *Process) Stop() {
 	close(p.stopping)
 	<-p.stopped
 }
 
-// close closes the member. Until ctx ends, it first lets the running turns commit.
+// close closes the member. It first lets the running turns commit, unless ctx ends.
 func (k *keeper) close(ctx context.Context) error {
 	m := k.member.Load()
 	if m == nil {
@@ -99,8 +101,8 @@ func (k *keeper) close(ctx context.Context) error {
 	return m.Close(context.Background())
 }
 
-// hasLeavingLeader reports whether a member follows a process that stops, too. That one needs a
-// majority for its last turns.
+// hasLeavingLeader reports whether a member's leader is in a process that is also stopping. That
+// leader needs a quorum to commit its last turns.
 func (k *keeper) hasLeavingLeader(ctx context.Context, m *raftactor.Member) bool {
 	status, _ := m.Status(ctx)
 	for _, other := range status.GetMembers() {

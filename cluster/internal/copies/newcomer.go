@@ -13,10 +13,11 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// A process that begins with an empty directory may be the replacement of one whose directory is
-// gone. The deployment discards the next directory as soon as this process is ready. So a new
-// process does not wait for ReplaceAfter: it marks the sites that are away as leaving. And it is
-// ready only when each partition has all of its copies in processes that stay.
+// A process that starts with an empty directory may be replacing a process whose directory is gone.
+// The deployment discards the next directory as soon as this process is ready. A new process
+// therefore does not wait for ReplaceAfter, but marks the sites that are down as leaving. It
+// becomes ready only when each partition has all of its copies in running processes that are not
+// leaving.
 //
 // The catalog alone cannot show that, because a process that has just been killed still has its
 // lease. So the new process also asks each voter.
@@ -30,10 +31,11 @@ var errNoView = errors.New("the partitions of durable grains are not known yet")
 type arrival struct {
 	*Process
 	client *raft.Client
-	// replaced has the actor system of each site that was marked, by its address. A site that still
-	// runs takes the mark back, and does not get it again.
+	// replaced maps the address of each site that was marked as leaving to its actor system. A site
+	// that is still running removes the mark, and is then not marked again.
 	replaced map[string]string
-	// isComplete has the partitions that have had all their copies since the start of the process.
+	// isComplete contains the partitions that have had all their copies at some time since this
+	// process started.
 	isComplete map[int]bool
 }
 
@@ -46,7 +48,7 @@ func (p *Process) arrive(ctx context.Context) {
 		switch {
 		case !v.Running[p.Site.System], len(v.Partitions) == 0 && v.hasSeenData():
 			p.lack.Store(&errNoView)
-		case len(v.Partitions) == 0: // a deployment that adds the first durable kind must go on
+		case len(v.Partitions) == 0: // a deployment that adds the first durable kind must continue
 			p.lack.Store(nil)
 		default:
 			a.replaceAbsent(ctx, v)
@@ -61,7 +63,7 @@ func (p *Process) arrive(ctx context.Context) {
 	}
 }
 
-// replaceAbsent marks the holders that do not run.
+// replaceAbsent marks the holders that are not running as leaving.
 func (a *arrival) replaceAbsent(ctx context.Context, v View) {
 	for _, partition := range v.Partitions {
 		for _, address := range partition.Holders {
@@ -80,7 +82,7 @@ func (a *arrival) replaceAbsent(ctx context.Context, v View) {
 	}
 }
 
-// checkPartitions returns the reason why a partition could not lose a further process, or nil.
+// checkPartitions returns an error if a partition is not yet ready to lose another process.
 func (a *arrival) checkPartitions(ctx context.Context, v View) error {
 	if v.site(a.Site.Address).System != a.Site.System {
 		return errNoView

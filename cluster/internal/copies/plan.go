@@ -8,11 +8,13 @@ import (
 const (
 	// wanted is the number of copies of a partition.
 	wanted = 3
-	// movesMax limits the partitions that move at once, because calls wait behind their snapshots.
+	// movesMax limits the number of partitions that move at once, because their snapshots delay
+	// calls.
 	movesMax = 2
 )
 
-// A planner chooses the next moves. It has no memory: the catalog has all that it needs.
+// A planner chooses the next moves. It keeps no state between plans: the catalog contains all that
+// it needs.
 type planner struct {
 	View
 	// isLost reports whether an address has been silent for longer than ReplaceAfter.
@@ -59,7 +61,8 @@ func plan(v View, isLost func(address string) bool) *Plan {
 	return next
 }
 
-// isUnderWay reports whether a partition moves, and can finish that. Others hold up no move.
+// isUnderWay reports whether a partition is moving, and can finish its move. Only these partitions
+// count towards movesMax.
 func (p planner) isUnderWay(partition Partition) bool {
 	cannotJoin := func(holder string) bool {
 		return !p.isRunning(holder) || p.isGone(partition, holder)
@@ -72,13 +75,14 @@ func (p planner) isUnderWay(partition Partition) bool {
 		!slices.ContainsFunc(partition.Voters, cannotLeave)
 }
 
-// isGone reports whether a holder is to be replaced. One that has no copy yet is not waited for.
+// isGone reports whether a holder should be replaced. A holder that has no copy yet is replaced
+// without waiting for ReplaceAfter.
 func (p planner) isGone(partition Partition, holder string) bool {
 	return p.site(holder).IsLeaving || p.isLost(holder) ||
 		!p.takesCopies(p.site(holder)) && !slices.Contains(partition.Voters, holder)
 }
 
-// repair returns holders that are nearer to three that stay, or nil.
+// repair returns new holders that are one step closer to three available sites, or nil.
 func (p planner) repair(partition Partition) []string {
 	holders := partition.Holders
 	for _, holder := range holders {
@@ -110,16 +114,17 @@ func (p planner) repair(partition Partition) []string {
 	return nil
 }
 
-// mayLeaveAlone reports whether a voter may leave a partition to its only other one. Two voters
-// survive no failure anyway, and the partition would stop with the process that leaves.
+// mayLeaveAlone reports whether a leaving voter may leave a partition to its only other voter. Two
+// voters survive no failure anyway, and the partition would otherwise stop together with the
+// leaving process.
 func (v View) mayLeaveAlone(partition Partition, voter string) bool {
 	others := without(partition.Voters, voter)
 	return len(partition.Voters) == 2 && len(others) == 1 && v.stays(others[0]) &&
 		v.isRunning(voter) && v.site(voter).IsLeaving
 }
 
-// improve returns holders in more zones, or with a more even load, or nil. It moves the copy for
-// which that gains most.
+// improve returns new holders that span more zones or balance the load better, or nil. It moves the
+// one copy whose move gains the most.
 func (p planner) improve(partition Partition) (improved []string) {
 	holders := partition.Holders
 	isAway := func(holder string) bool { return !p.isRunning(holder) }
@@ -142,7 +147,8 @@ func (p planner) improve(partition Partition) (improved []string) {
 	return improved
 }
 
-// A cost counts the other copies in a site's zone, and then the partitions of the site.
+// A cost rates a site as a holder. It compares first the number of the partition's other copies in
+// the site's zone, and then the number of the site's partitions.
 type cost struct{ neighbours, load int }
 
 func (c cost) compare(other cost) int {
@@ -159,7 +165,7 @@ func (p planner) cost(address string, others []string) cost {
 	return c
 }
 
-// best returns the site with the lowest cost beside other holders, or "".
+// best returns the site with the lowest cost as an addition to the holders others, or "".
 func (p planner) best(others []string) (best string) {
 	for _, s := range p.Sites {
 		if p.takesCopies(s) && !slices.Contains(others, s.Address) &&
@@ -192,7 +198,8 @@ func (p planner) forgotten() (addresses []string) {
 	return addresses
 }
 
-// planFounding returns the plan that founds the partitions, or nil if they must not be founded now.
+// planFounding returns the plan that bootstraps the partitions, or nil if they must not be
+// bootstrapped now.
 func planFounding(v View, founders []string, count int) *Plan {
 	isMissing := func(founder string) bool {
 		return !v.isRunning(founder) || v.site(founder).Partitions != count

@@ -11,8 +11,8 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// Problems returns those that every process sees. founders is their number in its options: one
-// founder alone is meant to have the only copies.
+// Problems returns the cluster-wide problems. founders is the configured number of founders. With a
+// single founder and a single site, having only one copy is not a problem.
 func (v View) Problems(founders int) (problems []string) {
 	if len(v.Kinds()) == 0 && len(v.running().Sites) == 0 {
 		return nil
@@ -28,7 +28,7 @@ func (v View) Problems(founders int) (problems []string) {
 	}
 	for k, p := range v.Partitions {
 		for _, problem := range v.problemsOf(k, p) {
-			if !slices.Contains(problems, problem) { // all leaders report a problem of one process
+			if !slices.Contains(problems, problem) { // several leaders may report the same process
 				problems = append(problems, problem)
 			}
 		}
@@ -52,7 +52,7 @@ func (v View) problemsOf(k int, p Partition) (problems []string) {
 	}
 	problems = append(problems, p.Host.Problems...)
 	for _, f := range p.Host.Failures {
-		// A sound message also fails, while it waits for a start, an upgrade or room.
+		// Even a valid message fails while it waits for a start, an upgrade or free space.
 		problems = append(problems, fmt.Sprintf(
 			"the message %s for the durable grain %q of kind %q fails, and is tried again (see "+
 				"\"Failing messages\" in docs/grains/operating.md): %s",
@@ -61,7 +61,7 @@ func (v View) problemsOf(k int, p Partition) (problems []string) {
 	return problems
 }
 
-// copyProblems names the partitions that lack copies.
+// copyProblems returns the problems of the partitions that lack copies.
 func (v View) copyProblems(isAlone bool) (problems []string) {
 	var unreported, short []int
 	missing := map[string][]int{}
@@ -97,7 +97,7 @@ func (v View) copyProblems(isAlone bool) (problems []string) {
 	return problems
 }
 
-// Notes names the partitions that would lose their majority with one zone.
+// Notes returns a note for each zone whose loss would cost some partitions their quorum.
 func (v View) Notes() (notes []string) {
 	endangered := map[string][]int{}
 	for k, p := range v.Partitions {
@@ -118,7 +118,7 @@ func (v View) Notes() (notes []string) {
 	return notes
 }
 
-// settingProblems compares the options of the sites that run.
+// settingProblems returns a problem for each running site whose options differ from the cluster's.
 func (v View) settingProblems() (problems []string) {
 	running := v.running()
 	kinds := running.Kinds()
@@ -139,8 +139,8 @@ func (v View) settingProblems() (problems []string) {
 	return problems
 }
 
-// Problems returns those of this process's copies. It leaves out the ones that the catalog shows,
-// and those that are a part of each move.
+// Problems returns the problems of this process's copies. It omits the problems that the catalog
+// already shows, and those that are normal during a move.
 func (p *Process) Problems(ctx context.Context) (problems []string) {
 	expected := []raft.Problem_Kind{
 		raft.Problem_NO_LEADER, raft.Problem_VOTER_SILENT, raft.Problem_FOUNDING,

@@ -20,22 +20,24 @@ import (
 )
 
 const (
-	// The loops look for work after busyPause while something moves, and otherwise after idlePause.
-	// A new view wakes them.
+	// The loops poll every busyPause while a partition moves, and otherwise every idlePause. A new
+	// view wakes them early.
 	busyPause, idlePause = 50 * time.Millisecond, time.Second
 	// stepTimeout limits each request, so that a loop sees newer views.
 	stepTimeout = 5 * time.Second
 )
 
-// A Cluster has the catalog.
+// A Cluster gives access to the catalog in the cluster's group.
 type Cluster interface {
 	View() View
 	Propose(context.Context, Change) error
-	// Kinds returns the present value for Site.Kinds.
+	// Kinds returns the current value for Site.Kinds.
 	Kinds() []string
-	// RecordData is called when the partitions are known to exist. It makes Site.HasSeenData last.
+	// RecordData is called when the partitions are known to exist. It stores Site.HasSeenData
+	// durably.
 	RecordData()
-	// RecordArrival is called when a new process has become ready. It ends Config.IsNew for good.
+	// RecordArrival is called when a new process has become ready. It clears Config.IsNew for all
+	// later starts.
 	RecordArrival()
 	// HasLease reports whether the process has a lease, and so whether its view is current.
 	HasLease() bool
@@ -44,47 +46,50 @@ type Cluster interface {
 // Config describes a process that holds copies.
 type Config struct {
 	Cluster Cluster
-	// Name is that of the cluster.
+	// Name is the name of the cluster.
 	Name    string
 	System  *actor.ActorSystem
 	Service *durable.Service
 	Logger  *slog.Logger
 	Site    Site
-	// Options are those of the process's member in the cluster's group, with the ID of a founder.
+	// Options contains the options of the process's member in the cluster's group. In a founder, ID
+	// is set.
 	Options raftactor.Options
-	// Founders are the addresses in the options, in order.
+	// Founders lists the sorted addresses of the founders in the options.
 	Founders []string
-	// IsNew: the process has begun with an empty directory, and has not been ready since.
+	// IsNew is true if the process has started with an empty directory, and has not been ready
+	// since.
 	IsNew bool
-	// ReplaceAfter is the silence after which a site is lost. Patience is the time for a move
-	// that a leaving process waits for.
+	// ReplaceAfter is how long a site may be down before it counts as lost. Patience is how long a
+	// leaving process waits for the next copy to move.
 	ReplaceAfter, Patience time.Duration
 }
 
-// A Process has the copies of one site. Its methods are safe for concurrent use.
+// A Process manages the copies of one site. Its methods are safe for concurrent use.
 type Process struct {
 	Config
 	keepers []*keeper
-	// leaving is closed when the process begins to stop in order, stopping when its members are to
-	// stop, and stopped when they have.
+	// leaving is closed when the process begins a graceful shutdown, stopping when its members
+	// should stop, and stopped when they have stopped.
 	leaving, stopping, stopped chan struct{}
 	// lack is the reason why a new process is not ready, or nil.
 	lack atomic.Pointer[error]
-	// silent has the time since which each known address has not been running. run owns it.
+	// silent records, for each known address that is not running, since when. Run owns it.
 	silent map[string]time.Time
 }
 
-// groupInfix separates the name of the cluster from the number of a partition, in that of its
-// group. "raftctl backup --all" recognizes partitions by it.
+// groupInfix separates the cluster's name from the partition's number in the name of the
+// partition's group. "raftctl backup --all" recognizes partitions by it.
 const groupInfix = ".durable."
 
-// GroupName returns the name of the group of a partition. It has the count, because that decides
-// the partition of each grain.
+// GroupName returns the name of a partition's group. The name contains the number of partitions,
+// because that number determines the partition of each grain.
 func GroupName(cluster string, partition, count int) string {
 	return fmt.Sprintf("%s%s%d-of-%d", cluster, groupInfix, partition, count)
 }
 
-// New returns a process that has not started. It fails if the stored partitions do not fit.
+// New returns a process that has not started. It fails if the stored number of partitions differs
+// from the configured one.
 func New(c Config) (*Process, error) {
 	p := &Process{
 		Config: c, silent: map[string]time.Time{},
@@ -116,7 +121,7 @@ func New(c Config) (*Process, error) {
 	return p, nil
 }
 
-// Run keeps the copies until ctx ends, and then closes their members.
+// Run manages the copies until ctx ends, and then closes their members.
 func (p *Process) Run(ctx context.Context) error {
 	var loops sync.WaitGroup
 	var failure error
@@ -140,7 +145,8 @@ func (p *Process) Run(ctx context.Context) error {
 	return failure
 }
 
-// runKeepers returns when all members are closed: at once when ctx ends, and in order after Stop.
+// runKeepers runs the keepers, and returns when all members are closed. They close at once when ctx
+// ends, and gracefully after Stop.
 func (p *Process) runKeepers(ctx context.Context) error {
 	defer close(p.stopped)
 	keeping, stop := context.WithCancel(ctx)
@@ -161,12 +167,14 @@ func (p *Process) runKeepers(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// nextChange returns what this process has to enter: its site, or a plan.
+// nextChange returns the next change that this process should propose: an update of its site, or a
+// plan.
 func (p *Process) nextChange(v View) (change Change, ok bool) {
 	p.observe(v)
 	site := p.Site
 	site.Kinds, site.IsLeaving = p.Cluster.Kinds(), p.isLeaving()
-	if site.IsLeaving && !site.HasSeenData && !v.IsFounded() { // no other site may be left to do it
+	// Remove the own site now, because no other site may be left to do it.
+	if site.IsLeaving && !site.HasSeenData && !v.IsFounded() {
 		change.Plan = v.PlanWithdrawal(site.Address)
 		return change, change.Plan != nil
 	}
@@ -183,7 +191,8 @@ func (p *Process) nextChange(v View) (change Change, ok bool) {
 	return change, change.Plan != nil
 }
 
-// observe times the silence of others. A process that is not running itself cannot judge that.
+// observe measures how long the other sites have been down. While this process itself does not
+// count as running, it cannot judge that, and measures nothing.
 func (p *Process) observe(v View) {
 	silent := map[string]time.Time{}
 	check := func(address string) {
@@ -213,7 +222,8 @@ func (p *Process) isLost(address string) bool {
 	return isSilent && time.Since(since) > p.ReplaceAfter
 }
 
-// propose pauses afterwards, so that two processes that disagree cannot flood the cluster's group.
+// propose proposes a change, and then pauses, so that two processes that disagree cannot flood the
+// cluster's group.
 func (p *Process) propose(ctx context.Context, c Change) error {
 	defer wait(ctx, busyPause, nil, nil)
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
@@ -221,9 +231,9 @@ func (p *Process) propose(ctx context.Context, c Change) error {
 	return p.Cluster.Propose(ctx, c)
 }
 
-// CheckReady returns an error while the stop of another process could cost a majority. Each copy
-// must have been current once since the start, or have no leader from which to catch up. A new
-// process also waits until all partitions have their copies.
+// CheckReady returns an error while stopping another process could cost a quorum. Each copy must
+// have caught up once since the start, or have no leader from which to catch up. A new process also
+// waits until all partitions have all their copies.
 func (p *Process) CheckReady() error {
 	if slices.ContainsFunc(p.keepers, func(k *keeper) bool { return !k.isCaughtUp.Load() }) {
 		return errors.New("the replicas of durable grains are catching up")
@@ -234,7 +244,7 @@ func (p *Process) CheckReady() error {
 	return nil
 }
 
-// wait returns after a time, or when a channel is ready.
+// wait blocks until pause has passed, one of the channels is ready, or ctx is done.
 func wait(ctx context.Context, pause time.Duration, first, second <-chan struct{}) {
 	select {
 	case <-time.After(pause):

@@ -16,7 +16,8 @@ func (p *Process) listsGroups() bool {
 	return isOnDisk || p.Options.Store == nil
 }
 
-// storedGroups returns the groups in the store, or at least its partitions.
+// storedGroups returns the groups in the store. If the store cannot list its groups, it returns
+// only the partitions.
 func (p *Process) storedGroups() (groups []string, err error) {
 	if p.listsGroups() {
 		return raftactor.StoredGroups(p.System, p.Options)
@@ -34,8 +35,8 @@ func (p *Process) storedGroups() (groups []string, err error) {
 	return groups, nil
 }
 
-// isStored reports whether the store has a partition that is not open. A copy that a repair has
-// emptied does not count: like a new one, it has to join the voters in the catalog.
+// isStored reports whether the store contains a partition, which must not be open. A copy that a
+// repair has emptied does not count: like a new copy, it has to join the voters in the catalog.
 func (p *Process) isStored(group string) (bool, error) {
 	o := p.Options
 	if p.listsGroups() {
