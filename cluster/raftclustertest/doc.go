@@ -13,11 +13,11 @@
 //
 // # Design
 //
-// Proto.Actor's remoting listens on a real port, and has no option for another listener. So this
-// package replaces it (remoting.go). The messages are encoded as remoting encodes them, and travel
-// on the simulated network, where the cuts and kills of the test meet them. The provider, its
-// groups and its stores are the real ones.
+// Proto.Actor's remoting listens on a real port, and has no option for a different listener, so
+// this package replaces it (remoting.go). The messages are encoded as remoting encodes them, and
+// travel on the simulated network, where the test's partitions and kills affect them. The provider,
+// its groups and its stores are the real ones.
 //
-// Gossip is local to each process, because its loop could not rest while a test lets a month pass.
-// The provider does not use it.
+// Gossip stays local to each process, because its loop would keep running while a test skips a
+// month. The provider does not use gossip.
 package raftclustertest

@@ -14,19 +14,19 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// These are the values of Proto.Actor's remoting and of gRPC.
+// These values are the same as in Proto.Actor's remoting and in gRPC.
 const (
 	dialsMax               = 5
 	dialPause, dialTimeout = 2 * time.Second, 20 * time.Second
 )
 
-// An endpoint sends the messages for one address, in order. It ends with its connection, or if it
-// gets none. Its waiting messages are then dead letters, and the watched actors count as
-// terminated.
+// An endpoint sends the messages for one address, in order. It ends when its connection breaks, or
+// if it cannot connect. Its queued messages then become dead letters, and the watched actors count
+// as terminated.
 type endpoint struct {
 	remoting *remoting
 	address  string
-	// woken has a value if the queue may have grown.
+	// woken receives a value when the queue may have grown.
 	woken chan struct{}
 
 	// Guarded by the mutex of the remoting.
@@ -34,10 +34,11 @@ type endpoint struct {
 	watches map[watch]bool
 }
 
-// A watch has the IDs of an actor in this system, and of the one that it watches at an endpoint.
+// A watch contains the IDs of an actor in this system, and of the remote actor that it watches.
 type watch struct{ watcher, watched string }
 
-// endpointAt starts an endpoint if the address has none. The caller holds mu.
+// endpointAt returns the endpoint for an address, and starts one if there is none. The caller holds
+// mu.
 func (r *remoting) endpointAt(address string) *endpoint {
 	e := r.endpoints[address]
 	if e == nil {
@@ -50,7 +51,7 @@ func (r *remoting) endpointAt(address string) *endpoint {
 	return e
 }
 
-// enqueue is called with the mutex of the remoting.
+// enqueue queues a frame. The caller holds the mutex of the remoting.
 func (e *endpoint) enqueue(f frame) {
 	e.queue = append(e.queue, f)
 	select {
@@ -69,7 +70,7 @@ func (e *endpoint) run() {
 	}
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	go func() {
-		_, _ = io.Copy(io.Discard, conn) // the other side sends nothing but its end
+		_, _ = io.Copy(io.Discard, conn) // the peer sends nothing: this detects a close
 		cancel()
 	}()
 	e.remoting.system.EventStream.Publish(&remote.EndpointConnectedEvent{Address: e.address})

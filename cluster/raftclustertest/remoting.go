@@ -16,16 +16,16 @@ import (
 // remotingPort is the port of remoting on each simulated host.
 const remotingPort = ":8080"
 
-// A remoting takes the place of Proto.Actor's in one actor system. It is the [actor.Process] of all
-// PIDs in other systems, and safe for concurrent use.
+// A remoting replaces Proto.Actor's remoting in one actor system. It is the [actor.Process] for all
+// PIDs in other systems, and is safe for concurrent use.
 type remoting struct {
 	system *actor.ActorSystem
-	// running ends all goroutines and connections.
+	// running is the context of all goroutines and connections. stop cancels it.
 	running context.Context
 	stop    context.CancelFunc
 
 	mu sync.Mutex
-	// endpoints are those that have not ended, by address. mu also guards their queues and watches.
+	// endpoints contains the active endpoints, by address. mu also guards their queues and watches.
 	endpoints map[string]*endpoint
 }
 
@@ -37,7 +37,8 @@ type frame struct {
 	Data           []byte
 }
 
-// A framePID lacks the process that an [actor.PID] remembers, which belongs to one system.
+// A framePID is a PID on the wire. It omits the process that an [actor.PID] caches, which is valid
+// only in one actor system.
 type framePID struct {
 	Address, ID string
 	RequestID   uint32
@@ -64,7 +65,7 @@ func startRemoting(system *actor.ActorSystem) (*remoting, error) {
 	}
 	r := &remoting{system: system, endpoints: map[string]*endpoint{}}
 	r.running, r.stop = context.WithCancel(context.Background())
-	context.AfterFunc(r.running, func() { _ = listener.Close() }) // a kill has closed it
+	context.AfterFunc(r.running, func() { _ = listener.Close() }) // a kill has already closed it
 	system.ProcessRegistry.Address = listener.Addr().String()
 	system.ProcessRegistry.RegisterAddressResolver(func(*actor.PID) (actor.Process, bool) {
 		return r, true
@@ -133,7 +134,7 @@ func (r *remoting) accept(listener net.Listener) {
 	}
 }
 
-// receive delivers the messages of one connection, until that ends.
+// receive delivers the messages of one connection, until the connection ends.
 func (r *remoting) receive(conn net.Conn) {
 	ctx, cancel := context.WithCancel(r.running)
 	defer cancel()

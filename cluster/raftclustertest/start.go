@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	// clusterName is that of [Durable].
+	// clusterName is the name of the cluster that [Durable] starts.
 	clusterName = "cluster"
-	// lingerTime is the time for which Cluster.Shutdown keeps remoting after the provider's end.
+	// lingerTime is how long Cluster.Shutdown keeps remoting running after the provider has ended.
 	lingerTime = 2 * time.Second
 	// never is a gossip interval that no test reaches.
 	never = 200 * 365 * 24 * time.Hour
@@ -116,8 +116,9 @@ func startMember(c *cluster.Cluster) error {
 // grpcLogger guards the global logger of gRPC, which remoting replaces at each start.
 var grpcLogger sync.Mutex
 
-// registerKinds runs the first steps of StartMember, which alone can register the kinds. Its next
-// step panics, because the provider has given remoting an invalid port.
+// registerKinds runs StartMember for its first steps, because that is the only way to register the
+// kinds. The following step panics on the invalid port of remoting, and registerKinds recovers from
+// that.
 func registerKinds(c *cluster.Cluster) {
 	grpcLogger.Lock()
 	defer grpcLogger.Unlock()
@@ -127,7 +128,7 @@ func registerKinds(c *cluster.Cluster) {
 			panic(reason)
 		}
 	}()
-	c.Config.RemoteConfig.Port = -1 // also if the program has changed it
+	c.Config.RemoteConfig.Port = -1 // even if the program has changed it
 	c.StartMember()
 }
 
@@ -140,7 +141,7 @@ type service struct {
 	isAborted atomic.Bool
 }
 
-// Ready is the probe /readyz, and also waits for the partitions to have leaders.
+// Ready checks the same as the probe /readyz, and also waits until the partitions have leaders.
 func (s *service) Ready(ctx context.Context) error {
 	if err := s.provider.Ready(ctx); err != nil {
 		return err
@@ -161,7 +162,7 @@ func (s *service) Abort() {
 	s.remoting.stop()
 }
 
-// Close has the steps of Cluster.Shutdown.
+// Close performs the same steps as Cluster.Shutdown.
 func (s *service) Close() error {
 	c := s.cluster
 	if !c.ActorSystem.IsStopped() {
