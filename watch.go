@@ -24,7 +24,7 @@ type Change[S, C, R any] struct {
 	Err     error
 }
 
-// Watch yields the present state, and then each command with its result, in order. The loop ends
+// Watch yields the current state, and then each command with its result, in order. The loop ends
 // with an error when ctx is done, the member is closed or the group is deleted.
 //
 // Each loop applies the commands to its own copy of the state, so a slow loop delays neither the

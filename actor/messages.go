@@ -302,7 +302,7 @@ type Problem = raftpb.Problem
 //     that it lacks. Only the leader's status contains them.
 type MemberInfo = raftpb.MemberInfo
 
-// Queues contains the present sizes of a member's queues, which [Limits] bounds. It is an alias of
+// Queues contains the current sizes of a member's queues, which [Limits] bounds. It is an alias of
 // [raftpb.Queues], which documents all fields. Requests counts the requests in the mailbox, and
 // Pending counts the accepted requests without a reply.
 type Queues = raftpb.Queues

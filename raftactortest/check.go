@@ -174,7 +174,7 @@ func (r *run[S, C, R]) messages() raftactor.Messages[C, R] {
 // applyDuringSnapshot applies a command to busy, between the start and the end of a snapshot. The
 // other states must not have applied the command yet.
 func (r *run[S, C, R]) applyDuringSnapshot(proposed *raft.Propose) (result string, err error) {
-	if r.options.Codec != nil || r.index == 1 { // no command can change such a snapshot
+	if r.options.Codec != nil || r.index == 1 { // no command can change this snapshot
 		return r.applyTo(r.busy, proposed)
 	}
 	image, err := strict.Capture(r.busy, codec.OriginNew, nil)

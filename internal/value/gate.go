@@ -31,7 +31,7 @@ func (g *gate) hold() (release func()) {
 	})
 }
 
-// wait waits until the present holds are released, or ctx is done.
+// wait waits until the current holds are released, or ctx is done.
 func (g *gate) wait(ctx context.Context) { awaitRelease(ctx, g.last.Load()) }
 
 // opened returns a channel that is closed when wait would return, or nil if the gate is open.

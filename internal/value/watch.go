@@ -17,7 +17,7 @@ type Change struct {
 	Err            error
 }
 
-// Watch yields the present state, and then each command with its result. It returns nil when yield
+// Watch yields the current state, and then each command with its result. It returns nil when yield
 // has returned false.
 func (v *Value) Watch(ctx context.Context, yield func(Change) bool) error {
 	watch := func(ctx context.Context) error { return v.watch(ctx, yield) }
