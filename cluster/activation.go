@@ -47,8 +47,8 @@ type activation struct {
 	failure, lastPanic atomic.Pointer[string]
 	// turnBegan is the instant at which the current message, start or stop began. It is zero while
 	// the grain is idle.
-	turnBegan atomic.Int64
-	debts     debts
+	turnBegan  atomic.Int64
+	unanswered unansweredRequests
 	// awaitedRequests counts the queued requests that a handover of durable grains is waiting for.
 	// The handover then also depends on all turns that run before these requests.
 	awaitedRequests atomic.Int64
@@ -215,7 +215,7 @@ func newMailbox(props *actor.Props) actor.Mailbox {
 }
 
 // countAnswers is the last sender middleware of the grain and its descendants. It removes a request
-// from the grain's debts when it is answered, or forwarded to an actor outside the grain.
+// from a.unanswered when it is answered, or forwarded to an actor outside the grain.
 func (a *activation) countAnswers(next actor.SenderFunc) actor.SenderFunc {
 	return func(ctx actor.SenderContext, target *actor.PID, envelope *actor.MessageEnvelope) {
 		caller := envelope.Sender
@@ -226,9 +226,9 @@ func (a *activation) countAnswers(next actor.SenderFunc) actor.SenderFunc {
 			next(ctx, target, envelope)
 		}
 		if isRouter(target) {
-			a.debts.remove(target)
+			a.unanswered.remove(target)
 		} else if isRouter(caller) && !strings.HasPrefix(target.GetId(), a.name) {
-			a.debts.remove(caller) // another actor answers
+			a.unanswered.remove(caller) // another actor answers
 		}
 	}
 }

@@ -77,7 +77,7 @@ func (g *gate) InvokeUserMessage(message any) {
 		// other gate may reject it as not delivered.
 		delete(request.Header, destinationHeader)
 		delete(request.Header, awaitedHeader)
-		a.debts.add(request.Sender, began+caller.left)
+		a.unanswered.add(request.Sender, began+caller.left)
 		a.hasServed.Store(true)
 	}
 	if g.isStarting {
@@ -142,7 +142,7 @@ func (g *gate) InvokeSystemMessage(message any) {
 			g.stop()
 		}
 		if isRouter(m.Who) {
-			g.activation.debts.cancel(m.Who)
+			g.activation.unanswered.cancel(m.Who)
 		} else if !g.hasStopped {
 			g.invoker.InvokeSystemMessage(message)
 		}
@@ -192,7 +192,7 @@ func (g *gate) EscalateFailure(reason, message any) {
 		if g.activation.lastPanic.Store(new(textOf(reason))); g.isStarting {
 			g.activation.failure.Store(g.activation.lastPanic.Load())
 		} else if caller := actor.UnwrapEnvelopeSender(message); isRouter(caller) {
-			g.activation.debts.remove(caller)
+			g.activation.unanswered.remove(caller)
 		}
 		g.invoker.EscalateFailure(reason, message)
 		return
@@ -215,7 +215,7 @@ func (g *gate) drain(m move, mayRun bool) {
 	}
 	// A grain that sends messages to itself may never have an empty mailbox.
 	hasMessages := waiting > 0 && (g.backlog > 0 || m.age() < m.timeout/4)
-	hasWork := hasMessages || g.activation.debts.isAnyDue()
+	hasWork := hasMessages || g.activation.unanswered.isAnyDue()
 	if mayRun && !g.isStopping && hasWork && m.age() < m.workTime() {
 		g.watchCallers()
 		time.AfterFunc(min(max(m.age()/8, pollPause), tick), func() { g.activation.drain(m) })
@@ -231,7 +231,7 @@ func (g *gate) watchCallers() {
 	if g.move.age() < tick {
 		return
 	}
-	for _, caller := range g.activation.debts.unwatched() {
+	for _, caller := range g.activation.unanswered.unwatched() {
 		sendSystemMessage(g.ctx.ActorSystem(), caller, &actor.Watch{Watcher: g.ctx.Self()})
 	}
 }

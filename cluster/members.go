@@ -51,8 +51,8 @@ func (s *steward) hasReplacement(ctx context.Context, status *raft.Status) bool 
 		if m.Voter || !raftstatus.IsUpToDate(status, m) {
 			return false
 		}
-		if _, isSound := s.seatOf(s.router.current(), status, m); isSound { // moveVote promotes it
-			return true
+		if _, isReliable := s.seatOf(s.router.current(), status, m); isReliable {
+			return true // moveVote promotes it
 		}
 		own, _ := s.group.MemberStatus(ctx, m.Id) // a silent learner cannot replace a voter
 		return raftstatus.Has(own, raft.Problem_AWAITING_VOTE)
@@ -65,7 +65,7 @@ func (s *steward) hasReplacement(ctx context.Context, status *raft.Status) bool 
 // stopped just before this one started still has its lease. Once the check has passed, it is not
 // repeated.
 func (p *Provider) checkVoters(ctx context.Context) error {
-	if p.hasSpareVoter.Load() {
+	if p.hasCheckedVoters.Load() {
 		return nil
 	}
 	g := p.group()
@@ -84,7 +84,7 @@ func (p *Provider) checkVoters(ctx context.Context) error {
 			return fmt.Errorf("the voter at %s does not answer, and is not removed yet", m.Address)
 		}
 	}
-	p.hasSpareVoter.Store(true)
+	p.hasCheckedVoters.Store(true)
 	return nil
 }
 

@@ -91,10 +91,11 @@ func (p *Provider) beginAgain(join string) error {
 	p.host.reset()
 	p.router.update(&state{})
 	p.outlook.Store(nil)
-	if err := p.persist(func() error { return p.group().Discard(p.running) }); err != nil {
+	discard := func() error { return p.group().Discard(p.running) }
+	if err := p.retryUntilAvailable(discard); err != nil {
 		return err
 	}
-	return p.persist(func() error {
+	return p.retryUntilAvailable(func() error {
 		defer func() { join = "" }() // try join only once: that member may be gone
 		return p.openMember(join)
 	})

@@ -108,10 +108,10 @@ func TestAMoveDoesNotWaitForAnAnswerThatHasArrived(t *testing.T) {
 	}
 	h := nodes[1].provider.host
 	h.mu.Lock()
-	debts := &h.shards[shardID{"k", shardOf(grain)}].grains[grain].debts
+	unanswered := &h.shards[shardID{"k", shardOf(grain)}].grains[grain].unanswered
 	h.mu.Unlock()
 	nodes[1].drainShardOf(grain)
-	if !poll(patience/2, func() bool { return !debts.isAnyDue() }) {
+	if !poll(patience/2, func() bool { return !unanswered.isAnyDue() }) {
 		t.Error("the grain waits for the timeouts of its callers")
 	}
 }

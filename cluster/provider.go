@@ -60,8 +60,8 @@ type Provider struct {
 	openFailure atomic.Pointer[error]
 	// outlook is the last result of the lookout, or nil.
 	outlook atomic.Pointer[outlook]
-	// hasSpareVoter is true once checkVoters has passed.
-	hasSpareVoter atomic.Bool
+	// hasCheckedVoters is true once checkVoters has passed.
+	hasCheckedVoters atomic.Bool
 	// ended is done when the group has ended for good.
 	ended context.Context
 	end   context.CancelFunc
@@ -182,7 +182,7 @@ func (p *Provider) run(isMember bool, failed chan<- error) {
 	if isMember {
 		open = func() error { return p.openMember("") }
 	}
-	if err := p.persist(open); err != nil {
+	if err := p.retryUntilAvailable(open); err != nil {
 		failed <- err
 		return
 	}
@@ -204,9 +204,9 @@ func (p *Provider) run(isMember bool, failed chan<- error) {
 	p.follow(p.running, p.group())
 }
 
-// persist calls open, and retries it for as long as it fails only because other processes are not
-// available yet. After an error, the provider has stopped.
-func (p *Provider) persist(open func() error) error {
+// retryUntilAvailable calls open, and retries it for as long as it fails only because other
+// processes are not available yet. After an error, the provider has stopped.
+func (p *Provider) retryUntilAvailable(open func() error) error {
 	for {
 		err := open()
 		if err == nil {

@@ -56,9 +56,9 @@ func (r *router) zoneOf(v *view, member uint64) (zone string, isKnown bool) {
 	return "", false
 }
 
-// seatOf returns the seat of a member. isSound is true if the leader can rely on the member: it is
+// seatOf returns the seat of a member, and reports whether the leader can rely on the member: it is
 // up to date, holds a lease, has a known zone, and may vote.
-func (s *steward) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (_ seat, isSound bool) {
+func (s *steward) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (seat, bool) {
 	zone, isKnown := s.router.zoneOf(v, m.Id)
 	stays := slices.ContainsFunc(v.Processes, func(p process) bool {
 		return p.isMember(m.Id) && p.leaseState() == LeaseHeld
@@ -72,10 +72,10 @@ func (s *steward) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (_ se
 func (s *steward) seats(v *view, leader *raft.Status) []seat {
 	var voters, learners []seat
 	for _, m := range leader.Members {
-		switch next, isSound := s.seatOf(v, leader, m); {
-		case !isSound && m.Voter:
+		switch next, isReliable := s.seatOf(v, leader, m); {
+		case !isReliable && m.Voter:
 			return nil
-		case !isSound:
+		case !isReliable:
 		case m.Id == leader.Id:
 			voters = slices.Insert(voters, 0, next)
 		case m.Voter:
