@@ -5,8 +5,9 @@
 // queries when they are sent, so the sender may reuse its buffer. Within a process, both sides
 // share the bytes in replies, and must not change them.
 //
-// A request waits for the member's start and for a leader until its timeout. Commands of one actor
-// to one member are applied in the order in which they were sent, as far as they are applied.
+// A request waits for the member to start and for a leader, until its timeout. Commands that one
+// actor sends to one member are applied in the order in which they were sent, if they are applied
+// at all.
 //
 // Messages between actor systems can be lost, so the sender of a request needs a timeout. The
 // request_id of the sender's PID comes back with every reply, including DeadLetterResponse, which
@@ -85,7 +86,7 @@ func (Consistency) EnumDescriptor() ([]byte, []int) {
 	return file_actor_raft_proto_rawDescGZIP(), []int{0}
 }
 
-// Code is the reason of a rejection.
+// Code is the reason for a rejection.
 type Code int32
 
 const (
@@ -98,10 +99,10 @@ const (
 	Code_TOO_LARGE Code = 3
 	// The leader is transferring its leadership. Try again.
 	Code_TRANSFERRING Code = 4
-	// Another membership change is not committed, or the leader is new, or it has not yet received
-	// anything from the member, or not all members have the version of the command. Try again.
+	// Another membership change is not committed yet, the leader is new, the leader has not yet heard
+	// from the member, or not all members have the version that the command needs. Try again.
 	Code_CHANGE_IN_PROGRESS Code = 5
-	// The state of the group does not allow the request. The detail has the reason.
+	// The state of the group does not allow the request. Rejected.detail gives the reason.
 	Code_FAILED_PRECONDITION Code = 6
 	// Another entry was committed in place of the command.
 	Code_SUPERSEDED Code = 7
@@ -113,7 +114,7 @@ const (
 	Code_STOPPED Code = 10
 	// The request is invalid.
 	Code_INVALID Code = 11
-	// The machine returned an error for the query.
+	// The state machine returned an error for the query.
 	Code_QUERY_FAILED Code = 12
 	// The session has expired, or was never opened. This attempt was not applied, but an earlier one
 	// may have been. Open a new session for commands that were certainly not applied.
@@ -121,9 +122,9 @@ const (
 	// This member cannot reach the leader. A Client also reports this for a member in another system.
 	// A sender with plain remoting gets it if the member could not connect to it in time.
 	Code_UNREACHABLE Code = 14
-	// The sender's system may not send this request. The detail has the remedy.
+	// The sender's system may not send this request. Rejected.detail gives the remedy.
 	Code_DENIED Code = 15
-	// The command is in the log, but the operator has had the members skip it: see Config.Skip.
+	// The command is in the log, but the members have skipped it, because Config.Skip lists it.
 	Code_SKIPPED Code = 20
 	// The member does not lead in the command's term: see ClientConfig.Term.
 	Code_FENCED Code = 21
@@ -267,7 +268,7 @@ const (
 	// The subscriber has sent Unsubscribe.
 	SubscriptionEnded_UNSUBSCRIBED SubscriptionEnded_Reason = 1
 	// The member has stopped, or has sent its whole log and is no longer in the group. Subscribe at
-	// another one.
+	// another member.
 	SubscriptionEnded_STOPPED SubscriptionEnded_Reason = 2
 	// The log no longer contains the index, because a snapshot covers it. Use a Query for the
 	// earlier state, and subscribe from resume_index.
@@ -392,15 +393,17 @@ func (ChangeMembers_Change) EnumDescriptor() ([]byte, []int) {
 type TransferLeadership_Purpose int32
 
 const (
-	// The target is meant to lead. That holds until its term ends.
+	// The target is meant to lead. Neither priorities nor balancing move the leadership until its
+	// term ends.
 	TransferLeadership_PLACE TransferLeadership_Purpose = 0
-	// The leader gives way, and any other may lead. A fit voter with a higher priority than the
-	// target takes the leadership from it. A distant target is rejected with FAILED_PRECONDITION,
-	// unless the distant voters are a quorum.
+	// The leader steps down, and any other voter may lead. A healthy voter with a higher priority
+	// than the target then takes the leadership from the target. A distant target (see
+	// MemberInfo.distant) is rejected with FAILED_PRECONDITION, unless the distant voters are a
+	// quorum.
 	TransferLeadership_YIELD TransferLeadership_Purpose = 1
-	// The target leads fewer groups. A leader that was placed rejects it as FAILED_PRECONDITION,
-	// and so does any leader if the target is unfit or distant, has a lower priority, or reaches
-	// fewer members.
+	// The target leads fewer groups than the leader. The leader rejects the request with
+	// FAILED_PRECONDITION if it was itself chosen with PLACE, or if the target is unfit or distant,
+	// has a lower priority, or reaches fewer members.
 	TransferLeadership_BALANCE TransferLeadership_Purpose = 2
 )
 
@@ -504,16 +507,16 @@ const (
 	// There is no such actor: it has stopped or failed, or was never started. Only Health reports
 	// this.
 	Problem_STOPPED Problem_Kind = 1
-	// The raft actor has had no turn with a tick for an election timeout.
+	// The raft actor has not handled a tick for an election timeout.
 	Problem_STALLED Problem_Kind = 2
 	// The member has no leader.
 	Problem_NO_LEADER Problem_Kind = 3
-	// The machine has finished nothing for Config.RequestTimeout, although committed entries or
-	// queries wait.
+	// The state machine has made no progress for Config.RequestTimeout, although committed entries
+	// or queries are waiting.
 	Problem_MACHINE_STALLED Problem_Kind = 4
-	// The machine has a snapshot to restore, or more than 65,536 entries to apply, or more than 3/4
-	// of Config.UnappliedBytesMax, or it is behind by 3/4 of Config.RequestTimeout. A follower also
-	// reports the last of these for its leader, which is then the member of the problem.
+	// The state machine lags: it has a snapshot to restore, more than 65,536 entries or 3/4 of
+	// Config.UnappliedBytesMax to apply, or is behind by 3/4 of Config.RequestTimeout. A follower
+	// also reports the last case for its leader, and Problem.member then names the leader.
 	Problem_MACHINE_BEHIND Problem_Kind = 5
 	// The leader has received nothing from a voter for an election timeout.
 	Problem_VOTER_SILENT Problem_Kind = 6
@@ -524,61 +527,63 @@ const (
 	// The bootstrap waits for founders that have not started.
 	Problem_FOUNDING Problem_Kind = 9
 	// The member's storage is a copy or an old backup, or has lost durable writes. The member does
-	// not count.
+	// not count towards a quorum.
 	Problem_STORAGE_OUTDATED Problem_Kind = 10
-	// A peer belongs to another group of the same name, or contradicts committed entries.
+	// A peer belongs to a different group of the same name, or contradicts committed entries.
 	Problem_GROUP_CONFLICT Problem_Kind = 11
 	// Config.Members names this member as the only founder, but its group has more members.
 	Problem_LONE_FOUNDER Problem_Kind = 12
-	// The group has another address for this member.
+	// The group has recorded a different address for this member.
 	Problem_ADDRESS_CHANGED Problem_Kind = 13
-	// The machine's last snapshot has failed or hangs, so the log keeps growing, or the stored
-	// snapshot is corrupted. The member tries again, unless the snapshot hangs.
+	// The state machine's last snapshot has failed or hangs, so the log keeps growing, or the
+	// stored snapshot is corrupted. The member tries again, unless the snapshot hangs.
 	Problem_SNAPSHOT_FAILED Problem_Kind = 14
 	// The group has removed the member. Stop it, or add it again.
 	Problem_REMOVED Problem_Kind = 15
-	// The group expects another incarnation of this member, because its storage was lost or
+	// The group expects a different incarnation of this member, because its storage was lost or
 	// replaced. The member does not vote, lead or count towards a quorum until the group has
 	// removed it and added it again.
 	Problem_INCARNATION_REJECTED Problem_Kind = 16
-	// The transport cannot carry an entry to a member, so this member receives nothing after it.
+	// The transport cannot carry an entry to a member, so that member receives nothing after it.
 	// Raise the transport's limit on that member, and restart it. Only the leader reports this.
 	Problem_ENTRY_TOO_LARGE Problem_Kind = 17
 	// The member has rejected all proposals, or all reads, as OVERLOADED for Config.RequestTimeout.
 	Problem_OVERLOADED Problem_Kind = 18
-	// The machines of this member and another one have different results or states after the same
-	// commands, or only one of them has skipped a command. If the problem names no other member, a
-	// quorum has a different state, and this member is not ready.
+	// The state machines of this member and another one have different results or states after the
+	// same commands, or only one of them has skipped a command. If the problem names no other
+	// member, a quorum has a different state, and this member is not ready.
 	Problem_DIVERGED Problem_Kind = 19
 	// The transport has a problem, for example a certificate that expires soon.
 	Problem_TRANSPORT Problem_Kind = 20
 	// This member has a newer version than other members. Commands that need it are rejected.
 	Problem_UPGRADING Problem_Kind = 21
-	// The member has not reached the leader's commit index since its start, or since it was cut
-	// off, or has lacked committed entries for 3/4 of Config.RequestTimeout. With member: this
-	// leader's commands wait for that voter, which is catching up.
+	// The member has not reached the leader's commit index since its start or since it was
+	// partitioned, or it has lacked committed entries for 3/4 of Config.RequestTimeout. If
+	// Problem.member is set, this member leads, and its commands wait for that voter to catch up.
 	Problem_CATCHING_UP Problem_Kind = 22
-	// The member is meant to vote, and does not yet. Do not stop another member.
+	// The member is meant to be a voter, but is still a learner. Do not stop another member.
 	Problem_AWAITING_VOTE Problem_Kind = 23
 	// The group was recovered or restored without this member, which keeps its data and serves no
 	// requests any more.
 	Problem_SUPERSEDED Problem_Kind = 24
-	// This leader's entries reach no quorum although its heartbeats do, or it has stepped down
-	// for that reason. On a follower: its entries have waited for their commit for eight election
+	// On a leader: its heartbeats reach a quorum but its entries do not, or it has stepped down for
+	// that reason. On a follower: its entries have remained uncommitted for eight election
 	// timeouts.
 	Problem_REPLICATION_STALLED Problem_Kind = 25
 	// The store is about to lack space for its log or its snapshots.
 	Problem_DISK_NEARLY_FULL Problem_Kind = 30
 	// The store has too little space for commands, so the member rejects them with NO_SPACE.
 	Problem_DISK_FULL Problem_Kind = 31
-	// The member's store heals itself, and its directory has the former files of a repair. Or a
-	// repair has emptied groups in the store that the program has not opened again.
+	// The member's store is set to heal itself, and its directory still contains the corrupted
+	// files from a repair. Or a repair has emptied groups in the store that the program has not
+	// opened again.
 	Problem_REPAIRED Problem_Kind = 32
 	// This member's clock and the time of the group's commands are far apart.
 	Problem_CLOCK_SKEW Problem_Kind = 40
-	// The member skips an index that its log still has, or has not reached.
+	// The member is set to skip an index that is still in its log, or that its log has not reached
+	// yet.
 	Problem_SKIPPING Problem_Kind = 41
-	// The member's process is drained: it passes on each leadership that it gets.
+	// The member's process is drained: the member transfers away each leadership that it gets.
 	Problem_DRAINED Problem_Kind = 50
 	// A deletion of the group has removed members, and has not finished. The member that was the
 	// leader then reports this, until the group is deleted or grows again.
@@ -806,7 +811,7 @@ const (
 	Rejected_NOT_FOUNDED Rejected_Reason = 1
 	// With FAILED_PRECONDITION: the leader does not know the member that a change names.
 	Rejected_NOT_A_MEMBER Rejected_Reason = 2
-	// With FAILED_PRECONDITION: an operator has placed the leader, so it does not give way.
+	// With FAILED_PRECONDITION: an operator has chosen the leader, so it keeps the leadership.
 	Rejected_LEADER_PLACED Rejected_Reason = 3
 	// With FAILED_PRECONDITION: the leader has a higher priority than the target of a transfer.
 	Rejected_TARGET_OUTRANKED Rejected_Reason = 4
@@ -862,11 +867,11 @@ type Failure_Kind int32
 const (
 	// Any other cause, such as the disk.
 	Failure_KIND_UNSPECIFIED Failure_Kind = 0
-	// The machine has failed at a command.
+	// The state machine has failed at a command.
 	Failure_COMMAND Failure_Kind = 1
-	// The machine has failed elsewhere, for example at the restore of a snapshot.
+	// The state machine has failed elsewhere, for example at the restore of a snapshot.
 	Failure_MACHINE Failure_Kind = 2
-	// The machine's results differ from those of a quorum.
+	// The state machine's results differ from the results of a quorum.
 	Failure_DIVERGED Failure_Kind = 3
 )
 
@@ -913,13 +918,14 @@ func (Failure_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_actor_raft_proto_rawDescGZIP(), []int{32, 0}
 }
 
-// Propose applies a command to the machines of all members. The reply is Proposed.
+// Propose asks a member to replicate a command, which the state machines of all members then apply.
+// The reply is Proposed.
 type Propose struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The command, which may be empty.
 	Command []byte `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"`
-	// The timeout. 0 is the member's default. After it, the reply is Rejected with DEADLINE. The
-	// outcome is UNKNOWN if the command may still be applied.
+	// The timeout, or 0 for the member's default. When it expires, the reply is Rejected with
+	// DEADLINE. The outcome is UNKNOWN if the command may still be applied.
 	TimeoutMs int64 `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	// The session of the command, from SessionOpened. The group applies a command of a session once,
 	// however often it is proposed. 0: no session.
@@ -931,20 +937,21 @@ type Propose struct {
 	LowestUnanswered uint64 `protobuf:"varint,5,opt,name=lowest_unanswered,json=lowestUnanswered,proto3" json:"lowest_unanswered,omitempty"`
 	// The reply has the same tag.
 	Tag uint64 `protobuf:"varint,6,opt,name=tag,proto3" json:"tag,omitempty"`
-	// A member that is not the leader rejects the request with NOT_LEADER, instead of forwarding it.
-	// The request waits for a leader for an election timeout at most.
+	// If set, a member that is not the leader rejects the request with NOT_LEADER, instead of
+	// forwarding it. The request then waits at most one election timeout for a leader.
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
-	// The version of the sender's program, as in Config.Version. Default: that of the member.
+	// The version of the sender's program, as in Config.Version. The default is the member's version.
 	Version *uint32 `protobuf:"varint,9,opt,name=version,proto3,oneof" json:"version,omitempty"`
-	// These three keep commands in order although they are repeated, or sent to several members. A
-	// Client sets them. The stream identifies the sender: it is the session, or else a random number.
-	// The number rises from command to command. Unless after is 0, a leader appends the command only
-	// if it has appended the command with that number, and otherwise replies OUT_OF_ORDER. Releases
-	// up to 0.4 ignore the fields.
+	// The next three fields keep commands in order even if they are retried, or sent to several
+	// members. A Client sets them. stream identifies the sender: it is the session, or else a random
+	// number. number increases from command to command. If after is not 0, a leader appends the
+	// command only if it has already appended the command with that number, and otherwise replies
+	// OUT_OF_ORDER. Releases up to 0.4 ignore these fields.
 	Stream uint64 `protobuf:"fixed64,10,opt,name=stream,proto3" json:"stream,omitempty"`
 	Number uint64 `protobuf:"varint,11,opt,name=number,proto3" json:"number,omitempty"`
 	After  uint64 `protobuf:"varint,12,opt,name=after,proto3" json:"after,omitempty"`
-	// A member with another Status.group_id rejects the request with NOT_LEADER. 0: any group.
+	// A member with a different Status.group_id rejects the request with NOT_LEADER. 0 matches any
+	// group.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1069,10 +1076,11 @@ type Proposed struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	Term  uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
-	// The machine's result.
+	// The state machine's result.
 	Result []byte `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
 	Tag    uint64 `protobuf:"varint,4,opt,name=tag,proto3" json:"tag,omitempty"`
-	// A further part of the result of a raftactor.Value, for raftactor.Messages. Otherwise empty.
+	// Further data of a raftactor.Value's result, which raftactor.Messages decodes. Empty for other
+	// state machines.
 	Detail        []byte `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1143,9 +1151,8 @@ func (x *Proposed) GetDetail() []byte {
 	return nil
 }
 
-// OpenSession opens a session. The reply is SessionOpened. Sessions need not be closed: the group
-// evicts the one that has not been used for the longest time when there are more than the leader's
-// Config.SessionsMax.
+// OpenSession opens a session. The reply is SessionOpened. Sessions need not be closed: when there
+// are more than the leader's Config.SessionsMax, the group evicts the least recently used one.
 type OpenSession struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	TimeoutMs int64                  `protobuf:"varint,1,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
@@ -1216,13 +1223,13 @@ func (x *OpenSession) GetGroupId() uint64 {
 	return 0
 }
 
-// SessionOpened has the id of a new session.
+// SessionOpened contains the id of a new session.
 type SessionOpened struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Session uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	Tag     uint64                 `protobuf:"varint,2,opt,name=tag,proto3" json:"tag,omitempty"`
-	// The group also evicts sessions when their stored results are larger than this together. It is
-	// the leader's Config.SessionBytesMax. 0 up to release 0.4.
+	// The leader's Config.SessionBytesMax. The group also evicts sessions when their stored results
+	// together exceed this size. 0 up to release 0.4.
 	BytesMax      uint64 `protobuf:"varint,3,opt,name=bytes_max,json=bytesMax,proto3" json:"bytes_max,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1279,7 +1286,7 @@ func (x *SessionOpened) GetBytesMax() uint64 {
 	return 0
 }
 
-// Query queries the machine of the receiving member. The reply is Answer.
+// Query queries the state machine of the receiving member. The reply is Answer.
 type Query struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Payload     []byte                 `protobuf:"bytes,1,opt,name=payload,proto3" json:"payload,omitempty"`
@@ -1367,10 +1374,10 @@ func (x *Query) GetGroupId() uint64 {
 	return 0
 }
 
-// Answer is the machine's answer.
+// Answer is the state machine's answer.
 type Answer struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The last index that the machine had applied.
+	// The last index that the state machine had applied.
 	Index         uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	Result        []byte `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
 	Tag           uint64 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`
@@ -1429,8 +1436,8 @@ func (x *Answer) GetTag() uint64 {
 	return 0
 }
 
-// AwaitReady waits until a member has a leader, and its machine has applied every command that was
-// committed before the request. The reply is IsReady.
+// AwaitReady waits until a member has a leader, and its state machine has applied every command
+// that was committed before the request. The reply is IsReady.
 type AwaitReady struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TimeoutMs     int64                  `protobuf:"varint,1,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
@@ -1486,7 +1493,7 @@ func (x *AwaitReady) GetTag() uint64 {
 // IsReady reports that the member is up to date.
 type IsReady struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The last index that the machine had applied.
+	// The last index that the state machine had applied.
 	Index         uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	Tag           uint64 `protobuf:"varint,2,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1541,22 +1548,24 @@ func (x *IsReady) GetTag() uint64 {
 // Applied for each command, in order, and SubscriptionEnded last. A second Subscribe replaces the
 // first one of the same subscriber. The reply is Rejected if the member has too many subscribers. A
 // member that stops ends all subscriptions, but a process that is killed does not: watch the
-// member, and handle DeadLetterResponse, to continue with another one. A sender that is not the
-// subscriber gets the first message, too, as its reply.
+// member, and handle DeadLetterResponse, to continue at another member. If the sender is not the
+// subscriber, the sender also gets the first message, as its reply.
 type Subscribe struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The subscriber. Default: the sender.
 	Subscriber *actor.PID `protobuf:"bytes,1,opt,name=subscriber,proto3" json:"subscriber,omitempty"`
-	// The first index. 0: the commands from now on. A member that has just started passes the old
-	// commands first, so SubscriptionStarted may wait until it has caught up. Without a leader, or
-	// if the sender is not the subscriber, it waits at most three election timeouts. Without a
-	// leader, such a sender gets its reply at once, and the subscriber may begin at a later index.
+	// The first index to send. 0 means the commands from now on. A member that has just started must
+	// then skip the old commands first, so SubscriptionStarted may be delayed until the member has
+	// caught up. Without a leader, or if the sender is not the subscriber, the delay is at most three
+	// election timeouts. If both apply, the sender gets its reply at once, and the subscriber may
+	// begin at a later index.
 	FromIndex uint64 `protobuf:"varint,2,opt,name=from_index,json=fromIndex,proto3" json:"from_index,omitempty"`
 	// The number of Applied messages that the member may send before the next GrantCredit. 0 means
 	// 1,024. A subscriber with a bounded mailbox must not grant more than its size.
 	Credit uint64 `protobuf:"varint,3,opt,name=credit,proto3" json:"credit,omitempty"`
-	// The same limit in bytes. The member sends the next Applied while the earlier ones are smaller
-	// than this; each counts the size of its command and result plus 64. 0 means no limit.
+	// The same limit in bytes. The member sends the next Applied as long as the total size of the
+	// earlier ones is below this limit. Each counts with the size of its command and its result, plus
+	// 64. 0 means no limit.
 	CreditBytes uint64 `protobuf:"varint,4,opt,name=credit_bytes,json=creditBytes,proto3" json:"credit_bytes,omitempty"`
 	// Asks for Applied.result. Only the member of a value with Options.HistoryBytes keeps results. At
 	// a command whose result it lacks, a member ends the subscription with the reason SNAPSHOT.
@@ -1631,8 +1640,9 @@ func (x *Subscribe) GetWithResults() bool {
 	return false
 }
 
-// GrantCredit continues a subscription. It has no reply. It names totals, so the next one makes up
-// for a lost one. It applies to the last Subscribe of the subscriber.
+// GrantCredit lets a subscription send more messages. It has no reply. Its limits are totals and
+// not increments, so a later grant makes up for a lost one. It applies to the subscriber's last
+// Subscribe.
 type GrantCredit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The subscriber. Default: the sender.
@@ -1700,11 +1710,11 @@ func (x *GrantCredit) GetUpToBytes() uint64 {
 // SubscriptionStarted is the first message of a subscription.
 type SubscriptionStarted struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The first Applied has a higher index than this, and has it as its previous_index.
+	// The index after which the subscription begins. The first Applied has it as its previous_index.
 	PreviousIndex uint64 `protobuf:"varint,1,opt,name=previous_index,json=previousIndex,proto3" json:"previous_index,omitempty"`
-	// As in Status. After a restore or a recovery, the group has another id, and its indices mean
-	// other commands: get its state again. Zero means that the member does not know the id yet.
-	// Unset in release 0.2.
+	// As in Status. After a restore or a recovery, the group has a different id, and its indices mean
+	// different commands, so read its state again. Zero means that the member does not know the id
+	// yet. Unset in release 0.2.
 	GroupId       *uint64 `protobuf:"fixed64,2,opt,name=group_id,json=groupId,proto3,oneof" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1754,9 +1764,9 @@ func (x *SubscriptionStarted) GetGroupId() uint64 {
 	return 0
 }
 
-// Applied is an applied command. Entries that are no commands have no Applied, so indices may skip
-// numbers. If previous_index is not the index of the last message, a message was lost. Several
-// subscribers in a process may receive the same message.
+// Applied delivers an applied command to a subscriber. Log entries that are not commands are not
+// delivered, so indices may skip numbers. If previous_index is not the index of the last message, a
+// message was lost. Several subscribers in a process may receive the same message.
 type Applied struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -1772,8 +1782,8 @@ type Applied struct {
 	GroupId uint64 `protobuf:"fixed64,7,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	// The group's version at this index, as in Command.Version. 0 in release 0.2.
 	Version uint32 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`
-	// With Subscribe.with_results: Proposed.result, followed by its detail. It is never empty then.
-	// raftactor.Messages.AppliedResult decodes it.
+	// Set only with Subscribe.with_results, and then never empty. It contains Proposed.result,
+	// followed by Proposed.detail. raftactor.Messages.AppliedResult decodes it.
 	Result        []byte `protobuf:"bytes,9,opt,name=result,proto3" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1879,7 +1889,8 @@ type SubscriptionEnded struct {
 	// The index from which to subscribe again: the first one that was not sent, or the first in the
 	// log.
 	ResumeIndex uint64 `protobuf:"varint,2,opt,name=resume_index,json=resumeIndex,proto3" json:"resume_index,omitempty"`
-	// The command and the remedy, with TOO_LARGE. With STOPPED, why the member is not in the group.
+	// With TOO_LARGE, names the command and the remedy. With STOPPED, explains why the member is no
+	// longer in the group.
 	Detail        string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1990,11 +2001,12 @@ type ChangeMembers struct {
 	Id     uint64                 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
 	// The address of a member to add or replace.
 	Address string `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
-	// The incarnation of the storage of a member to add or replace, from its Status. 0: the one that
-	// the leader meets first. REMOVE is rejected if the member has another one, unless this is 0.
+	// The incarnation of the storage of a member to add or replace, from its Status. 0 accepts the
+	// first incarnation that connects to the leader. If it is not 0, REMOVE is rejected for a member
+	// with a different incarnation.
 	Incarnation uint64 `protobuf:"fixed64,4,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	// Allow DEMOTE and REMOVE although no quorum of the voters is running afterwards. The group
-	// then stops until enough of them have started again.
+	// Allow DEMOTE and REMOVE even if no quorum of the voters is left running. The group then stops
+	// until enough of them have started again.
 	Force bool `protobuf:"varint,5,opt,name=force,proto3" json:"force,omitempty"`
 	// Reject PROMOTE if the group has this many voters. 0: no limit.
 	VotersMax uint32 `protobuf:"varint,9,opt,name=voters_max,json=votersMax,proto3" json:"voters_max,omitempty"`
@@ -2002,9 +2014,9 @@ type ChangeMembers struct {
 	Tag       uint64 `protobuf:"varint,7,opt,name=tag,proto3" json:"tag,omitempty"`
 	// As in Propose.
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
-	// The change is a step in the deletion of the group, for which voters with full disks or long
-	// round trips count, too. Release 0.4 ignores this field, and takes direct together with a
-	// group_id for it. So that combination has the same effect.
+	// The change is a step in the deletion of the group. The leader's safety check then also counts
+	// voters with full disks or long round trips. Release 0.4 ignores this field, and infers a
+	// deletion if both direct and group_id are set, so that combination still has the same effect.
 	DeletesGroup bool `protobuf:"varint,14,opt,name=deletes_group,json=deletesGroup,proto3" json:"deletes_group,omitempty"`
 	// As in Propose.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
@@ -2306,8 +2318,8 @@ func (x *LeadershipTransferred) GetTag() uint64 {
 	return 0
 }
 
-// TakeSnapshot makes a member take a snapshot of its machine. The reply is SnapshotTaken, when a
-// snapshot with all applied commands is durable.
+// TakeSnapshot makes a member take a snapshot of its state machine. The reply is SnapshotTaken,
+// when a snapshot with all applied commands is durable.
 type TakeSnapshot struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TimeoutMs     int64                  `protobuf:"varint,1,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
@@ -2360,7 +2372,7 @@ func (x *TakeSnapshot) GetTag() uint64 {
 	return 0
 }
 
-// SnapshotTaken has the index of the snapshot.
+// SnapshotTaken contains the index of the snapshot.
 type SnapshotTaken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -2420,12 +2432,13 @@ type ReadSnapshot struct {
 	Index  uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	Offset int64  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	Tag    uint64 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`
-	// The size of the part, at most 1 MiB. 0: the member chooses it, as always up to release 0.4.
+	// The size of the part, at most 1 MiB. With 0, the member chooses the size. Releases up to 0.4
+	// always choose it.
 	PartBytes int64 `protobuf:"varint,4,opt,name=part_bytes,json=partBytes,proto3" json:"part_bytes,omitempty"`
-	// With part_bytes: the sender needs no bytes before this offset any more.
+	// Together with part_bytes: the sender no longer needs the bytes before this offset.
 	DoneOffset int64 `protobuf:"varint,5,opt,name=done_offset,json=doneOffset,proto3" json:"done_offset,omitempty"`
-	// The member may send compressed data, as persist/FORMAT.md describes it. Offsets and sizes then
-	// count its bytes. The same in all requests for one snapshot.
+	// Allows the member to send compressed data, as described in persist/FORMAT.md. Offsets and sizes
+	// then count compressed bytes. Use the same value in all requests for one snapshot.
 	AcceptsCompressed bool `protobuf:"varint,6,opt,name=accepts_compressed,json=acceptsCompressed,proto3" json:"accepts_compressed,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -2503,8 +2516,8 @@ func (x *ReadSnapshot) GetAcceptsCompressed() bool {
 	return false
 }
 
-// SnapshotPart has the data of a snapshot from an offset on. The member keeps the snapshot for a
-// minute after each request, even if there is a newer one.
+// SnapshotPart contains the part of a snapshot that begins at offset. The member keeps the snapshot
+// for a minute after each request, even if there is a newer one.
 type SnapshotPart struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Index              uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -2613,8 +2626,8 @@ func (x *SnapshotPart) GetTag() uint64 {
 	return 0
 }
 
-// GetStatus requests a member's view of the group. The reply is Status. It needs neither a leader
-// nor a turn of the member.
+// GetStatus requests a member's view of the group. The reply is Status, even without a leader or
+// while the member's actor hangs.
 type GetStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Tag   uint64                 `protobuf:"varint,1,opt,name=tag,proto3" json:"tag,omitempty"`
@@ -2681,12 +2694,13 @@ type Status struct {
 	LastIndex     uint64 `protobuf:"varint,7,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	SnapshotIndex uint64 `protobuf:"varint,8,opt,name=snapshot_index,json=snapshotIndex,proto3" json:"snapshot_index,omitempty"`
 	CommitIndex   uint64 `protobuf:"varint,9,opt,name=commit_index,json=commitIndex,proto3" json:"commit_index,omitempty"`
-	// The last index that the machine has applied.
+	// The last index that the state machine has applied.
 	AppliedIndex uint64        `protobuf:"varint,10,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	Members      []*MemberInfo `protobuf:"bytes,11,rep,name=members,proto3" json:"members,omitempty"`
-	// The index of the entry with these members. 0 up to release 0.3.
+	// The index of the log entry that contains this membership. 0 up to release 0.3.
 	MembersIndex uint64 `protobuf:"varint,62,opt,name=members_index,json=membersIndex,proto3" json:"members_index,omitempty"`
-	// The incarnation of the member's storage. An empty storage begins with a new one.
+	// The incarnation of the member's storage: an ID for one generation of its data. An empty storage
+	// gets a new incarnation.
 	Incarnation uint64 `protobuf:"fixed64,12,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// The voter to which the leader transfers its leadership, or 0.
 	TransferTarget uint64  `protobuf:"varint,13,opt,name=transfer_target,json=transferTarget,proto3" json:"transfer_target,omitempty"`
@@ -2694,52 +2708,53 @@ type Status struct {
 	// The number of sessions.
 	Sessions    uint64 `protobuf:"varint,15,opt,name=sessions,proto3" json:"sessions,omitempty"`
 	Subscribers uint64 `protobuf:"varint,16,opt,name=subscribers,proto3" json:"subscribers,omitempty"`
-	// The time since the member's last turn with a tick. More than a tick means that the member is
-	// busy, or hangs.
+	// The time since the member last handled a tick. More than one tick interval means that the
+	// member is busy, or hangs.
 	StalledMs int64  `protobuf:"varint,17,opt,name=stalled_ms,json=stalledMs,proto3" json:"stalled_ms,omitempty"`
 	Tag       uint64 `protobuf:"varint,18,opt,name=tag,proto3" json:"tag,omitempty"`
-	// The time for which the machine has finished nothing, although entries or queries wait.
+	// How long the state machine has made no progress while entries or queries are waiting.
 	MachineStalledMs int64 `protobuf:"varint,19,opt,name=machine_stalled_ms,json=machineStalledMs,proto3" json:"machine_stalled_ms,omitempty"`
-	// The member's problems, judged by its own configuration.
+	// The member's problems. The thresholds come from its own configuration.
 	Problems []*Problem `protobuf:"bytes,20,rep,name=problems,proto3" json:"problems,omitempty"`
 	// The age of the oldest write that is not durable. 0: all are durable.
 	UnsyncedMs int64 `protobuf:"varint,21,opt,name=unsynced_ms,json=unsyncedMs,proto3" json:"unsynced_ms,omitempty"`
 	// The address of this member for other systems, if the transport has addresses.
 	Address string `protobuf:"bytes,23,opt,name=address,proto3" json:"address,omitempty"`
-	// The size of the files that the store keeps because of this member's entries, without the
-	// current file.
+	// The size of the log files that the store cannot delete because they contain entries of this
+	// member. The current file does not count.
 	PinnedBytes int64 `protobuf:"varint,22,opt,name=pinned_bytes,json=pinnedBytes,proto3" json:"pinned_bytes,omitempty"`
 	// The size of the store's file system, and its free space. Both 0: unknown, or there is no disk.
 	DiskBytes     int64 `protobuf:"varint,40,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`
 	DiskFreeBytes int64 `protobuf:"varint,41,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
 	// The time at which this member learnt of the leader. 0: no leader is known.
 	LeaderSinceUnixMs int64 `protobuf:"varint,24,opt,name=leader_since_unix_ms,json=leaderSinceUnixMs,proto3" json:"leader_since_unix_ms,omitempty"`
-	// The version of this member's machine, and the one that all voters have reached.
+	// The version of this member's state machine, and the version that all voters have reached.
 	Version      uint32 `protobuf:"varint,29,opt,name=version,proto3" json:"version,omitempty"`
 	GroupVersion uint32 `protobuf:"varint,30,opt,name=group_version,json=groupVersion,proto3" json:"group_version,omitempty"`
-	// The highest version that a command has needed. Members of older versions fail. Unset from
-	// members of release 0.2, for which it is group_version.
+	// The highest version that a command has needed. Members of older versions fail. Release 0.2 does
+	// not set it: use group_version instead.
 	RequiredVersion *uint32 `protobuf:"varint,50,opt,name=required_version,json=requiredVersion,proto3,oneof" json:"required_version,omitempty"`
 	// The time that a command would get now, as far as this member knows: see Command.Time.
 	TimeUnixNano int64 `protobuf:"varint,51,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
 	// Distinguishes groups of the same name, for example after a recovery. 0: not known yet.
 	GroupId uint64 `protobuf:"fixed64,31,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	// As in Config.Priority: -1 never leads. Unset up to release 0.3, for which it is 0.
+	// As in Config.Priority: a member with -1 never leads. Releases up to 0.3 do not set it, and have
+	// the priority 0.
 	Priority *int32 `protobuf:"zigzag32,60,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
-	// The cause for which the member is unfit to lead, for people. Empty: it is fit.
+	// Why the member is unfit to lead, as human-readable text. Empty if it is fit.
 	UnfitReason string `protobuf:"bytes,61,opt,name=unfit_reason,json=unfitReason,proto3" json:"unfit_reason,omitempty"`
-	// This member leads because an operator has placed it. Neither priorities nor the balancer move
-	// such a leadership.
+	// This member leads because an operator has chosen it (see TransferLeadership.PLACE). Neither
+	// priorities nor the balancer move its leadership.
 	Placed bool `protobuf:"varint,70,opt,name=placed,proto3" json:"placed,omitempty"`
 	// A member of the group runs release 0.4 or an earlier one, so the order of one sender's commands
-	// is not guaranteed yet. Unset from such a member itself.
+	// is not guaranteed yet. The old member itself does not set this field.
 	Unordered bool `protobuf:"varint,71,opt,name=unordered,proto3" json:"unordered,omitempty"`
 	// The snapshots that this member is sending or receiving.
 	Transfers []*SnapshotTransfer `protobuf:"bytes,72,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	// The release of raftactor that this member runs. Unset up to release 0.4.
 	Release string `protobuf:"bytes,73,opt,name=release,proto3" json:"release,omitempty"`
-	// Facts that an operator should know, although they may be intended, for people. Unlike a
-	// problem, a note fails neither Health nor a probe. Unset up to release 0.6.
+	// Human-readable facts that an operator should know, but that may be intended. Unlike a problem,
+	// a note fails neither Health nor a probe. Unset up to release 0.6.
 	Notes []string `protobuf:"bytes,74,rep,name=notes,proto3" json:"notes,omitempty"`
 	// The IP address and the port that the member's process has bound. Unset up to release 0.6, and
 	// if Proto.Actor's remoting listens.
@@ -3102,7 +3117,7 @@ func (x *Status) GetEvents() []*Event {
 	return nil
 }
 
-// Latency has quantiles of the latest 256 measurements, in microseconds.
+// Latency contains quantiles of the latest 256 measurements, in microseconds.
 type Latency struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	P50Us         int64                  `protobuf:"varint,1,opt,name=p50_us,json=p50Us,proto3" json:"p50_us,omitempty"`
@@ -3304,21 +3319,22 @@ func (x *Event) GetLeaderChange() *Event_LeaderChange {
 	return nil
 }
 
-// A Problem keeps a member from its work, or may do so soon.
+// A Problem keeps a member from working, or may do so soon.
 type Problem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Problem_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=raftactor.v1.Problem_Kind" json:"kind,omitempty"`
-	// The other member of the problem, or 0.
+	// The other member that the problem concerns, or 0.
 	Member uint64 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`
-	// A description for people.
+	// A human-readable description.
 	Detail string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
-	// If this problem is only the effect of another in the same status: the kind of that problem.
-	// An effect counts for readiness like any problem, but reports for people omit it.
+	// Set if this problem is only the effect of another problem in the same status, to the kind of
+	// that other problem. An effect counts for readiness like any problem, but human-readable reports
+	// omit it.
 	Cause Problem_Kind `protobuf:"varint,10,opt,name=cause,proto3,enum=raftactor.v1.Problem_Kind" json:"cause,omitempty"`
-	// The member would not start again with this problem. Unset up to release 0.5.
+	// The problem would keep the member from starting again. Unset up to release 0.5.
 	PreventsStart bool `protobuf:"varint,11,opt,name=prevents_start,json=preventsStart,proto3" json:"prevents_start,omitempty"`
-	// With FOUNDING: this founder has no data, knows of no group, and consents to an import. Unset up
-	// to release 0.4.
+	// With FOUNDING: this founder has no data, knows of no group, and is ready for an import. Unset
+	// up to release 0.4.
 	AwaitedImport *Problem_AwaitedImport `protobuf:"bytes,4,opt,name=awaited_import,json=awaitedImport,proto3" json:"awaited_import,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3482,12 +3498,12 @@ type MemberInfo struct {
 	Voter   bool                   `protobuf:"varint,2,opt,name=voter,proto3" json:"voter,omitempty"`
 	Address string                 `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
 	State   MemberInfo_State       `protobuf:"varint,4,opt,name=state,proto3,enum=raftactor.v1.MemberInfo_State" json:"state,omitempty"`
-	// The last entry that the member has durably.
+	// The last entry that the member has stored durably.
 	MatchIndex uint64 `protobuf:"varint,5,opt,name=match_index,json=matchIndex,proto3" json:"match_index,omitempty"`
 	// The number of entries that the member lacks.
 	Lag uint64 `protobuf:"varint,6,opt,name=lag,proto3" json:"lag,omitempty"`
-	// The time since the last message from the member, or since the start of the leadership, without
-	// the time in which an idle leader sends nothing.
+	// The time since the last message from the member, or since the start of the leadership. The time
+	// in which an idle leader sends nothing does not count.
 	LastContactMs int64 `protobuf:"varint,7,opt,name=last_contact_ms,json=lastContactMs,proto3" json:"last_contact_ms,omitempty"`
 	// The messages and bytes that are sent and not acknowledged.
 	InflightMessages uint64 `protobuf:"varint,8,opt,name=inflight_messages,json=inflightMessages,proto3" json:"inflight_messages,omitempty"`
@@ -3495,13 +3511,14 @@ type MemberInfo struct {
 	// The member's priority, and whether it is unfit to lead, as it has last reported them.
 	Priority int32 `protobuf:"zigzag32,12,opt,name=priority,proto3" json:"priority,omitempty"`
 	Unfit    bool  `protobuf:"varint,13,opt,name=unfit,proto3" json:"unfit,omitempty"`
-	// The member has reported a stall. Either it stores no commands, because its disk hangs or is
-	// full, or it stores them, and its machine hangs, is far behind or has diverged.
+	// The member has reported a stall. disk_stalled means that it stores no commands, because its
+	// disk hangs or is full. machine_stalled means that it stores them, but its state machine hangs,
+	// is far behind or has diverged.
 	DiskStalled    bool `protobuf:"varint,14,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`
 	MachineStalled bool `protobuf:"varint,15,opt,name=machine_stalled,json=machineStalled,proto3" json:"machine_stalled,omitempty"`
-	// The member has lacked committed entries for most of the timeout of a request.
+	// The member has lacked committed entries for most of Config.RequestTimeout.
 	LogBehind bool `protobuf:"varint,16,opt,name=log_behind,json=logBehind,proto3" json:"log_behind,omitempty"`
-	// The number of voters that answer the leader, and have no connection to this voter.
+	// The number of voters that answer the leader, but have no connection to this voter.
 	DisconnectedVoters uint32 `protobuf:"varint,17,opt,name=disconnected_voters,json=disconnectedVoters,proto3" json:"disconnected_voters,omitempty"`
 	// The round trip to the member is too long for an election.
 	Distant bool `protobuf:"varint,18,opt,name=distant,proto3" json:"distant,omitempty"`
@@ -3669,7 +3686,7 @@ func (x *MemberInfo) GetContact() MemberInfo_Contact {
 	return MemberInfo_CONTACT_UNSPECIFIED
 }
 
-// Queues are the current sizes of a member's queues. [Limits] has their limits.
+// Queues are the current sizes of a member's queues. [Limits] bounds them.
 type Queues struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Requests and peer messages in the mailbox.
@@ -3682,7 +3699,7 @@ type Queues struct {
 	PendingBytes uint64 `protobuf:"varint,13,opt,name=pending_bytes,json=pendingBytes,proto3" json:"pending_bytes,omitempty"`
 	// The size of the leader's uncommitted entries.
 	UncommittedBytes uint64 `protobuf:"varint,6,opt,name=uncommitted_bytes,json=uncommittedBytes,proto3" json:"uncommitted_bytes,omitempty"`
-	// The size of the committed entries that wait for the machine.
+	// The size of the committed entries that wait for the state machine.
 	UnappliedBytes uint64 `protobuf:"varint,7,opt,name=unapplied_bytes,json=unappliedBytes,proto3" json:"unapplied_bytes,omitempty"`
 	// Since the start: requests that were rejected because of a full queue, and dropped peer
 	// messages.
@@ -3827,11 +3844,11 @@ type Rejected struct {
 	Leader uint64 `protobuf:"varint,3,opt,name=leader,proto3" json:"leader,omitempty"`
 	// The leader's raft actor: in this member's actor system, or at its address in the configuration.
 	LeaderPid *actor.PID `protobuf:"bytes,4,opt,name=leader_pid,json=leaderPid,proto3" json:"leader_pid,omitempty"`
-	// 0: there is no need to wait.
+	// The time to wait before a retry. 0 means that there is no need to wait.
 	RetryAfterMs int64  `protobuf:"varint,5,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
 	Detail       string `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"`
 	Tag          uint64 `protobuf:"varint,7,opt,name=tag,proto3" json:"tag,omitempty"`
-	// Tells some rejections from others with the same code. Unset up to release 0.4.
+	// Distinguishes some rejections that have the same code. Unset up to release 0.4.
 	Reason Rejected_Reason `protobuf:"varint,8,opt,name=reason,proto3,enum=raftactor.v1.Rejected_Reason" json:"reason,omitempty"`
 	// With STOPPED: why a member in another system has failed. Unset up to release 0.4.
 	Failure       *Failure `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
@@ -3936,11 +3953,11 @@ func (x *Rejected) GetFailure() *Failure {
 type Failure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Failure_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=raftactor.v1.Failure_Kind" json:"kind,omitempty"`
-	// With COMMAND: its index. 0: it is one of a batch.
+	// With COMMAND: the command's index, or 0 if an unknown command of a batch has failed.
 	Index uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
-	// The first line of the error, for people.
+	// The first line of the error, as human-readable text.
 	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
-	// The member's advice on how to skip the command, for people. Empty if it does not fit.
+	// The member's human-readable advice on how to skip the command. Empty if there is none to give.
 	Advice        string `protobuf:"bytes,4,opt,name=advice,proto3" json:"advice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
