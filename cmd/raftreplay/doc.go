@@ -18,16 +18,17 @@
 // unless they wait or draw random numbers, but most other changes to the code give each seed a
 // new schedule.
 //
-// The command supports Go 1.26, and is tested on Linux with amd64. It depends on the inside of Go's
-// runtime, so the promises of compatibility cover neither it nor its flags and output.
+// The command supports Go 1.26 and 1.27, and is tested on Linux with amd64. It depends on the
+// inside of Go's runtime, so the promises of compatibility cover neither it nor its flags and
+// output.
 //
 // # What cannot repeat
 //
 //   - Anything outside of the bubble: real sockets, pipes and signals, other processes, goroutines
 //     that were started earlier, and the order of parallel subtests.
 //   - What the host decides: the times of files, the ID of the process, figures about the heap, and
-//     the address in a pointer. A schedule may also differ on another processor, with another patch
-//     of Go, or with another TMPDIR.
+//     the address in a pointer. A schedule may also differ on another processor, with another
+//     version of Go, or with another TMPDIR.
 //   - A data race. A goroutine runs until it blocks or yields, so no order has a switch between two
 //     plain statements, and a loop that waits without blocking hangs. Ordinary runs and the race
 //     detector remain necessary.

@@ -1,7 +1,10 @@
 package main
 
-// goRelease is the release of Go, with all its patches, for which the edits are written.
-const goRelease = "go1.26"
+import (
+	"maps"
+	"slices"
+	"strings"
+)
 
 // An edit replaces a text in a file below GOROOT/src. In the replacement, @ stands for that text.
 // No edit adds a line, so that stack traces keep their line numbers.
@@ -15,8 +18,32 @@ func once(file, text, replacement string) edit { return edit{file, text, replace
 
 func each(file, text, replacement string) edit { return edit{file, text, replacement, true} }
 
-// edits connect the standard library to the files in _runtime.
-var edits = []edit{
+// editsByRelease connects the standard library to the files in _runtime. Its keys are the supported
+// releases of Go, each with all its patches.
+var editsByRelease = map[string][]edit{
+	"go1.26": slices.Concat(commonEdits, inFastMaps("typ.Hasher(", "HashKey(typ, ")),
+	"go1.27": slices.Concat(commonEdits, inFastMaps("if memHashAESImplemented && UseAeshash {",
+		"if k := key; true { hash = HashKey(typ, abi.NoEscape(unsafe.Pointer(&k)), m.seed) "+
+			"} else @")),
+}
+
+// supportedReleases returns a text such as "go1.26 or go1.27".
+func supportedReleases() string {
+	return strings.Join(slices.Sorted(maps.Keys(editsByRelease)), " or ")
+}
+
+// inFastMaps edits the specialized code for maps whose keys are words or strings. That code must
+// hash with HashKey too, because the general code moves its keys when a map grows.
+func inFastMaps(text, replacement string) []edit {
+	return []edit{
+		each("internal/runtime/maps/runtime_fast32.go", text, replacement),
+		each("internal/runtime/maps/runtime_fast64.go", text, replacement),
+		each("internal/runtime/maps/runtime_faststr.go", text, replacement),
+	}
+}
+
+// commonEdits fit all supported releases.
+var commonEdits = []edit{
 	// The goroutines of a bubble take turns.
 	once("runtime/synctest.go", "\tgp.bubble = bubble\n\tdefer func() {",
 		"\tgp.bubble = bubble; replayBegin(gp)\n\tdefer func() { replayEnd(); replay.bubble = nil"),
@@ -54,7 +81,7 @@ var edits = []edit{
 	once("runtime/rand.go", "globalRand.state.Init(*seed)", "clear(seed[:]); @"),
 	once("runtime/rand.go", "func rand() uint64 {", "@ return replayRand(replayForProgram)"),
 	once("runtime/rand.go", "func maps_rand() uint64 {", "@ return replayRand(replayForMaps)"),
-	once("runtime/rand.go", "mp.cheaprand = rand()", "mp.cheaprand = bootstrapRand()"),
+	once("runtime/rand.go", "func mrandinit(mp *m) {", "@ rand := bootstrapRand"),
 	once("runtime/select.go", "cheaprandn(uint32(norder + 1))",
 		"replayRand(replayForWaits) % uint64(norder+1)"),
 	once("runtime/time.go", "t.rand = cheaprand()", "t.rand = uint32(replayRand(replayForWaits))"),
@@ -69,8 +96,8 @@ var edits = []edit{
 	once("runtime/select.go", "func (c *hchan) sortkey() uintptr {", "@ return c.number"),
 
 	// The order of a map does not depend on addresses.
-	once("runtime/alg.go", "import (", `@ "internal/runtime/maps"`),
-	once("runtime/alg.go", "func alginit() {", "@ maps.HashKey = replayHashKey"),
+	once("runtime/rand.go", "import (", `@ "internal/runtime/maps"`),
+	once("runtime/rand.go", "func randinit() {", "@ maps.HashKey = replayHashKey"),
 	once("runtime/alg.go", "func typehash(t *_type, p unsafe.Pointer, h uintptr) uintptr {\n\tif ",
 		"func typehash(t *_type, p unsafe.Pointer, h uintptr) uintptr {\n"+
 			"\tif replayIsPointer(t) { return replayHashPointer(p, h) }; if !t.Pointers() && "),
@@ -79,7 +106,4 @@ var edits = []edit{
 	each("internal/runtime/maps/map.go", "typ.Hasher(", "HashKey(typ, "),
 	each("internal/runtime/maps/table.go", "typ.Hasher(", "HashKey(typ, "),
 	each("internal/runtime/maps/runtime.go", "typ.Hasher(", "HashKey(typ, "),
-	each("internal/runtime/maps/runtime_fast32.go", "typ.Hasher(", "HashKey(typ, "),
-	each("internal/runtime/maps/runtime_fast64.go", "typ.Hasher(", "HashKey(typ, "),
-	each("internal/runtime/maps/runtime_faststr.go", "typ.Hasher(", "HashKey(typ, "),
 }

@@ -32,25 +32,28 @@ func findToolchain(ctx context.Context, dir string) (t toolchain, err error) {
 	return t, err
 }
 
-func (t toolchain) check() error {
+// edits returns the edits for the toolchain's release, or an error if it is not supported.
+func (t toolchain) edits() ([]edit, error) {
 	name, _, _ := strings.Cut(t.Version, " ") // experiments may follow
-	if version.Lang(name) != goRelease {
-		return fmt.Errorf("the toolchain is %s, but this command changes the runtime of %s.x: "+
-			"put that release into PATH, or use go test, which repeats only the faults",
-			t.Version, goRelease)
+	edits, isSupported := editsByRelease[version.Lang(name)]
+	if !isSupported {
+		return nil, fmt.Errorf("the toolchain is %s, but this command changes the runtime of %s: "+
+			"select such a release with GOTOOLCHAIN, and require no later one in go.mod, "+
+			"or use go test, which repeats only the faults", t.Version, supportedReleases())
 	}
 	if inside, err := filepath.Rel(t.ModuleCache, t.Root); err == nil && filepath.IsLocal(inside) {
-		return fmt.Errorf("the toolchain %s is in the module cache, where Go allows no overlay: "+
+		return nil, fmt.Errorf("the toolchain %s is in the module cache, where Go allows no overlay: "+
 			"install %s in another directory, and put it into PATH", t.Root, name)
 	}
-	return nil
+	return edits, nil
 }
 
 // An overlay has the contents of changed and added files, by their paths below GOROOT.
 type overlay map[string]string
 
 func newOverlay(t toolchain) (overlay, error) {
-	if err := t.check(); err != nil {
+	edits, err := t.edits()
+	if err != nil {
 		return nil, err
 	}
 	o, source := overlay{}, filepath.Join(t.Root, "src")
@@ -78,7 +81,7 @@ func (o overlay) apply(e edit, path string) error {
 	}
 	if count := strings.Count(text, e.text); count == 0 || count > 1 && !e.isRepeated {
 		return fmt.Errorf("%s has %q %d times, so this toolchain is not supported: "+
-			"use another patch of %s", path, e.text, count, goRelease)
+			"use another patch of %s", path, e.text, count, supportedReleases())
 	}
 	o[path] = strings.ReplaceAll(text, e.text, strings.ReplaceAll(e.replacement, "@", e.text))
 	return nil

@@ -9,14 +9,14 @@ import (
 
 func TestAnUnsupportedToolchainIsRefused(t *testing.T) {
 	other := t.TempDir()
-	writeFile(t, filepath.Join(other, "src", edits[0].file), "package runtime\n")
+	writeFile(t, filepath.Join(other, "src", commonEdits[0].file), "package runtime\n")
 	for name, c := range map[string]struct {
 		toolchain
 		want string
 	}{
 		"older":       {toolchain{"/go", "go1.25.3", "/mod"}, "the toolchain is go1.25.3"},
-		"newer":       {toolchain{"/go", "go1.27rc1", "/mod"}, "the runtime of go1.26.x"},
-		"development": {toolchain{"/go", "devel go1.26-012a", "/mod"}, "the runtime of go1.26.x"},
+		"newer":       {toolchain{"/go", "go1.28rc1", "/mod"}, "of go1.26 or go1.27:"},
+		"development": {toolchain{"/go", "devel go1.26-012a", "/mod"}, "of go1.26 or go1.27:"},
 		"downloaded": {
 			toolchain{"/mod/golang.org/toolchain@v0.0.1-go1.26.1", "go1.26.1", "/mod"},
 			"is in the module cache",
@@ -38,6 +38,7 @@ func TestTheEditsFitAndKeepTheLineNumbers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	edits, _ := tools.edits() // the toolchain is supported
 	for _, e := range edits {
 		path := filepath.Join(tools.Root, "src", e.file)
 		got, want := strings.Count(changes[path], "\n"), strings.Count(readFile(t, path), "\n")
@@ -54,7 +55,7 @@ func supportedToolchain(t *testing.T) toolchain {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := tools.check(); err != nil {
+	if _, err := tools.edits(); err != nil {
 		t.Skip(err)
 	}
 	return tools
