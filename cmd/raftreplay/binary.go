@@ -21,32 +21,24 @@ type binary struct {
 	options
 }
 
-// build compiles the tests into a temporary directory.
-func build(ctx context.Context, o options, changes overlay, tmp string) (binary, error) {
-	index, err := changes.write(tmp)
+// build compiles the tests into a temporary directory, with the toolchain in root.
+func build(ctx context.Context, o options, changes overlay, root, tmp string) (binary, error) {
+	index, err := changes.write(tmp, root)
 	if err != nil {
 		return binary{}, err
 	}
 	b := binary{filepath.Join(tmp, "tests"), o}
-	_, err = runGo(ctx, o.dir, "test", "-c", "-overlay", index, "-ldflags=-w", "-o", b.path)
-	if err != nil {
+	cmd := exec.CommandContext(ctx, filepath.Join(root, "bin", "go"), "-C", o.dir, "test", "-c",
+		"-overlay", index, "-ldflags=-w", "-o", b.path)
+	// Another toolchain would ignore the overlay.
+	cmd.Env = append(cmd.Environ(), "GOROOT="+root, "GOTOOLCHAIN=local")
+	if _, err := runGo(cmd); err != nil {
 		return binary{}, err
 	}
 	if _, err := os.Stat(b.path); err != nil {
 		return binary{}, fmt.Errorf("the package in %s has no tests", o.dir)
 	}
 	return b, nil
-}
-
-func runGo(ctx context.Context, dir string, args ...string) ([]byte, error) {
-	var messages strings.Builder
-	cmd := exec.CommandContext(ctx, "go", append([]string{"-C", dir}, args...)...)
-	cmd.Stderr = &messages
-	output, err := cmd.Output()
-	if err != nil {
-		return nil, fmt.Errorf("go %s: %w\n%s", args[0], err, strings.TrimSpace(messages.String()))
-	}
-	return output, nil
 }
 
 // tests returns the names of the tests that the flag -run selects.

@@ -42,11 +42,14 @@
 // command edits copies of them in a temporary directory, so it never writes below GOROOT, and only
 // its own test binary has the changed runtime. In that binary, crypto/rand is predictable, too. The
 // first build compiles all packages again, which can take minutes. Go's build cache keeps them.
+// Go allows no overlay in the module cache, so the command copies a toolchain that GOTOOLCHAIN has
+// downloaded to raftreplay in [os.UserCacheDir]. You may delete that directory between runs.
 //
 //   - _runtime/turns.go lets the goroutines of a bubble take turns, in an order that the seed
 //     chooses, and computes the fingerprint.
 //   - _runtime/random.go derives all random numbers from the seed, also the order of maps.
 //   - edits.go has the changes to existing files, and overlay.go applies them. For a new release of
 //     Go, adapt the edits until "go test ./cmd/raftreplay -all" passes.
+//   - toolchain.go finds the toolchain, and copies it if necessary.
 //   - binary.go builds the tests and starts their processes, and search.go goes through the seeds.
 package main

@@ -46,12 +46,16 @@ func replay(ctx context.Context, o options, out io.Writer) error {
 	if err != nil || o.onlyChecks {
 		return err
 	}
+	root, err := tools.rootForOverlay()
+	if err != nil {
+		return err
+	}
 	tmp, err := os.MkdirTemp("", "raftreplay")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(tmp)
-	b, err := build(ctx, o, changes, tmp)
+	b, err := build(ctx, o, changes, root, tmp)
 	if err != nil {
 		return err
 	}

@@ -14,13 +14,9 @@ func TestAnUnsupportedToolchainIsRefused(t *testing.T) {
 		toolchain
 		want string
 	}{
-		"older":       {toolchain{"/go", "go1.25.3", "/mod"}, "the toolchain is go1.25.3"},
-		"newer":       {toolchain{"/go", "go1.28rc1", "/mod"}, "of go1.26 or go1.27:"},
-		"development": {toolchain{"/go", "devel go1.26-012a", "/mod"}, "of go1.26 or go1.27:"},
-		"downloaded": {
-			toolchain{"/mod/golang.org/toolchain@v0.0.1-go1.26.1", "go1.26.1", "/mod"},
-			"is in the module cache",
-		},
+		"older":         {toolchain{"/go", "go1.25.3", "/mod"}, "the toolchain is go1.25.3"},
+		"newer":         {toolchain{"/go", "go1.28rc1", "/mod"}, "of go1.26 or go1.27:"},
+		"development":   {toolchain{"/go", "devel go1.26-012a", "/mod"}, "of go1.26 or go1.27:"},
 		"other sources": {toolchain{other, "go1.26.1 X:jsonv2", "/mod"}, "use another patch"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -41,7 +37,7 @@ func TestTheEditsFitAndKeepTheLineNumbers(t *testing.T) {
 	edits, _ := tools.edits() // the toolchain is supported
 	for _, e := range edits {
 		path := filepath.Join(tools.Root, "src", e.file)
-		got, want := strings.Count(changes[path], "\n"), strings.Count(readFile(t, path), "\n")
+		got, want := strings.Count(changes[e.file], "\n"), strings.Count(readFile(t, path), "\n")
 		if got != want {
 			t.Errorf("%s: got %d lines, want %d", e.file, got, want)
 		}
