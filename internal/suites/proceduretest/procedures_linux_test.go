@@ -456,7 +456,7 @@ func testPlantedFlags(t *testing.T, programs proceduretest.Programs) {
 	for k := 1; k < len(parts); k++ {
 		wrong := strings.Join(parts[:k], " --") + " --no" + strings.Join(parts[k:], " --")
 		site.Pages = d.replaceIn(pages, good, wrong)
-		out, err := site.Try("restart")
+		out, err := site.Try("restart", "backup=yes") // so that each line runs
 		if err == nil || !strings.Contains(out, "unknown flag --no") {
 			t.Errorf("got the error %v and\n%s\nwant a failure of\n%s", err, out, wrong)
 		}
