@@ -10,24 +10,26 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// errJoining ends an attempt that is worth repeating.
+// errJoining is the error of an attempt that the caller should retry.
 var errJoining = errors.New("the member is still looking for its leader, joining or leaving")
 
 // admission keeps a member's requests to join from undoing its removal.
 type admission struct {
-	// turn has a token while the member asks to join, or tries to remove itself.
+	// turn is a lock that is held while the member asks to join, or tries to remove itself.
 	turn chan struct{}
-	// asked is the leader's status before the last request to join. It is nil again when the
-	// member's log has the committed addition. Until then, only the leader knows the outcome.
+	// asked is the leader's status from before the last request to join. It is reset to nil when
+	// the member's own log shows that the addition is committed. Until then, only the leader knows
+	// the outcome.
 	asked atomic.Pointer[raft.Status]
-	// isOver: the group has added the member since its start, or the member has removed itself. If
-	// the group lacks it now, that is intended.
+	// isOver is true once the group has added the member since its start, or the member has removed
+	// itself. If the member is missing from the group after that, it was removed on purpose.
 	isOver atomic.Bool
-	// isRemoved: the member has learned of a removal since then.
+	// isRemoved is true if the member has learned of its removal after isOver was set.
 	isRemoved atomic.Bool
 }
 
-// inTurn tries to join or leave when no other attempt runs. A success ends the requests to join.
+// inTurn runs an attempt to join or to leave, after waiting for any other attempt. After a
+// successful attempt, the member sends no more requests to join.
 func (a *admission) inTurn(ctx context.Context, attempt func() error) error {
 	select {
 	case a.turn <- struct{}{}:
@@ -42,7 +44,7 @@ func (a *admission) inTurn(ctx context.Context, attempt func() error) error {
 	return err
 }
 
-// request asks a leader to add the member with the status own.
+// request asks the leader to add this member, whose status is own.
 func (a *admission) request(ctx context.Context, c *client.Client, own, leader *raft.Status) error {
 	return a.inTurn(ctx, func() error {
 		if a.isOver.Load() {
@@ -53,7 +55,7 @@ func (a *admission) request(ctx context.Context, c *client.Client, own, leader *
 	})
 }
 
-// isAheadOf reports whether a request to join may have outdated the member's own status.
+// isAheadOf reports whether the member's own status may not reflect its request to join yet.
 func (a *admission) isAheadOf(own *raft.Status) bool {
 	switch {
 	case a.asked.Load() == nil:
@@ -66,8 +68,8 @@ func (a *admission) isAheadOf(own *raft.Status) bool {
 
 func (a *admission) onRemoved() { a.isRemoved.Store(a.isOver.Load()) }
 
-// precedes reports whether a leader's status is from after the member's addition. An older release
-// reports no index.
+// precedes reports whether the member was added before the leader produced the given status. A
+// leader of an older release reports no MembersIndex, so the index is not compared then.
 func (a *admission) precedes(leader *raft.Status) bool {
 	asked := a.asked.Load()
 	return a.isOver.Load() && asked != nil && leader.GroupId == asked.GroupId &&

@@ -18,7 +18,7 @@ import (
 
 // An agent answers the requests to a whole actor system, each on a goroutine of its own. It lives
 // as long as the system, because it also answers for groups that are deleted. The transport has
-// checked the rights of senders in other systems.
+// already authorized senders in other systems.
 type agent struct {
 	system   *actor.ActorSystem
 	process  *process
@@ -101,8 +101,9 @@ func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {
 	return &raftpb.ProcessDrained{StartObstacle: a.startObstacle()}
 }
 
-// startObstacle looks at the certificate files, which a script may just have replaced, and at the
-// stores. Members share both, so it checks each only once.
+// startObstacle returns the reason why this process would fail to restart, or "". It checks the
+// certificate files, which a script may just have replaced, and that the stores are writable.
+// Members share both, so it checks each only once.
 func (a *agent) startObstacle() string {
 	hasCheckedTLS, checkedDirs := false, map[string]bool{}
 	for _, m := range a.process.running() {
@@ -120,7 +121,8 @@ func (a *agent) startObstacle() string {
 	return ""
 }
 
-// delete replies before the member is closed: the system's last one takes the connections with it.
+// delete handles DeleteMember. It replies before the member is closed, because closing the system's
+// last member also closes the connections.
 func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 	m, status := a.find(r.Group, r.Incarnation)
 	if m == nil {
@@ -152,8 +154,8 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 	})
 }
 
-// find returns the member with an incarnation and its status, or nil. It may have failed, or be in
-// the middle of its deletion.
+// find returns the member with the given incarnation and its status, or nil. The member may have
+// failed, or be in the middle of its deletion.
 func (a *agent) find(name string, incarnation uint64) (*Member, *raftpb.Status) {
 	for _, m := range a.process.membersOf(name) {
 		s := m.presentStatus()
@@ -174,7 +176,7 @@ func rejected(code raftpb.Code, format string, args ...any) *raftpb.Rejected {
 	}
 }
 
-// failed returns the rejection of a request that may have had a part of its effect.
+// failed returns the rejection for a request that may have partly taken effect.
 func failed(err error) *raftpb.Rejected {
 	r := rejected(raftpb.Code_FAILED_PRECONDITION, "%v", err)
 	r.Outcome = raftpb.Outcome_UNKNOWN

@@ -15,20 +15,21 @@ import (
 )
 
 const (
-	// balanceDelay is the time without a change of leaders after which transfers begin. So a start
-	// or a failover is over first, and the changes of many groups cost one comparison.
-	// balanceDelayMax limits the wait for such a time.
+	// balanceDelay is how long the leaders must stay unchanged before transfers begin. This lets a
+	// start or a failover finish first, and one comparison covers the changes of many groups.
+	// balanceDelayMax limits the wait if the leaders keep changing.
 	balanceDelay, balanceDelayMax = time.Second, 30 * time.Second
-	// balancePause is the time between two batches of transfers, in which the placements follow.
+	// balancePause is the time between two batches of transfers. It lets the members' placements
+	// catch up with the last batch.
 	balancePause = 50 * time.Millisecond
 	// transfersMax limits the transfers of a process that run at the same time.
 	transfersMax = 32
 )
 
-// A balancer spreads the leaders over the processes. It compares its process with each other one,
-// in the groups in which both vote, and asks for leaderships if it has fewer. A member that is
-// down or unfit asks for none, and a leader with a higher priority refuses. So no process needs to
-// know that of another.
+// A balancer spreads the leaders over the processes. For each other process, it compares how many
+// groups the two lead, among the groups in which both vote. If its own process leads fewer, it asks
+// for leaderships. A member that is down or unfit does not ask, and a leader with a higher priority
+// rejects the request. So no process needs to know the fitness or the priority of another.
 type balancer struct {
 	process *process
 
@@ -39,7 +40,7 @@ type balancer struct {
 	timer *time.Timer
 	// waitingSince is the time of the first change for which the timer waits, or zero.
 	waitingSince time.Time
-	// hasChanged: there was a change since the last round began.
+	// hasChanged is true if wake was called since the last round began.
 	hasChanged bool
 	// backoff is the pause after the last round, if a transfer has failed in it.
 	backoff time.Duration
@@ -59,10 +60,11 @@ func (b *balancer) wake() {
 	}
 }
 
-// calmTime differs between the processes, so that one of them begins.
+// calmTime returns balanceDelay plus a random jitter, so that the processes do not all begin at the
+// same time.
 func calmTime() time.Duration { return balanceDelay + rand.N(balanceDelay/2) }
 
-// run is one round, after which it plans the next.
+// run performs one round of transfers, and schedules the next round if one is needed.
 func (b *balancer) run() {
 	b.mu.Lock()
 	b.hasChanged, b.waitingSince = false, time.Time{}
@@ -88,15 +90,16 @@ func (b *balancer) run() {
 	}
 }
 
-// transfer runs one batch of transfers. It returns their number, and how many have failed. It also
-// reports whether further ones wait for an upgrade.
+// transfer runs one batch of transfers. It returns how many it has tried, and how many have failed.
+// isDeferred reports whether more transfers must wait until another process is upgraded.
 func (b *balancer) transfer() (tried, failed int, isDeferred bool) {
 	members := b.process.running()
 	if b.process.isDrained.Load() {
 		leaders := leadersOf(members)
 		return len(leaders), len(handOverAll(context.Background(), leaders, whileDrained)), false
 	}
-	// Idle members share the disk and the network, and may have missed their faults.
+	// If any member suspects a fault of this process, ask for no leadership at all. Idle members
+	// use the same disk and network, and may just not have noticed the fault.
 	if slices.ContainsFunc(members, func(m *Member) bool { return m.doubtsProcess.Load() }) {
 		return 0, 0, false
 	}
@@ -127,21 +130,21 @@ func leadersOf(members []*Member) []*Member {
 	})
 }
 
-// mayReplace reports whether the member may ask the leader of a placement to give way.
+// mayReplace reports whether the member may ask the leader in p for its leadership.
 func (m *Member) mayReplace(p *placement) bool {
 	return p != nil && p.leader != "" && p.mayLead && m.refusedTerm.Load() != p.term
 }
 
 // A comparison counts the leaders of this process and another, in the groups in which both vote.
 type comparison struct {
-	// ours and theirs count the leaderships.
+	// ours and theirs count the groups that this process and the other process lead.
 	ours, theirs int
-	// movable are the members here whose leader is theirs, and may give way.
+	// movable are the local members that may ask the other process for its leadership.
 	movable []*Member
 }
 
-// wantedLeaderships returns the members that should ask for the leadership now. They come from the
-// process that is furthest ahead, and pass mayLead.
+// wantedLeaderships returns the members that should ask for the leadership now. All of them satisfy
+// mayLead, and have their leader in the same process: the one that yields the largest batch.
 func wantedLeaderships(members []*Member, mayLead func(*Member) bool) []*Member {
 	shares := map[string]*comparison{}
 	with := func(address string) *comparison {
@@ -175,7 +178,7 @@ func wantedLeaderships(members []*Member, mayLead func(*Member) bool) []*Member 
 	return wanted
 }
 
-// batch returns the members that pass mayLead, as many as the deficit at most.
+// batch returns at most s.deficit() of the movable members that satisfy mayLead.
 func (s *comparison) batch(mayLead func(*Member) bool) (batch []*Member) {
 	for _, m := range s.movable {
 		if len(batch) < s.deficit() && mayLead(m) {
@@ -185,7 +188,7 @@ func (s *comparison) batch(mayLead func(*Member) bool) (batch []*Member) {
 	return batch
 }
 
-// deficit returns the number of leaderships to ask for in one batch. It is a part of the
+// deficit returns the number of leaderships to ask for in one batch. It is only a fraction of the
 // difference, because other processes may ask at the same time. It is zero unless this process
 // leads at least two groups fewer than the other, and also about 4 % fewer.
 func (s *comparison) deficit() int {
@@ -196,8 +199,8 @@ func (s *comparison) deficit() int {
 	return min(max(1, difference/6), transfersMax)
 }
 
-// askForLeadership reports whether the member has become the leader, or the leader stays
-// for the rest of its term.
+// askForLeadership asks the leader to transfer the leadership to this member. It returns true if
+// the transfer succeeded, or if the leader has declined for the rest of its term.
 func (m *Member) askForLeadership() bool {
 	ctx, cancel := context.WithTimeout(m.Running(), group.StepTimeout)
 	defer cancel()

@@ -12,11 +12,13 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// exclusionDelay lets a member that is removed for a deletion, or leaves, end with that cause.
+// exclusionDelay is how long streams continue after the member is excluded from its group. If the
+// member was removed because the group is being deleted, or because it is leaving, the streams can
+// then end with that more precise cause.
 const exclusionDelay = time.Second
 
-// belonging has the time in which a member belongs to its group. The zero value is ready for use,
-// and safe for concurrent use.
+// belonging tracks the period during which a member belongs to its group. The zero value is ready
+// for use, and safe for concurrent use.
 type belonging struct {
 	// outvoted is the error of [Member.CheckState], or nil.
 	outvoted atomic.Pointer[raft.UnhealthyError]
@@ -24,18 +26,19 @@ type belonging struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// period is nil until it is needed. end ends it.
+	// period is the context that Belonging returns. It is created on first use, and end cancels it.
 	period context.Context
 	end    context.CancelCauseFunc
 	// exclusion ends the period after a delay. It is nil while the member belongs to the group.
 	exclusion *time.Timer
-	// hasEnded: an exclusion has ended the period.
+	// hasEnded is true if an exclusion has canceled period.
 	hasEnded bool
 }
 
-// Belonging returns a context that is done when the member serves no more streams. Its cause is an
-// [*raft.UnhealthyError] if the member runs on: outside its group, or with a state that a majority
-// contradicts. If it returns, it has a new one.
+// Belonging returns a context that is done when the member stops serving streams. If the member
+// keeps running, because it is only outside its group or a majority contradicts its state, the
+// cause is an [*raft.UnhealthyError]. If the member recovers from that, Belonging returns a new
+// context.
 func (m *Member) Belonging() context.Context {
 	b := &m.belonging
 	b.mu.Lock()
@@ -44,14 +47,14 @@ func (m *Member) Belonging() context.Context {
 	return b.period
 }
 
-// begin makes sure that there is a period. The caller holds mu.
+// begin creates the period if there is none. The caller holds mu.
 func (b *belonging) begin(running context.Context) {
 	if b.period == nil {
 		b.period, b.end = context.WithCancelCause(running)
 	}
 }
 
-// setExclusion records why the member serves no streams. With nil, it is back.
+// setExclusion records why the member must stop serving streams. A nil p ends the exclusion.
 func (m *Member) setExclusion(p *raft.Problem) {
 	b := &m.belonging
 	b.mu.Lock()
@@ -85,7 +88,8 @@ func (m *Member) setExclusion(p *raft.Problem) {
 	end(cause)
 }
 
-// CheckState returns an [*raft.UnhealthyError] if a majority has another state than the member.
+// CheckState returns an [*raft.UnhealthyError] if the member's state differs from the state of a
+// majority.
 func (m *Member) CheckState() error {
 	if cause := m.belonging.outvoted.Load(); cause != nil {
 		return cause

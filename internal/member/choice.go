@@ -17,47 +17,49 @@ import (
 )
 
 const (
-	// strangersMax limits the strangers of a member.
+	// strangersMax limits the number of strangers that a member tracks.
 	strangersMax = 64
-	// strangerAge is the silence after which a stranger is forgotten.
+	// strangerAge is how long a stranger is remembered after its last message.
 	strangerAge = 15 * time.Second
 )
 
 // A choice decides which group a member follows until it has a group id. An empty node follows any
-// leader, and a namesake of its group may still have a member with this ID at this address. So
-// only the messages of the chosen group reach the node: the one that answers at the contacts. The
-// sender of any other message is a stranger, whose status [options.classify] examines.
+// leader, and a namesake of its group may still have a member with this ID at this address. So the
+// member chooses the group that answers at its contacts, and only that group's messages reach the
+// node. The sender of any other message is a stranger, whose status [options.classify] examines.
 //
 // It is safe for concurrent use.
 type choice struct {
 	member  *Member
 	options options
-	// onAccepted gets the address of a stranger that belongs to the member's group. Its next
-	// message may take long. It is set before the member starts.
+	// onAccepted is called with the address of a stranger that turns out to belong to the member's
+	// group, because the stranger's next message may not come soon. It is set before the member
+	// starts.
 	onAccepted func(address string)
 
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// chosen is the id of the group as a status has it, or zero.
+	// chosen is the id of the chosen group, in the form of Status.GroupId, or zero.
 	chosen uint64
-	// hasAnswered: a group has answered at a contact since the start.
+	// hasAnswered is true if a group has answered at a contact since the start.
 	hasAnswered bool
-	// waiting is that of [evidence]. It only grows, so that a lost answer decides nothing.
+	// waiting lists the contacts that were seen waiting for a group. Entries are never removed, so
+	// a lost reply changes no decision.
 	waiting map[raft.ID]bool
 	// sameFounding is the id of a group that was founded with the member's Founders, or zero.
 	sameFounding uint64
 	// source is the group whose entries the member has received since the start, or zero.
 	source    node.GroupID
 	strangers map[string]*stranger // by address
-	// isExamining: examine has a goroutine.
+	// isExamining is true while a goroutine runs examine.
 	isExamining bool
 }
 
-// A stranger has sent a message of a group that was not chosen.
+// A stranger is the sender of a message from a group that the member has not chosen.
 type stranger struct {
-	group uint64 // as a status has it
-	// first and last are the times of its messages.
+	group uint64 // in the form of Status.GroupId
+	// first and last are the arrival times of the stranger's first and latest message.
 	first, last time.Time
 	standing    standing
 }
@@ -87,7 +89,8 @@ func (c *choice) screen(a keeper.Arrival) keeper.Admission {
 	if c.chosen == 0 && isContact {
 		c.chosen, c.hasAnswered = raftstatus.PublicGroupID(group), true
 	}
-	// The logs of two groups must never mix, so entries win over the options.
+	// The logs of two groups must never mix. So the group whose entries the member already stores
+	// takes precedence over the group that the options point to.
 	source := cmp.Or(c.source, a.LogGroup)
 	isChosen := raftstatus.PublicGroupID(group) == c.chosen
 	fitsLog := a.IsEmpty || source == 0 || group == source.Successor(uint32(group>>32))
@@ -112,7 +115,8 @@ func admitIf(isAdmitted bool) keeper.Admission {
 	return keeper.Drop
 }
 
-// recordStranger has a stranger examined. The caller holds mu.
+// recordStranger records a message from a stranger, and starts the examination unless it is
+// running. It returns what to do with the message. The caller holds mu.
 func (c *choice) recordStranger(address string, group uint64) keeper.Admission {
 	s := c.strangers[address]
 	if s == nil && len(c.strangers) == strangersMax {
@@ -133,8 +137,8 @@ func (c *choice) recordStranger(address string, group uint64) keeper.Admission {
 	return keeper.Drop
 }
 
-// sourceID returns the id, as a status has it, of the group whose entries the member has received
-// since the start, or zero.
+// sourceID returns the id, in the form of Status.GroupId, of the group whose entries the member has
+// received since the start, or zero.
 func (c *choice) sourceID() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -151,14 +155,15 @@ func (c *choice) delaysFounding() bool {
 	return c.hasOpenStranger()
 }
 
-// mayHaveGroup reports whether the member has chosen a group, or may belong to that of a stranger.
+// mayHaveGroup reports whether the member has chosen a group, or may belong to a stranger's group.
 func (c *choice) mayHaveGroup() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.chosen != 0 || c.hasOpenStranger()
 }
 
-// hasOpenStranger is delaysFounding for a caller that holds mu.
+// hasOpenStranger reports whether any stranger is not yet known to be from a namesake. The caller
+// holds mu.
 func (c *choice) hasOpenStranger() bool {
 	for _, s := range c.strangers {
 		if s.standing != foreign {
@@ -168,8 +173,8 @@ func (c *choice) hasOpenStranger() bool {
 	return false
 }
 
-// choose takes the statuses of contacts, which may be nil, and returns the id of the chosen group.
-// It also reports whether any of them has a group.
+// choose updates the chosen group from the statuses of the contacts, which may be nil, and returns
+// its id. It also reports whether any of those contacts belongs to a group.
 func (c *choice) choose(answers ...*raft.Status) (chosen uint64, isAnswered bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -180,7 +185,7 @@ func (c *choice) choose(answers ...*raft.Status) (chosen uint64, isAnswered bool
 	return c.chosen, len(groups) > 0
 }
 
-// examine classifies the strangers again and again, until none is left or the member has a group.
+// examine classifies the strangers repeatedly, until none is left or the member has a group.
 func (c *choice) examine(ctx context.Context) {
 	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
 		addresses := c.remainingStrangers()
@@ -197,7 +202,8 @@ func (c *choice) examine(ctx context.Context) {
 	}
 }
 
-// remainingStrangers returns the addresses to examine. Without any, the examination ends.
+// remainingStrangers forgets the strangers that no longer matter, and returns the addresses of the
+// rest. If none is left, it marks the examination as ended.
 func (c *choice) remainingStrangers() []string {
 	hasGroup := c.member.ownStatus().GetGroupId() != 0
 	c.mu.Lock()

@@ -28,8 +28,9 @@ func (m *Member) onStopped() {
 // outageTimeout is the time without a leader after which a closing member gives up its commands.
 const outageTimeout = 5 * time.Second
 
-// FinishCommands is the group's method, but also counts the part of an outage that precedes the
-// call. The last process to stop has no majority, and would otherwise wait anew for each group.
+// FinishCommands is like [group.Group.FinishCommands], but the time that the member has already
+// been without a leader counts toward outageTimeout. The last process to stop has no majority, and
+// would otherwise wait the full time for each of its groups.
 func (m *Member) FinishCommands(ctx context.Context, timeouts client.Timeouts) (left int) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -44,7 +45,8 @@ func (m *Member) FinishCommands(ctx context.Context, timeouts client.Timeouts) (
 	return m.Group.FinishCommands(ctx, timeouts)
 }
 
-// Close stops this member, after it has answered the commands of other senders than its client.
+// Close stops this member. It first answers the commands that it has accepted from senders other
+// than its own client.
 func (m *Member) Close(ctx context.Context) error {
 	m.End(nil)
 	m.report(dropped, nil)
@@ -68,7 +70,8 @@ func (m *Member) Close(ctx context.Context) error {
 	}
 }
 
-// withinHalf limits a step that serves other senders, and leaves the caller half of its time.
+// withinHalf returns a context that ends after limit, or after half of the time left in ctx if that
+// is sooner. A step that serves other senders thus cannot use up the caller's time.
 func withinHalf(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {
 		limit = min(limit, time.Until(deadline)/2)
@@ -76,15 +79,16 @@ func withinHalf(ctx context.Context, limit time.Duration) (context.Context, cont
 	return context.WithTimeout(ctx, limit)
 }
 
-// answerAccepted has the raft actor reject further commands, and finish the accepted ones.
+// answerAccepted makes the raft actor reject further commands, and finish the accepted ones.
 func (m *Member) answerAccepted(ctx context.Context) {
 	if finish := m.finishCommands.Load(); finish != nil {
 		(*finish)(ctx)
 	}
 }
 
-// awaitFollowers keeps the connections of a stopped member open until its peers know of its end, if
-// they have forwarded plain commands. They go on doing so until then. The transport declines those
+// awaitFollowers waits until the followers of a stopped leader know that it no longer leads, so
+// that the connections stay open until then. It waits only if followers have forwarded plain
+// commands, because they keep forwarding them until they notice. The transport declines those
 // commands, and the followers keep them for the next leader.
 func (m *Member) awaitFollowers(ctx context.Context) {
 	if !m.hasHalted() || !m.last.HasPlainForwards || m.last.Failure != nil {

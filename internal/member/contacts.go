@@ -25,7 +25,8 @@ func (cfg Config) contacts() []string {
 	return addresses
 }
 
-// trace returns where this process can ask about the group of a stored member.
+// trace returns the addresses at which this process can ask about the group of a stored member, as
+// a [group.Trace]. It leaves out the process's own address.
 func (cfg Config) trace(own persist.MemberInfo) group.Trace {
 	t := group.TraceOf(own, cfg.contacts()...)
 	t.Addresses = slices.DeleteFunc(t.Addresses, func(address string) bool {
@@ -39,13 +40,12 @@ func hasMemberAt(s *raft.Status, address string) bool {
 	return slices.ContainsFunc(s.GetMembers(), isThere)
 }
 
-// groupsAtContacts returns the statuses of the contacts that belong to a founded group, unless that
-// is deleted.
+// groupsAtContacts returns the statuses of the contacts whose group is founded and not deleted.
 func (m *Member) groupsAtContacts() []*raft.Status {
 	return m.foundedGroups(m.statusesAt(m.choice.options.contacts))
 }
 
-// foundedGroups returns those of the statuses that belong to a founded group that is not deleted.
+// foundedGroups returns the statuses whose group is founded and not deleted.
 func (m *Member) foundedGroups(statuses []*raft.Status) []*raft.Status {
 	return slices.DeleteFunc(slices.Clone(statuses), func(s *raft.Status) bool {
 		return s.GetGroupId() == 0 || isDeleted(m.tombstones, s.GroupId, 0)
@@ -70,8 +70,9 @@ func (m *Member) statusesOf(members []*actor.PID) (found []*raft.Status) {
 	return found
 }
 
-// hasSameFounding reports whether the members that contradict Founders have only moved: one of them
-// has founded its group with the addresses in Founders. The status may be nil.
+// hasSameFounding reports whether the group in s was founded with this member's Founders, although
+// it now lists founders at different addresses. It asks those founders for the original addresses,
+// and one match is enough. s may be nil.
 func (m *Member) hasSameFounding(s *raft.Status) bool {
 	o := m.choice.options
 	return slices.ContainsFunc(o.foundersElsewhere(s), func(address string) bool {
@@ -81,8 +82,9 @@ func (m *Member) hasSameFounding(s *raft.Status) bool {
 	})
 }
 
-// hidesGroup reports whether a template names no member of the group. Its founders, started with
-// empty directories, would neither find the group nor hear from it.
+// hidesGroup reports whether Founders and Join are both set, and name no current member of the
+// group. If those founders were started with empty directories, they would neither find the group
+// nor hear from it.
 func (cfg Config) hidesGroup(own *raft.Status) bool {
 	isMember := func(founder raft.Member) bool {
 		return raftstatus.Member(own, uint64(founder.ID)) != nil

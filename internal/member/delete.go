@@ -48,14 +48,15 @@ func (m *Member) Delete(ctx context.Context) error {
 			return m.DeletionError(err)
 		}
 	}
-	if !isClosed(m.stopped) { // the machine hangs, and the erasure closes the host
+	if !isClosed(m.stopped) { // the state machine hangs; the erasure will close the host
 		return nil
 	}
 	return m.host.CloseAfterDeletion(ctx)
 }
 
 // mayBePartlyDeleted reports whether the group of a deleted member may have had no leader during
-// its deletion. Then no members were removed, and one tombstone is not enough.
+// its deletion. In that case, no members were removed, so a single tombstone does not prove that
+// the group is deleted.
 func (m *Member) mayBePartlyDeleted() bool {
 	last := m.last
 	isRemoved := raftstatus.Has(last.Status, raft.Problem_REMOVED) ||

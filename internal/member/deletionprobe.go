@@ -11,16 +11,16 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// probePauseMin and probePauseMax are the pauses of a [deletionProbe].
+// probePauseMin and probePauseMax bound the backoff between the checks of a [deletionProbe].
 const probePauseMin, probePauseMax = time.Second, 16 * time.Second
 
-// probeGap is the least time between two probes of a process. It bounds their cost when thousands
+// probeGap is the minimum time between two probes of a process. It bounds their cost when thousands
 // of groups have no leader.
 const probeGap = 4 * time.Millisecond
 
 // A deletionProbe detects that a member has missed the deletion of its group. Such a member never
-// has a leader again. So while it has none, also after a failure, the probe asks the other
-// processes for a tombstone. It is safe for concurrent use.
+// has a leader again. So while the member has no leader, even if it has failed, the probe asks the
+// other processes for a tombstone. It is safe for concurrent use.
 type deletionProbe struct {
 	member *Member
 
@@ -45,10 +45,10 @@ func (p *deletionProbe) stop() {
 	p.timer = nil
 }
 
-// schedule begins with the shortest pause again.
+// schedule resets the backoff, and schedules a check.
 func (p *deletionProbe) schedule() { p.checkAfter(0) }
 
-// checkAfter multiplies the pause, and schedules a check.
+// checkAfter multiplies the pause by factor, within its bounds, and schedules a check.
 func (p *deletionProbe) checkAfter(factor time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -103,12 +103,14 @@ func (p *deletionProbe) check() {
 	p.checkAfter(2)
 }
 
-// findsTombstone reports whether another process has deleted the group of a member with a status.
+// findsTombstone reports whether another process has deleted this member's group. own is the
+// member's status.
 func (m *Member) findsTombstone(ctx context.Context, own *raft.Status) bool {
 	if asked := m.admission.asked.Load(); asked != nil && own.GroupId == 0 {
 		return m.FindsTombstone(ctx, asked.GroupId, asked.Members)
 	}
-	// Until the member has the id, its log may be that of a predecessor, which may be deleted.
+	// Until the member knows its group id, its log may come from a predecessor of the group, and
+	// the predecessor may have been deleted.
 	groupID := cmp.Or(own.GroupId, m.choice.sourceID())
 	if former, isEmptied := m.host.Repair.Former(m.Name()); isEmptied && groupID == 0 {
 		return m.findsFormerTombstone(ctx, former)

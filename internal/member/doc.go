@@ -1,14 +1,15 @@
-// Package member looks after a member with any machine in this process: it starts the member,
-// brings it into its group, and ends it. It also has what the members of an actor system do
-// together: they answer requests to the process, and spread their leaderships. Package raftactor
-// documents the methods for users.
+// Package member manages the lifecycle of a member in this process, whatever its state machine: it
+// starts the member, makes it join its group, and stops it. The package also contains what the
+// members of an actor system do together: they answer requests to the process, and balance the
+// leaderships between processes. Package raftactor documents the methods for users.
 //
 // # Finding the right group
 //
-// A namesake is another group of the same name, such as the one that a restore has replaced. It may
-// still have a member with this ID at this address, and an empty node follows any leader. A member
-// without a group id therefore chooses the group that answers at its contacts, and treats any other
-// sender as a stranger (choice.go).
+// A namesake is a different group with the same name, such as the group that a restore has
+// replaced. A namesake may still list a member with this ID at this address, and an empty node
+// follows any leader. A member without a group id therefore chooses the group that answers at its
+// contacts, which are the addresses in Join and Founders. It treats any other sender as a stranger
+// (choice.go).
 //
 // The link trusts the addresses in the envelopes that it sees, and would route the member's
 // requests to a stranger's address. A member without a group id therefore screens each envelope
@@ -20,22 +21,24 @@
 // (namesake.go).
 //
 // A recovered or restored member must not serve beside another group of its name, or supersede that
-// group with older data. It looks for such a rival both before and after its start (rivals.go). Of
-// two rivals that start at the same time, at least one thus sees the other. The group that it was
-// recovered from is a rival only while that works, and only in the place of one of its members.
+// group with older data. It looks for such a rival both before and after its start (rivals.go). So
+// if two rivals start at the same time, at least one sees the other. The group from which the
+// member was recovered counts as a rival only while that group still works, and only if the member
+// would take the place of one of its members.
 //
 // # Healing
 //
-// A store with damage does not open, because its members may have lost votes and acknowledged
+// A corrupted store does not open, because its members may have lost votes and acknowledged
 // entries. A repair turns them into empty members with new incarnations, which their groups replace
-// like any emptied member. But a damaged log may be the best copy that is left, and then a salvage
-// needs it. An automatic repair therefore happens only if the leader of each affected group
-// confirms a read without this process, or the group is deleted (heal.go). The store is shared, so
+// like any member that has lost its data. But a corrupted log may be the best remaining copy, and
+// then a salvage needs it. An automatic repair therefore happens only if each affected group is
+// deleted, or its leader confirms a read without this process (heal.go). The store is shared, so
 // one group without a majority prevents the repair for all.
 //
-// A program may know its groups only from the store. So an emptied member keeps its name, which the
-// former files have, until it has joined its group again or has found the group's tombstone
-// (emptied.go). All other names are free for new groups meanwhile.
+// A program may know its groups only from the store. So the name of an emptied member, which is
+// read from the files that the repair has set aside, stays reserved until the member has rejoined
+// its group or has found the group's tombstone (emptied.go). Meanwhile, new groups can use any
+// other name.
 //
 // # The end of a member
 //
@@ -46,10 +49,10 @@
 // left its group therefore keeps a tombstone.
 //
 // A deleted member normally ends only when its name is free, so that the program can open a new
-// group at once. But a machine may hang for ever. The member then writes its tombstone, waits a
-// second for the machine, and ends (erase.go). Its storage stays open, and its data is deleted when
-// the machine returns, or at the next start. The name stays taken, because a new actor of that name
-// would get the old applier's messages.
+// group at once. But a state machine may hang forever. The member then writes its tombstone, waits
+// a second for the state machine, and ends (erase.go). Its storage stays open, and its data is
+// deleted when the state machine returns, or at the next start. The name stays taken, because a new
+// actor of that name would get the old applier's messages.
 //
 // # Spreading the leaders
 //

@@ -16,8 +16,9 @@ import (
 const drainPause = 100 * time.Millisecond
 
 // Drain hands all leaderships of an actor system to voters in other processes. Until [Resume], the
-// system asks for none, and passes on those that it wins, also after an error. The error names the
-// groups that have no other leader when ctx ends, or that have no other voter.
+// system asks for no leaderships, and hands over any that it wins, even if Drain has returned an
+// error. The error names the groups that have no other leader when ctx ends, or that have no other
+// voter.
 func Drain(ctx context.Context, system *actor.ActorSystem) error {
 	return processes.Of(system).drain(ctx)
 }

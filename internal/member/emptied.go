@@ -18,8 +18,9 @@ import (
 // unopenedMax limits the names in a report.
 const unopenedMax = 5
 
-// CheckReopened returns an error if a group counts on a member that a repair has emptied, and that
-// the program has not opened. The stop of another process could cost that group its majority.
+// CheckReopened returns an error if a repair has emptied a member that its group still needs, and
+// the program has not reopened that member. Stopping another process could then cost the group its
+// majority.
 func CheckReopened(system *actor.ActorSystem) error {
 	for _, r := range host.Repairs(system) {
 		if names := slices.DeleteFunc(slices.Clone(r.Unopened()), r.IsSilent); len(names) > 0 {
@@ -29,8 +30,8 @@ func CheckReopened(system *actor.ActorSystem) error {
 	return nil
 }
 
-// AwaitsSilentGroup reports whether a repair has emptied the member with a status, and its group
-// has no majority from which to get the data.
+// AwaitsSilentGroup reports whether a repair has emptied the member whose status is own, and its
+// group has no majority from which the member could get the data.
 func AwaitsSilentGroup(system *actor.ActorSystem, own *raft.Status) bool {
 	isSilent := func(r *host.Repair) bool { return r.IsSilent(own.Group) }
 	return own.LastIndex == 0 && own.Leader == 0 &&
@@ -66,7 +67,7 @@ func describeUnopened(names []string) string {
 		persist.RepairedFile)
 }
 
-// findsFormerTombstone reports whether the group that an emptied member had is deleted.
+// findsFormerTombstone reports whether the former group of an emptied member is deleted.
 func (m *Member) findsFormerTombstone(ctx context.Context, former rescue.Survivor) bool {
 	trace := group.TraceOf(former.MemberInfo)
 	var others []*raft.MemberInfo

@@ -20,24 +20,25 @@ type erasureCause int
 const (
 	groupDeleted erasureCause = iota
 	memberLeft
-	// dataDiscarded leaves no tombstone, as the loss of a directory does not.
+	// dataDiscarded leaves no tombstone, so it looks like the loss of a directory.
 	dataDiscarded
 )
 
 // An erasure deletes the data of a member, on a goroutine of its own.
 type erasure struct {
 	cause erasureCause
-	// ended is closed after err is set, and the member has ended. If its machine hangs, that is
-	// before its data is deleted. Until then, the mutex of the process guards err.
+	// ended is closed when err is set and the member has ended. If the state machine hangs, this
+	// happens before the data is deleted. Until ended is closed, process.mu guards err.
 	ended chan struct{}
 	err   error
 }
 
-// stopPatience is the time for which the end of a deleted member waits for its machine.
+// stopPatience is how long an erasure waits for the state machine to stop, before it ends the
+// member anyway.
 const stopPatience = time.Second
 
-// erase begins to stop a member that runs or has failed, to delete its data, and to close it. It
-// returns the erasure, which may have begun earlier.
+// erase starts an erasure, which stops a running or failed member, deletes its data, and closes it.
+// If an earlier erasure is in progress or has succeeded, erase returns that erasure.
 func (m *Member) erase(cause erasureCause) *erasure {
 	m.shared.mu.Lock()
 	defer m.shared.mu.Unlock()
@@ -61,8 +62,8 @@ func (m *Member) erase(cause erasureCause) *erasure {
 }
 
 // runErasure ends the member only when its name is free, so that the program can open a new group
-// at once. But a machine may hang for ever, and keep the storage open. Then the tombstone is
-// enough: the data is deleted when the machine returns, or at the next start.
+// at once. But a state machine may hang forever, and keep the storage open. Then the tombstone is
+// enough: the data is deleted when the state machine returns, or at the next start.
 func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	m.process.Stop(m.pid)
 	<-m.halted
@@ -99,7 +100,8 @@ func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	}
 }
 
-// inquiryTime is that in which a client notices the end of a member, and asks for the tombstone.
+// inquiryTime is how long the port stays open after a deletion, so that clients can notice that the
+// member has ended, and fetch the tombstone.
 const inquiryTime = 250 * time.Millisecond
 
 // awaitInquiries delays the end of the last member of a process, because the port closes with it.
@@ -110,7 +112,8 @@ func (m *Member) awaitInquiries(e *erasure) {
 	}
 }
 
-// endErasure ends the member. After an error, it is a failed one, whose deletion can be repeated.
+// endErasure ends the member. After an error, the member counts as failed, and the deletion can be
+// retried.
 func (m *Member) endErasure(e *erasure, err error) {
 	if err == nil && e.cause == groupDeleted {
 		if t := m.host.TransportHooks.Network; t != nil {
@@ -147,7 +150,7 @@ func (m *Member) closeAfterLeaving(ctx context.Context) error {
 	return m.closeAfter(ctx, e, "Leave")
 }
 
-// Discard closes this member and deletes its data, without a word to the group.
+// Discard closes this member and deletes its data, without notifying the group.
 func (m *Member) Discard(ctx context.Context) error {
 	if err := m.host.CheckErase(); err != nil {
 		return m.erasureError(err)
@@ -155,7 +158,8 @@ func (m *Member) Discard(ctx context.Context) error {
 	return m.closeAfter(ctx, m.erase(dataDiscarded), "Discard")
 }
 
-// closeAfter closes the member at the end of an erasure, which a method has begun.
+// closeAfter waits for the erasure e, and then closes the member. method names the caller's method,
+// for the advice in an error.
 func (m *Member) closeAfter(ctx context.Context, e *erasure, method string) error {
 	closed := make(chan error, 1)
 	go func() {
@@ -180,7 +184,7 @@ func (m *Member) hasLeftBefore() bool {
 	return hasLeft
 }
 
-// isDeleted is [tombstone.List.IsDeleted] for the id of a group as a status has it.
+// isDeleted is [tombstone.List.IsDeleted] for a group id in the form of Status.GroupId.
 func isDeleted(list tombstone.List, groupID, incarnation uint64) bool {
 	hasID := func(t tombstone.Tombstone) bool {
 		return raftstatus.PublicGroupID(t.Group) == groupID

@@ -12,7 +12,8 @@ import (
 	"example.com/raftactor/internal/group"
 )
 
-// onHalted runs in the raft actor, so a failure is listed before any other report of it.
+// onHalted records that the raft actor has halted. It runs in the raft actor, so the registry lists
+// a failure before anything else reports it.
 func (m *Member) onHalted(e keeper.Halted) {
 	m.shared.mu.Lock()
 	defer m.shared.mu.Unlock()
@@ -48,7 +49,7 @@ func (m *Member) failedStatus(cause error) *raft.Status {
 	return s
 }
 
-// presentStatus returns the status of a member that runs or has failed, and otherwise nil.
+// presentStatus returns the status of a running or failed member, and otherwise nil.
 func (m *Member) presentStatus() *raft.Status {
 	if f := m.Failure(); f != nil {
 		return f.Last

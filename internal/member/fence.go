@@ -18,8 +18,9 @@ type Fence struct {
 	leading context.Context
 	term    raft.Term
 	client  *client.Client
-	// users counts the leadership and the commands in flight. The last one closes the client, so
-	// each command gets its outcome. A wait for a lock would stop the time of testing/synctest.
+	// users is a reference count: one for the leadership, and one for each command in flight. The
+	// last release closes the client, so each command gets its outcome. It is not a lock, because
+	// waiting for a lock would stop the fake clock of testing/synctest.
 	users atomic.Int64
 }
 
@@ -65,11 +66,12 @@ func (f *Fence) reportFailure(_ raft.Result, err error) {
 	}
 }
 
-// LogFailure takes an error that reaches no callback. That is no error of the member's shutdown:
-// each leadership ends with such commands, and the next one continues from the state.
+// LogFailure logs the error of a command that has no callback. The member's shutdown does not
+// report that error: every leadership may end with failed commands, and the next leader continues
+// from the replicated state.
 func (f *Fence) LogFailure(err error) { f.member.Client().Failures().Log(err) }
 
-// enter reports whether the leadership lasts. Then the caller must call leave.
+// enter reports whether the leadership still lasts. If it returns true, the caller must call leave.
 func (f *Fence) enter() bool {
 	f.users.Add(1)
 	if f.leading.Err() != nil {
@@ -85,8 +87,9 @@ func (f *Fence) release() {
 	}
 }
 
-// leave returns the error of a command. One that the end of the leadership has kept from being
-// applied is fenced, even if its context has ended first: that may be the leadership's.
+// leave ends a command that enter has admitted, and returns the error for the caller. If the
+// leadership has ended and the command was not applied, the error is ErrFenced. This holds even if
+// the command's context ended first, because that context may be the leadership's own.
 func (f *Fence) leave(err error) error {
 	f.release()
 	switch {

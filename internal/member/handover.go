@@ -18,7 +18,8 @@ import (
 
 var errNoOtherVoter = fmt.Errorf("%w: there is no other voter", raft.ErrFailedPrecondition)
 
-// An occasion is the reason for a handover. Each one asks more of the successor than the last.
+// An occasion is the reason for a handover. Each occasion has stricter requirements for the
+// successor than the one before.
 type occasion int
 
 const (
@@ -26,8 +27,9 @@ const (
 	onStepDown occasion = iota
 	// onDrain: the voter must be in another process that is not drained.
 	onDrain
-	// whileDrained: the voter must also be fit. Nobody waits for this handover, and it is repeated
-	// without end. An unfit voter would lose the election, or hand the leadership back, each time.
+	// whileDrained: the voter must also be fit. No caller waits for this handover, and it is
+	// retried indefinitely. An unfit voter would lose the election, or hand the leadership back,
+	// each time.
 	whileDrained
 )
 
@@ -36,7 +38,7 @@ const (
 func (m *Member) StepDown(ctx context.Context) error {
 	m.hasSteppedDown.Store(true)
 	m.updateFitness()
-	own := m.ownStatus() // which needs no time, so that an ended ctx fails for leaders only
+	own := m.ownStatus() // does not wait, so an ended ctx fails only on a leader
 	if own == nil {
 		_, err := m.Status(ctx)
 		return err
@@ -76,7 +78,7 @@ var errUndecided = errors.New("the election of its next leader is not decided")
 const (
 	// electionTimeMax is the time that an election may take on slow disks.
 	electionTimeMax = 30 * time.Second
-	// voterPatience is the silence after which a voter cannot take part in an election.
+	// voterPatience is how long a voter may take to reply before it counts as unable to vote.
 	voterPatience = 3 * time.Second
 )
 
@@ -94,7 +96,8 @@ func (m *Member) mayStayLeader(ctx context.Context) bool {
 	return own.GetRole() == raft.Status_LEADER && m.Running().Err() == nil
 }
 
-// mayHaveMajority reports whether most voters run. If ctx ends before they reply, they may.
+// mayHaveMajority reports whether a majority of the voters may be running. A voter that has not
+// replied when ctx ends counts as running.
 func (m *Member) mayHaveMajority(ctx context.Context, voters []*raft.MemberInfo) bool {
 	limited, cancel := context.WithTimeout(ctx, voterPatience)
 	defer cancel()
@@ -110,7 +113,7 @@ func (m *Member) mayHaveMajority(ctx context.Context, voters []*raft.MemberInfo)
 	return 2*int(missing.Load()) < len(voters)
 }
 
-// handOver transfers the leadership of a member with a status to another voter.
+// handOver transfers the leadership to another voter. own is this member's status.
 func (m *Member) handOver(ctx context.Context, known *peers, own *raft.Status, why occasion) error {
 	successors, err := m.successors(ctx, known, own, why)
 	for _, id := range successors {
@@ -123,7 +126,7 @@ func (m *Member) handOver(ctx context.Context, known *peers, own *raft.Status, w
 }
 
 // successors returns the voters that may take the leadership, in the order in which to try them.
-// The error is the reason why there may be none.
+// The error explains why the list may be empty, and is set even if it is not.
 func (m *Member) successors(
 	ctx context.Context, known *peers, own *raft.Status, why occasion,
 ) (ids []raft.ID, err error) {

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// majorityTimeout is the time in which the other members of a group may start and elect a
-	// leader, before a damaged store gives up.
+	// majorityTimeout is how long the healing of a corrupted store waits for the other members of a
+	// group to start and elect a leader.
 	majorityTimeout = 15 * time.Second
 	// majorityChecksMax limits the groups that are checked at a time.
 	majorityChecksMax = 32
@@ -29,13 +29,15 @@ const (
 // groups.
 type Peers struct {
 	System *actor.ActorSystem
-	// Config has the addresses. Its Name is that of the group that is being opened, or empty.
+	// Config provides the addresses to ask. Its Name is the group that is being opened, or empty.
 	Config Config
-	// Connect opens connections for one question. It is nil if the store's host has them.
+	// Connect opens temporary connections for one call. It is nil if the store's host already
+	// provides connections.
 	Connect func() (*host.Host, error)
 }
 
-// CheckHealing passes if each group that would lose data works without this process, or is deleted.
+// CheckHealing returns nil if each group that would lose data works without this process, or is
+// deleted.
 func (p Peers) CheckHealing(loss rescue.Loss, kept []string) error {
 	release, err := p.connect()
 	if err != nil {
@@ -105,7 +107,7 @@ func remedyFor(lost rescue.Survivor) string {
 	return startOthers
 }
 
-// Fates asks the group of each member once.
+// Fates returns the fate of each member's group. It asks each group once, without retries.
 func (p Peers) Fates(ctx context.Context, members []rescue.Survivor) []group.Fate {
 	release, err := p.connect()
 	if err != nil {
@@ -123,7 +125,8 @@ func (p Peers) Fates(ctx context.Context, members []rescue.Survivor) []group.Fat
 	return fates
 }
 
-// Hidden asks the processes in Founders and Join for their groups with a member at this address.
+// Hidden returns the groups whose names the corruption has made unreadable. It asks the processes
+// in Founders and Join for the groups that have a member at this address, and omits those in known.
 func (p Peers) Hidden(ctx context.Context, known []string) (hidden []rescue.Survivor) {
 	release, err := p.connect()
 	if err != nil {
@@ -152,7 +155,8 @@ func (p Peers) Hidden(ctx context.Context, known []string) (hidden []rescue.Surv
 	return hidden
 }
 
-// isListedBy reports whether the member at an address knows of one in this process.
+// isListedBy reports whether the group's member at address lists a member at this process's
+// address.
 func (p Peers) isListedBy(ctx context.Context, name, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, group.StepTimeout)
 	defer cancel()

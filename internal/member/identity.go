@@ -10,7 +10,7 @@ import (
 )
 
 // identify sets the ID of a member that joins. It returns the founders, or nil if the member must
-// not found a group. What the store has wins over the configuration.
+// not found a group. The stored data takes precedence over the configuration.
 func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Member, err error) {
 	if cfg.Dir != "" && cfg.Join != "" {
 		m.idFile = host.IDFile(cfg.Dir, m.Name())
@@ -53,8 +53,9 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 	return cfg.Founders, nil
 }
 
-// warnOfAbandoned logs the data of a former member in the directory of one that has joined, as on a
-// host that once ran alone. Its operator may expect that data in the group.
+// warnOfAbandoned logs a warning if the directory of a member that has joined also contains the
+// data of a former member, for example on a host that once ran alone. The operator may expect to
+// find that data in the group.
 func (m *Member) warnOfAbandoned(dir string) {
 	if other := m.host.OtherMember(m.Name(), m.id); other != node.None {
 		m.Logger().Warn("the directory also has the data of a former member, which the group "+
@@ -63,8 +64,9 @@ func (m *Member) warnOfAbandoned(dir string) {
 	}
 }
 
-// joinerID returns the ID of a process that is no founder, or zero. If its directory has a member
-// that was just restored or recovered, it has to be that one: no other process has the data.
+// joinerID returns the ID of a member that is not a founder, or zero if the ID is not known yet.
+// successor is the member in the directory that was just restored or recovered, if any. The process
+// must run that member, because no other process has its data.
 func (cfg Config) joinerID(successor raft.ID) (uint64, error) {
 	isFounder := slices.ContainsFunc(cfg.Founders, func(founder raft.Member) bool {
 		return founder.ID == successor
@@ -94,8 +96,9 @@ func isSameFounding(stored []node.Member, given []raft.Member) bool {
 	})
 }
 
-// withholdsVote reports whether a message asks for help to found a group whose data the member may
-// have lost in a repair, or that is to be imported. A founding needs the votes of all founders.
+// withholdsVote reports whether message requests a vote for a founding that this member must
+// prevent: either a repair may have set aside the group's data, or the group is to be imported. One
+// withheld vote is enough, because a founding needs the votes of all founders.
 func (m *Member) withholdsVote(message node.Message) bool {
 	var last node.Index
 	switch request := message.(type) {

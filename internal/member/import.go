@@ -28,25 +28,25 @@ import (
 // An imported group begins with a snapshot at its first founder. The configuration in that snapshot
 // has all founders as voters, so they elect that founder, and receive the snapshot from it.
 //
-// A program keeps its import at every start, so a founder that has lost its disk must not import
+// A program passes its Import at every start, but a founder that has lost its disk must not import
 // the old data beside the running group. So the first founder imports only with the consent of all
-// others. They run as empty members, and give their consent in their status, in the cases in which
-// they would vote for a founding. Any founder that has received the data prevents a second import.
+// others. They run as empty members, and give their consent in their status, whenever they would
+// otherwise vote for a founding. Any founder that has received the data prevents a second import.
 
 const (
 	// importTimeout limits the wait of the importing founder for the others.
 	importTimeout = time.Minute
 	// importIndexMax keeps all indices exact in JSON, whose readers use floating point.
 	importIndexMax = 1 << 52
-	// listeningTimeouts is the number of election timeouts in which a running group contacts an
-	// empty founder.
+	// listeningTimeouts is the number of election timeouts for which an empty founder delays its
+	// consent, so that a running group has time to contact it.
 	listeningTimeouts = 4
-	// largeImportBytes is the size of a snapshot from which on its state is worth a collection. A
-	// process may import thousands of small groups.
+	// largeImportBytes is the snapshot size from which an import is followed by a garbage
+	// collection. Smaller imports skip it, because a process may import thousands of small groups.
 	largeImportBytes = 32 << 20
 )
 
-// An awaitedImport is what an empty founder with Config.Import knows from its start.
+// An awaitedImport describes the import that an empty founder with Config.Import waits for.
 type awaitedImport struct {
 	// importer is the founder with the lowest ID.
 	importer raft.Member
@@ -54,7 +54,7 @@ type awaitedImport struct {
 	// mayFound is false if the member would not found an empty group either.
 	mayFound, isRepaired bool
 	listensUntil         time.Time
-	// isRunning is the last reply of the importer's process.
+	// isRunning is true if the importer's process has last replied that the import is running.
 	isRunning atomic.Bool
 }
 
@@ -104,7 +104,8 @@ func newAwaitedImport(cfg Config, mayFound bool) *awaitedImport {
 }
 
 // awaitConsent waits until all other founders consent to the import, and returns all founders with
-// the incarnations that have consented. It returns none if a founder has the group.
+// the incarnations that have consented. It returns no voters if a founder already belongs to the
+// group.
 func (m *Member) awaitConsent(cfg Config) (voters []node.Member, err error) {
 	others := slices.DeleteFunc(slices.Clone(cfg.Founders), func(f raft.Member) bool {
 		return f.ID == m.id
@@ -143,8 +144,8 @@ func (m *Member) awaitConsent(cfg Config) (voters []node.Member, err error) {
 		"%v, %s", importTimeout, strings.Join(missing, "; "))
 }
 
-// describeOlderQuorum names the other founders with an older version, if no quorum is left without
-// them. They would fail at data that a program of this version has imported.
+// describeOlderQuorum describes the other founders whose version is older, if the remaining
+// founders are not a quorum. The older founders would fail on data that this version has imported.
 func describeOlderQuorum(others []*raft.Status, version uint32) (older []string) {
 	for _, s := range others {
 		if s.Version < version {
@@ -178,7 +179,8 @@ func (m *Member) pidsOf(founders []raft.Member) (pids []*actor.PID) {
 	return pids
 }
 
-// runImport also returns the size of the snapshot.
+// runImport writes the data of Config.Import to the store. It returns what the store then contains,
+// and the size of the snapshot.
 func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, int64, error) {
 	m.Logger().Info("importing the data of the group")
 	m.shared.imports.Store(m.Name(), m)
@@ -193,7 +195,7 @@ func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, int64
 		return host.Stored{}, 0, fmt.Errorf("the index is %d, want at most %d", index,
 			uint64(importIndexMax))
 	}
-	// The indices up to 2 would look like those of a founding that has not ended.
+	// An index below 2 would make the group look as if its founding had not finished.
 	index = max(index, 2)
 	data := &measuredView{view: view}
 	first := host.FirstState{

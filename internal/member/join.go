@@ -24,8 +24,9 @@ const (
 	joinTimeout = 10 * time.Second
 	// joinersMax limits the IDs that a new member tries.
 	joinersMax = 32
-	// reservedIDs are left to operators. A free ID differs in each group of a process, so they
-	// could hardly find one for a new founder that no group has had.
+	// reservedIDs is the range of IDs that joining members leave to operators. Automatic IDs differ
+	// between the groups of a process, so without this range an operator could hardly find an ID
+	// for a new founder that no group has used.
 	reservedIDs = 100
 )
 
@@ -119,7 +120,7 @@ func (m *Member) findGroup(ctx context.Context, cfg Config) (*raft.Status, error
 func addSelf(
 	ctx context.Context, c *client.Client, found *raft.Status, cfg Config, hasData bool,
 ) (raft.ID, error) {
-	required := found.GroupVersion // of an older release
+	required := found.GroupVersion // older releases report only this field
 	if found.RequiredVersion != nil {
 		required = *found.RequiredVersion
 	}
@@ -128,7 +129,7 @@ func addSelf(
 			"upgrade the program", cfg.Version, required)
 	}
 	address := cfg.Address
-	newest := reservedIDs + raft.ID(found.LastIndex) // so that no removed member had the next ID
+	newest := reservedIDs + raft.ID(found.LastIndex) // above the ID of any removed member
 	for _, peer := range found.Members {
 		switch {
 		case peer.Id == cfg.ID && peer.Address != address && !hasData:

@@ -8,7 +8,7 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// A leadership follows the terms in which the member leads. It is safe for concurrent use.
+// A leadership tracks the terms in which the member leads. It is safe for concurrent use.
 type leadership struct {
 	mu sync.Mutex
 	// Guarded by mu.
@@ -32,7 +32,7 @@ func (l *leadership) leaderlessSince() time.Time {
 	return l.leaderLostAt
 }
 
-// isRecent reports whether the member leads, or has led within some time.
+// isRecent reports whether the member leads, or stopped leading less than the given duration ago.
 func (l *leadership) isRecent(within time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -65,7 +65,8 @@ func (l *leadership) update(running context.Context, e *raft.LeaderChanged) {
 	}
 }
 
-// current returns the present leadership or, if there is none, a channel for the next one.
+// current returns the context and the term of the current leadership. If the member does not lead,
+// it returns a channel that is closed when the next leadership begins.
 func (l *leadership) current() (context.Context, raft.Term, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -79,7 +80,7 @@ func (l *leadership) current() (context.Context, raft.Term, <-chan struct{}) {
 }
 
 // AwaitLeadership waits until the member leads, and has applied all entries of earlier leaders. It
-// returns a context that ends with the leadership, and the term. Its error is that of ctx, or
+// returns a context that ends with the leadership, and the term. The error is ctx.Err() or
 // [raft.ErrClosed].
 func (m *Member) AwaitLeadership(ctx context.Context) (context.Context, raft.Term, error) {
 	for ctx.Err() == nil && m.Accepting().Err() == nil {

@@ -18,8 +18,9 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 	if raft.ID(id) != m.id {
 		return m.Client().RemoveIncarnation(ctx, raft.ID(id), incarnation)
 	}
-	// A member that is removed may get no reply, and has no leader to ask again. Later attempts are
-	// longer, because a leader needs seconds to reject a removal beside a sick voter.
+	// A removed member may never get the reply, and then has no leader to ask again. So the first
+	// attempt is short. Later attempts are longer, because a leader needs seconds to reject a
+	// removal while another voter is unhealthy.
 	var err error
 	limit := group.StepTimeout
 	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
@@ -32,14 +33,14 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 			return err
 		}
 	}
-	// An attempt may have arrived.
+	// One of the attempts may have reached the leader, so the outcome is unknown.
 	return fmt.Errorf("raftactor: removing this member: %w: %w (%v)", raft.ErrUnknown,
 		ctx.Err(), err)
 }
 
 // removeSelf makes one attempt to remove this member.
 func (m *Member) removeSelf(ctx context.Context) error {
-	incarnation := uint64(0) // the group may still know a former storage
+	incarnation := uint64(0) // the group may still list an earlier incarnation
 	own, err := m.Status(ctx)
 	switch s := (situation{own: own}); {
 	case err != nil: // the request reports the cause
@@ -92,8 +93,9 @@ func (m *Member) Leave(ctx context.Context) error {
 	return m.closeAfterLeaving(ctx)
 }
 
-// handOverBeforeLeaving keeps the followers' commands away from a leader that is about to lose its
-// connections to them. If the handover fails, the leader removes itself.
+// handOverBeforeLeaving hands over the leadership, if the member leads. Otherwise the followers
+// would forward commands to a leader that is about to lose its connections to them. If the handover
+// fails, the leader removes itself anyway.
 func (m *Member) handOverBeforeLeaving(ctx context.Context) {
 	if own := m.ownStatus(); own.GetRole() == raft.Status_LEADER {
 		limited, cancel := withinHalf(ctx, 2*group.StepTimeout) // a silent voter costs a second

@@ -21,16 +21,18 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// A life takes the steps of a member from its start to its end. It is the raft actor's keeper, so
-// the member's events wake it. It has no goroutine while there is nothing to do.
+// A life is the control loop of a member. From the member's start to its end, it takes the steps
+// that the member's situation requires, such as joining or becoming a voter. It is the raft actor's
+// [keeper.Keeper], so the member's events wake it. It has no goroutine while there is nothing to
+// do.
 type life struct {
 	member   *Member
 	cfg      Config
 	probe    deletionProbe
 	deletion unfinishedDeletion
 
-	// woken has a token after an event that no step has seen. isRunning: run has a goroutine, or
-	// may not have one yet.
+	// woken contains a token after an event that no step has seen yet. isRunning is true while a
+	// goroutine executes run, and before start, so that no event starts that goroutine too early.
 	woken     chan struct{}
 	isRunning atomic.Bool
 
@@ -38,16 +40,19 @@ type life struct {
 	uninvited []raft.Member
 
 	hasNews, hasJoined atomic.Bool
-	// hasWithheldVote: others have asked for help with a founding, which a repair forbids.
+	// hasWithheldVote is true if the member has dropped a request to vote for a founding. See
+	// [Member.withholdsVote].
 	hasWithheldVote atomic.Bool
-	// hadDisk: the member is in memory, and a peer remembers that it had a disk.
+	// hadDisk is true if the member stores its data in memory, but a peer remembers it with a disk.
 	hadDisk atomic.Bool
-	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
-	// learner now, an operator has demoted it, which holds until the next start.
+	// votedAs is the incarnation that has been a voter since the start, or zero. If that
+	// incarnation is a learner now, an operator has demoted it, and it stays a learner until the
+	// next start.
 	votedAs atomic.Uint64
 	// failure is the error of the last step, or nil.
 	failure atomic.Pointer[error]
-	// idHolder is the other member that has this one's ID in the leader's last status, or nil.
+	// idHolder is the different member that the leader's last status lists under this member's ID,
+	// or nil.
 	idHolder atomic.Pointer[raft.MemberInfo]
 	// rivalry describes the second group that watchRivals sees, or is nil.
 	rivalry atomic.Pointer[string]
@@ -127,7 +132,8 @@ func (l *life) onNews(from string) {
 	l.hasNews.Store(true)
 }
 
-// Problems implements [keeper.Keeper]. So readiness follows from the same state as the steps.
+// Problems implements [keeper.Keeper]. The problems are derived from the same situation as the
+// steps, so the member's readiness agrees with what the loop does.
 func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 	s := l.observe(own)
 	// An import needs the restart of the other founders, which AWAITING_VOTE would advise against.
@@ -209,8 +215,8 @@ func (l *life) Notes() []string {
 	return notes
 }
 
-// DelaysFounding implements [keeper.Keeper]. With Join, the group may have members that are no
-// founders, and that have outlived them.
+// DelaysFounding implements [keeper.Keeper]. With Join, the group may have members that are not
+// founders, and that still run after all founders are lost.
 func (l *life) DelaysFounding(isEarly bool) bool {
 	return isEarly && l.cfg.Join != "" || l.member.choice.delaysFounding()
 }
@@ -255,8 +261,9 @@ func (l *life) Screen(a keeper.Arrival) keeper.Admission {
 	return l.member.choice.screen(a)
 }
 
-// Ignores implements [keeper.Keeper]. A member that has missed the deletion of an earlier group
-// would keep a new one from its founding, or would be reported as a conflict.
+// Ignores implements [keeper.Keeper]. It ignores the messages of deleted groups. Otherwise, a
+// member that has missed the deletion of an earlier group would prevent the founding of a new one,
+// or would be reported as a conflict.
 func (l *life) Ignores(h *node.Header) bool {
 	return l.member.tombstones.IsDeleted(h.Group, h.ToIncarnation)
 }
@@ -266,10 +273,10 @@ const hasLeftDetail = "this member has left its group: stop it, add it again, or
 	"the store's directory \"" + tombstone.FallbackSubdir + "\", or else in \"" +
 	tombstone.Subdir + "\""
 
-// staysOutside reports whether the member has left before its start, and has no order to join.
+// staysOutside reports whether the member left its group before this start, and Join is not set.
 func (l *life) staysOutside() bool { return l.cfg.Join == "" && l.member.hasLeftBefore() }
 
-// observe records what the member has reached, and returns its situation.
+// observe records whether the member has become a voter, and returns its situation.
 func (l *life) observe(own *raft.Status) situation {
 	s := situation{own: own}
 	if s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP) {
@@ -297,7 +304,7 @@ func (l *life) start(ctx context.Context) {
 	l.run(ctx)
 }
 
-// run takes steps until the member rests.
+// run takes steps, with a backoff between them, until there is nothing left to do.
 func (l *life) run(ctx context.Context) {
 	for attempts := 0; ctx.Err() == nil; {
 		select {

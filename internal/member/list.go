@@ -21,14 +21,15 @@ import (
 const (
 	// listedMax limits the groups in one reply.
 	listedMax = 1000
-	// tombstonePatience limits the time by which the search for tombstones delays a reply.
+	// tombstonePatience limits how long the search for tombstones may delay a reply.
 	tombstonePatience = 250 * time.Millisecond
 	// searchesMax limits the groups whose tombstones are searched at a time.
 	searchesMax = 64
 )
 
-// list returns a part of the groups. Programs open the listed groups, and would found a deleted one
-// again. So a member without a leader looks for a tombstone now, and not only at its next probe.
+// list returns one page of the groups. A program opens the listed groups, so listing a deleted
+// group would make the program found it again. A member without a leader therefore looks for a
+// tombstone now, instead of waiting for its next probe.
 func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
 	names := a.process.registry.Names()
 	start, isListed := slices.BinarySearch(names, r.After)
@@ -41,7 +42,7 @@ func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), tombstonePatience)
 	defer cancel()
-	// The caller continues after the last name, so only the last part may be empty.
+	// The caller continues after the last name, so only the last page may be empty.
 	for names = names[start:]; len(names) > 0 && len(list.Names) == 0; {
 		groups := make([]*raftpb.ListedGroup, min(listedMax, len(names)))
 		parallel.Each(len(groups), searchesMax, func(k int) {
@@ -83,8 +84,8 @@ func (a *agent) describe(ctx context.Context, name string) *raftpb.ListedGroup {
 	return listed
 }
 
-// WithoutDeleted returns the names in a list from an address, except those of groups that this
-// system has deleted, or the store in dir, which may be empty.
+// WithoutDeleted returns the names in list, which came from address. It omits the groups for which
+// this system or the store in dir contains a tombstone. dir may be "".
 func WithoutDeleted(
 	ctx context.Context, system *actor.ActorSystem, dir, address string, list *raftpb.GroupList,
 ) (names []string) {
@@ -94,7 +95,7 @@ func WithoutDeleted(
 			stored, _ := tombstone.Read(dir, name) // the start of a member reports damage
 			tombstones = append(tombstones, stored...)
 		}
-		if id == 0 && len(tombstones) > 0 { // the other system may be older
+		if id == 0 && len(tombstones) > 0 { // an older release lists no group ids
 			g := group.Connect(system, group.Config{Name: name, Contacts: []string{address}})
 			status, _ := g.Brief().Status(ctx)
 			g.Disconnect()

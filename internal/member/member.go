@@ -28,13 +28,15 @@ type Member struct {
 	system *actor.ActorSystem
 	id     raft.ID
 	pid    *actor.PID
-	// addressed replaces a pid without an address, once the program has received it.
+	// addressed is a copy of pid with an address, if pid has none. It is set when PID first returns
+	// it to the program.
 	addressed atomic.Pointer[actor.PID]
 	host      *host.Host
 	choice    *choice
-	// storedFounders are those that the store had at the start.
+	// storedFounders are the founders that the store listed when the member started.
 	storedFounders []node.Member
-	// status, wake and finishCommands are those of [keeper.Started].
+	// status, wake and finishCommands are the functions that the raft actor passes in
+	// [keeper.Started].
 	finishCommands atomic.Pointer[func(context.Context)]
 	status         atomic.Pointer[func() *raft.Status]
 	wake           atomic.Pointer[func()]
@@ -43,20 +45,23 @@ type Member struct {
 	lifecycle
 	// entry lists the member in its actor system.
 	entry registry.Member
-	// doubtsDeletion: the member has seen a tombstone that may be one of too few.
+	// doubtsDeletion is true if the member has seen a tombstone, but too few members may have one
+	// for the deletion to be complete.
 	doubtsDeletion atomic.Bool
-	// isLeaving: Leave asks for the removal, or has got it. hasLeft: it has.
+	// isLeaving is true while Leave requests the removal, and stays true if it succeeds. hasLeft is
+	// true once the removal has succeeded.
 	isLeaving, hasLeft atomic.Bool
 	admission          admission
 	idFile             string // empty if the member has no directory, or has not joined
-	// formerFiles is the directory in which a repair may have left the data of this member, which
-	// has started without any, or empty.
+	// formerFiles is the directory in which a repair may have left this member's data. It is set
+	// only if the member has started without data.
 	formerFiles string
-	// mayBeNew: only the mark of a repair has kept this founder from founding its group.
+	// mayBeNew is true if only the marker file of a repair has kept this founder from founding its
+	// group.
 	mayBeNew bool
 	// awaited is nil unless this member has started as an empty founder with Config.Import.
 	awaited *awaitedImport
-	// tombstones are those of earlier members with this name. They do not change after the start.
+	// tombstones were left by earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
 	// process is the raft actor in this process.
 	process    actor.Process
@@ -66,21 +71,22 @@ type Member struct {
 	// heldAlarm is the problem of [Member.SetHeldAlarm], or nil.
 	heldAlarm atomic.Pointer[raft.Problem]
 
-	// shared is the member's process. The rest is for its balancer.
+	// shared is the state that all members of the actor system share. The remaining fields are for
+	// its balancer.
 	shared    *process
 	placement atomic.Pointer[placement]
-	// refusedTerm is the last term whose leader has refused to give way, because an operator has
-	// placed it, or because of its priority.
+	// refusedTerm is the last term whose leader has declined to hand over, because an operator has
+	// chosen that leader, or because it has a higher priority.
 	refusedTerm    atomic.Uint64
 	hasSteppedDown atomic.Bool
 	// hasWarnedOfOlder keeps the attempts of a drain from repeating a log record.
 	hasWarnedOfOlder atomic.Bool
-	// doubtsProcess is that of the last [keeper.FitnessChanged].
+	// doubtsProcess is DoubtsProcess of the last [keeper.FitnessChanged].
 	doubtsProcess atomic.Bool
 }
 
-// PID returns the raft actor. If that has started without an address, it gets the first one that
-// its actor system has.
+// PID returns the PID of the raft actor. If the actor was started before its actor system had an
+// address, the PID gets the first address that this method sees.
 func (m *Member) PID() *actor.PID {
 	if m.pid.Address != async.NoAddress {
 		return m.pid
@@ -91,8 +97,9 @@ func (m *Member) PID() *actor.PID {
 	return cmp.Or(m.addressed.Load(), m.pid)
 }
 
-// CanAskOthers reports whether the member's client turns to other members when this one fails it.
-// The log has to name them, and their version must not be older.
+// CanAskOthers reports whether the member's client fails over to other members when this member
+// cannot serve a request. That requires a log that lists the others, and that their version is not
+// older than this member's.
 func (m *Member) CanAskOthers() bool {
 	s := m.ownStatus()
 	return s.GetLastIndex() > 0 && s.GetVersion() <= s.GetGroupVersion()
@@ -109,7 +116,8 @@ func (m *Member) SetHeldAlarm(detail string) {
 	m.heldAlarm.Store(&raft.Problem{Kind: raft.Problem_SKIPPING, Detail: detail})
 }
 
-// updateFitness makes the raft actor ask for [life.Reluctance], which an idle one would do late.
+// updateFitness wakes the raft actor, so that it calls [life.Reluctance] now. An idle actor would
+// notice the change late.
 func (m *Member) updateFitness() {
 	if wake := m.wake.Load(); wake != nil {
 		(*wake)()

@@ -10,13 +10,14 @@ import (
 const (
 	// memoryInterval is the time between two measurements of the heap.
 	memoryInterval = 5 * time.Second
-	// The note begins and ends at these percentages of the limit. The gap keeps a heap at the edge
-	// from being logged again and again.
+	// The note appears when the heap exceeds memoryNearPercent of the limit, and disappears when it
+	// falls to memoryAmplePercent. The gap keeps a heap near the threshold from being logged
+	// repeatedly.
 	memoryNearPercent, memoryAmplePercent = 80, 70
 )
 
-// A memoryWatch warns before the states of a process outgrow its memory. It refuses no command:
-// whether one takes effect depends on the log alone.
+// A memoryWatch warns before the states of a process outgrow its memory. It never rejects a
+// command, because whether a command takes effect depends on the log alone.
 type memoryWatch struct {
 	process *process
 	// timer is nil while the process has no members. Guarded by the mutex of the process.
@@ -48,7 +49,7 @@ func (w *memoryWatch) tick() {
 	}
 }
 
-// record updates the note, and reports whether it is a new one.
+// record updates the note, and reports whether there is a new or changed note.
 func (w *memoryWatch) record(usage heap.Usage) (isNew bool) {
 	before := w.note.Load()
 	if !usage.Exceeds(memoryNearPercent) && (before == nil || !usage.Exceeds(memoryAmplePercent)) {

@@ -12,18 +12,20 @@ import (
 
 // options are what the configuration of a member shows about its group.
 type options struct {
-	// contacts are the addresses in Join and Founders, and founders the members in Founders. Both
-	// lack this member.
+	// contacts are the addresses in Join and Founders, and founders the members in Founders.
+	// Neither includes this member.
 	contacts []string
 	founders []raft.Member
-	// startsEmpty: the member may start without its data while no contact answers. With Join alone,
-	// that needs a repaired store.
+	// startsEmpty is true if the member may start without its data while no contact answers. If
+	// only Join is set, that requires a repaired store.
 	startsEmpty bool
-	// patience is the time that the contacts have to answer, if nothing speaks for a stranger.
+	// patience is how long the member waits for its contacts to answer, before it follows a
+	// stranger that the options do not confirm.
 	patience time.Duration
 }
 
-// patienceTimeouts is the patience in election timeouts, whose default is electionTimeout.
+// patienceTimeouts is options.patience in election timeouts. electionTimeout is the default
+// election timeout.
 const patienceTimeouts, electionTimeout = 20, 500 * time.Millisecond
 
 func optionsOf(cfg Config) options {
@@ -51,12 +53,13 @@ const (
 	ambiguous
 )
 
-// evidence has all that a standing depends on while no group answers at the contacts.
+// evidence contains the facts that decide a stranger's standing while no group answers at the
+// contacts.
 type evidence struct {
 	own *raft.Status
-	// stranger is nil without an answer.
+	// stranger is the stranger's status, or nil if it has not answered.
 	stranger *raft.Status
-	// waiting has the IDs of the contacts that have been seen to wait for a group.
+	// waiting lists the IDs of the contacts that were seen waiting for a group.
 	waiting map[raft.ID]bool
 	// hasSameFounding: the stranger's group was founded with the member's Founders.
 	hasSameFounding bool
@@ -70,11 +73,13 @@ type evidence struct {
 // not take the place of their group. But they may also have left the group for good, and then only
 // a stranger can bring back a member that has lost its data. The first of these rules applies:
 //
-//   - The stranger's group is foreign if it does not list the member. So it is if it has the ID of
-//     a founder at another address, unless it was founded with the member's Founders.
-//   - It is accepted if it has all other founders or, if there are none, all contacts.
-//   - It is foreign if another group has answered at a contact since the start. So it is if the
-//     member has only Join and no repaired store, and the group lists an earlier directory of it.
+//   - The stranger's group is foreign if it does not list the member. It is also foreign if it
+//     lists a founder's ID at a different address, unless it was founded with the member's
+//     Founders.
+//   - It is accepted if it lists all other founders or, if there are none, all contacts.
+//   - It is foreign if a different group has answered at a contact since the start. It is also
+//     foreign if it lists an earlier incarnation of the member, and the member has only Join and no
+//     repaired store.
 //   - It is ambiguous if it lacks a founder that does not seem to have left it.
 //   - Otherwise it is accepted when no contact has answered for the member's patience.
 func (o options) classify(e evidence) standing {
@@ -98,10 +103,11 @@ func (o options) classify(e evidence) standing {
 	return accepted
 }
 
-// contradicts reports whether a group has the ID of a founder at another address.
+// contradicts reports whether the group in s lists a founder's ID at a different address.
 func (o options) contradicts(s *raft.Status) bool { return len(o.foundersElsewhere(s)) > 0 }
 
-// foundersElsewhere returns the addresses of the members that contradict the founders.
+// foundersElsewhere returns the addresses at which s lists founders, where they differ from
+// Founders.
 func (o options) foundersElsewhere(s *raft.Status) (addresses []string) {
 	for _, founder := range o.founders {
 		address := raftstatus.Member(s, uint64(founder.ID)).GetAddress()
@@ -119,8 +125,9 @@ func (o options) matchesFounding(addresses map[uint64]string) bool {
 	})
 }
 
-// names reports whether a group has all other founders or, if there are none, all contacts. Some of
-// them prove nothing: several machines of a namesake may have gone to this member's group.
+// names reports whether the group in s lists all other founders or, if there are none, all
+// contacts. A partial match proves nothing: several hosts of a namesake may have moved to this
+// member's group.
 func (o options) names(s *raft.Status) bool {
 	if len(o.founders) > 0 {
 		return len(o.foundersOutside(s)) == 0
@@ -131,7 +138,7 @@ func (o options) names(s *raft.Status) bool {
 	})
 }
 
-// foundersOutside returns the other founders that a group does not have at their addresses.
+// foundersOutside returns the other founders that the group in s does not list at their addresses.
 func (o options) foundersOutside(s *raft.Status) []raft.Member {
 	return slices.DeleteFunc(slices.Clone(o.founders), func(founder raft.Member) bool {
 		return raftstatus.Member(s, uint64(founder.ID)).GetAddress() == founder.Address
@@ -139,8 +146,8 @@ func (o options) foundersOutside(s *raft.Status) []raft.Member {
 }
 
 // mayBeNewGroup reports whether the stranger's group lacks a founder that does not seem to have
-// left it. Such a founder waits for a group, or has a higher ID than a member that is no founder: a
-// group gives out IDs in ascending order.
+// left it. A founder does not seem to have left if it is waiting for a group, or if its ID is
+// higher than the ID of a member that is not a founder: a group assigns IDs in ascending order.
 func (o options) mayBeNewGroup(e evidence) bool {
 	isFounder := func(id uint64) bool {
 		hasID := func(founder raft.Member) bool { return uint64(founder.ID) == id }
@@ -159,8 +166,9 @@ func isWaiting(s *raft.Status) bool {
 	return s != nil && s.GroupId == 0 && !raftstatus.Has(s, raft.Problem_REMOVED)
 }
 
-// best returns the group to follow, of at least one that answers at the contacts. There are several
-// while the members of a replaced group still run. present is the id of the last result, or zero.
+// best returns the group to follow among those that answer at the contacts. groups must not be
+// empty. Several groups answer while the members of a replaced group still run. present is the id
+// of the previous result, or zero.
 func (o options) best(groups []*raft.Status, present uint64) *raft.Status {
 	flaws := func(s *raft.Status) []bool {
 		return []bool{

@@ -10,14 +10,13 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// This file has the choice of leaders in a group with members of the releases 0.2 and 0.3.
+// This file contains the choice of leaders in groups that still have members of release 0.2 or 0.3.
 
 // isRelease02 reports whether a status, which may be nil, comes from a member of 0.2. Such a member
 // cannot read all snapshots of a later leader, so it should lead while it is in the group.
 func isRelease02(s *raft.Status) bool { return s != nil && s.RequiredVersion == nil }
 
-// mayHaveRelease02 reports whether one of the others in a group runs 0.2, or runs and has not
-// answered in time.
+// mayHaveRelease02 reports whether any of others runs release 0.2, or has not answered in time.
 func (p *peers) mayHaveRelease02(m *Member, others []raft.Member) bool {
 	for _, other := range others {
 		status, err := p.status(m.Running(), m, other)
@@ -29,9 +28,9 @@ func (p *peers) mayHaveRelease02(m *Member, others []raft.Member) bool {
 }
 
 // checkOlderSuccessor asks a voter of 0.2 or 0.3 for its status, because it reports no fitness to
-// its leader. It returns an error if the voter is stalled. The voter reports a hanging machine only
-// after seconds, so isBehind reports whether it has applied less than this leader. neighbour is the
-// status of any member in the voter's process, or nil.
+// its leader. It returns an error if the voter is stalled. The voter reports a hanging state
+// machine only after seconds, so isBehind reports whether it has applied less than this leader.
+// neighbour is the status of any member in the voter's process, or nil.
 func (m *Member) checkOlderSuccessor(
 	ctx context.Context, own *raft.Status, voter raft.Member, neighbour *raft.Status, why occasion,
 ) (isBehind bool, _ error) {
@@ -53,8 +52,9 @@ func (m *Member) checkOlderSuccessor(
 	return false, fmt.Errorf("the machine or disk of the member at %s is stalled", voter.Address)
 }
 
-// claimedLeaderships returns a batch of members that pass mayAsk, and whose priority is above that
-// of a leader of 0.2 or 0.3, which knows no priorities. A later leader hands over by itself.
+// claimedLeaderships returns a batch of members that should take the leadership from a leader of
+// 0.2 or 0.3, because they have a higher priority and satisfy mayAsk. Those releases know no
+// priorities, whereas a leader of a later release hands over by itself.
 func claimedLeaderships(
 	members []*Member, known *peers, mayAsk func(*Member) bool,
 ) (batch []*Member) {

@@ -12,12 +12,12 @@ import (
 	"example.com/raftactor/internal/platform/locks"
 )
 
-// peers knows what holds for the whole process of another member: whether it runs, its release, and
-// whether it is drained. It asks each process once. The zero value is ready for use, and safe for
-// concurrent use.
+// peers caches one status for each other process, for the facts that apply to a whole process:
+// whether it runs, its release, and whether it is drained. It asks each process once. The zero
+// value is ready for use, and safe for concurrent use.
 type peers struct{ answers sync.Map } // a func() (*raft.Status, error) for each address
 
-// status returns the status of any member in the process of a peer of m.
+// status returns the status of any member in the same process as peer. It asks through m.
 func (p *peers) status(ctx context.Context, m *Member, peer raft.Member) (*raft.Status, error) {
 	ask := locks.OnceValues(func() (*raft.Status, error) {
 		ctx, cancel := context.WithTimeout(ctx, group.StatusTimeout)

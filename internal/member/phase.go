@@ -7,9 +7,9 @@ import (
 	"example.com/raftactor/internal/engine/registry"
 )
 
-// A phase is the part of its existence that a member is in. The raft actor, the program, other
-// processes and an erasure may all end a member at the same time. Each of them only reports a
-// [change] to [Member.advance], which decides what follows.
+// A phase is a stage in the lifecycle of a member. The raft actor, the program, other processes and
+// an erasure may all end a member at the same time. Each of them only reports a [change] to
+// [Member.advance], which decides what follows.
 //
 //	           opened             halted
 //	starting ─────────> running ─────────> failed
@@ -53,7 +53,7 @@ const (
 	dropped
 )
 
-// after is the diagram of [phase].
+// after returns the phase that follows p after c, as in the diagram of [phase].
 func (p phase) after(c change, hasHalted bool) phase {
 	switch {
 	case p == phaseGone, c == erased, c == dropped:
@@ -68,12 +68,12 @@ func (p phase) after(c change, hasHalted bool) phase {
 	return p
 }
 
-// A lifecycle has the phase of a member, and what remains of earlier phases.
+// A lifecycle contains the phase of a member, and the results of earlier phases.
 type lifecycle struct {
 	// current is the phase. Only advance writes it.
 	current atomic.Int32
 	// halted is closed after last is set. stopped is closed when the raft actor has stopped, which
-	// is never if its machine hangs.
+	// never happens if its state machine hangs.
 	halted, stopped chan struct{}
 	last            keeper.Halted
 
@@ -81,7 +81,7 @@ type lifecycle struct {
 
 	// isFailed reports whether the registry lists the member as failed.
 	isFailed bool
-	// erasure is the latest one, or nil.
+	// erasure is the latest erasure, or nil.
 	erasure *erasure
 }
 
@@ -89,8 +89,8 @@ func (l *lifecycle) phase() phase { return phase(l.current.Load()) }
 
 func (l *lifecycle) hasHalted() bool { return isClosed(l.halted) }
 
-// IsGone reports whether the member was closed, has left, was deleted or was opened again, or is
-// about to end like that.
+// IsGone reports whether the member was closed, has left, was deleted or was replaced by reopening
+// its group. It is also true while the member's data is being deleted.
 func (m *Member) IsGone() bool { return m.phase() >= phaseErasing }
 
 // report is advance for a caller that does not hold the mutex of the process.

@@ -7,7 +7,7 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// A placement is where a group's leader is, as far as one member knows. It does not change.
+// A placement describes where a group's leader is, as far as one member knows. It is immutable.
 type placement struct {
 	term uint64
 	// isLeader: this member leads. Then voters are the addresses of the other voters.
@@ -18,7 +18,8 @@ type placement struct {
 	leader  string
 	others  []raft.Member
 	mayLead bool
-	// hasPriority: this member's priority is above that of all members of 0.2 and 0.3.
+	// hasPriority is true if this member's priority is positive, and thus higher than the priority
+	// of any member of 0.2 or 0.3.
 	hasPriority bool
 }
 

@@ -13,19 +13,19 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// A process has what the members of one actor system share.
+// A process contains the state that the members of one actor system share.
 type process struct {
 	isDrained atomic.Bool
 	balancer  balancer
 	memory    memoryWatch
-	// probeTurn has a token while it is the turn of a [deletionProbe].
+	// probeTurn is a lock that a [deletionProbe] holds during its turn.
 	probeTurn chan struct{}
 	// registry lists the members that run, have failed or are being erased as [registry.Owned].
 	registry *registry.Registry
-	// imports has the founder that is importing the data of a group, by the group's name.
+	// imports maps the name of a group to the founder that is importing its data.
 	imports sync.Map
 
-	// mu puts the changes of the members' phases, and the starts of observers, in one order.
+	// mu serializes the changes of the members' phases and the registration of observers.
 	mu          sync.Mutex
 	observers   map[*observer]struct{} // guarded by mu
 	listedCount int                    // guarded by mu
@@ -44,9 +44,9 @@ func newProcess(system *actor.ActorSystem) *process {
 	return p
 }
 
-// open announces a member that has started. It takes the place of failed members of its group. The
-// members of OpenLocal, which have no contacts, start in the order of their IDs, and replace none
-// of their own.
+// open announces a member that has started. The member replaces the failed members of its group.
+// OpenLocal is an exception: its members, which have no contacts, start in the order of their IDs,
+// and must not replace each other. Such a member therefore keeps the failed members with lower IDs.
 func (p *process) open(m *Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -62,7 +62,7 @@ func (p *process) open(m *Member) {
 	}
 }
 
-// setListed lists a member, or ends that. Only [Member.advance] calls it.
+// setListed adds a member to the registry's list, or removes it. Only [Member.advance] calls it.
 func (p *process) setListed(m *Member, isListed bool) {
 	switch hasChanged := p.registry.Set(&m.entry, registry.Owned, isListed); {
 	case hasChanged && isListed:

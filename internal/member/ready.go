@@ -15,7 +15,8 @@ type sharedReads = share.Queue[struct{}, raft.Index]
 // shared request fails, the caller makes its own, whose error has the cause.
 func (m *Member) Ready(ctx context.Context) (raft.Index, error) {
 	defer m.reads.Exit()
-	// The request is the whole cost of a read, so even two callers share it, and traced ones, too.
+	// The request is the whole cost of a read, so sharing pays even for two callers. Traced callers
+	// share it, too.
 	if m.reads.Count() > 1 && ctx.Err() == nil {
 		if index, _, err := m.reads.Share(ctx, struct{}{}); index != 0 || err != nil {
 			return index, err

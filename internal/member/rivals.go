@@ -14,7 +14,8 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// checkOtherGroups makes both checks at once, because each waits for the hosts that are lost.
+// checkOtherGroups runs checkRivals and checkPredecessor concurrently, because each may wait for
+// lost hosts.
 func (m *Member) checkOtherGroups(cfg Config, stored host.Stored) error {
 	predecessor := make(chan error)
 	go func() { predecessor <- m.checkPredecessor(cfg, stored.Predecessor) }()
@@ -23,8 +24,8 @@ func (m *Member) checkOtherGroups(cfg Config, stored host.Stored) error {
 }
 
 // checkRivals returns an error if this member was just restored or recovered, or was founded
-// separately, and the contacts have another group of this name. The member would supersede that
-// group with older data, or serve beside it. The group that it was recovered from is left to
+// separately, and a different group with this name runs at the contacts. The member would supersede
+// that group with older data, or serve beside it. The group that it was recovered from is left to
 // checkPredecessor.
 func (m *Member) checkRivals(cfg Config, stored host.Stored) error {
 	isSeparate := stored.HasData() && stored.SnapshotGroup == 0 && len(stored.Founders) > 0 &&
@@ -51,7 +52,8 @@ const rivalRemedy = "to join that group, keep this directory, and start with ano
 	"directory; to replace it and lose its newer commands, stop all its members first"
 
 // checkPredecessor returns an error if this member was just recovered from a group that still
-// works, and would take the place of one of its members. At another address, it is a drill.
+// works, and would take the place of one of its members. At an address that the old group does not
+// use, the recovery is taken for a drill, and is allowed.
 func (m *Member) checkPredecessor(cfg Config, old node.Configuration) error {
 	if old.Group == 0 {
 		return nil
@@ -93,8 +95,8 @@ func (l *life) watchRivals(ctx context.Context) {
 	for range async.Attempts(ctx, probePauseMin, probePauseMax) {
 		others, own := m.groupsAtContacts(), m.ownStatus()
 		k := slices.IndexFunc(others, func(other *raft.Status) bool {
-			// Without a leader, the remains of the old group serve nothing. A new member has the
-			// old group's id while it catches up.
+			// The remaining members of the old group are harmless without a leader. A member that
+			// has just joined this group still reports the old group's id while it catches up.
 			return own != nil && other.GroupId != own.GroupId && other.Leader != 0 &&
 				raftstatus.Member(own, other.Id).GetAddress() != other.Address
 		})

@@ -19,7 +19,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Config has the settings of a member, as in raftactor.Options. They are valid.
+// Config contains the settings of a member, as in raftactor.Options. The caller has validated them.
 type Config struct {
 	Name string
 	// ID is zero if it is not set.
@@ -35,18 +35,19 @@ type Config struct {
 	Limits        raft.Limits
 	InFlight      group.InFlight
 	Logger        hclog.Logger
-	// MinVersion is the field of [group.Config].
+	// MinVersion is passed on as MinVersion of [group.Config].
 	MinVersion func(command []byte) uint32
-	// Stamp is the white space after the commands of a value, which Authorize does not see, or "".
+	// Stamp is the white space that a value appends to its commands, or "". Authorize sees the
+	// commands without it.
 	Stamp string
-	// Import returns the state with which a new group begins, and the index that its commands
-	// follow. If it is nil, a new group is empty.
+	// Import returns the state with which a new group begins, and the index after which its first
+	// command comes. If it is nil, a new group is empty.
 	Import func() (raft.View, raft.Index, error)
-	// CheckImport returns an error unless the snapshot of Import restores. It may be nil.
+	// CheckImport returns an error if the snapshot of Import cannot be restored. It may be nil.
 	CheckImport func(snapshot io.Reader) error
 }
 
-// Start starts a member, which closes the host in the end, or after an error.
+// Start starts a member. The member closes h when it ends, and Start closes h if it fails.
 func Start(
 	system *actor.ActorSystem, h *host.Host, cfg Config, newMachine func() raft.Machine,
 ) (*Member, error) {
@@ -118,10 +119,10 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		return err
 	}
 	m.pid = actor.NewPID(m.pid.Address, m.pid.Id)
-	// Another member may have this name later.
+	// Keep the process itself, because a different member may take this name later.
 	m.process, _ = m.system.ProcessRegistry.GetLocal(m.pid.Id)
 	m.Enter(m.pid)
-	// Of two rivals that start at the same time, at least one finds the other now.
+	// Check again: if two rivals start at the same time, at least one now finds the other.
 	if err := m.checkRivals(cfg, stored); err != nil {
 		return errors.Join(err, m.Close(context.Background()))
 	}

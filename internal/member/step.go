@@ -5,12 +5,12 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// votersMax is the number of voters from which on a member stays a learner. More voters would make
+// votersMax is the number of voters at which further members stay learners. More voters would make
 // commits slower, and the group hardly safer.
 const votersMax = 5
 
-// A step brings a member closer to what it should be: in the group, at this address, with this
-// storage, and a voter if a vote is free.
+// A step brings a member closer to its desired state: the group lists it with this address and this
+// storage, and it votes unless the group has enough voters.
 type step string
 
 const (
@@ -23,14 +23,15 @@ const (
 	invite    step = "add the founders"
 )
 
-// A situation has all that the next step depends on.
+// A situation contains everything that the next step depends on.
 type situation struct {
 	own *raft.Status
 	// leader is the leader's status, or nil before askLeader.
 	leader *raft.Status
-	// hasNews: there is a sign that the group runs without this member.
+	// hasNews is true if there is a sign that the group runs without this member.
 	hasNews bool
-	// mayJoin: since its start, the member has not been in the group. So no operator has removed it.
+	// mayJoin is true if the member has not been in the group since its start. If the group does
+	// not list it, that is therefore not an operator's removal.
 	mayJoin bool
 	// joinBase is the leader's MembersIndex before a request to join whose outcome is unknown, or
 	// zero. The member may have the log by now, although the next leader has dropped the addition.
@@ -84,7 +85,8 @@ func (s situation) nextByLeader() step {
 	return rest
 }
 
-// idHolder returns the leader's member with this one's ID, if its data and its address differ.
+// idHolder returns the member that the leader lists under this member's ID, if both its incarnation
+// and its address differ. Otherwise it returns nil.
 func (s situation) idHolder() *raft.MemberInfo {
 	known := raftstatus.Member(s.leader, s.own.Id)
 	if known == nil || raftstatus.IsIncarnation(known, s.own) || known.Address == s.own.Address {
@@ -104,7 +106,7 @@ func (s situation) self() *raft.MemberInfo {
 // isFollowing reports whether the member is in the group, and hears from a leader.
 func (s situation) isFollowing() bool { return s.own.Leader != 0 && s.self() != nil }
 
-// isOutside reports whether the member knows that no leader will contact it as it is.
+// isOutside reports whether the member knows that no leader will contact it unless it acts first.
 func (s situation) isOutside() bool {
 	if raftstatus.Has(s.own, raft.Problem_REMOVED) || s.own.LastIndex == 0 {
 		return s.mayJoin && s.isEmpty() || raftstatus.Has(s.own, raft.Problem_INCARNATION_REJECTED)
@@ -113,7 +115,7 @@ func (s situation) isOutside() bool {
 		s.self().Address != s.own.Address
 }
 
-// isEmpty reports whether the log has the founding entry at most.
+// isEmpty reports whether the log contains at most the founding entry.
 func (s situation) isEmpty() bool { return s.own.LastIndex <= 1 }
 
 // awaitsVote reports whether the member is meant to vote, and does not.

@@ -17,7 +17,8 @@ import (
 
 // An unfinishedDeletion remembers that this member, as the leader, has removed others in order to
 // delete the group. If the caller of the deletion dies, a smaller group is left, and its log looks
-// as after any removal. Only this member knows that the advice to delete the group is right.
+// the same as after ordinary removals. Only this member knows that the advice to delete the group
+// is right.
 type unfinishedDeletion struct {
 	// file keeps the note across restarts, or is "".
 	file string
@@ -27,7 +28,8 @@ type unfinishedDeletion struct {
 	saved *deletionNote
 }
 
-// A deletionNote describes the last removal, and has the addresses from before the first.
+// A deletionNote describes the last removal, and lists the members' addresses from before the first
+// removal.
 type deletionNote = keeper.RemovedForDeletion
 
 func (d *unfinishedDeletion) load(file string) {
@@ -49,7 +51,7 @@ func (d *unfinishedDeletion) record(note deletionNote) {
 	d.note.Store(&note)
 }
 
-// save brings the file up to date. A deletion is over when the group has grown again.
+// save brings the file up to date. A deletion counts as abandoned when the group has grown again.
 func (d *unfinishedDeletion) save(own *raft.Status) {
 	note := d.note.Load()
 	hasGrown := note != nil && own.LastIndex >= note.Index && len(own.Members) > note.Remaining
@@ -61,14 +63,15 @@ func (d *unfinishedDeletion) save(own *raft.Status) {
 	}
 	d.saved = note
 	if note == nil {
-		_ = os.Remove(d.file) // otherwise the next start does
+		_ = os.Remove(d.file) // if this fails, the next start removes it
 		return
 	}
 	text, _ := json.Marshal(note)             // it has only plain fields
-	_ = synced.WriteFile(d.file, text, 0o600) // otherwise the report ends with the process
+	_ = synced.WriteFile(d.file, text, 0o600) // if this fails, a restart loses the note
 }
 
-// problem returns nil unless the group is as small as the deletion has left it.
+// problem returns the DELETING problem, or nil unless the group is still as small as the deletion
+// left it.
 func (d *unfinishedDeletion) problem(own *raft.Status) *raft.Problem {
 	note := d.note.Load()
 	if note == nil || note.GroupID != own.GroupId || len(own.Members) > note.Remaining ||

@@ -11,8 +11,8 @@ import (
 
 // A fourth voter raises the majority from two to three. If one of the three is lost, the group then
 // needs the new member, which has only just shown that it runs. Its loss would stop a group that
-// worked without it, and no removal could be committed any more. So a member takes no vote by
-// itself that such a majority would need. It waits until the lost voter is back, or has been
+// worked without it, and no removal could be committed any more. So a member does not promote
+// itself if the new majority would depend on it. It waits until the lost voter is back, or has been
 // removed.
 //
 // A lone voter has no such choice, because a group can only grow from one to three by way of two.

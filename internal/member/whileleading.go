@@ -15,7 +15,7 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// stopTimeout limits the time for which an actor that does not stop holds its successor up.
+// stopTimeout limits how long an actor that does not stop can delay its successor.
 const stopTimeout = time.Second
 
 // WhileLeading keeps an actor alive whenever the member leads, until stop is called or the member
@@ -45,7 +45,7 @@ func (m *Member) WhileLeading(props func(*Fence) *actor.Props) (stop func()) {
 	}
 }
 
-// keepAlive spawns the actor, and again after each of its ends, until the leadership ends.
+// keepAlive spawns the actor, and respawns it whenever it stops, until the leadership ends.
 func (m *Member) keepAlive(f *Fence, props func(*Fence) *actor.Props) {
 	logger := m.Logger()
 	for ends := 0; f.leading.Err() == nil; ends++ {
@@ -58,7 +58,7 @@ func (m *Member) keepAlive(f *Fence, props func(*Fence) *actor.Props) {
 	}
 }
 
-// A parent is the actor that supervises the application's one, and ends with it.
+// A parent is the actor that supervises the application's actor, and stops when that child stops.
 type parent struct {
 	fence   *Fence
 	props   func(*Fence) *actor.Props
