@@ -29,7 +29,7 @@ func ListAt(
 		all.Names, all.Draining = append(all.Names, part.Names...), part.Draining
 		all.Groups = append(all.Groups, part.Groups...)
 		all.ExpectsPartitions = part.ExpectsPartitions
-		for len(all.Groups) < len(all.Names) { // the system is older
+		for len(all.Groups) < len(all.Names) { // an older release sends only names
 			all.Groups = append(all.Groups, &raftpb.ListedGroup{})
 		}
 		all.Groups = all.Groups[:len(all.Names)]
@@ -39,8 +39,8 @@ func ListAt(
 	}
 }
 
-// DrainAt calls member.Drain in the actor system at an address, with this much time. It returns the
-// reason for which that process would not start again, or "".
+// DrainAt calls member.Drain in the actor system at an address, with the given timeout. It returns
+// the reason why that process would fail to restart, or "".
 func DrainAt(
 	ctx context.Context, system *actor.ActorSystem, address string, timeout time.Duration,
 ) (startObstacle string, err error) {
@@ -61,8 +61,8 @@ func ResumeAt(ctx context.Context, system *actor.ActorSystem, address string) er
 	return nil
 }
 
-// FoundersAt returns the first addresses of a group's founders, by ID, as the actor system at an
-// address has them. It returns nothing if that does not know them, or does not answer.
+// FoundersAt asks the actor system at an address for the original addresses of a group's founders,
+// by ID. It returns nil if that system does not know them, or does not answer.
 func FoundersAt(
 	ctx context.Context, system *actor.ActorSystem, address, name string, groupID uint64,
 ) map[uint64]string {

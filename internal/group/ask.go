@@ -24,7 +24,7 @@ func IDOf(member *actor.PID) uint64 {
 	return id
 }
 
-// within limits the time of each request.
+// within returns an Ask that limits each request to timeout.
 func (ask Ask) within(timeout time.Duration) Ask {
 	return func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -33,7 +33,8 @@ func (ask Ask) within(timeout time.Duration) Ask {
 	}
 }
 
-// InGroupOf returns an Ask that fails if a status has another group id than own.
+// InGroupOf returns an Ask that fails if the group id in a status differs from the id in own. A
+// zero id matches any other.
 func (ask Ask) InGroupOf(own *raft.Status) Ask {
 	return ask.only(func(s *raft.Status) bool {
 		return s.GroupId == own.GetGroupId() || s.GroupId == 0 || own.GetGroupId() == 0
@@ -51,7 +52,7 @@ func (ask Ask) only(isOfGroup func(*raft.Status) bool) Ask {
 	}
 }
 
-// A Silence has the addresses whose latest request has timed out. With it, the surveys of many
+// A Silence records the addresses whose latest request has timed out. With it, the surveys of many
 // groups wait for a silent process once, and not once for each group. The zero value is ready for
 // use, and safe for concurrent use.
 type Silence struct{ errs sync.Map } // the error for each address

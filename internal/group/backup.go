@@ -17,13 +17,14 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// Snapshot saves the state now, so that the log can be shortened.
+// Snapshot saves the state now, so that the log can be compacted.
 func (g *Group) Snapshot(ctx context.Context) error {
 	_, err := g.client.TakeSnapshot(ctx, g.runningMember(ctx))
 	return err
 }
 
-// runningMember returns one of the members that get the requests, if possible one that replies.
+// runningMember returns one of the members to which g sends its requests. It prefers a member that
+// replies.
 func (g *Group) runningMember(ctx context.Context) *actor.PID {
 	if g.hasChoice() {
 		if status, err := g.Status(ctx); err == nil {
@@ -33,12 +34,13 @@ func (g *Group) runningMember(ctx context.Context) *actor.PID {
 	return g.entries[0]
 }
 
-// backupPatience is the first wait for a source of a backup to have all commands.
+// backupPatience is how long Backup waits in its first round for a member to apply all commands.
 const backupPatience = 1500 * time.Millisecond
 
-// Backup writes a copy of the group's state, with all commands that were acknowledged before. It
-// prefers the member that gets the requests. A fault shows in a status only after a second, and a
-// member may only be slow. So Backup asks all members again and again, and waits longer each time.
+// Backup writes a copy of the group's state, which includes all commands that were acknowledged
+// before the call. It prefers the member to which g sends its requests. A status shows a fault only
+// after a second, and a member that does not finish in time may merely be slow. So Backup tries the
+// members in rounds, and doubles its timeout with each round.
 func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 	for patience := backupPatience; ; patience *= 2 {
 		sources := g.backupSources(ctx, patience > backupPatience)
@@ -73,8 +75,9 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 }
 
 // watchDisk calls onStall if a write to a member's log takes longer than patience while another
-// member is fit, but not after end has returned. A member applies commands while its disk hangs, so
-// only its snapshot would show that. But a large snapshot may take any time.
+// member is fit. It makes no call after end has returned. A member still applies commands while its
+// disk hangs, so a backup would notice the hang only as a snapshot that never finishes. A timeout
+// cannot detect that, because a large snapshot may take any time.
 func (g *Group) watchDisk(
 	ctx context.Context, member *actor.PID, patience time.Duration, onStall func(),
 ) (end func()) {
@@ -95,8 +98,8 @@ func (g *Group) watchDisk(
 	}
 }
 
-// backupSources returns the member that gets the requests. It adds the others if that one is
-// hindered, or has been late.
+// backupSources returns the member to which g sends its requests. It also returns the other members
+// if that member has a fault, or if wasLate reports that an earlier round has timed out.
 func (g *Group) backupSources(ctx context.Context, wasLate bool) []BackupSource {
 	status, err := g.Status(ctx)
 	if err != nil {
@@ -109,7 +112,7 @@ func (g *Group) backupSources(ctx context.Context, wasLate bool) []BackupSource 
 	if !wasLate && own.hindrance() == raftstatus.NoFault {
 		return []BackupSource{own}
 	}
-	all, _ := g.survey(g.ask).All(ctx, status, nil) // with a status, it has no error
+	all, _ := g.survey(g.ask).All(ctx, status, nil) // All cannot fail if it gets a status
 	sources := BackupSourcesOf(g.cfg.Name, all)
 	for k, s := range sources {
 		sources[k].Member = g.reachable(s.Member)

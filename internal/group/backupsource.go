@@ -19,8 +19,8 @@ type BackupSource struct {
 	Status *raft.Status
 }
 
-// An UnservedError is the reason why a member has not made a backup. Nothing was kept, and another
-// member may do better.
+// An UnservedError is the reason why a member did not make a backup. Nothing was written, so the
+// caller can try another member.
 type UnservedError struct{ Cause error }
 
 func (e UnservedError) Error() string { return e.Cause.Error() }
@@ -28,7 +28,7 @@ func (e UnservedError) Error() string { return e.Cause.Error() }
 func (e UnservedError) Unwrap() error { return e.Cause }
 
 // BackupSourcesOf returns the members of a group that have answered. The leader comes first, so
-// that the work for many groups is spread as the leaders are.
+// that the backups of many groups are spread over the processes like their leaders.
 func BackupSourcesOf(name string, g *verdict.Group) (sources []BackupSource) {
 	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
 		s, position := g.Answers[id], len(sources)
@@ -40,10 +40,11 @@ func BackupSourcesOf(name string, g *verdict.Group) (sources []BackupSource) {
 	return sources
 }
 
-// TryBackup calls backUp with the soundest of the sources, and with the earlier one among equals. A
-// status does not show all that keeps a member from making a backup: an idle one does not know that
-// its disk hangs. So after an [UnservedError], TryBackup calls passOver and tries the next source.
-// It returns the last one that it has tried. sources must not be empty.
+// TryBackup calls backUp with the healthiest source, or the first of several equally healthy ones.
+// A status does not show everything that keeps a member from making a backup: for example, an idle
+// member does not know that its disk hangs. So after an [UnservedError], TryBackup calls passOver
+// and tries the next source. It returns the last source that it has tried. sources must not be
+// empty.
 func TryBackup(
 	sources []BackupSource, backUp func(BackupSource) error, passOver func(BackupSource, error),
 ) (BackupSource, error) {
@@ -60,8 +61,9 @@ func TryBackup(
 	}
 }
 
-// hindrance returns the fault of a source. One that is not ready, or is about to drop entries for
-// lack of room, may never have all commands. It ranks with those whose machines hang.
+// hindrance returns the fault by which a source is ranked. A source that is not ready, or is about
+// to drop entries for lack of disk space, may never apply all commands. It ranks no better than a
+// source whose state machine hangs.
 func (s BackupSource) hindrance() raftstatus.Fault {
 	fault := raftstatus.OwnFault(s.Status)
 	if !raftstatus.IsReady(s.Status) || raftstatus.IsMachineLate(s.Status) ||
@@ -71,7 +73,7 @@ func (s BackupSource) hindrance() raftstatus.Fault {
 	return fault
 }
 
-// isFit reports whether a source has no hindrance, and has not been slow a short time ago.
+// isFit reports whether a source has no hindrance, and has not been slow recently.
 func (s BackupSource) isFit() bool {
 	return s.Status.Id != 0 && s.hindrance() == raftstatus.NoFault && s.Status.UnfitReason == ""
 }

@@ -15,8 +15,8 @@ import (
 const (
 	// promotionPause is the pause between attempts to promote a new member.
 	promotionPause = 100 * time.Millisecond
-	// attemptsPerLook is the number of these attempts between two looks at the member's process,
-	// and lookTimeout limits a look.
+	// attemptsPerLook is the number of these attempts between two checks whether the member's
+	// process runs a different group. lookTimeout limits each check.
 	attemptsPerLook, lookTimeout = 10, time.Second
 )
 
@@ -25,8 +25,9 @@ func (g *Group) AddLearner(ctx context.Context, id uint64, address string) error
 	return g.client.AddMember(ctx, raft.ID(id), address)
 }
 
-// AddVoter adds a member, waits until it has caught up, and makes it a voter. It also waits for a
-// process with a different group, which an operator may start again meanwhile.
+// AddVoter adds a member, waits until it has caught up, and makes it a voter. It keeps waiting even
+// if the process at address runs a different group of this name, because an operator may restart
+// that process meanwhile.
 func (g *Group) AddVoter(ctx context.Context, id uint64, address string) error {
 	if err := g.AddLearner(ctx, id, address); err != nil {
 		return err
@@ -53,8 +54,9 @@ func (g *Group) AddVoter(ctx context.Context, id uint64, address string) error {
 	}
 }
 
-// reviewConflict returns an error if the process at an address has a different group of this name,
-// and the former result if it does not answer. It logs a new conflict, because ctx may never end.
+// reviewConflict returns an error if the process at address runs a different group of this name. If
+// the process does not answer, it returns former, the previous result. It logs a new conflict,
+// because the caller's context may never end, and the error would then never be seen.
 func (g *Group) reviewConflict(ctx context.Context, address string, former error) error {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()

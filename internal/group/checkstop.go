@@ -10,8 +10,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// CheckStop asks the leader with a status what its group would lack if a member stopped now. The
-// error of a leader of 0.4 or before matches [raft.ErrDenied].
+// CheckStop asks the leader, given by its status, what the group would lack if member id stopped
+// now. With a leader of release 0.4 or earlier, the error matches [raft.ErrDenied].
 func CheckStop(
 	ctx context.Context, system *actor.ActorSystem, leader *raft.Status, id uint64,
 ) (raftpb.StopChecked_Lack, error) {

@@ -14,7 +14,7 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// fencedClients are the open clients of leaderships.
+// fencedClients lists the open clients that NewFencedClient has returned.
 type fencedClients struct {
 	mu   sync.Mutex
 	open []*client.Client // guarded by mu
@@ -34,7 +34,7 @@ func (g *Group) NewFencedClient(leading context.Context, term raft.Term) *client
 	return c
 }
 
-// CloseFencedClient closes a client of NewFencedClient. It may be called again.
+// CloseFencedClient closes a client of NewFencedClient. It may be called more than once.
 func (g *Group) CloseFencedClient(c *client.Client) {
 	c.Close()
 	g.fenced.mu.Lock()
@@ -59,8 +59,8 @@ func (g *Group) setOrder(running context.Context, c *client.Client) {
 	})
 }
 
-// connectTimeout limits the wait of RequestBytesMax, whose caller may be an actor. Encoding a huge
-// command without a limit would take longer.
+// connectTimeout limits how long RequestBytesMax waits for a connection, because its caller may be
+// an actor. Without the size limit, encoding a huge command would take longer than this wait.
 const connectTimeout = 250 * time.Millisecond
 
 // RequestBytesMax returns the size above which no connected member accepts a request. It is
@@ -70,7 +70,7 @@ func (g *Group) RequestBytesMax() int {
 	if limit == 0 && !g.lacksLimit.Load() {
 		ctx, cancel := context.WithTimeout(g.running, connectTimeout)
 		defer cancel()
-		_, _ = g.Brief().Status(ctx) // it connects
+		_, _ = g.Brief().Status(ctx) // only to open a connection
 		limit = g.connectionLimit()
 	}
 	g.lacksLimit.Store(limit == 0)
@@ -92,18 +92,19 @@ func (g *Group) Accepting() context.Context { return g.accepting }
 
 // FinishCommands rejects new commands, and waits for the accepted ones while they make progress. It
 // leaves half of the time of ctx to its caller, which has yet to stop the member. It returns the
-// number of commands that it has given up.
+// number of commands that were still unfinished.
 func (g *Group) FinishCommands(ctx context.Context, timeouts client.Timeouts) (left int) {
 	g.endAccepting()
 	return g.awaitClients(ctx, timeouts, (*client.Client).Drain)
 }
 
-// AwaitCommands is FinishCommands before a step that may fail. New commands are still accepted.
+// AwaitCommands waits like FinishCommands, but still accepts new commands. Use it before a step
+// that may fail.
 func (g *Group) AwaitCommands(ctx context.Context, timeouts client.Timeouts) {
 	g.awaitClients(ctx, timeouts, (*client.Client).Await)
 }
 
-// awaitClients calls await for all clients of the program's commands at once.
+// awaitClients calls await concurrently for all clients that propose the program's commands.
 func (g *Group) awaitClients(
 	ctx context.Context, timeouts client.Timeouts,
 	await func(*client.Client, context.Context, client.Timeouts) (left int),

@@ -16,26 +16,29 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Deletion first removes all members but one, by ordinary changes. From then on, no set of the
-// others can elect a leader, whatever they have missed, and whichever release they run. The
-// tombstone of the last member then deletes the group, in one durable step. Before it, a failure
-// leaves a smaller group that works. After it, the others delete their data: on request, or when
-// their probe finds a tombstone.
+// A Deletion first removes all members but one, by ordinary membership changes. From then on, no
+// set of the removed members can elect a leader, whatever entries they have missed, and whichever
+// release they run. The tombstone of the last member then deletes the group, in one durable step. A
+// failure before that step leaves a smaller group that works. After that step, the removed members
+// delete their data, either on request or when their probe finds a tombstone.
 //
-// A group whose members have failed cannot remove any. It is deleted only when the voters without a
-// tombstone are no majority, so a deletion that has found no leader counts them in the end.
+// A group whose members have failed cannot remove members. It is deleted only when the voters
+// without a tombstone are not a majority. So a deletion that has found no leader counts those
+// voters at the end.
 //
-// The request for the first tombstone is the point of no return. The caller's context ends a
-// deletion only before it, so a deletion has a goroutine of its own, which owns its fields.
+// The request for the first tombstone is the point of no return. The caller's context can cancel a
+// deletion only before that point. So a deletion runs on its own goroutine, which owns its fields.
 type Deletion struct {
 	roster
-	// hasBegun: a request may have changed the group.
+	// hasBegun is true once a request may have changed the group.
 	hasBegun bool
-	// hasFoundLeader: the group has worked during this deletion, and has not failed since.
+	// hasFoundLeader is true if the group has had a leader during this deletion, and has not failed
+	// since.
 	hasFoundLeader bool
-	// hasAvoidedLateLeader: the deletion has tried to keep another voter than a late leader.
+	// hasAvoidedLateLeader is true once the deletion has tried to choose a different last member
+	// than a leader whose state machine lags.
 	hasAvoidedLateLeader bool
-	// newest has the voters, as far as they are known without a leader.
+	// newest is the status with the newest list of voters that is known without a leader.
 	newest *raft.Status
 	// cause is the error of the last step that has failed before the context ended, or nil.
 	cause error
@@ -44,7 +47,8 @@ type Deletion struct {
 	final     context.Context
 	setFinal  context.CancelFunc
 	isDeleted atomic.Bool
-	// isPartial is set from a tombstone that may not delete the group, until enough have one.
+	// isPartial is true while some members may have a tombstone, but too few are known to have one
+	// for the group to be deleted.
 	isPartial atomic.Bool
 	// done is closed after missed and err are set.
 	done   chan struct{}
@@ -63,9 +67,9 @@ func (g *Group) DeletionError(err error) error {
 	return fmt.Errorf("raftactor: deleting the group %q: %w", g.cfg.Name, err)
 }
 
-// StartDeletion begins to delete the group, and calls release in the end. force is that of
-// [Outsider.Delete]. isOwnDeleted reports whether the member in this process ends with
-// [ErrDeleted].
+// StartDeletion starts to delete the group, and calls release when the deletion has ended. See
+// [Outsider.Delete] for force. isOwnDeleted reports whether the member in this process has ended
+// with [ErrDeleted], or is about to.
 func (g *Group) StartDeletion(
 	ctx context.Context, force bool, isOwnDeleted func() bool, release func(),
 ) *Deletion {
@@ -93,8 +97,9 @@ func (g *Group) StartDeletion(
 	return d
 }
 
-// Wait returns nil if the group is deleted. ctx is that of the start. If it ends after the point of
-// no return, Wait returns while the deletion continues. The error lacks the operation.
+// Wait waits for the deletion, and returns nil if the group is deleted. ctx must be the context
+// that was passed to StartDeletion. If it ends after the point of no return, Wait returns while the
+// deletion continues. The error does not name the operation: see [Group.DeletionError].
 func (d *Deletion) Wait(ctx context.Context) error {
 	select {
 	case <-d.done:
@@ -113,7 +118,7 @@ func (d *Deletion) Wait(ctx context.Context) error {
 		ctx.Err(), raft.ErrUnknown)
 }
 
-// workingEntries returns the entries or, if none replies, a discovered member that does.
+// workingEntries returns g.entries or, if none of them replies, a discovered member that does.
 func (g *Group) workingEntries(ctx context.Context) []*actor.PID {
 	if found, _ := g.discovered(); len(found) > 0 {
 		s, err := g.LastStatus(ctx)
@@ -167,7 +172,7 @@ func (d *Deletion) deleteLast(ctx context.Context) error {
 	}
 }
 
-// repeatStep repeats a step until it succeeds. Its error ends the deletion.
+// repeatStep retries a step until it succeeds. If it returns an error, the deletion has failed.
 func (d *Deletion) repeatStep(ctx context.Context) (isDone bool, err error) {
 	for range async.Attempts(ctx, PauseMin, PauseMax) {
 		switch isDone, err := d.step(ctx); {
@@ -203,7 +208,7 @@ func (d *Deletion) explain(err error) error {
 func (d *Deletion) step(ctx context.Context) (isDone bool, err error) {
 	leader, err := d.findLeader(ctx)
 	if err != nil {
-		if d.via.FindsTombstone(ctx, d.groupID, d.known) { // of an earlier attempt
+		if d.via.FindsTombstone(ctx, d.groupID, d.known) { // left by an earlier attempt
 			d.isPartial.Store(!d.hasFoundLeader)
 			return true, nil
 		}
@@ -221,7 +226,7 @@ func (d *Deletion) step(ctx context.Context) (isDone bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	// A client would repeat these requests, also to a new group of this name.
+	// Send these requests directly: a client would retry them, even to a new group of this name.
 	system, to := d.via.system, d.via.Peer(leader, leader.Id)
 	if last != leader.Id {
 		_, err = askActor[*raftpb.LeadershipTransferred](ctx, system, to, errNoLeader,
@@ -236,8 +241,8 @@ func (d *Deletion) step(ctx context.Context) (isDone bool, err error) {
 	return err == nil, err
 }
 
-// remove asks the leader to remove a member. The reply waits for the leader's machine, which may
-// hang. So remove gives up early, and the next step finds the result in the leader's status.
+// remove asks the leader to remove a member. The reply waits for the leader's state machine, which
+// may hang. So remove gives up early, and the next step finds the result in the leader's status.
 func (d *Deletion) remove(ctx context.Context, leader *actor.PID, id uint64) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -278,9 +283,9 @@ func (d *Deletion) deleteDecisive(ctx context.Context, s *raft.Status, onlyIfAlo
 var errCannotDelete = errors.New("no voter can delete its data")
 
 // chooseLast returns the voter that stays to the end: the leader, unless its process cannot delete
-// members, or cannot write a tombstone. A leader whose machine is late should not stay either,
+// members, or cannot write a tombstone. A leader whose state machine lags should not stay either,
 // because an interrupted deletion would leave a group that hangs. But a transfer may be impossible,
-// so that gets only one attempt.
+// so chooseLast tries only once to avoid a lagging leader.
 func (d *Deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64, error) {
 	isLate := leader.UnfitReason != "" && leader.AppliedIndex < leader.CommitIndex
 	if isLate && !d.hasAvoidedLateLeader {
@@ -312,9 +317,10 @@ func (d *Deletion) findSuccessor(
 	return 0
 }
 
-// nextToRemove returns a member other than the leader, or nil. Learners come first, because they
-// would take the free votes. The voter with the worst fault follows, because the others need a
-// working majority. Unless the leader has noticed a loss already, each voter has to reply now.
+// nextToRemove returns the next member to remove, or nil if only the leader is left. Learners come
+// first, because they would promote themselves as voters are removed. Then comes the voter with the
+// worst fault, because the remaining voters need a working majority. Unless the leader already
+// knows of a lost voter, nextToRemove asks each voter for its status to find the worst.
 func (d *Deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.MemberInfo {
 	others := slices.DeleteFunc(slices.Clone(leader.Members), func(m *raft.MemberInfo) bool {
 		return m.Id == leader.Id

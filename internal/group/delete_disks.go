@@ -11,12 +11,13 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// diskFaults has what the members last reported of their disks. Each step of a deletion needs a
-// write, and one that waits for it only times out. The zero value is ready for use, and safe for
-// concurrent use.
+// diskFaults records what the members last reported about their disks. Each step of a deletion
+// needs a write, and a step that waits for a bad disk merely times out, without naming the cause.
+// The zero value is ready for use, and safe for concurrent use.
 type diskFaults struct {
 	mu sync.Mutex
-	// remedies has the advice for each member, with a place for its ID, or "". Guarded by mu.
+	// remedies maps a member's ID to the advice for its disk, or to "". The advice is a format
+	// string with a verb for the IDs. Guarded by mu.
 	remedies map[uint64]string
 }
 
@@ -36,7 +37,8 @@ func (f *diskFaults) record(s *raft.Status) {
 	f.remedies[s.Id] = remedy
 }
 
-// Advise adds the disks that hang or are full to an error of the deletion, which may be nil.
+// Advise adds advice about hanging or full disks to an error of the deletion. It returns nil if err
+// is nil.
 func (d *Deletion) Advise(err error) error {
 	d.disks.mu.Lock()
 	defer d.disks.mu.Unlock()

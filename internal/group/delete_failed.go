@@ -18,7 +18,7 @@ var errTooFewDeleted = fmt.Errorf("some members are deleted, but a quorum has no
 	raft.ErrUnknown)
 
 // deleteFailed deletes one failed voter of a group that cannot elect a leader without its failed
-// ones. For any other group, it returns errNoLeader.
+// voters. For any other group, it returns errNoLeader.
 func (d *Deletion) deleteFailed(ctx context.Context) error {
 	var statuses []*raft.Status
 	for _, reply := range d.statuses(ctx, d.known) {
@@ -47,8 +47,8 @@ func (d *Deletion) deleteFailed(ctx context.Context) error {
 	return err
 }
 
-// ConfirmDeletion returns an error if a majority of the voters in a status may still have their
-// data. It asks for the tombstones of the doubtful members, and takes the others for deleted.
+// ConfirmDeletion returns an error if a majority of the voters in s may still have their data. It
+// asks only the doubtful members for their tombstones, and assumes that the others are deleted.
 func (g *Group) ConfirmDeletion(
 	ctx context.Context, s *raft.Status, doubtful []*raft.MemberInfo,
 ) error {
@@ -74,9 +74,10 @@ func (g *Group) ConfirmDeletion(
 // IsPartial reports whether some members may have a tombstone, although the group can go on.
 func (d *Deletion) IsPartial() bool { return d.isPartial.Load() }
 
-// blockingFailures returns the failed voters if the others are no majority, and the status with the
-// newest voters. A failed member may have missed changes, so a majority of the voters must have
-// replied, and none may have a leader.
+// blockingFailures returns the failed voters if the other voters are not a majority. It also
+// returns the status with the newest list of voters. A failed member may have missed membership
+// changes, so it returns nothing unless a majority of the voters has replied, and none knows a
+// leader.
 func blockingFailures(statuses []*raft.Status) (failed []*raft.Status, newest *raft.Status) {
 	hasLeader := func(s *raft.Status) bool { return s.Leader != 0 }
 	if len(statuses) == 0 || slices.ContainsFunc(statuses, hasLeader) {

@@ -12,8 +12,9 @@ import (
 // deleteOthers deletes the known members, and returns those for which that has failed.
 func (d *Deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo, err error) {
 	failures := make([]error, len(d.known))
-	// A member with an unknown incarnation is recognized only until the own one ends: see
-	// isOfGroup. Otherwise, no member waits for another one, which may be silent.
+	// A member whose incarnation is unknown can be recognized only while the member in this process
+	// exists: see isOfGroup. So all deletions wait until those members are identified. Apart from
+	// that, no deletion waits for another member, which may be silent.
 	var identified, all sync.WaitGroup
 	identified.Add(len(d.known))
 	for k, member := range d.known {
@@ -31,7 +32,8 @@ func (d *Deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo,
 			case reply.Err == nil:
 				failures[k] = d.request(limited, member.Address, reply.Status.Incarnation, false)
 			case errors.Is(reply.Err, raft.ErrStopped) && member.Incarnation != 0:
-				// It may have found a tombstone itself, and still wait for its machine or its disk.
+				// It may have found a tombstone itself, and still wait for its state machine or its
+				// disk.
 				if d.request(limited, member.Address, member.Incarnation, false) == nil {
 					failures[k] = nil
 				}
@@ -45,5 +47,5 @@ func (d *Deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo,
 		}
 	}
 	isSame := func(a, b error) bool { return a != nil && b != nil && a.Error() == b.Error() }
-	return missed, errors.Join(slices.CompactFunc(failures, isSame)...) // such as a denial
+	return missed, errors.Join(slices.CompactFunc(failures, isSame)...) // merge equal errors
 }

@@ -1,6 +1,7 @@
-// Package group is a group as a process sees it from outside, through the raft actors of its
-// members: status, leader, changes, backup and deletion, and requests to the members' processes. It
-// has no store and no raft actor. Package raftactor documents the methods for users.
+// Package group accesses a group from outside, through the raft actors of its members. It finds the
+// status and the leader, changes the membership, backs up and deletes the group, and sends requests
+// to the members' processes. It has no store and no raft actor. Package raftactor documents the
+// methods for users.
 //
 // # Deleting a group
 //
@@ -8,7 +9,7 @@
 // could announce the deletion, but a majority would have to store it first, and members of release
 // 0.2 could not read it. A deletion therefore removes all members but one, by ordinary changes
 // (delete.go). From then on, Raft itself keeps any set of the removed members from electing a
-// leader. The last member then writes its tombstone, which has the group id and the member's
+// leader. The last member then writes its tombstone, which contains the group id and the member's
 // incarnation. This one durable step deletes the group.
 //
 // Each process writes its tombstone before it deletes data. If it crashes in between, the next
@@ -16,8 +17,8 @@
 // group whose tombstone it has, and does not count that group when a founder looks for a group to
 // join.
 //
-// Failed members cannot be removed if the other members are no majority. Such a group is deleted
-// when so many members have a tombstone that the rest are no majority, even after a restart
+// Failed members cannot be removed if the other members are not a majority. Such a group is deleted
+// when so many members have a tombstone that the rest cannot form a majority, even after a restart
 // (delete_failed.go). A failed member may have missed changes of the voters, so a majority of the
 // voters must answer first.
 //
@@ -26,15 +27,15 @@
 // A directory shows a group as it was when its process stopped. Healing, repair and recovery would
 // do harm if they acted on that alone, so they all ask the other processes the same question
 // (fate.go). An emptied member joins a group that works, is forgotten if the group was deleted, and
-// waits for a silent one. A successor refuses to replace a group that works.
+// waits if the group does not answer. A recovered member refuses to replace a group that works.
 //
 // # Removing a voter
 //
-// A leader of release 0.2 or 0.3 removes a voter without a roll call, and may not have noticed that
-// another voter is lost. So before each removal, whatever the leader's release, the caller asks the
-// remaining voters itself (older.go). But the caller may not reach all members that the leader
-// reaches. It therefore never rejects the removal, and only delays it, which gives the leader time
-// to notice a loss.
+// A leader of release 0.2 or 0.3 removes a voter without first checking that the remaining voters
+// answer, and may not have noticed that another voter is lost. So before each removal, whatever the
+// leader's release, the caller asks the remaining voters itself (older.go). But the caller may not
+// reach all members that the leader reaches. It therefore never rejects the removal, and only
+// delays it, which gives the leader time to notice a loss.
 //
 // # Surveys
 //

@@ -25,11 +25,11 @@ type Failure struct {
 // Unwrap returns the error that [rafterr.FailureOf] looks for.
 func (f *Failure) Unwrap() error { return &f.FailedError }
 
-// SetFailure records the failure of the member in this process, before its End.
+// SetFailure records the failure of the member in this process. Call it before End.
 func (g *Group) SetFailure(f *Failure) { g.failure.Store(f) }
 
-// Failure returns that of the member in this process, or nil if it has none or is no longer
-// present.
+// Failure returns the failure of the member in this process. It returns nil if the member has not
+// failed, and after EndPresence.
 func (g *Group) Failure() *Failure {
 	if g.present.Err() != nil {
 		return nil
@@ -49,7 +49,7 @@ func (g *Group) askAlsoFailed(ctx context.Context, member *actor.PID) (*raft.Sta
 		return status, err
 	}
 	failed, _ := ask[*raftpb.FailedMembers](ctx, g.system, g.reachable(member).Address,
-		&raftpb.GetFailedMembers{Group: g.cfg.Name}) // an older release has none
+		&raftpb.GetFailedMembers{Group: g.cfg.Name}) // older releases do not support it
 	for _, last := range failed.GetMembers() {
 		if id := IDOf(member); id == 0 || id == last.Id {
 			return last, nil

@@ -18,17 +18,17 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Trace is what a directory knows of a group. The group may have gone on without that directory,
-// so healing, repair and recovery ask for its [Fate] before they act.
+// A Trace is what a directory records about a group. The group may have continued without that
+// directory, so healing, repair and recovery ask for the group's [Fate] before they act.
 type Trace struct {
 	Name string
-	// ID is the id of the group as a status has it. Zero matches any group of the name.
+	// ID is the group id, in the form of Status.GroupId. Zero matches any group with the name.
 	ID uint64
-	// Addresses are those of the other processes that may have a member.
+	// Addresses lists the other processes that may run a member of the group.
 	Addresses []string
 }
 
-// TraceOf returns the trace of a stored member, with further addresses.
+// TraceOf returns the trace of a stored member. Its addresses include contacts.
 func TraceOf(own persist.MemberInfo, contacts ...string) Trace {
 	t, c := Trace{Name: own.Group, Addresses: slices.Clone(contacts)}, own.Configuration
 	if c.Group != 0 {
@@ -46,22 +46,24 @@ func TraceOf(own persist.MemberInfo, contacts ...string) Trace {
 // A Fate is what has become of a group: it works, it was deleted, or it is silent. Exactly one of
 // the exported fields is set.
 type Fate struct {
-	// Leader has confirmed a read. That takes the replies of a majority of the voters, each with
-	// the storage that the group counts on, so the leader has all committed entries.
+	// Leader is the status of a leader that has confirmed a read. That takes replies from a
+	// majority of the voters, each with the incarnation that the group expects, so this leader has
+	// all committed entries.
 	Leader *raft.Status
-	// IsDeleted: a process has the group's tombstone.
+	// IsDeleted is true if a process has the group's tombstone.
 	IsDeleted bool
-	// Silence is the reason for which neither is known.
+	// Silence is the reason why neither a leader nor a tombstone was found.
 	Silence error
 
-	// mayElect: a majority of the voters of the silent group has answered.
+	// mayElect is true if the group is silent, but a majority of its voters has answered.
 	mayElect bool
 }
 
-// electionPatience is the time in which a running majority replaces a leader that has just stopped.
+// electionPatience is how long a running majority may take to replace a leader that has just
+// stopped.
 const electionPatience = 10 * time.Second
 
-// Ask asks the processes once.
+// Ask asks the processes in t.Addresses for the group's fate, without retries.
 func (t Trace) Ask(ctx context.Context, system *actor.ActorSystem) Fate {
 	if len(t.Addresses) == 0 {
 		return Fate{Silence: errors.New("no other member is known")}
@@ -78,8 +80,8 @@ func (t Trace) Ask(ctx context.Context, system *actor.ActorSystem) Fate {
 	return Fate{Silence: err, mayElect: t.hasRunningMajority(ctx, others)}
 }
 
-// AskAfterElection is Ask for a caller that acts on silence. It waits for a group that lacks only a
-// leader.
+// AskAfterElection is like Ask, but retries for a while if a majority runs and only lacks a leader.
+// It is for callers that would take action if the group were silent.
 func (t Trace) AskAfterElection(ctx context.Context, system *actor.ActorSystem) (fate Fate) {
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)
 	defer cancel()
@@ -107,7 +109,7 @@ func (t Trace) confirmedLeader(ctx context.Context, others Outsider) (*raft.Stat
 	return leader, err
 }
 
-// checkMember returns an error unless a status is that of a member that can serve the group.
+// checkMember returns an error unless s comes from a member that can serve the group.
 func (t Trace) checkMember(s *raft.Status) error {
 	switch {
 	case s.GroupId == 0:
@@ -136,12 +138,12 @@ func (t Trace) hasRunningMajority(ctx context.Context, others Outsider) bool {
 	return false
 }
 
-// DropSilent removes the addresses at which no process replies from some traces, and returns the
-// error of each. A lost host then costs one wait, not one for each group.
+// DropSilent removes from traces the addresses at which no process replies, and returns the error
+// for each of these addresses. A lost host then costs one wait, not one for each group.
 func DropSilent(ctx context.Context, system *actor.ActorSystem, traces []Trace) map[string]error {
 	ctx, cancel := context.WithTimeout(ctx, StepTimeout)
 	defer cancel()
-	groups := map[string]string{} // any, by address
+	groups := map[string]string{} // the name of any one group at each address
 	for _, t := range traces {
 		for _, address := range t.Addresses {
 			groups[address] = t.Name

@@ -16,17 +16,17 @@ import (
 	"example.com/raftactor/internal/platform/logging"
 )
 
-// Config says how a process reaches a group.
+// Config specifies how a process reaches a group.
 type Config struct {
 	Name string
 	// Contacts are addresses at which members may run.
 	Contacts []string
-	// Version is that of this program's commands.
+	// Version is the version of this program's commands.
 	Version uint32
 	// InFlight limits the clients that propose the program's commands.
 	InFlight InFlight
-	// MinVersion returns the version that a command needs. Unless it is nil, each actor's commands
-	// have their own order.
+	// MinVersion returns the version that a command needs. If it is set, commands are ordered
+	// separately for each sending actor.
 	MinVersion func(command []byte) uint32
 	// Compress lets Backup write the compressed form of a snapshot.
 	Compress bool
@@ -34,28 +34,30 @@ type Config struct {
 	Logger hclog.Logger
 }
 
-// InFlight has valid limits for [client.Config].
+// InFlight contains the limits on commands in flight for [client.Config]. They must be valid.
 type InFlight struct {
 	CountMax, BytesMax int
 	NoPacing           bool
 }
 
-// A Group is the way to the members of a group. It has what an [Outsider] and a member in this
-// process do alike. All methods are safe for concurrent use.
+// A Group is a handle for sending requests to the members of a group. It implements the operations
+// that are the same for an [Outsider] and for a member in this process. All methods are safe for
+// concurrent use.
 type Group struct {
 	system *actor.ActorSystem
 	cfg    Config
-	// contacts stand for any member at the addresses of the configuration.
+	// contacts has one PID for each address in Config.Contacts. Each addresses whichever member of
+	// the group runs there.
 	contacts []*actor.PID
-	// entries are the members that get the requests of client.
+	// entries are the members to which client sends its requests.
 	entries []*actor.PID
 	client  *client.Client
 	// routes is nil in a process with a member, which has to reach the advertised addresses.
 	routes *Routes
-	// discover has the client look for the members, once. It is nil unless the requests may go to
-	// those in place of the entries: see [ConnectLasting].
+	// discover makes the client look for the group's other members, once. It is nil unless requests
+	// may go to those members instead of the entries: see [ConnectLasting].
 	discover func()
-	// lastHeard has the addresses of members that were not known at the start, or is nil.
+	// lastHeard lists addresses of members that were not known at the start, or is nil.
 	lastHeard atomic.Pointer[[]string]
 
 	running context.Context
@@ -64,17 +66,17 @@ type Group struct {
 	accepting    context.Context
 	endAccepting context.CancelFunc
 	fenced       fencedClients
-	// lacksLimit: the last call of RequestBytesMax has found no connection.
+	// lacksLimit is true if the last call of RequestBytesMax found no connection.
 	lacksLimit atomic.Bool
-	// present outlasts running after a failure.
+	// present ends with EndPresence. After a failure, it lasts longer than running.
 	present     context.Context
 	endPresence context.CancelFunc
 	failure     atomic.Pointer[Failure]
 	isDeleted   atomic.Bool
 }
 
-// New returns the way to a group for a member in this process, which needs it while its raft actor
-// starts. It sends no request before [Group.Enter]. The caller ends it.
+// New returns a Group for a member in this process, which needs it while its raft actor starts. The
+// Group sends no request before [Group.Enter]. The caller must end it.
 func New(system *actor.ActorSystem, cfg Config) *Group {
 	g := &Group{system: system, cfg: cfg, contacts: MembersAt(cfg.Name, cfg.Contacts...)}
 	g.running, g.end = context.WithCancelCause(context.Background())
@@ -83,14 +85,15 @@ func New(system *actor.ActorSystem, cfg Config) *Group {
 	return g
 }
 
-// Enter sets the members that get the requests. Call it once.
+// Enter sets the members to which g sends its requests. Call it once.
 func (g *Group) Enter(members ...*actor.PID) {
 	g.entries, g.client = members, g.NewClient(members...)
 	g.setOrder(g.running, g.client)
-	context.AfterFunc(g.running, g.client.Close) // requests end with those of a failed member
+	context.AfterFunc(g.running, g.client.Close) // a failure of the member ends the requests
 }
 
-// MembersAt returns any member of a group at each address.
+// MembersAt returns a PID for each address, which addresses whichever member of the group runs
+// there.
 func MembersAt(group string, addresses ...string) (members []*actor.PID) {
 	for _, address := range addresses {
 		members = append(members, actor.NewPID(address, raft.Name(group, 0)))
@@ -115,8 +118,8 @@ func (g *Group) NewClient(members ...*actor.PID) *client.Client {
 	return c
 }
 
-// NewPollingClient returns a sibling of Client for many requests that wait, so that they take no
-// room from others. It ends with g.
+// NewPollingClient returns a sibling of Client for many long-polling requests, so that they do not
+// count against the limits of other requests. It ends with g.
 func (g *Group) NewPollingClient() *client.Client {
 	c := g.client.NewSibling(math.MaxUint16)
 	context.AfterFunc(g.running, c.Close)
@@ -168,7 +171,8 @@ func (g *Group) Err() error {
 	return nil
 }
 
-// Explain returns the error of a request, and the failure of the member if that is the reason.
+// Explain returns the error for a failed request. If the member has failed, the result names that
+// failure instead of err, and keeps the request's outcome. Otherwise it is err.
 func (g *Group) Explain(err error) error {
 	failure := g.Err()
 	if failure == nil {

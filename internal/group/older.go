@@ -10,16 +10,18 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// A leader removes a voter only if a majority of the remaining ones replies to a new round. Leaders
-// of the releases 0.2 and 0.3 trust their last contact instead, which may be from before a loss. So
-// the caller asks the remaining voters, too. It may not reach all that the leader does, so it
-// rejects nothing: it only gives the leader the time to notice a loss.
+// A leader removes a voter only if a majority of the remaining ones replies to a new round of
+// messages. Leaders of the releases 0.2 and 0.3 trust their last contact instead, which may be from
+// before a loss. So the caller asks the remaining voters, too. The caller may not reach every voter
+// that the leader reaches, so it never rejects the removal: it only gives the leader time to notice
+// a loss.
 
 // lossTimeout is the time in which a leader notices a silent process, with the default timeouts.
 const lossTimeout = 2 * time.Second
 
-// PrepareRemoval returns when a removal is safe with a leader of 0.2 or 0.3, as far as this process
-// knows. It returns the incarnation for the request, which is zero if it is unknown.
+// PrepareRemoval waits until the removal of member id is safe even with a leader of 0.2 or 0.3, as
+// far as this process can tell. It returns the incarnation to put in the request, or zero if that
+// is unknown.
 func (g *Group) PrepareRemoval(ctx context.Context, id uint64) (incarnation uint64) {
 	limited, cancel := context.WithTimeout(ctx, patienceWithin(ctx))
 	defer cancel()
@@ -34,7 +36,8 @@ func (g *Group) PrepareRemoval(ctx context.Context, id uint64) (incarnation uint
 	return math.MaxUint64 // it matches no member that joins later
 }
 
-// awaitLosses waits if the leader counts on a majority without a member, and none replies now.
+// awaitLosses gives the leader time to notice lost voters. It waits if the leader believes that a
+// majority of the voters other than id is reachable, but no such majority replies now.
 func (g *Group) awaitLosses(ctx context.Context, leader *raft.Status, id uint64) {
 	if !raftstatus.Member(leader, id).GetVoter() {
 		return

@@ -15,8 +15,8 @@ import (
 // member implement differently. Package member has the member's versions.
 type Outsider struct{ *Group }
 
-// Connect returns the way to a group through its contacts, of which there is at least one. The
-// caller ends it.
+// Connect returns an Outsider that reaches a group through cfg.Contacts, which must not be empty.
+// The caller must end it.
 func Connect(system *actor.ActorSystem, cfg Config) Outsider {
 	g := New(system, cfg)
 	g.routes = NewRoutes(cfg.Contacts)
@@ -24,9 +24,9 @@ func Connect(system *actor.ActorSystem, cfg Config) Outsider {
 	return Outsider{g}
 }
 
-// ConnectLasting is Connect for a program's client, which may outlast its contacts. If none of them
-// answers, it gets statuses and backups from the members that it has discovered. A tool uses
-// Connect, because its operator has chosen the members.
+// ConnectLasting is like Connect, but for a program's client, which may outlive its contacts. If no
+// contact answers, the client gets statuses and backups from the members that it has discovered. A
+// command-line tool uses Connect, because its operator has chosen the members.
 func ConnectLasting(system *actor.ActorSystem, cfg Config) Outsider {
 	o := Connect(system, cfg)
 	o.discover = sync.OnceFunc(o.client.Discover)
@@ -40,7 +40,7 @@ func (o Outsider) PID() *actor.PID { return o.contacts[0] }
 func (o Outsider) Logger() hclog.Logger { return o.NewLogger() }
 
 // Health returns the health of the leader. Without one, the error matches [raft.ErrNotReady]. Other
-// members may be down: the requests find their way around them.
+// members may be down: requests fail over to the members that run.
 func (o Outsider) Health(ctx context.Context) error {
 	leader, err := o.firstStatus(ctx, o.client.Members(), o.ask)
 	if err == nil {
@@ -62,8 +62,8 @@ func (o Outsider) Remove(ctx context.Context, id uint64) error {
 }
 
 // Delete deletes the group, and returns the members that still have their data. With force, it
-// needs no leader, and deletes only the members that reply. It returns at the end of the deletion,
-// which may be some seconds after that of ctx.
+// needs no leader, and deletes only the members that reply. It returns when the deletion has ended,
+// which may be a few seconds after ctx has ended.
 func (o Outsider) Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error) {
 	d := o.StartDeletion(ctx, force, func() bool { return false }, func() {})
 	<-d.done

@@ -9,13 +9,13 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// An address does not identify a member. A leader records no address that another member still has
-// in the configuration. So after two members have exchanged their addresses, the configuration
-// names the wrong member at each of them, until an operator moves one.
+// An address does not identify a member. A leader does not record a member's new address while the
+// configuration lists another member at that address. So after two members have exchanged their
+// addresses, the configuration names the wrong member at each of them, until an operator moves one.
 
-// checkAddress returns an error if a member of the leader's configuration answers only from another
-// address, or if another member answers from its address. It waits only for the members that the
-// leader reaches, so that a lost process costs no time.
+// checkAddress returns an error if m, a member in the leader's configuration, answers only from a
+// different address, or if a different member answers from m's address. It waits only for the
+// members that the leader reaches, so that a lost process costs no time.
 func (g *Group) checkAddress(ctx context.Context, leader *raft.Status, m *raft.MemberInfo) error {
 	if m.Id == leader.Id && m.Address == leader.Address {
 		return nil
@@ -57,7 +57,7 @@ func (g *Group) checkAddress(ctx context.Context, leader *raft.Status, m *raft.M
 }
 
 // checkArrival returns an error if a member of the leader's configuration answers from an address
-// that the configuration does not have yet.
+// that the configuration does not list yet.
 func (g *Group) checkArrival(ctx context.Context, leader *raft.Status, address string) error {
 	timeout := min(StatusTimeout, patienceWithin(ctx))
 	ctx, cancel := context.WithTimeout(ctx, timeout)

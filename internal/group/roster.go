@@ -12,12 +12,14 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// A roster has the members of a group that is being deleted, and asks them for their status. The
-// group's own list shrinks meanwhile, and a new group of its name may appear at the same addresses.
+// A roster lists the members of a group that is being deleted, and asks them for their status. The
+// deletion needs its own list, because the group's configuration shrinks meanwhile, and a new group
+// of the same name may appear at the same addresses.
 type roster struct {
-	// via does not depend on the member in this process, which is removed like the others.
+	// via sends the requests. It does not depend on the member in this process, which is removed
+	// like the others.
 	via *Group
-	// isOwnDeleted reports whether that member has ended as deleted, or is about to.
+	// isOwnDeleted reports whether the member in this process has ended as deleted, or is about to.
 	isOwnDeleted func() bool
 	// groupID is zero until a known member has reported it.
 	groupID uint64
@@ -26,7 +28,7 @@ type roster struct {
 	disks diskFaults
 }
 
-// record adds a member, and those that it lists, to the known ones.
+// record adds the member with the status s, and the members that s lists, to r.known.
 func (r *roster) record(s *raft.Status) {
 	r.groupID = cmp.Or(r.groupID, s.GroupId)
 	self := &raft.MemberInfo{Id: s.Id, Address: s.Address, Incarnation: s.Incarnation}
@@ -55,8 +57,9 @@ func (r *roster) recordRemoved(ctx context.Context) {
 }
 
 // identify records the incarnation of a member that has stored nothing for the leader yet, such as
-// one that waits for its first snapshot. It lacks the group's id, so it finds no tombstone, and
-// after the end of the own member it would look like a member of a new group.
+// one that waits for its first snapshot. That member does not know the group id, so it finds no
+// tombstone by itself. Once the member in this process has ended, it would also look like a member
+// of a new group.
 func (r *roster) identify(ctx context.Context, m *raft.MemberInfo) {
 	if m.Incarnation != 0 || m.MatchIndex != 0 || m.Contact != raft.MemberInfo_REACHABLE {
 		return
@@ -103,8 +106,8 @@ func (r *roster) pids(members []*raft.MemberInfo) (pids []*actor.PID) {
 	return pids
 }
 
-// isOfGroup reports whether a status is of the group that is deleted. A program may have opened a
-// new group of its name already.
+// isOfGroup reports whether s comes from the group that is being deleted. A program may already
+// have opened a new group of the same name.
 func (r *roster) isOfGroup(s *raft.Status) bool {
 	known := raftstatus.Member(&raft.Status{Members: r.known}, s.Id)
 	switch {
@@ -113,7 +116,8 @@ func (r *roster) isOfGroup(s *raft.Status) bool {
 	case s.GroupId != 0: // an ID does not prove it: the new group has the same founders
 		return known.GetIncarnation() == s.Incarnation
 	}
-	// Any storage matches an unknown incarnation, but a new group may follow the own member's end.
+	// An unknown incarnation matches any storage. That is unsafe once the member in this process
+	// has ended, because the program may then have opened a new group.
 	return known != nil && raftstatus.IsIncarnation(known, s) &&
 		(known.Incarnation != 0 || !r.isOwnDeleted())
 }

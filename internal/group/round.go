@@ -17,15 +17,15 @@ type Reply struct {
 	Err    error
 }
 
-// A round has the requests of one call of a [Survey]. That call's goroutine owns it.
+// A round tracks the requests of one call of a [Survey] method. That call's goroutine owns it.
 type round struct {
 	ctx context.Context
 	ask Ask
 	// requests are in the order in which they were made.
 	requests []*request
 	arrivals chan arrival
-	// since is the time from which the patience counts: that of the first status, or of the latest
-	// request after it. Before the first status, it is zero.
+	// since is the start of the patience: the arrival of the first status, or the start of the
+	// latest request after that. It is zero until the first status arrives.
 	since time.Time
 }
 
@@ -69,8 +69,8 @@ func (r *round) start(members ...*actor.PID) {
 	}
 }
 
-// askAhead asks one member while no request is open, and waits for it no longer than a head start.
-// That leaves half of the context's time to the others.
+// askAhead asks one member before any other, and waits for its reply for at most headStart. It
+// leaves at least half of the context's time for the other members. No request may be open.
 func (r *round) askAhead(member *actor.PID, headStart time.Duration) *request {
 	if deadline, ok := r.ctx.Deadline(); ok {
 		headStart = min(headStart, time.Until(deadline)/2)
@@ -80,7 +80,7 @@ func (r *round) askAhead(member *actor.PID, headStart time.Duration) *request {
 	return r.find(member)
 }
 
-// follow is start for the members that have not been asked yet, unless the context is done.
+// follow asks those of the members that have not been asked yet, unless the context is done.
 func (r *round) follow(members ...*actor.PID) {
 	for _, member := range members {
 		if r.find(member) == nil && r.ctx.Err() == nil {
@@ -89,9 +89,9 @@ func (r *round) follow(members ...*actor.PID) {
 	}
 }
 
-// repeat asks the members again whose latest request has brought a status.
+// repeat sends a new request to each member whose latest request returned a status.
 func (r *round) repeat() {
-	r.since = time.Now() // also if there is none
+	r.since = time.Now() // even if no member is asked
 	for _, q := range r.requests {
 		if q.Status != nil && r.find(q.Member) == q && r.ctx.Err() == nil {
 			r.start(q.Member)
@@ -113,8 +113,8 @@ func isAnyOpen(requests []*request) bool {
 	return slices.ContainsFunc(requests, func(q *request) bool { return q.isOpen })
 }
 
-// next waits for a request to end, and returns it. It returns nil if none is open, or after the
-// patience. A patience of zero has no limit.
+// next waits for a request to end, and returns it. It returns nil if none is open, or when patience
+// has passed since r.since. A patience of zero means no limit.
 func (r *round) next(patience time.Duration) *request {
 	if patience == 0 || r.since.IsZero() {
 		return r.nextBefore(nil)
@@ -148,7 +148,7 @@ func (r *round) finish(patience time.Duration) {
 	r.stop()
 }
 
-// stop cancels the open requests, and records their ends.
+// stop cancels the open requests, and waits until they have returned.
 func (r *round) stop() {
 	for _, q := range r.requests {
 		if q.isOpen {

@@ -7,13 +7,14 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// Routes are the ways to members for a process outside of their network. From there, the address
-// that a member advertises may lead nowhere, or to another cluster with the same names. So a member
-// that has answered at one of the caller's own addresses, such as a forwarded port, gets all
-// further requests there. A nil pointer has no routes. All methods are safe for concurrent use.
+// Routes maps the members' advertised addresses to the addresses that a process outside their
+// network must dial. From outside, an advertised address may lead nowhere, or to a different
+// cluster with the same names. So once a member has answered at an address that the caller has
+// supplied, such as a forwarded port, all further requests to that member go there. A nil *Routes
+// changes no address. All methods are safe for concurrent use.
 type Routes struct {
 	contacts []string
-	// advertised has the address in the latest status from each contact.
+	// advertised maps each contact to the address in its latest status.
 	advertised sync.Map
 }
 
@@ -27,7 +28,7 @@ func (r *Routes) Record(asked string, s *raft.Status) {
 	}
 }
 
-// forget ends the route through an address. Behind a load balancer, it may lead elsewhere by now.
+// forget drops the route through an address. Behind a load balancer, it may lead elsewhere by now.
 func (r *Routes) forget(asked string) {
 	if r != nil {
 		r.advertised.Delete(asked)

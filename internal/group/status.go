@@ -39,8 +39,8 @@ func (g *Group) MemberStatus(ctx context.Context, id uint64) (*raft.Status, erro
 	return g.detailed().MemberStatus(ctx, id)
 }
 
-// Status returns the group's status as a member that gets the requests sees it. It prefers one that
-// knows a leader.
+// Status returns the group's status as seen by one of the members to which the Group sends its
+// requests. It prefers a member that knows a leader.
 func (s Statuses) Status(ctx context.Context) (*raft.Status, error) {
 	g := s.g
 	status, err := g.entryStatus(ctx, s.ask)
@@ -65,12 +65,13 @@ func (s Statuses) LeaderStatus(ctx context.Context) (*raft.Status, error) {
 	return s.findLeader(ctx, own)
 }
 
-// MemberStatus returns the group's status as another member sees it, also if this one has failed.
+// MemberStatus returns the group's status as member id sees it. It works even if the member in this
+// process has failed.
 func (s Statuses) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
 	g := s.g
 	if f := g.Failure(); f != nil && f.Last.Id != id {
 		peer := g.Peer(f.Last, id)
-		c := g.NewClient(peer) // that of g has ended
+		c := g.NewClient(peer) // g.client is closed
 		defer c.Close()
 		ask := func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 			return s.request(c, ctx, member)
@@ -115,7 +116,7 @@ func (g *Group) FindLeader(ctx context.Context, first *raft.Status) (*raft.Statu
 	return g.Brief().findLeader(ctx, first)
 }
 
-// SetLastHeard records addresses of members that run, at which FindLeader also looks.
+// SetLastHeard records addresses at which members are known to run. FindLeader also asks there.
 func (g *Group) SetLastHeard(addresses ...string) { g.lastHeard.Store(&addresses) }
 
 // candidates returns the members to ask for a leader, besides those in a status.
@@ -126,13 +127,13 @@ func (g *Group) candidates() []*actor.PID {
 	return g.contacts
 }
 
-// Peer returns a member in a status.
+// Peer returns the PID of member id in status, with the address to dial.
 func (g *Group) Peer(status *raft.Status, id uint64) *actor.PID {
 	return g.reachable(memberOf(g.cfg.Name, status, id))
 }
 
-// reachable returns a member with the address to dial. One without an address gets that of the
-// first one that gets the requests.
+// reachable returns the PID of member with the address to dial. If member has no address, it uses
+// the address of the first entry.
 func (g *Group) reachable(member *actor.PID) *actor.PID {
 	return actor.NewPID(cmp.Or(g.routes.To(member.Address), g.entries[0].Address), member.Id)
 }
@@ -154,7 +155,7 @@ func (g *Group) discovered() (members []*actor.PID, group uint64) {
 	return g.client.Discovered()
 }
 
-// hasChoice reports whether a status may come from another member than the first entry.
+// hasChoice reports whether a status may come from a member other than the first entry.
 func (g *Group) hasChoice() bool {
 	found, _ := g.discovered()
 	return len(g.entries)+len(found) > 1
@@ -191,7 +192,8 @@ func (g *Group) discoveredStatus(ctx context.Context, ask Ask, entries ...*actor
 }
 
 // firstStatus returns the status of the first member that knows a leader, or otherwise of any that
-// replies. If none does, only the last one has all the time of ctx.
+// replies. Each member gets StatusTimeout to reply, except the last one, which may take until ctx
+// ends.
 func (g *Group) firstStatus(
 	ctx context.Context, members []*actor.PID, ask Ask,
 ) (*raft.Status, error) {

@@ -14,17 +14,17 @@ import (
 	"example.com/raftactor/internal/group/verdict"
 )
 
-// A Survey asks members of a group for their status, at the same time. Any of them may be down,
-// silent, out of date, or in another group of this name. Each method waits only as long as its
-// result needs, and leaves no request open.
+// A Survey asks members of a group for their statusconcurrently. Any of them may be down, silent,
+// out of date, or in another group of this name. Each method waits only as long as its result
+// needs, and leaves no request open.
 type Survey struct {
 	Group string
 	Ask   Ask
 	// Patience limits the wait for the other members after one has replied, so that a frozen member
 	// does not use up the caller's time. With zero, only the context limits the wait.
 	Patience time.Duration
-	// HeadStart is the time for which a preferred member may delay the result, although another one
-	// could give it. First and Leader need it.
+	// HeadStart is how long the survey waits for a preferred member, although a different member
+	// could provide the result. First and Leader require it.
 	HeadStart time.Duration
 }
 
@@ -80,8 +80,9 @@ func (s Survey) First(
 // All returns the statuses of a whole group. It asks the contacts, and then the members of the
 // newest configuration, until it has asked them all. own is a status that the caller has already,
 // and decides which group is meant. If own is nil, the first of the contacts with a status decides.
-// Another group is a conflict at a contact, but only a [verdict.StrangerError] elsewhere.
-// If there is no status at all, All returns the errors of all contacts.
+// A different group of this name counts as a conflict if it answers at a contact. At any other
+// address, it only causes a [verdict.StrangerError]. If there is no status at all, All returns the
+// errors of all contacts.
 func (s Survey) All(
 	ctx context.Context, own *raft.Status, contacts []*actor.PID,
 ) (*verdict.Group, error) {
@@ -133,12 +134,12 @@ func (s Survey) All(
 	}
 }
 
-// isElsewhere reports whether a status comes from another address than its member has.
+// isElsewhere reports whether s comes from a different address than the configuration lists for m.
 func isElsewhere(s *raft.Status, m *raft.MemberInfo) bool {
 	return s.Address != "" && m.Address != "" && s.Address != m.Address
 }
 
-// memberOf returns a member in a status. Its address is empty if the status has none.
+// memberOf returns the PID of member id in status. Its address is empty if status lists none.
 func memberOf(group string, status *raft.Status, id uint64) *actor.PID {
 	address := raftstatus.AddressOf(status, id)
 	if id == status.Id { // the configuration may have a former address

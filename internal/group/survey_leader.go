@@ -57,8 +57,8 @@ func (s Survey) Leader(
 	}
 }
 
-// followAll asks the contacts, and the members that the statuses name. It returns the request to
-// the leader of a follower, or an empty one if the follower is nil.
+// followAll asks the contacts, and all members that the statuses so far name. It returns the
+// request to the leader that follower names, or an empty request if follower is nil.
 func (s Survey) followAll(r *round, contacts []*actor.PID, follower *raft.Status) *request {
 	r.follow(contacts...)
 	for _, q := range r.requests {
@@ -74,8 +74,9 @@ func (s Survey) followAll(r *round, contacts []*actor.PID, follower *raft.Status
 	return cmp.Or(r.find(named), &request{})
 }
 
-// latestLeader returns two statuses, each with the highest term of its kind: that of a leader, and
-// that of a member that knows one. Each may be nil. It also returns the highest term of all.
+// latestLeader returns the status with the highest term among the leaders, and the status with the
+// highest term among the members that know a leader. Each may be nil. It also returns the highest
+// term in any status.
 func (r *round) latestLeader() (leader, follower *raft.Status, term uint64) {
 	for _, q := range r.requests {
 		term = max(term, q.Status.GetTerm())

@@ -9,7 +9,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// FindsTombstone reports whether a group is deleted in the process of a member or of a contact.
+// FindsTombstone reports whether the process of any of members, or of any contact, has the group's
+// tombstone.
 func (g *Group) FindsTombstone(
 	ctx context.Context, groupID uint64, members []*raft.MemberInfo,
 ) bool {

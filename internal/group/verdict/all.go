@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// Compare orders verdicts, the worst first.
+// Compare orders verdicts from the worst to the best.
 func Compare(a, b Verdict) int {
 	levels := []Level{bad, warning, good}
 	return cmp.Or(cmp.Compare(slices.Index(levels, a.Level), slices.Index(levels, b.Level)),
@@ -23,7 +23,8 @@ func (v Verdict) margin() int {
 }
 
 // OfAll returns one verdict for the groups of a process. Its reason is the most common one among
-// the groups that its title counts, because a process that is down gives all groups the same.
+// the groups that its title counts, because a process that is down gives all its groups the same
+// reason.
 func OfAll(groups []Verdict) Verdict {
 	if len(groups) == 0 {
 		return Verdict{
@@ -82,7 +83,7 @@ func withoutSpare(groups []Verdict) (count int) {
 	return count
 }
 
-// commonReason returns the most common reason, with the number of its groups.
+// commonReason returns the most common reason, and the number of groups that share it.
 func commonReason(groups []Verdict) string {
 	counts, common := map[string]int{}, ""
 	for _, v := range groups {

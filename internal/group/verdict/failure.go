@@ -12,13 +12,13 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A failure is that of a member whose process has reported it.
+// A failure is the failure of a member, as its process has reported it.
 type failure struct {
 	member uint64
 	*raftpb.Failure
 }
 
-// failures returns those that the processes of the members have reported.
+// failures returns the failures that the members' processes have reported.
 func (g *Group) failures() (all []failure) {
 	for _, id := range slices.Sorted(maps.Keys(g.Errors)) {
 		isOfGroup := id == g.asked || raftstatus.Member(g.Best, id) != nil
@@ -48,8 +48,9 @@ func describeFailures(failures []failure) string {
 	return fmt.Sprintf("Members %s have failed", strings.Join(ids, " and "))
 }
 
-// explainFailures names the failed members, of which there is at least one, with the reason of the
-// first and the way out. It also returns that failure, unless a member has applied its command.
+// explainFailures names the failed members, of which there must be at least one, and gives the
+// cause of the first failure and its remedy. It also returns that failure as skippable, unless some
+// member has applied the command that failed.
 func (g *Group) explainFailures() (text string, skippable *raftpb.Failure) {
 	failures := g.failures()
 	members, first := describeFailures(failures), failures[0].Failure
@@ -65,8 +66,8 @@ func (g *Group) explainFailures() (text string, skippable *raftpb.Failure) {
 	return members + ": " + withAdvice(first), first
 }
 
-// IndexToSkip returns the index of a command that the verdict offers to skip, if its reason does
-// not name the setting for that. Otherwise it returns "".
+// IndexToSkip returns the index of a command that the verdict offers to skip, unless the verdict's
+// reason already names the setting that skips it. Otherwise it returns "".
 func (v Verdict) IndexToSkip() string {
 	if v.skippable.GetIndex() == 0 || v.skippable.Advice != "" {
 		return ""
@@ -74,7 +75,7 @@ func (v Verdict) IndexToSkip() string {
 	return fmt.Sprint(v.skippable.Index)
 }
 
-// withAdvice returns the reason of a failure, and the way out.
+// withAdvice returns the cause of a failure, followed by its remedy.
 func withAdvice(f *raftpb.Failure) string {
 	switch f.Kind {
 	case raftpb.Failure_COMMAND: // a member that does not answer may have applied it

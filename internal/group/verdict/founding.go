@@ -7,8 +7,8 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// isFounded reports whether a running member has the group. A founder whose directory was emptied
-// reports FOUNDING, too, so that problem alone does not make a group new.
+// isFounded reports whether any member that has answered knows the group id. A founder whose
+// directory was emptied reports FOUNDING, too, so that problem alone does not make a group new.
 func (g *Group) isFounded() bool {
 	for _, s := range g.Answers {
 		if s.GroupId != 0 {

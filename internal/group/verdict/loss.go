@@ -14,7 +14,8 @@ func (g *Group) FaultOf(m *raft.MemberInfo) raftstatus.Fault {
 	return raftstatus.FaultOf(g.Best, m, g.Answers[m.Id])
 }
 
-// remedies has the advice for each fault that costs a majority, with a place for the members.
+// remedies lists the advice for each fault that can cost a group its majority. Each text is a
+// format string with a verb for the members' IDs.
 var remedies = []struct {
 	fault  raftstatus.Fault
 	advice string
@@ -32,7 +33,7 @@ const makeRoom = "Make space on the full disk of member %s: enlarge the volume, 
 
 // remedy returns the advice for a group that lacks a majority. It follows from what the members
 // report. Recovery discards data, so it needs proof: silent members may be a working majority
-// beyond a broken network. skippable is that of the [Verdict].
+// beyond a broken network. skippable is the value for the [Verdict]'s field of that name.
 func (g *Group) remedy(tally raftstatus.Tally) (_ string, skippable *raftpb.Failure) {
 	gone, ids := 0, map[raftstatus.Fault][]string{}
 	for _, m := range raftstatus.Voters(g.Best) {
@@ -65,8 +66,9 @@ func (g *Group) remedy(tally raftstatus.Tally) (_ string, skippable *raftpb.Fail
 	return strings.Join(advice, " "), skippable
 }
 
-// unconfirmed returns the voters that the leader counts on, although they have not answered this
-// process. Either this process cannot reach them, or the leader has yet to notice their loss.
+// unconfirmed returns the voters that the leader considers to be working, although they have not
+// answered this process. Either this process cannot reach them, or the leader has yet to notice
+// their loss.
 func (g *Group) unconfirmed() (ids []string) {
 	for _, m := range raftstatus.Voters(g.Leader) {
 		if g.Answers[m.Id] == nil && g.FaultOf(m).Stores() {
@@ -95,8 +97,8 @@ func (g *Group) describeLinks() string {
 		"the followers.", leastConnected.Id)
 }
 
-// describeSilence tells the members that do not answer this process from those that only the leader
-// misses.
+// describeSilence describes the silent members. It distinguishes those that do not answer this
+// process from those that answer, but are cut off from the leader.
 func (g *Group) describeSilence(silent []uint64) string {
 	var absent, cutOff, sentences []string
 	for _, id := range silent {
@@ -118,15 +120,16 @@ func (g *Group) describeSilence(silent []uint64) string {
 	return strings.Join(sentences, " ")
 }
 
-// MayBeOutdated reports whether the verdict rests on contacts of the leader that this process could
-// not confirm. A later status of the leader decides.
+// MayBeOutdated reports whether the verdict that the group works relies on voters that the leader
+// considers reachable, but that have not answered this process. A later status of the leader
+// settles the question.
 func (g *Group) MayBeOutdated() bool { return len(g.unconfirmed()) > 0 && g.Verdict().Works }
 
 // IsElecting reports whether the group lacks only a leader, and has the voters to elect one.
 func (g *Group) IsElecting() bool { return g.Verdict().isElecting }
 
-// followed returns the leader that the members follow in the highest term, unless it has
-// failed, or 0.
+// followed returns the ID of the leader that the members follow in the highest term. It returns 0
+// if there is none, or if that leader has failed.
 func (g *Group) followed() uint64 {
 	newest := g.Own
 	for _, s := range g.Answers {

@@ -13,7 +13,7 @@ import (
 // A Note is a fact about a member that an operator should know, although it may be intended. Unlike
 // a [Problem], it changes neither the verdict nor the result of a probe.
 type Note struct {
-	// Member is 0 in a note about a process, in the verdict on all groups.
+	// Member is 0 if the note is about a process, which occurs in the verdict on all groups.
 	Member uint64 `json:"member"`
 	Detail string `json:"detail"`
 }

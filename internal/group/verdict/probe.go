@@ -9,9 +9,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A probe of a process stands for all its groups. If a trouble that the members of one group share
-// failed the probe, it would fail in all their processes. The other groups would lose them, and a
-// rollout would stop for good. So there is one rule for both probes:
+// A probe of a process covers all its groups. Suppose that a fault shared by all members of one
+// group failed the probe. The probe would then fail in all their processes, the other groups would
+// lose those processes, and a rollout would never continue. So both probes follow one rule:
 //
 //	The trouble of a member fails the probe of its process, unless the other members show that
 //	the effect of the probe would not help.
@@ -21,10 +21,11 @@ import (
 // failed, Own is its last status.
 
 // FailsReadiness reports whether an unready member fails /readyz of a process that serves other
-// groups. That is so if the group has something that the member lacks: its data, or service.
+// groups. It does if the member lacks data that its group has, or if the group can serve requests
+// elsewhere.
 //
-// hasPeers reports whether one of those groups needs another process. Without such a group, the
-// process may be cut off, and the silence of a member shows nothing.
+// hasPeers reports whether one of those groups needs another process. If none does, this process
+// may be cut off without noticing, so the silence of another member proves nothing.
 func (g *Group) FailsReadiness(hasPeers bool) bool {
 	switch {
 	case raftstatus.IsReady(g.Own): // the trouble is not that of the group
@@ -39,7 +40,7 @@ func (g *Group) FailsReadiness(hasPeers bool) bool {
 	return g.servesElsewhere() || g.canElect()
 }
 
-// lacksData reports whether Own has yet to become a part of its group.
+// lacksData reports whether Own has yet to join its group and receive its data.
 func (g *Group) lacksData() bool {
 	return g.Own.GroupId == 0 && !raftstatus.Has(g.Own, raft.Problem_STOPPED) ||
 		raftstatus.Has(g.Own, raft.Problem_INCARNATION_REJECTED, raft.Problem_STORAGE_OUTDATED,
@@ -47,8 +48,8 @@ func (g *Group) lacksData() bool {
 }
 
 // isAwaitedEverywhere reports whether Own waits for a founding or an import, and no running member
-// has the group. A founder whose directory was emptied looks the same until it reaches another
-// founder, so the process of one must have replied.
+// knows a founded group. A founder whose directory was emptied looks the same until it reaches
+// another founder, so the process of at least one other founder must have replied.
 func (g *Group) isAwaitedEverywhere() bool {
 	hasReplied := func(m *raft.MemberInfo) bool { return m.Id != g.Own.Id && !g.isSilent(m) }
 	return raftstatus.Has(g.Own, raft.Problem_FOUNDING) && g.Own.LastIndex <= 1 &&
@@ -56,7 +57,8 @@ func (g *Group) isAwaitedEverywhere() bool {
 		slices.ContainsFunc(g.Best.Members, hasReplied)
 }
 
-// isSilent reports whether the process of a member has not even replied that it has none.
+// isSilent reports whether the process of member m has not replied at all, not even that the member
+// is stopped.
 func (g *Group) isSilent(m *raft.MemberInfo) bool {
 	return g.Answers[m.Id] == nil && !errors.Is(g.Errors[m.Id], raft.ErrStopped)
 }
@@ -92,7 +94,7 @@ func (g *Group) canElect() bool {
 	return electing > len(voters)/2
 }
 
-// isOfLeader reports whether a problem of Own is only the effect of a delay at the leader.
+// isOfLeader reports whether a problem of Own is merely caused by a delay at the leader.
 func (g *Group) isOfLeader(p *raft.Problem) bool {
 	switch p.Kind {
 	case raft.Problem_MACHINE_BEHIND:
@@ -113,7 +115,7 @@ func endsWithElection(p *raft.Problem) bool {
 		p.Kind == raft.Problem_AWAITING_VOTE
 }
 
-// FailsLiveness reports whether a member with a failure fails /livez. That is so unless the failure
+// FailsLiveness reports whether a member with a failure fails /livez. It does, unless the failure
 // would come back after a restart. isDurable reports whether the member's log outlives the process.
 // If the process has no live group, a restart harms none, and is worth a try in case of doubt.
 func (g *Group) FailsLiveness(own *raftpb.Failure, isDurable, hasLiveGroup bool) bool {
@@ -137,8 +139,8 @@ func (g *Group) FailsLiveness(own *raftpb.Failure, isDurable, hasLiveGroup bool)
 	return !isOfMachine(own) && !slices.ContainsFunc(others, isSame)
 }
 
-// hasGotFurther reports whether a member with the same program has applied all that Own has
-// committed.
+// hasGotFurther reports whether another member has applied everything that Own has committed,
+// without a newer version or a skip.
 func (g *Group) hasGotFurther() bool {
 	for id, s := range g.Answers {
 		isCorrected := s.Version > g.Own.Version || raftstatus.Has(s, raft.Problem_SKIPPING)

@@ -10,11 +10,11 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// CheckReady returns an error unless the group works, and all its members are ready. So must be
-// any other member that has answered and has not left: it may be about to join.
+// CheckReady returns an error unless the group works, and all its members are ready. Any other
+// member that has answered and has not left must be ready, too, because it may be about to join.
 func (g *Group) CheckReady() error {
 	if v := g.Verdict(); !v.Passes() {
-		if s := g.firstUnready(); s != nil && len(g.Answers) == 1 { // only it knows more
+		if s := g.firstUnready(); s != nil && len(g.Answers) == 1 { // only its status has details
 			return fmt.Errorf("%w. %s %s", unreadyError(s), v.Title, v.Reason)
 		}
 		return errors.New(v.Title + " " + v.Reason)
@@ -35,7 +35,7 @@ func (g *Group) CheckReady() error {
 	return nil
 }
 
-// unreadyError has the causes for which a member is not ready, with their remedies.
+// unreadyError returns an error that lists why a member is not ready, with the remedies.
 func unreadyError(s *raft.Status) error {
 	var causes []string
 	for _, p := range raftstatus.Causes(s.Problems) {

@@ -8,8 +8,8 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// A StrangerError says that another group of the same name has answered at the address that a
-// member advertises. That proves no conflict, because the address may lead elsewhere for the
+// A StrangerError reports that a different group of the same name has answered at the address that
+// a member advertises. That proves no conflict, because the address may lead elsewhere for the
 // members. If they meet the other group, too, they report it themselves.
 type StrangerError struct{ Address string }
 
@@ -17,7 +17,8 @@ func (e StrangerError) Error() string {
 	return "from here, " + e.Address + " leads to another group of this name"
 }
 
-// IsOfAnotherGroup reports whether a status, which may be nil, has another group id than a member.
+// IsOfAnotherGroup reports whether the group id in s differs from the id that the members report. s
+// may be nil.
 func (g *Group) IsOfAnotherGroup(s *raft.Status) bool {
 	for _, known := range g.Answers {
 		if known.GroupId != 0 && s.GetGroupId() != 0 {

@@ -13,7 +13,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Level is the colour of a verdict.
+// A Level is the severity of a verdict, which determines its colour.
 type Level string
 
 const (
@@ -22,22 +22,23 @@ const (
 	bad     Level = "bad"
 )
 
-// A Verdict has an operator's first answers: whether the group works, how many more members it may
-// lose, and the reason.
+// A Verdict answers an operator's first questions: whether the group works, how many more members
+// it may lose, and why.
 type Verdict struct {
-	// Works is also false if the statuses leave it open.
+	// Works is true only if the statuses show that the group works. It is false if they are
+	// inconclusive.
 	Works  bool   `json:"works"`
 	Level  Level  `json:"level"`
 	Title  string `json:"title"`
 	Reason string `json:"reason"`
-	// Problems are those that the members report, without those in the reason.
+	// Problems lists the problems that the members report, except those that Reason covers.
 	Problems []Problem `json:"problems"`
-	// Notes are those of the members.
+	// Notes lists the members' notes.
 	Notes []Note `json:"notes,omitempty"`
 
 	// isUnknown: the verdict is about the member that was asked, and the group may work.
 	isUnknown bool
-	// isElecting: the group lacks only a leader, and has the voters to elect one.
+	// isElecting is true if the group lacks only a leader, and has enough voters to elect one.
 	isElecting bool
 	spare      int // the number of members that a working group may lose
 	// skippable is the failure at a command that the reason offers to skip, or nil.
@@ -53,14 +54,14 @@ type Problem struct {
 	Detail string `json:"detail"`
 }
 
-// A Group has the statuses of the members of one group.
+// A Group contains the statuses of the members of one group.
 type Group struct {
-	// Own is the status of the member that was asked first. Leader is that of the leader with the
-	// highest term, or nil. Best has the newest list of members.
+	// Own is the status of the member that was asked first. Leader is the status of the leader with
+	// the highest term, or nil. Best is the status with the newest list of members.
 	Own, Leader, Best *raft.Status
 	// Answers are the statuses by id, without those of other groups.
 	Answers map[uint64]*raft.Status
-	// Errors are those of the requests for a status, by id. The caller sets them.
+	// Errors contains the errors of the status requests, by id. The caller sets it.
 	Errors    map[uint64]error
 	namesakes []*raft.Status // the members that answer with another group id
 	doubles   []*raft.Status // further processes that answer as one of the members
@@ -69,8 +70,8 @@ type Group struct {
 	asked uint64
 }
 
-// NewGroup returns the group of the member with the status own. The answers include that one.
-// Others are further statuses, whose ids may repeat those of the answers.
+// NewGroup returns the group of the member whose status is own. answers must include own. others
+// are further statuses, whose ids may repeat the ids in answers.
 func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft.Status) *Group {
 	g, groupID := &Group{Own: own, Answers: map[uint64]*raft.Status{}}, own.GetGroupId()
 	for _, id := range slices.Sorted(maps.Keys(answers)) {
@@ -84,7 +85,7 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 			g.Best = s
 		}
 		if s.Role == raft.Status_LEADER {
-			if !raftstatus.Has(s, raft.Problem_REMOVED) { // that one may not hear of its successor
+			if !raftstatus.Has(s, raft.Problem_REMOVED) { // it may not know of its successor
 				g.leaders = append(g.leaders, fmt.Sprint(id))
 			}
 			if s.Term >= g.Leader.GetTerm() {
@@ -117,8 +118,9 @@ func hasNewerMembers(s, best *raft.Status) bool {
 	return len(best.GetMembers()) == 0 || s.CommitIndex > best.CommitIndex
 }
 
-// WithoutOwn returns the group as the others see it, if Own is the last status of a member that has
-// failed with an error. If none of them has answered, the result has no statuses.
+// WithoutOwn returns the group as the other members see it. Use it if Own is the last status of a
+// member that has failed with err. If no other member has answered, the result contains no
+// statuses.
 func (g *Group) WithoutOwn(err error) *Group {
 	rest := *g
 	rest.Own, rest.asked = g.Leader, g.Own.Id
@@ -134,8 +136,8 @@ func (g *Group) WithoutOwn(err error) *Group {
 	return &rest
 }
 
-// Disconnected is the verdict if no member answers this process, which may have none itself. The
-// cause is the error of the request.
+// Disconnected returns the verdict for the case that no member answers this process, which need not
+// run a member itself. cause is the error of the request.
 func Disconnected(isClosed bool, cause error) Verdict {
 	v := Verdict{Level: bad, Problems: []Problem{}}
 	v.Title, v.Reason = "No member answers this process.", "Start one, or repair the network."
@@ -236,8 +238,8 @@ func (v Verdict) deletion() *Problem {
 	return nil
 }
 
-// isMissingDisk reports whether a problem is the one that keeps no member from serving requests,
-// although the member is not ready.
+// isMissingDisk reports whether p is DISK_MISSING. A member with that problem is not ready, but
+// still serves requests.
 func isMissingDisk(p *raft.Problem) bool { return p.Kind == raft.Problem_DISK_MISSING }
 
 // isIdleOnStalledDisk reports whether a leader is unready only because of the writes of other
@@ -267,8 +269,8 @@ func (g *Group) isOutside() bool {
 	return raftstatus.Has(g.Own, raft.Problem_REMOVED) || raftstatus.Member(g.Best, g.Own.Id) == nil
 }
 
-// count returns the tally of the voters, those that do not count towards a majority now, and the
-// members that do not answer the leader or this process.
+// count returns the tally of the voters, the voters that do not count towards a majority now, and
+// the members that do not answer the leader or this process.
 func (g *Group) count() (tally raftstatus.Tally, lost []*raft.MemberInfo, silent []uint64) {
 	for _, m := range g.Best.Members {
 		s, fault := g.Answers[m.Id], g.FaultOf(m)
@@ -283,7 +285,7 @@ func (g *Group) count() (tally raftstatus.Tally, lost []*raft.MemberInfo, silent
 	return raftstatus.Rank(g.Best, g.Answers).Tally(), lost, silent
 }
 
-// tolerance says how many more members a group may lose.
+// tolerance returns the clause that states how many more members a group may lose.
 func tolerance(spare int, hasLost bool) string {
 	more, members := "", "members"
 	if hasLost {
@@ -339,8 +341,8 @@ func (g *Group) working(
 	}
 }
 
-// problems returns the problems of the members, without those that the verdict has: silent voters,
-// and that there is no leader.
+// problems returns the problems of the members, except those that the verdict already covers:
+// silent voters and a missing leader.
 func (g *Group) problems() []Problem {
 	problems := []Problem{}
 	for _, s := range g.namesakes {
