@@ -1,6 +1,6 @@
-// Package host gives a member what it shares with the others in its actor system: the store of a
-// directory, and the connections to other systems. The last user closes them. A setting that they
-// cannot honour is an error.
+// Package host provides the resources that a member shares with the other members in its actor
+// system: the store of a directory, and the connections to other systems. The last user closes
+// them. A setting that the shared resources cannot honour is an error.
 //
 // # Where to start
 //

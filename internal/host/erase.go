@@ -44,7 +44,7 @@ func (h *Host) DeletionFile(group string) string {
 	return filepath.Join(h.dir(), fmt.Sprintf("deleting-%.8x.json", sha256.Sum256([]byte(group))))
 }
 
-// IsDurable reports whether the store is one of package persist.
+// IsDurable reports whether the store is on disk, that is, a [persist.Store] or a wrapper of one.
 func (h *Host) IsDurable() bool { return h.dir() != "" }
 
 // dir returns the directory of the store, or "".
@@ -64,7 +64,7 @@ func (h *Host) CheckErase() error {
 	return nil
 }
 
-// TryBury returns the error that [Host.Bury] would have now, as far as a trial shows it.
+// TryBury makes a trial write, and returns the error that [Host.Bury] would probably return now.
 func (h *Host) TryBury(group string) error {
 	if !h.IsDurable() {
 		return nil
@@ -79,8 +79,8 @@ func (h *Host) TryBury(group string) error {
 	return nil
 }
 
-// withRoom repeats a small write into the directory of a durable store if the store can make room,
-// or if the write has lacked a file descriptor.
+// withRoom performs a small write into the directory of a durable store. It retries the write if no
+// file descriptor was available, or if the disk was full and the store could free some space.
 func (h *Host) withRoom(write func() error) error {
 	err := descriptors.Retry(write)
 	if oserror.IsFull(err) && h.disk().MakeRoom() {
@@ -90,7 +90,7 @@ func (h *Host) withRoom(write func() error) error {
 }
 
 // Bury records durably that a member has left its group, or that its group is deleted. From then
-// on, [Host.FinishErasing] deletes the data of a deleted group, also after a crash.
+// on, [Host.FinishErasing] deletes the data of a deleted group, even after a crash.
 func (h *Host) Bury(group string, t tombstone.Tombstone) error {
 	if err := h.addTombstone(group, t); err != nil {
 		return fmt.Errorf("recording the deletion: %w", err)
@@ -124,8 +124,9 @@ var sharedCleanedDirs = persystem.NewSlot(func(*actor.ActorSystem) *cleanedDirs 
 	return &cleanedDirs{}
 })
 
-// finishDeletions deletes what an earlier process has left of deleted groups, because the program
-// may never open their names again. Other hosts of the directory wait for the first one.
+// finishDeletions deletes the data of deleted groups that an earlier process has left behind,
+// because the program may never open those names again. Other hosts with the same directory wait
+// until the first has finished.
 func (h *Host) finishDeletions(system *actor.ActorSystem, logger hclog.Logger) {
 	cleaned := sharedCleanedDirs.Of(system)
 	cleaned.mu.Lock()
@@ -151,7 +152,7 @@ func (h *Host) Erase(group string, id node.ID) error {
 		if err := groupfile.RemoveID(dir, group); err != nil {
 			return err
 		}
-		_ = FailureFileOf(dir, group).Save(nil) // it is rarely there, and fits no later command
+		_ = FailureFileOf(dir, group).Save(nil) // rarely exists, and matches no later command
 		_ = os.Remove(h.DeletionFile(group))
 	}
 	h.Repair.Resolve(group)

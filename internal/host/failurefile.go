@@ -17,8 +17,8 @@ import (
 // without it, the member tries the command again.
 type FailureFile string
 
-// FailureFileOf returns the file of a group. Its name has a hash, because a file system may ignore
-// the case of the group's name.
+// FailureFileOf returns the file of a group. Its name contains a hash, because a file system may
+// ignore the case of the group's name.
 func FailureFileOf(dir, group string) FailureFile {
 	name := fmt.Sprintf("failed-%.8x.json", sha256.Sum256([]byte(group)))
 	return FailureFile(filepath.Join(dir, name))

@@ -16,17 +16,19 @@ import (
 
 // Peers are the other processes, which know what has become of the groups of a damaged store.
 type Peers interface {
-	// CheckHealing returns an error unless no group needs the data that a repair discards. The
-	// groups in kept keep their data.
+	// CheckHealing returns an error if any group may need the data that a repair would discard. The
+	// groups in kept do not lose their data.
 	CheckHealing(loss rescue.Loss, kept []string) error
 	// Fates returns the fate of each member's group.
 	Fates(context.Context, []rescue.Survivor) []group.Fate
-	// Hidden returns the members that groups have in this process, except those of known groups.
+	// Hidden returns the members that other processes list at this process's address, except the
+	// members of the known groups.
 	Hidden(ctx context.Context, known []string) []rescue.Survivor
 }
 
 // heal repairs a damaged store if the peers allow it, and otherwise returns the reason. Opening a
-// store does not read the states in its snapshots, so heal inspects each store, also an intact one.
+// store does not read the states in its snapshots, so heal inspects every store, even one that
+// would open.
 func heal(dir string, peers Peers, logger hclog.Logger) error {
 	var damaged *persist.RepairPlan
 	var refusal error
@@ -41,7 +43,7 @@ func heal(dir string, peers Peers, logger hclog.Logger) error {
 		return refusal == nil
 	})
 	switch {
-	case damaged == nil: // any other fault also fails the opening, which reports it
+	case damaged == nil: // no damage; opening the store reports any other error
 		return nil
 	case refusal != nil:
 		err = fmt.Errorf("the store was not healed, and no file was moved: %w", refusal)
@@ -65,17 +67,17 @@ func describeDamage(found *persist.Inspection) string {
 	return fmt.Sprintf("%s at offset %d: %s", d.File, d.Offset, d.Detail)
 }
 
-// keptFilesInterval is the time between two looks at the former files of a store.
+// keptFilesInterval is the time between two checks whether the former files of a store still exist.
 const keptFilesInterval = 2 * time.Second
 
-// keptFiles has the directories in which repairs have kept the former files of a store. A raft
+// keptFiles caches the directories in which repairs have kept the former files of a store. A raft
 // actor lists them in its status, and must not wait for the disk.
 type keptFiles struct {
 	dirs atomic.Pointer[[]string]
 	stop context.CancelFunc
 }
 
-// watchKeptFiles follows the former files of a store, until they are gone or stop is called.
+// watchKeptFiles polls for the former files of a store, until they are gone or stop is called.
 func watchKeptFiles(dir string) *keptFiles {
 	ctx, stop := context.WithCancel(context.Background())
 	k := &keptFiles{stop: stop}

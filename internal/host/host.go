@@ -26,21 +26,23 @@ import (
 	raftremote "example.com/raftactor/remote"
 )
 
-// Config has the settings of a member or a client. Most are those of raftactor.Options.
+// Config contains the settings of a member or a client. Most come from raftactor.Options.
 type Config struct {
-	// Dir is the directory of the store, unless Store is set. Without both, the data is in memory.
+	// Dir is the directory of the store, unless Store is set. If neither is set, the data is in
+	// memory.
 	Dir   string
 	Store raft.Store
-	// Heal: a damaged store in Dir repairs itself.
+	// Heal lets a damaged store in Dir repair itself.
 	Heal bool
 	// Peers is needed if Dir is damaged or repaired. It may use the connections.
 	Peers Peers
-	// Address is that of the member. Without one, only a client gets connections.
+	// Address is the member's address. If it is empty, the host opens connections only for a
+	// client.
 	Address, Listen string
 	IsClient        bool
 	TLS             TLS
 	Insecure        bool
-	// Remote has the connections, or is nil. The host does not stop it.
+	// Remote provides the connections, or is nil. The host does not stop it.
 	Remote          *raftremote.Remote
 	CommandBytesMax int
 	QueueBytesMax   int
@@ -49,17 +51,17 @@ type Config struct {
 	Logger hclog.Logger
 }
 
-// A Host has what a member needs.
+// A Host contains the store and the transport that a member needs.
 type Host struct {
 	Store     raft.Store
 	Transport raft.Transport
-	// TransportHooks has the optional abilities of Transport.
+	// TransportHooks contains the optional interfaces that Transport implements.
 	TransportHooks hooks.Transport
-	// LacksDir: Store is in memory, because the configuration has neither Dir nor Store.
+	// LacksDir is true if Store is in memory because the configuration sets neither Dir nor Store.
 	LacksDir bool
 	// Repair is never nil.
 	Repair *Repair
-	own    *persist.Store // that of Config.Dir, or nil
+	own    *persist.Store // the store in Config.Dir, or nil
 	// kept is nil unless own heals itself.
 	kept *keptFiles
 
@@ -72,7 +74,7 @@ type Host struct {
 	isClosed bool // guarded by mu
 
 	closing locks.Mutex
-	// releases are in the order of their calls. After Open, closing guards them.
+	// releases are the functions that Close calls, in this order. After Open, closing guards them.
 	releases []func(context.Context) error
 }
 
@@ -125,13 +127,13 @@ func (h *Host) disk() *persist.Store {
 	return store
 }
 
-// IsInMemory reports whether the store is the library's own in memory.
+// IsInMemory reports whether the store is the library's own in-memory store.
 func (h *Host) IsInMemory() bool {
 	_, ok := hooks.As[*raft.MemoryStore](h.Store)
 	return ok
 }
 
-// Losses returns what the wrappers of the store hide.
+// Losses returns the features that are unavailable because a wrapper hides the underlying store.
 func (h *Host) Losses() []hooks.Loss {
 	if !hooks.Hides[*persist.Store](h.Store) && !hooks.Hides[deleter](h.Store) {
 		return nil
@@ -205,11 +207,12 @@ func (h *Host) Hold() (release func(), ok bool) {
 	return h.holds.Done, true
 }
 
-// closeGrace is the time for the store after the connections have used up the context.
+// closeGrace is how long Close keeps waiting after its context has ended. The connections may use
+// up the context, and the store needs time to close after them.
 const closeGrace = 250 * time.Millisecond
 
-// Close releases the connections and the store. Further calls do nothing. If the disk still holds
-// it up shortly after the end of ctx, it returns the error of ctx, and goes on in the background.
+// Close releases the connections and the store. Further calls do nothing. If it has not finished
+// shortly after ctx has ended, it returns ctx.Err(), and continues in the background.
 func (h *Host) Close(ctx context.Context) error {
 	h.mu.Lock()
 	h.isClosed = true

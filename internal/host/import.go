@@ -18,21 +18,23 @@ var emptySessions = session.EncodeHeader(new(session.Table))
 
 // A FirstState is the state with which an imported group begins.
 type FirstState struct {
-	// Index is that of the snapshot, and Version that of the program.
+	// Index is the index of the snapshot. Version is the version of the program.
 	Index   node.Index
 	Version uint32
 	// Voters are the founders. The importing one gets its incarnation from the store.
 	Voters []node.Member
-	// Data is the machine's part of the snapshot.
+	// Data is the state machine's part of the snapshot.
 	Data io.WriterTo
 	// Compress stores the snapshot compressed.
 	Compress bool
-	// Check is called when Data is stored, and returns an error unless it restores. It may be nil.
+	// Check is called after Data is stored, and returns an error if the data cannot be restored. It
+	// may be nil.
 	Check func(io.Reader) error
 }
 
-// Import gives a member without data the snapshot of a new group, and returns what the store then
-// has. After an error or a crash, the member has the whole state or none of it.
+// Import installs the first snapshot of a new group in a member without data, and returns what the
+// store then contains. After an error or a crash, the member has either the whole state or none of
+// it.
 func (h *Host) Import(group string, id node.ID, first FirstState) (Stored, error) {
 	var storage node.Storage
 	err := whileInUse(time.Second, func() (err error) {
@@ -101,7 +103,8 @@ func (f FirstState) write(storage node.Storage, meta node.SnapshotMeta) (handle 
 	return w.Commit()
 }
 
-// check reads the snapshot back. Once the log refers to it, the import is never repeated.
+// check reads the snapshot back, and passes it to f.Check. This is the last chance to reject it:
+// once the log refers to the snapshot, the import is never repeated.
 func (f FirstState) check(storage node.Storage, meta node.SnapshotMeta) error {
 	if f.Check == nil {
 		return nil

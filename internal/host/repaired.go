@@ -24,21 +24,23 @@ import (
 )
 
 const (
-	// inquiryPauseMin and inquiryPauseMax are the pauses between two questions to the peers.
+	// inquiryPauseMin and inquiryPauseMax bound the backoff between two inquiries at the peers.
 	inquiryPauseMin, inquiryPauseMax = 2 * time.Second, 16 * time.Second
-	// silencesMax is the number of vain questions in a row after which a group counts as silent.
-	// At the first one, its other processes may still be starting.
+	// silencesMax is the number of consecutive inquiries without a working leader after which a
+	// group counts as silent. One is not enough, because the group's other processes may still be
+	// starting.
 	silencesMax = 2
 )
 
-// A Repair has the members that a repair of the store has emptied. Each keeps its name until it has
-// joined its group again, or is forgotten. The marker of the repair ends with the last one, unless
-// the damage has hidden names. The zero value is that of a store without a marker. It is safe for
-// concurrent use.
+// A Repair tracks the members that a repair of the store has emptied. The name of each stays
+// reserved until the member has rejoined its group, or is forgotten. When none is left, the
+// repair's marker file is removed, unless the damage may have hidden some names. The zero value
+// stands for a store without a marker. A Repair is safe for concurrent use.
 type Repair struct {
 	dir    string
 	logger hclog.Logger
-	// hiddenIn is that of [rescue.Loss]. lacksNames also holds if the former files are gone.
+	// hiddenIn is HiddenIn of the [rescue.Loss]. lacksNames is true if hiddenIn is set, or if the
+	// former files are gone.
 	hiddenIn   string
 	lacksNames bool
 
@@ -54,18 +56,19 @@ type Repair struct {
 
 type emptied struct {
 	former rescue.Survivor
-	// silences counts the questions since the group was last known to work.
+	// silences counts the inquiries since the group was last known to work.
 	silences int
 }
 
-// IsRepaired reports whether a store has the mark of a repair. dir may be empty.
+// IsRepaired reports whether the store in dir contains the marker file of a repair. dir may be "".
 func IsRepaired(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, persist.RepairedFile))
 	return err == nil && dir != ""
 }
 
-// resumeRepair reads the former files of a store that no member uses yet, and asks the peers about
-// the emptied members, now and until ctx is done. The host only has the store.
+// resumeRepair reads the former files of a store that no member uses yet. It asks the peers about
+// the emptied members once before it returns, and then periodically until ctx is done. h provides
+// only the store, and no connections.
 func resumeRepair(
 	ctx context.Context, h *Host, peers Peers, gate *idle.Gate, logger hclog.Logger,
 ) *Repair {
@@ -106,7 +109,7 @@ func resumeRepair(
 	return r
 }
 
-// add adds members before the repair is shared.
+// add adds emptied members. It takes no lock, so it must be called before r is shared.
 func (r *Repair) add(members []rescue.Survivor) {
 	for _, v := range members {
 		r.emptied[v.Group] = &emptied{former: v}
@@ -123,8 +126,8 @@ func (r *Repair) members() (all []rescue.Survivor) {
 	return all
 }
 
-// ask records the fates of the groups, and forgets the deleted ones. A member that the store has
-// again finds the tombstone itself, and deletes its data.
+// ask records the fates of the groups, and forgets the deleted ones. A member that already exists
+// in the store again finds the tombstone itself, and deletes its data.
 func (r *Repair) ask(ctx context.Context, h *Host, peers Peers) {
 	members := r.members()
 	if len(members) == 0 {
@@ -154,7 +157,8 @@ func (r *Repair) record(group string, works bool) {
 	}
 }
 
-// forget leaves what the deletion of a group would have left of its member.
+// forget treats the member of a deleted group as the deletion would have: it removes the member's
+// ID file, and writes a tombstone.
 func (r *Repair) forget(h *Host, v rescue.Survivor) {
 	err := groupfile.RemoveID(r.dir, v.Group)
 	if err == nil {
@@ -230,7 +234,8 @@ func (r *Repair) IsSilent(group string) bool {
 	return r.emptied[group] != nil && r.emptied[group].silences >= silencesMax
 }
 
-// LacksNames reports whether the emptied members may be incomplete, so that the marker stays.
+// LacksNames reports whether the list of emptied members may be incomplete. The marker file then
+// stays.
 func (r *Repair) LacksNames() bool { return r.lacksNames }
 
 // MayHaveEmptied reports whether a member of a group may have lost its data.

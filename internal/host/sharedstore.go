@@ -20,21 +20,21 @@ import (
 type sharedStore struct {
 	all *stores
 	dir string // canonical
-	// holders counts the users, with those that wait for mu. Guarded by all.mu.
+	// holders counts the users, including those that wait for mu. Guarded by all.mu.
 	holders int
 
 	mu     locks.Mutex    // held while the store is opened or closed
 	users  int            // guarded by mu
 	store  *persist.Store // does not change while there are users
 	logger *logging.Queue // guarded by mu
-	// repair is nil while the store is closed. stopRepair ends its questions.
+	// repair is nil while the store is closed. stopRepair ends its inquiries.
 	repair     atomic.Pointer[Repair]
 	stopRepair context.CancelFunc
-	// kept is set with store, and is nil unless that heals itself.
+	// kept is set with store, and is nil unless the store heals itself.
 	kept *keptFiles
 }
 
-// stores are the shared ones of an actor system.
+// stores contains the shared stores of an actor system.
 type stores struct {
 	mu    sync.Mutex
 	byDir map[string]*sharedStore // guarded by mu
@@ -70,7 +70,7 @@ func (s *sharedStore) open(system *actor.ActorSystem, cfg Config) (err error) {
 	}
 	s.logger = logging.NewQueue(cfg.Logger, system)
 	defer s.logger.Flush()
-	// A damaged snapshot that stays fails only its own member, so the store is opened all the same.
+	// If healing fails, try to open the store anyway: a damaged snapshot fails only its own member.
 	var unhealed error
 	if cfg.Heal {
 		unhealed = heal(cfg.Dir, cfg.Peers, s.logger)
@@ -110,7 +110,7 @@ func (s *sharedStore) release() error {
 	return s.store.Close()
 }
 
-// Repairs returns those of the open stores of an actor system.
+// Repairs returns the Repair of each open store of an actor system.
 func Repairs(system *actor.ActorSystem) (repairs []*Repair) {
 	all := sharedStores.Of(system)
 	all.mu.Lock()

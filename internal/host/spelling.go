@@ -7,8 +7,9 @@ import (
 	"slices"
 )
 
-// checkSpelling returns an error if a directory is empty, and one with data differs from it only in
-// stray characters. A member would start without that data.
+// checkSpelling returns an error if dir is empty, and a directory with data has the same path
+// except for stray characters, such as spaces or quotes. The member would otherwise start without
+// that data.
 func checkSpelling(dir string) error {
 	if HasFiles(dir) {
 		return nil
@@ -21,8 +22,8 @@ func checkSpelling(dir string) error {
 	return nil
 }
 
-// spellings returns a clean path, and the existing ones that differ from it only in stray
-// characters around their elements.
+// spellings returns path, which must be clean, and the existing paths that differ from it only in
+// stray characters around their elements.
 func spellings(path string) (paths []string) {
 	if filepath.Dir(path) == path {
 		return []string{path}
@@ -40,7 +41,7 @@ func spellings(path string) (paths []string) {
 	return paths
 }
 
-// HasFiles reports whether a directory has more than a new volume.
+// HasFiles reports whether a directory contains anything other than the lost+found of a new volume.
 func HasFiles(dir string) bool {
 	entries, _ := os.ReadDir(dir) // the store reports an error
 	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != "lost+found" })

@@ -8,19 +8,20 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Stored is what a store has of a member before it starts.
+// Stored describes what a store contains for a member before the member starts.
 type Stored struct {
-	// Founders are empty if the member has joined its group.
+	// Founders is empty if the member joined its group instead of founding it.
 	Founders    []node.Member
 	LastIndex   node.Index
 	Incarnation node.Incarnation
-	// SnapshotGroup is the group of the snapshot, or zero.
+	// SnapshotGroup is the group id in the snapshot, or zero.
 	SnapshotGroup node.GroupID
-	// Groups are those of the snapshot and the log, in order. A recovery adds one.
+	// Groups lists the group ids in the snapshot and the log, oldest first. Each recovery adds one.
 	Groups []node.GroupID
-	// IsJustRestored: the member has accepted no command since a backup was restored.
+	// IsJustRestored is true if the member has accepted no command since it was restored from a
+	// backup.
 	IsJustRestored bool
-	// IsJustRecovered: the member has been alone in its group since a recovery.
+	// IsJustRecovered is true if the member has been alone in its group since a recovery.
 	IsJustRecovered bool
 	// Predecessor is the last configuration of the group that the member was recovered from. It is
 	// zero once the member has accepted a command. Recoveries in a row count as one.
@@ -41,9 +42,9 @@ func (s Stored) Group() node.GroupID {
 	return s.Groups[len(s.Groups)-1]
 }
 
-// Stored returns what the store has of a member. It returns nothing if the member cannot be opened,
-// which its start then reports, and for a store that cannot list its members: to open one would
-// create it.
+// Stored returns what the store contains for a member. It returns the zero value if the member
+// cannot be opened; the member's start then reports the error. It also does so if the store cannot
+// list its members, because opening a member would create it.
 func (h *Host) Stored(group string, id node.ID) Stored {
 	if h.disk() == nil || !slices.Contains(h.disk().MembersOf(group), id) {
 		return Stored{}
@@ -52,7 +53,8 @@ func (h *Host) Stored(group string, id node.ID) Stored {
 	return stored
 }
 
-// read opens a member for a moment. It waits for the last writes of an earlier actor.
+// read opens a member briefly to describe it. It waits up to patience for an earlier actor to
+// finish its writes and close the member.
 func (h *Host) read(group string, id node.ID, patience time.Duration) (s Stored, err error) {
 	err = whileInUse(patience, func() error {
 		storage, err := h.Store.Open(group, id)
@@ -106,8 +108,8 @@ func describe(log node.Log) Stored {
 	return s
 }
 
-// predecessorOf returns [Stored.Predecessor] for a log that was just recovered. The configurations
-// are that of the snapshot, and then those in the entries.
+// predecessorOf returns [Stored.Predecessor] for a log that was just recovered. configurations
+// contains the snapshot's configuration, followed by one for each of entries.
 func predecessorOf(
 	log node.Log, configurations []node.Configuration, entries []node.Entry,
 ) (old node.Configuration) {
@@ -125,8 +127,8 @@ func predecessorOf(
 	return old
 }
 
-// NewSuccessor returns the directory's only member of a group if that was just restored or
-// recovered, or zero.
+// NewSuccessor returns the ID of the group's member in the directory, if it is the only one and was
+// just restored or recovered. Otherwise it returns zero.
 func (h *Host) NewSuccessor(group string) node.ID {
 	if h.own == nil {
 		return node.None
@@ -137,8 +139,9 @@ func (h *Host) NewSuccessor(group string) node.ID {
 	return node.None
 }
 
-// JoinedMember returns the directory's only member of a group that has joined, or zero. A member
-// that was founded, restored or imported has founders.
+// JoinedMember returns the ID of the member in the directory that has joined the group, or zero
+// unless there is exactly one. Such a member stores no founders, unlike a member that was founded,
+// restored or imported.
 func (h *Host) JoinedMember(group string) node.ID {
 	if h.own == nil {
 		return node.None
@@ -155,8 +158,9 @@ func (h *Host) JoinedMember(group string) node.ID {
 	return joined[0]
 }
 
-// OtherMember returns another member of a group whose data is in the directory, or zero. A store of
-// the program may serve several members.
+// OtherMember returns a member of the group, other than id, whose data is in the directory, or
+// zero. It ignores a store that the program has supplied, because that store may serve several
+// members.
 func (h *Host) OtherMember(group string, id node.ID) node.ID {
 	if h.own == nil {
 		return node.None

@@ -20,7 +20,8 @@ func statLock(dir string) fs.FileInfo {
 func (h *Host) Dir() string { return h.dir() }
 
 // checkDir returns an error unless the path of a durable store still leads to its data. A tombstone
-// in any other place would be counted, although the data can come back without it.
+// that is written to a different directory would count toward a deletion, although the data could
+// come back without it.
 func (h *Host) checkDir() error {
 	if os.SameFile(h.lock, statLock(h.dir())) {
 		return nil

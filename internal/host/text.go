@@ -15,7 +15,7 @@ func Trim(value string) string {
 	})
 }
 
-// comment matches what a shell would drop as a comment, also at the start of a trimmed value.
+// comment matches what a shell would drop as a comment, even at the start of a trimmed value.
 var comment = regexp.MustCompile(`(?m)(^|[ \t])#.*`)
 
 // HasComment reports whether a value has text that a shell would drop as a comment.
@@ -25,7 +25,7 @@ func HasComment(value string) bool { return comment.MatchString(value) }
 // each word of a comment would otherwise admit certificates.
 func WithoutComments(list string) string { return Trim(comment.ReplaceAllString(list, "")) }
 
-// SplitList returns the items of lists in which commas or white space separate them.
+// SplitList splits lists at commas and white space, and returns all their items.
 func SplitList(lists ...string) []string {
 	return strings.FieldsFunc(strings.Join(lists, ","), func(r rune) bool {
 		return r == ',' || unicode.IsSpace(r)

@@ -9,7 +9,7 @@ import (
 	raftremote "example.com/raftactor/remote"
 )
 
-// TLS has the settings for certificates, as raftactor.Options and the flags of raftctl have them.
+// TLS contains the certificate settings of raftactor.Options and of raftctl's flags.
 type TLS struct {
 	// Name stands for the files NAME.crt and NAME.key, and ca.crt beside them.
 	Name string
@@ -21,10 +21,10 @@ type TLS struct {
 	Shared           bool
 }
 
-// IsSet reports whether any setting is made.
+// IsSet reports whether any field is set.
 func (t TLS) IsSet() bool { return t != TLS{} }
 
-// Load returns the certificates, or nil if no setting is made.
+// Load returns the certificates, or nil if no field is set.
 func (t TLS) Load() (*raftremote.TLS, error) {
 	if !t.IsSet() {
 		return nil, nil

@@ -13,14 +13,14 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// tombstones finds the tombstones of an actor system, for as long as that lives.
+// tombstones finds the tombstones of an actor system. It lives as long as the system.
 type tombstones struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
 	// dirs are the directories of the system's stores that have tombstones.
 	dirs map[string]struct{}
-	// inMemory has those of the stores without a directory, by name.
+	// inMemory contains the tombstones of the stores without a directory, by group name.
 	inMemory map[string]tombstone.List
 }
 
@@ -40,7 +40,7 @@ func (all *tombstones) addDir(dir string) {
 	}
 }
 
-// Tombstones returns those of a name in all stores that an actor system has used.
+// Tombstones returns the tombstones of a group name in all stores that an actor system has used.
 func Tombstones(system *actor.ActorSystem, name string) tombstone.List {
 	all := sharedTombstones.Of(system)
 	all.mu.Lock()
@@ -53,7 +53,7 @@ func Tombstones(system *actor.ActorSystem, name string) tombstone.List {
 	return found
 }
 
-// Tombstones returns those of a name in the host's store.
+// Tombstones returns the tombstones of a group name in the host's store.
 func (h *Host) Tombstones(name string) (tombstone.List, error) {
 	if dir := h.dir(); dir != "" {
 		return tombstone.Read(dir, name)
@@ -63,8 +63,8 @@ func (h *Host) Tombstones(name string) (tombstone.List, error) {
 	return h.tombstones.inMemory[name], nil
 }
 
-// adding has the locks for changes of tombstones, by directory and name in lower case. One store
-// may have several members of a group, also of several actor systems.
+// adding serializes changes of tombstones. Its key is the directory and the group name in lower
+// case. One store may contain several members of a group, even members in different actor systems.
 var adding locks.Keyed
 
 func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {

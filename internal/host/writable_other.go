@@ -2,5 +2,5 @@
 
 package host
 
-// CheckWritable finds no obstacle, because it knows the permissions only on Linux.
+// CheckWritable returns nil, because the check of permissions is implemented only for Linux.
 func (*Host) CheckWritable() error { return nil }

@@ -1,12 +1,12 @@
 // Package groupfile names the files that belong to one group.
 //
-// Such a file has the name of its group, where older releases look for it. But that name may be
-// taken: by a file of the program or, where the file system ignores case, by the file of another
-// group, such as "Ann" for "ann". Windows also reserves some names, such as "con". The file then
-// has a [Unique] name instead.
+// Such a file is normally named after its group, which is the name that older releases look for.
+// But that name may be taken: by a file of the program or, where the file system ignores case, by
+// the file of another group, such as "Ann" for "ann". Windows also reserves some names, such as
+// "con". The file then has a [Unique] name instead.
 //
 // The names of groups are ASCII, so no file system normalizes them. They have at most 128 bytes,
-// which leaves room for every ending.
+// which leaves room for every suffix.
 //
 // A unique name contains a hash, and older releases do not look for it. Only a file whose plain
 // name is taken gets such a name, so that a rollback still finds all other files.
@@ -25,8 +25,8 @@ import (
 	"example.com/raftactor/internal/platform/osfile"
 )
 
-// Unique returns a name that differs from those of all other groups in more than case. No group has
-// it, because of its "+".
+// Unique returns a file name for a group that differs from the names for all other groups even if
+// case is ignored. It contains a "+", so it is never the name of a group.
 func Unique(group string) string {
 	return fmt.Sprintf("%s+%.8x", group, sha256.Sum256([]byte(group)))
 }
@@ -50,9 +50,9 @@ func Has(dir fs.FS, name string) (bool, error) {
 	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == name }), err
 }
 
-// IsFree reports whether a directory has nothing with this name, in any case. That also counts
-// where case matters, because a directory may be moved to another file system. A name that this
-// system reserves is never free.
+// IsFree reports whether a directory contains nothing with this name, ignoring case. It ignores
+// case even on a case-sensitive file system, because the directory may be moved to a different one.
+// A name that the operating system reserves is never free.
 func IsFree(dir fs.FS, name string) bool {
 	if osfile.IsReserved(name) {
 		return false

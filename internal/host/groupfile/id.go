@@ -24,7 +24,8 @@ func ReadID(dir, group string) uint64 {
 	return id
 }
 
-// RemoveID removes the file with the ID of a member. A file without an ID is the program's.
+// RemoveID removes the file with the ID of a member. It keeps a file of that name that contains no
+// ID, because that file belongs to the program.
 func RemoveID(dir, group string) error {
 	for _, name := range idNames(group) {
 		if exists, _ := Has(os.DirFS(dir), name); !exists {
@@ -56,8 +57,9 @@ func idName(dir fs.FS, group string) string {
 		}
 	}
 	plain, unique := names[0], names[1]
-	// The file is written after the member has joined, and "ann" may join while "Ann" does. Each
-	// store has a LOCK, which shows whether they would share it.
+	// The file is written after the member has joined, and "ann" may join while "Ann" does. Both
+	// would then choose the same file if the file system ignores case. The file LOCK, which every
+	// store contains, shows whether it does.
 	mayBeShared := group != strings.ToLower(group) && ignoresCase(dir, "LOCK")
 	if mayBeShared || !IsFree(dir, plain) {
 		return unique

@@ -11,16 +11,17 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// An AbandonedMember is one whose process has since joined a different group of the same name, with
-// the same directory, as on a host that once ran alone. The logs of the two groups must not mix, so
-// a recovery takes the member that has joined, and leaves the other one as it is.
+// An AbandonedMember is a member whose process has since joined a different group of the same name,
+// using the same directory. This happens, for example, on a host that once ran alone. The logs of
+// the two groups must not mix, so a recovery uses the member that has joined, and leaves the
+// abandoned member unchanged.
 type AbandonedMember struct {
 	persist.MemberName
 	// Joined is the ID of the member that the process runs.
 	Joined node.ID
 }
 
-// AbandonedMembers are those of one directory.
+// AbandonedMembers lists the abandoned members of one directory.
 type AbandonedMembers []AbandonedMember
 
 // Has reports whether a member is abandoned.
@@ -41,7 +42,8 @@ func AbandonedIn(store *persist.Inspection) (AbandonedMembers, error) {
 	return findAbandoned(store.Dir, groups), nil
 }
 
-// findAbandoned takes the members of a directory, each with the group id in its log, or zero.
+// findAbandoned returns the abandoned members of a directory. groups maps each member in the
+// directory to the group id in its log, or to zero.
 func findAbandoned(dir string, groups map[persist.MemberName]node.GroupID) (all AbandonedMembers) {
 	members := map[string]int{}
 	for name := range groups {
@@ -69,7 +71,8 @@ func findAbandoned(dir string, groups map[persist.MemberName]node.GroupID) (all 
 }
 
 // joinedID returns the ID with which the process of a directory has joined a group, or zero. A
-// repair does not move that file to the former files.
+// repair leaves the ID file in place, so for a directory of former files, joinedID also looks in
+// the parent.
 func joinedID(dir, group string) node.ID {
 	dir = filepath.Clean(dir)
 	id := groupfile.ReadID(dir, group)

@@ -14,11 +14,12 @@ import (
 )
 
 // A directory cannot be renamed if it is a mount point, and a container may have no shell. So
-// raftctl empties a directory by moving its files into a new one below it. That is not named like
-// the [Copies], because its groups are none of the next store's business.
+// raftctl empties a directory by moving its files into a new subdirectory. That subdirectory is not
+// named like the [Copies], because the next store must not treat its groups as its own.
 const (
 	asidePrefix = "aside-"
-	// movingDir has the files until all are moved, so that a repetition keeps them together.
+	// movingDir holds the files until all are moved, so that they stay together if the command is
+	// interrupted and repeated.
 	movingDir = "aside-unfinished"
 )
 
@@ -27,7 +28,8 @@ var (
 	copyName  = regexp.MustCompile(`^old-\d+$`)
 )
 
-// Contents returns the names in a directory, except those that an empty store's directory may have.
+// Contents returns the names in a directory, except those that may also occur in the directory of
+// an empty store.
 func Contents(dir string) (names []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
@@ -41,12 +43,12 @@ func Contents(dir string) (names []string, err error) {
 	return names, err
 }
 
-// IsOfStore reports whether a directory has a store, or is known to have had one.
+// IsOfStore reports whether a directory contains a store, or is known to have contained one.
 func IsOfStore(dir string) bool {
 	return HasStore(dir) || hasFile(dir, "LOCK") || hasFile(dir, persist.RepairedFile)
 }
 
-// SetAside moves the [Contents] of a directory into a new one below it, and returns its path. It
+// SetAside moves the [Contents] of a directory into a new subdirectory, and returns its path. It
 // fails if a process uses the directory. After an interruption, another call completes the work.
 func SetAside(dir string) (aside string, err error) {
 	lock, err := persist.Lock(dir)
@@ -74,7 +76,8 @@ func SetAside(dir string) (aside string, err error) {
 	return aside, osfile.SyncDir(dir)
 }
 
-// moveInto replaces no file: a process may have created a new store since an interruption.
+// moveInto moves path into dir. It never replaces a file, because a process may have created a new
+// store since an interrupted call.
 func moveInto(dir, path string) error {
 	target := filepath.Join(dir, filepath.Base(path))
 	if _, err := os.Lstat(target); err == nil {
@@ -83,7 +86,7 @@ func moveInto(dir, path string) error {
 	return osfile.Rename(path, target)
 }
 
-// lastAside returns the highest number of a directory of SetAside, or zero.
+// lastAside returns the highest number among the subdirectories that SetAside has created, or zero.
 func lastAside(dir string) (last int) {
 	entries, _ := os.ReadDir(dir) // the caller has read it before
 	for _, e := range entries {

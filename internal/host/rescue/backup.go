@@ -14,9 +14,9 @@ import (
 
 const gzipMagic = "\x1f\x8b"
 
-// OpenBackup opens and verifies a backup, which may be a pipe or in gzip. The name "-" is the
-// standard input. Such a backup needs a temporary copy, in dir or its nearest existing parent: a
-// container may have no other place to write to.
+// OpenBackup opens and verifies a backup, which may be a pipe or compressed with gzip. The name "-"
+// is the standard input. These kinds of backup need a temporary copy. OpenBackup creates it in dir
+// or its nearest existing parent, because a container may have no other writable place.
 func OpenBackup(name, dir string) (*persist.Backup, error) {
 	file := os.Stdin
 	if name != "-" {
@@ -40,7 +40,7 @@ func OpenBackup(name, dir string) (*persist.Backup, error) {
 	return openCopy(in, file.Name(), dir)
 }
 
-// CopyUnpacked copies the content of a file, which may be in gzip.
+// CopyUnpacked copies the content of a file, and decompresses it if it is in gzip format.
 func CopyUnpacked(to io.Writer, name string) error {
 	file, err := os.Open(name)
 	if err != nil {

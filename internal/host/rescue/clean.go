@@ -13,8 +13,8 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// OnlyCopies returns the members in [Leftovers] whose groups are neither deleted, nor continued by
-// a member of the present store.
+// OnlyCopies returns the members in [Leftovers] that may be the only copy of their group's data:
+// the group is neither deleted, nor continued by a member of the current store.
 func OnlyCopies(dir string, leftovers []string) ([]Survivor, error) {
 	found, err := persist.Inspect(dir)
 	if err != nil {
@@ -32,7 +32,7 @@ func OnlyCopies(dir string, leftovers []string) ([]Survivor, error) {
 		tombstones, _ := tombstone.Read(dir, v.Group) // a damaged one proves nothing
 		return !HasEntries(v.MemberInfo) || slices.ContainsFunc(tombstones, v.isEndedBy) ||
 			slices.ContainsFunc(present, v.isContinuedBy) ||
-			slices.ContainsFunc(former, v.isSucceededBy) // that one is judged in its place
+			slices.ContainsFunc(former, v.isSucceededBy) // the successor is checked instead
 	}), nil
 }
 
@@ -60,9 +60,10 @@ func membersBelow(leftovers []string) (all []Survivor, err error) {
 	return all, nil
 }
 
-// isContinuedBy reports whether a member has data of a survivor's group, and is not merely founded
-// under its name. The id of a restored group proves nothing if its backup is from before another
-// restore or recovery, but the log of such a group never has the first entry.
+// isContinuedBy reports whether the member now has the data of v's group, as opposed to a group
+// that was merely founded under the same name. The id of a restored group does not show its descent
+// from v if the backup predates another restore or recovery. But the log of a restored group never
+// contains the first entry, so such a log counts, too.
 func (v Survivor) isContinuedBy(now Survivor) bool {
 	id := v.Configuration.Group
 	return now.Group == v.Group && HasEntries(now.MemberInfo) &&
@@ -73,18 +74,19 @@ func (v Survivor) isSucceededBy(other Survivor) bool {
 	return other.Group == v.Group && v.precedes(other.Configuration.Group)
 }
 
-// isEndedBy reports whether a tombstone is of a survivor's group, and not merely of its name.
+// isEndedBy reports whether t belongs to v's group or its successor, and not merely to a group of
+// the same name.
 func (v Survivor) isEndedBy(t tombstone.Tombstone) bool {
 	return t.Group == v.Configuration.Group || v.precedes(t.Group)
 }
 
-// precedes reports whether a restore or a recovery of a survivor's group can have led to an id.
+// precedes reports whether a restore or a recovery of v's group can have produced id.
 func (v Survivor) precedes(id node.GroupID) bool {
 	return id == v.Configuration.Group.Successor(uint32(id>>32))
 }
 
 // storeFile matches the paths in a store that persist/FORMAT.md lists, and the notes of members and
-// clusters, except those that only their content distinguishes from files of the program.
+// clusters. It omits the files that only their content distinguishes from files of the program.
 var storeFile = regexp.MustCompile(`^(` + strings.Join([]string{
 	`LOCK`, persist.RepairedFile, rejoinedFile, unfinishedFile + `(\.tmp)?`,
 	`[0-9a-f]{16}\.(wal|end|spare)`, `new-\d+\.(spare|tmp)`, `migration\.tmp`,
@@ -92,8 +94,9 @@ var storeFile = regexp.MustCompile(`^(` + strings.Join([]string{
 	`(deleting|failed)-[0-9a-f]{16}\.json`, `cluster-[0-9a-f]{16}\.\w+`,
 }, "|") + `)$`)
 
-// SortOut divides a leftover into what a store has written, in an order for [os.Remove], and the
-// rest. A directory is the store's only if all its content is.
+// SortOut divides the paths in a leftover directory into those that a store has written, and all
+// others. ofStore is in an order in which [os.Remove] can delete them. A directory belongs to the
+// store only if all its content does.
 func SortOut(leftover string) (ofStore, others []string, err error) {
 	return sortOut(leftover, "")
 }
@@ -130,7 +133,7 @@ func sortOut(dir, subdir string) (ofStore, others []string, err error) {
 	return ofStore, others, nil
 }
 
-// isStoreFile reports whether a store has written the file with a relative path in its directory.
+// isStoreFile reports whether a store has written the file name, which is relative to dir.
 func isStoreFile(dir, name string) bool {
 	switch {
 	case filepath.Dir(name) == tombstone.Subdir:

@@ -23,8 +23,8 @@ func HasStore(dir string) bool {
 	return err == nil && len(found.Damage) > 0
 }
 
-// WithFormerFiles adds the former files of repaired directories, which may have the only copy of
-// the newest entries.
+// WithFormerFiles returns dirs, each followed by its [FormerFiles], which may contain the only copy
+// of the newest entries.
 func WithFormerFiles(dirs []string) (all []string) {
 	for _, dir := range dirs {
 		all = append(append(all, dir), FormerFiles(dir)...)
@@ -41,7 +41,7 @@ func FormerFiles(dir string) []string {
 }
 
 // Copies returns the directories in which recoveries and repairs have kept the files of a store.
-// The latest one is the first, unless the operator has renamed some.
+// The latest comes first, unless the operator has renamed some.
 func Copies(dir string) []string {
 	former, _ := filepath.Glob(filepath.Join(Escape(dir), "old-*")) // the pattern is valid
 	former = slices.DeleteFunc(former, func(path string) bool {
@@ -62,8 +62,9 @@ func Escape(path string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
 }
 
-// CheckRoomFor returns an error unless a directory is as empty as a new volume, or is an intact
-// store without entries of these groups, except unfinished ones.
+// CheckRoomFor returns an error unless the groups can be created in a directory. The directory must
+// be as empty as a new volume, or be an intact store without entries of these groups. Entries that
+// an interrupted command has left do not count.
 func CheckRoomFor(dir string, groups ...string) error {
 	if found, err := persist.Inspect(dir); err == nil && (found.OK() || len(found.Members) > 0) {
 		unfinished := unfinishedGroups(dir)
@@ -89,8 +90,9 @@ func CheckRoomFor(dir string, groups ...string) error {
 // spareName matches the file that a new store prepares for its first segment.
 var spareName = regexp.MustCompile(`^new-\d+\.(tmp|spare)$`)
 
-// isOfUnfinishedStore reports whether a new store creates a name before its first segment. An
-// interrupted command leaves such names behind. They contain no data, and the next store uses them.
+// isOfUnfinishedStore reports whether name is a file or directory that a new store creates before
+// its first segment. An interrupted command leaves these behind. They contain no data, and the next
+// store reuses them.
 func isOfUnfinishedStore(dir, name string) bool {
 	switch name {
 	case "snapshots":

@@ -18,9 +18,9 @@ import (
 // rejoinedFile marks the former files of a repair that has ended.
 const rejoinedFile = "rejoined"
 
-// A Loss has the members that a repair empties, as the damaged files show them.
+// A Loss lists the members that a repair empties, as the damaged files show them.
 type Loss struct {
-	// Members are in the order of their groups.
+	// Members are sorted by group name.
 	Members []Survivor
 	// HiddenIn is a directory whose damage may hide the names of further members, or "".
 	HiddenIn string
@@ -37,14 +37,16 @@ func PlannedLoss(plan *persist.RepairPlan) Loss {
 }
 
 // totalLoss returns all members of a damaged store. An interrupted repair spreads the files over
-// several directories, so a segment is not lost if one of the parts has it.
+// several directories, which are given in parts, so a segment is not lost if one of them contains
+// it.
 func totalLoss(found *persist.Inspection, parts []string) (loss Loss) {
 	var err error
 	if loss.Members, err = Members(found); err != nil { // as at an unreadable sector
 		loss.Members = inspectedMembers(found)
 	}
-	// The end file and the snapshots have no name that the log lacks. If the log has lost its end
-	// together with the end file, these files have no data of a group that only the end has named.
+	// Only damage to segments can hide a group, because the end file and the snapshots name no
+	// group that the log lacks. If the log has lost its tail together with the end file, the
+	// remaining files contain no data of a group that only the tail named.
 	isSegment := func(d *persist.DamageError) bool {
 		hasIt := func(dir string) bool { return hasFile(dir, d.File) }
 		isElsewhere := !hasIt(found.Dir) && slices.ContainsFunc(parts, hasIt)
@@ -74,7 +76,7 @@ func OpenLoss(dir string) (loss Loss) {
 		}
 		for _, v := range part.Members {
 			switch later, isKnown := newest[v.Group]; {
-			case k > 0 && HasDeleted(dir, v.Group): // perhaps as a successor, with another id
+			case k > 0 && HasDeleted(dir, v.Group): // perhaps a successor with a different id
 			case !isKnown:
 				newest[v.Group] = v
 			case !HasEntries(later.MemberInfo): // it was emptied twice
@@ -83,7 +85,7 @@ func OpenLoss(dir string) (loss Loss) {
 			}
 		}
 	}
-	resolved, _ := os.ReadFile(filepath.Join(dir, persist.RepairedFile)) // otherwise none is
+	resolved, _ := os.ReadFile(filepath.Join(dir, persist.RepairedFile)) // if unreadable, no member is resolved
 	lines := slices.Sorted(strings.Lines(string(resolved)))
 	for _, group := range slices.Sorted(maps.Keys(newest)) {
 		v := newest[group]
@@ -95,8 +97,9 @@ func OpenLoss(dir string) (loss Loss) {
 	return loss
 }
 
-// Resolve records that a former member needs no more care: its group has data in the store again,
-// or needs none there. A record that a crash loses only makes the next start ask again.
+// Resolve records that a former member needs no more attention: the store contains its group's data
+// again, or does not need to. If a crash loses the record, the next start merely asks the peers
+// again.
 func Resolve(dir string, v Survivor) error {
 	marker, err := os.OpenFile(filepath.Join(dir, persist.RepairedFile), os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {

@@ -9,9 +9,10 @@ import (
 	"example.com/raftactor/internal/platform/synced"
 )
 
-// A recovery must not take its directory from the member of a working group, but a drill may
-// recover a copy. Both have the same data. So a member writes the inode number of the store's lock
-// file into that file, and a copy of the file has another number.
+// A recovery must not take the directory of a member whose group still works, but a drill may
+// recover a copy of that directory. Both contain the same data. To tell them apart, a member writes
+// the inode number of the store's lock file into that file. A copy of the file has a different
+// inode number.
 
 const inodePrefix = "inode "
 
@@ -19,7 +20,7 @@ const inodePrefix = "inode "
 func MarkOriginal(dir string) {
 	lock := filepath.Join(dir, "LOCK")
 	if text, err := os.ReadFile(lock); err == nil && string(text) != markOf(lock) {
-		_ = synced.WriteFile(lock, []byte(markOf(lock)), 0o600) // an empty one is no copy either
+		_ = synced.WriteFile(lock, []byte(markOf(lock)), 0o600) // without a mark, IsCopy is false, too
 	}
 }
 

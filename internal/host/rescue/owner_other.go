@@ -2,5 +2,5 @@
 
 package rescue
 
-// KeepOwner makes a change in a directory. New files inherit its permissions.
+// KeepOwner calls change. On this platform, new files inherit the permissions of their directory.
 func KeepOwner(_ string, change func() error) error { return change() }

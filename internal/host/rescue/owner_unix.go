@@ -11,9 +11,9 @@ import (
 	"syscall"
 )
 
-// KeepOwner makes a change in a directory, and gives the files that root creates to the directory's
-// owner, also after an error. Otherwise the member could not open them. A new directory gets the
-// owner of its parent.
+// KeepOwner calls change, which modifies a directory. If the process runs as root, KeepOwner then
+// gives the new files to the directory's owner, even after an error. Otherwise the member could not
+// open them. A new directory gets the owner of its parent.
 func KeepOwner(dir string, change func() error) error {
 	base := nearestExisting(dir)
 	owner := ownerOf(base, dir)
@@ -43,8 +43,8 @@ func KeepOwner(dir string, change func() error) error {
 	return err
 }
 
-// ownerOf returns the owner of base or, if that is root as in many volumes, of the segments in dir.
-// It returns nil if root owns all of them.
+// ownerOf returns the owner of base. If that is root, as on many volumes, it returns the owner of
+// the segments in dir. It returns nil if root owns those, too.
 func ownerOf(base, dir string) *syscall.Stat_t {
 	segments, _ := filepath.Glob(filepath.Join(Escape(dir), "*.wal")) // the pattern is valid
 	for _, name := range append([]string{base}, segments...) {

@@ -8,8 +8,8 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// Recover makes each survivor the only member of a new group. It opens each store once. Any
-// goroutine calls progress after each survivor.
+// Recover makes each survivor the only member of a new group. It opens each store once. It calls
+// progress after each survivor, possibly from several goroutines.
 func Recover(newest []Survivor, progress func()) error {
 	return inTheirStores(newest, func(s *persist.Store, v Survivor) error {
 		defer progress()

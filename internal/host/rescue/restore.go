@@ -21,8 +21,8 @@ func Restore(dir string, id node.ID, backup *persist.Backup) error {
 	})
 }
 
-// RestoreAll is [Restore] for the backups in files, by group. It restores all or none. Any
-// goroutine calls progress after each one.
+// RestoreAll is [Restore] for the backups in files, by group. It restores all or none. It calls
+// progress after each group, possibly from several goroutines.
 func RestoreAll(dir string, id node.ID, files map[string]string, progress func()) error {
 	if err := checkNew(dir, func(group string) bool { return files[group] != "" }); err != nil {
 		return err
@@ -57,8 +57,8 @@ func checkNew(dir string, isRestored func(group string) bool) error {
 	return nil
 }
 
-// install makes a backup the content of an empty member, all at once. The configuration is a new
-// one, in which the leader will record the address.
+// install atomically fills an empty member with a backup. It writes a new configuration that lists
+// only this member, without an address. The member records its address when it leads.
 func install(m node.Storage, id node.ID, backup *persist.Backup) error {
 	log, meta := m.Log(), backup.Meta
 	meta.Configuration.Members = []node.Member{

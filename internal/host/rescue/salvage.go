@@ -30,7 +30,8 @@ type Salvage struct {
 	base     entryID         // of the snapshot
 	// entries are those after the snapshot, including truncated ones.
 	entries map[entryID]node.Entry
-	// previous has the term of the entry before, if a log has both without damage between them.
+	// previous maps an entry to the term of the entry before it, if some log contains both without
+	// damage between them.
 	previous  map[entryID]node.Term
 	committed map[entryID]bool
 	newest    entryID // the newest entry that any record names
@@ -108,12 +109,13 @@ func readOwners(dir string) (owners, error) {
 	return o, err
 }
 
-// readLog adds each record to the salvage of its group, if it has one. It returns the number of
-// entries of unknown groups.
+// readLog adds each record in the log of dir to the salvage of its group, if salvageOf returns one.
+// It returns the number of entries whose group is unknown.
 func (o owners) readLog(
 	dir string, salvageOf func(group string) (*Salvage, *Survivor),
 ) (unnamed int, err error) {
-	// logs has the terms in the log of each member. A gap may hide a truncation, so it clears them.
+	// logs contains the terms of each member's entries, by index. A gap in the records may hide a
+	// truncation, so each gap clears the map.
 	logs := map[node.Incarnation]map[node.Index]node.Term{}
 	err = persist.Salvage(dir, func() { clear(logs) }, func(r *persist.RecordInfo) error {
 		name := o.names[r.Incarnation]
@@ -133,12 +135,13 @@ func (o owners) readLog(
 	return unnamed, err
 }
 
-// namesEntry reports whether the index and the term of a record are those of an entry.
+// namesEntry reports whether the index and the term in a record identify an entry.
 func namesEntry(r *persist.RecordInfo) bool {
 	return slices.Contains([]string{"entry", "install", "compact", "checkpoint"}, r.Kind)
 }
 
-// add adds a record of a member, whose log has these terms.
+// add adds a record of the member v. terms contains the terms of that member's entries so far, by
+// index.
 func (s *Salvage) add(v *Survivor, terms map[node.Index]node.Term, r *persist.RecordInfo) error {
 	id, e := entryID{r.Index, r.Term}, r.Entry
 	switch {

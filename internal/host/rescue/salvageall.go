@@ -12,8 +12,8 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// Salvages are those of any groups in several directories. The zero value is empty. The caller
-// closes it.
+// Salvages contains a [Salvage] for each of several groups, which are read from several
+// directories. The zero value is empty. The caller must close it.
 type Salvages struct {
 	// Unnamed is the number of entries that were ignored because their group is unknown.
 	Unnamed int
@@ -24,8 +24,9 @@ type Salvages struct {
 	named map[string]bool
 }
 
-// Read adds the intact data of some groups in a directory, except the skipped ones. Without groups,
-// it reads all that the directory has. It reads the log as often as for one.
+// Read adds the intact data of groups in a directory, except the skipped groups. If groups is
+// empty, it reads all groups in the directory. The number of passes over the log does not depend on
+// the number of groups.
 func (all *Salvages) Read(dir string, groups []string, isSkipped func(group string) bool) error {
 	if all.salvages == nil {
 		all.salvages, all.survivors = map[string]*Salvage{}, map[string][]Survivor{}
@@ -112,8 +113,8 @@ func (all *Salvages) Log(group string) (*SalvagedLog, error) {
 	return log, err
 }
 
-// Found founds a group for each log in a directory, all or none. Any goroutine calls progress after
-// each one.
+// Found founds a group for each log in a directory, all or none. It calls progress after each
+// group, possibly from several goroutines.
 func (all *Salvages) Found(dir string, logs []*SalvagedLog, progress func()) error {
 	var members []newMember
 	for _, l := range logs {

@@ -9,10 +9,11 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A SalvagedLog is the newest log that a [Salvage] can prove. It is valid until that is closed.
+// A SalvagedLog is the newest log whose continuity a [Salvage] can prove. It is valid until the
+// Salvage is closed.
 type SalvagedLog struct {
-	// Snapshot is the index of its snapshot, or zero, and Last that of its last entry. Newest is
-	// that of the newest entry that any record names.
+	// Snapshot is the index of the log's snapshot, or zero. Last is the index of its last entry.
+	// Newest is the index of the newest entry that any record names.
 	Snapshot, Last, Newest node.Index
 
 	salvage *Salvage
@@ -23,7 +24,7 @@ type SalvagedLog struct {
 func (s *Salvage) Log() (*SalvagedLog, error) {
 	entries := s.newestLog()
 	last := s.base.index + node.Index(len(entries))
-	if last <= 1 { // the first entry only has the founders
+	if last <= 1 { // the first entry only lists the founders
 		return nil, fmt.Errorf("the directories have neither an intact snapshot of the group %q "+
 			"nor the start of its log: name more directories, or restore a backup", s.group)
 	}

@@ -15,7 +15,8 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// SegmentBytes is small, because the disk may be almost full. The next process uses its own size.
+// SegmentBytes is the segment size with which this package opens a store. It is small, because the
+// disk may be almost full. The next process uses its own size.
 const SegmentBytes = 1 << 20
 
 // WithStore opens a store for a change.
@@ -32,22 +33,23 @@ func WithStore(dir string, change func(*persist.Store) error) error {
 // changesMax limits the members of a store that are changed at a time. They share its syncs.
 const changesMax = 32
 
-// A newMember is a member to create, with the writes of fill.
+// A newMember is a member to create. fill writes its data.
 type newMember struct {
 	group string
 	id    node.ID
 	fill  func(node.Storage) error
 }
 
-// CreateMember makes a durable member with the writes of fill. After an error, there is no member,
-// and no store unless the directory had one.
+// CreateMember creates a durable member, whose data fill writes. After an error, there is no
+// member, and no store unless the directory had one.
 func CreateMember(dir, group string, id node.ID, fill func(node.Storage) error) error {
 	return createAll(dir, []newMember{{group, id, fill}}, func() {})
 }
 
 // createAll is [CreateMember] for several members: it makes all or none, or leaves the directory
-// marked as unfinished. Any goroutine calls progress after each one. The new members replace those
-// of their groups that have no entries, or that are from an interrupted call.
+// marked as unfinished. It calls progress after each member, possibly from several goroutines. A
+// new member replaces the existing members of its group that have no entries, or that an
+// interrupted call has left.
 func createAll(dir string, members []newMember, progress func()) error {
 	var groups []string
 	for _, m := range members {
@@ -64,7 +66,8 @@ func createAll(dir string, members []newMember, progress func()) error {
 	})
 }
 
-// createMarked marks a directory as unfinished until it has all the members, or is as before.
+// createMarked creates the members. It marks the directory as unfinished until all members exist,
+// or until the directory is back in its earlier state after an error.
 func createMarked(dir string, groups []string, members []newMember, progress func()) error {
 	wasFinished, replaced := CheckFinished(dir) == nil, replaceableMembers(dir)
 	var failure error // of the creation
@@ -93,7 +96,7 @@ func createMarked(dir string, groups []string, members []newMember, progress fun
 }
 
 // replaceableMembers returns the members in a directory that are unfinished or have no entries, by
-// group. A start leaves the latter while it waits for the data of a group.
+// group. A process leaves a member without entries if it stops while it waits for the group's data.
 func replaceableMembers(dir string) map[string][]node.ID {
 	replaceable, unfinished := map[string][]node.ID{}, unfinishedGroups(dir)
 	if found, err := persist.Inspect(dir); err == nil && found.OK() {

@@ -24,9 +24,10 @@ func recoverLog(log node.Log, id node.ID) error {
 	return node.Recover(log, id, successorOf(newest.Group))
 }
 
-// preventReplay makes the members that join an outvoted survivor get its snapshot. From a complete
-// log, they would compute the former majority's state, and outvote it again. Any other survivor
-// keeps its log, because subscribers may need it from the start, on every member.
+// preventReplay compacts the start of an outvoted survivor's log, so that members that join receive
+// its snapshot. If they replayed the complete log, they would compute the former majority's state,
+// and outvote the survivor again. Any other survivor keeps its log, because subscribers on any
+// member may need it from the start.
 func preventReplay(log node.Log, id node.ID) error {
 	const foundingEnd = 2 // the founders, and the first leader's entry
 	if log.FirstIndex() > foundingEnd || log.Snapshot().Index < foundingEnd ||
@@ -42,7 +43,8 @@ func isOutvoted(log node.Log, id node.ID) bool {
 	return err == nil && n.Outvoted().Index != 0
 }
 
-// successorOf returns a new id, which proves the descent from a group if that had an id.
+// successorOf returns a new group id. If old is not zero, the new id proves that the group descends
+// from old.
 func successorOf(old node.GroupID) node.GroupID {
 	return cmp.Or(old, node.GroupID(rand.Uint64())).Successor(rand.Uint32())
 }

@@ -16,7 +16,8 @@ type Survivor struct {
 // HasEntries reports whether a log has more than its first entry, which only lists the founders.
 func HasEntries(m persist.MemberInfo) bool { return m.Last > 1 }
 
-// IsNeededForMajority reports whether the other voters of a member's group are no majority.
+// IsNeededForMajority reports whether the other voters of a member's group are too few for a
+// majority.
 func (v Survivor) IsNeededForMajority() bool {
 	return v.Configuration.IsVoter(v.ID) && v.Configuration.VoterCount() < 3
 }

@@ -9,8 +9,8 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// Members returns the members of a store. An inspection may miss some if the store is damaged, so
-// these come from all its intact records.
+// Members returns the members of a store. The inspection of a damaged store may miss some, so in
+// that case Members reads all intact records.
 func Members(store *persist.Inspection) (members []Survivor, err error) {
 	if !store.OK() {
 		return readMembers(store.Dir)
@@ -25,10 +25,11 @@ func inspectedMembers(store *persist.Inspection) (members []Survivor) {
 	return members
 }
 
-// FormerMembers returns the members in the former files of a repaired directory, which has the
-// current members now. The replaced ones are of an earlier group than the latest of that name in
-// the directory, for example because it was recovered since. The order of two former groups must
-// be proved by their ids, because an operator may have renamed their directories.
+// FormerMembers returns the members in the former files of a repaired directory. current lists the
+// members that the directory contains now. A former member is in replaced if a later group of the
+// same name exists in the directory, for example because the group was recovered since. Otherwise
+// it is in kept. Of two former groups, one counts as later only if their ids prove it, because an
+// operator may have renamed their directories.
 func FormerMembers(dir string, current []Survivor) (kept, replaced []Survivor, err error) {
 	latest, later := map[string]node.GroupID{}, map[string][]node.GroupID{}
 	for _, v := range current {
@@ -55,8 +56,9 @@ func FormerMembers(dir string, current []Survivor) (kept, replaced []Survivor, e
 	return kept, replaced, nil
 }
 
-// readMembers returns the members in a directory that may be damaged. A member has only its name,
-// its configuration, and the newest entry of any record. Unlike a salvage, it keeps no entries.
+// readMembers returns the members in a directory that may be damaged. For each member, it finds
+// only the name, the configuration, and the newest entry that any record names. Unlike a salvage,
+// it keeps no entries in memory.
 func readMembers(dir string) (members []Survivor, err error) {
 	o, err := readOwners(dir)
 	if err != nil {
@@ -104,7 +106,7 @@ func UnnamedEntries(dir string) (int, error) {
 }
 
 // LeftMembers returns the members that have left their groups, and have deleted their data in these
-// directories. A member has only the name and the id of its group.
+// directories. In each result, only the directory and the group's name and id are set.
 func LeftMembers(dirs ...string) (all []Survivor) {
 	for _, dir := range dirs {
 		for _, name := range tombstone.Names(dir) {

@@ -33,9 +33,9 @@ func unfinishedGroups(dir string) []string {
 	return strings.Fields(string(text))
 }
 
-// prepareRepetition returns an error unless some groups include all those of an interrupted command
-// in a directory, if there was one. It then keeps a copy of the store, whose members will be
-// replaced: an older program ignores the marker, and may have added data to them.
+// prepareRepetition does nothing unless a command was interrupted in dir. In that case, groups must
+// include all groups of that command. It then keeps a copy of the store, because the unfinished
+// members will be replaced: an older program ignores the marker, and may have added data to them.
 func prepareRepetition(dir string, groups []string) error {
 	unfinished := CheckFinished(dir)
 	if unfinished == nil {
@@ -54,7 +54,7 @@ func prepareRepetition(dir string, groups []string) error {
 	return errors.Join(err, lock.Close())
 }
 
-// markUnfinished writes the marker, durably and all at once.
+// markUnfinished writes the marker, durably and atomically.
 func markUnfinished(dir string, groups []string) error {
 	marker := filepath.Join(dir, unfinishedFile)
 	file, err := os.OpenFile(marker+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

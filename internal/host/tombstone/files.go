@@ -19,10 +19,10 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A store has a file for each name with tombstones, in one of two directories. 0.3 knows only
-// Subdir. But programs that are older than the tombstones may have their own files there, and the
-// names of two groups may differ only in case. So FallbackSubdir has the files that find no place
-// in Subdir, under unique names.
+// A store contains one file for each group name with tombstones, in one of two directories. Release
+// 0.3 knows only Subdir. But a program that predates tombstones may keep its own files there, and
+// the names of two groups may differ only in case. So the files that cannot go into Subdir go into
+// FallbackSubdir, under unique names.
 const (
 	Subdir         = "deleted"
 	FallbackSubdir = "raftactor-deleted"
@@ -57,7 +57,8 @@ func Read(dir, name string) (List, error) {
 	if !node.IsGroupName(name) {
 		return nil, nil
 	}
-	// There are both files only if the usual one is the newer: after a rollback, or a crash.
+	// Both files exist only after a rollback or a crash, and then the file in Subdir is the newer
+	// one.
 	fallback := fallbackFile(dir, name)
 	text, err := readText(fallback)
 	if err != nil {
@@ -75,12 +76,12 @@ func Read(dir, name string) (List, error) {
 	return append(older, newer...), err
 }
 
-// creating is held by a Write that creates Subdir. Another one would take it for the program's
-// while it is empty. The key is the directory of the store.
+// creating is held by a Write that creates Subdir. While Subdir is empty, a concurrent Write would
+// mistake it for a directory of the program. The key is the directory of the store.
 var creating locks.Keyed
 
-// Write replaces the tombstones of a name, durably and all at once. No other call may write a name
-// that differs at most in case.
+// Write replaces the tombstones of a name, durably and atomically. No concurrent call may write the
+// same name, or one that differs only in case.
 func Write(dir, name string, list List) error {
 	var text []byte
 	for _, t := range list {
@@ -165,8 +166,9 @@ func mayCreate(file string) bool {
 	return mayUseSubdir && groupfile.IsFree(os.DirFS(subdir), filepath.Base(file))
 }
 
-// isOfProgram reports whether Subdir is no directory, or has no tombstones. The remains of an
-// interrupted Write count as tombstones if there is nothing else.
+// isOfProgram reports whether Subdir belongs to the program: it is not a directory, or contains no
+// tombstones. The temporary files of an interrupted Write count as tombstones if there is nothing
+// else.
 func isOfProgram(subdir string) bool {
 	if info, err := os.Stat(subdir); err != nil || !info.IsDir() {
 		return true
@@ -192,19 +194,20 @@ func isOfProgram(subdir string) bool {
 	}
 }
 
-// temporaryPrefix begins the name of a file that is being written, and the name of no group.
+// temporaryPrefix begins the name of a file that is being written. No group name begins with it.
 const temporaryPrefix = ".tombstones-"
 
-// replace writes a file in a subdirectory of a store, durably and all at once.
+// replace writes a file in a subdirectory of a store, durably and atomically.
 func replace(name string, text []byte) error {
 	subdir := filepath.Dir(name)
 	if err := checkSimulatedDisk(name, text); err != nil {
 		return err
 	}
-	// A store's directory that is gone must not be made again.
+	// Use Mkdir, not MkdirAll: if the store's directory is gone, it must not be created again.
 	switch err := os.Mkdir(subdir, 0o700); {
 	case err == nil:
-		// This only succeeds after a failed write. An empty one would count as the program's.
+		// The removal succeeds only if the write has failed, and has left the directory empty. An
+		// empty directory would be mistaken for the program's.
 		defer os.Remove(subdir)
 	case !errors.Is(err, fs.ErrExist):
 		return err
