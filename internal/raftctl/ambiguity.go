@@ -82,8 +82,9 @@ func (p *processes) ownStatuses(name string) map[string]*raft.Status {
 	return statuses
 }
 
-// chooseGroup is checkUnambiguous for a command that changes one group. It returns the addresses
-// in --at, without each superseded member in whose peer's place another group in --at runs.
+// chooseGroup is checkUnambiguous for a command that changes one group. It returns the addresses in
+// --at to use. It leaves out a superseded member if a different group in --at runs at the address
+// of one of that member's peers.
 func (p *processes) chooseGroup(name string) (at []string, err error) {
 	if err := p.checkUnambiguous(name); !isAmbiguity(err) {
 		return p.At, err
@@ -106,8 +107,8 @@ func isAmbiguity(err error) bool {
 	return ok
 }
 
-// chooseForcedDeletion is chooseGroup for the command that clears away what is left over. It
-// accepts two groups if neither has a leader.
+// chooseForcedDeletion is chooseGroup for a forced deletion, which clears away the remains of a
+// group. It accepts two groups if neither has a leader.
 func (p *processes) chooseForcedDeletion(name string) (at []string, err error) {
 	if at, err = p.chooseGroup(name); !isAmbiguity(err) {
 		return at, err
@@ -121,7 +122,8 @@ func (p *processes) chooseForcedDeletion(name string) (at []string, err error) {
 }
 
 // checkRemoval is checkUnambiguous for the groups that a removal of a process may change. It allows
-// namesakes that all lack a member there, such as a group that each process has for itself.
+// different groups of one name if none of them has a member at address, such as a group that each
+// process has for itself.
 func (p *processes) checkRemoval(address string) error {
 	if err := p.checkUnambiguous(everyGroup); !isAmbiguity(err) {
 		return err
@@ -142,7 +144,8 @@ func (p *processes) checkRemoval(address string) error {
 	return nil
 }
 
-// change is use for a command that changes the group.
+// change is like use, but for a command that changes the group, so it checks first that the group
+// is unambiguous.
 func (c oneGroup) change(do func(*groupClient) error) error {
 	return c.connect(func(p *processes) error {
 		at, err := p.chooseGroup(c.Group)

@@ -30,7 +30,8 @@ func (c *setAsideCommand) Run(out *printer) error {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return err
 	case len(names) == 0:
-		// A new host has no store, so this is no error. But after a typo, the data is still in use.
+		// A new host has no store, so this is not an error. But warn, because after a typo in the
+		// path, the real data would still be in use.
 		if err != nil {
 			out.note("warning: %s does not exist: check the path", c.Dir)
 		} else if !rescue.IsOfStore(c.Dir) {
@@ -152,7 +153,8 @@ func (c *cleanCommand) checkUnneeded(leftovers []string, names string) error {
 	return nil
 }
 
-// describeSpace prints the space for the copy of a log, and returns an error if it is missing.
+// describeSpace prints how much space a copy of the log needs, and returns an error if too little
+// is free.
 func (p *printer) describeSpace(dir string, space persist.CopySpace) error {
 	line := fmt.Sprintf("A copy of the log in %s needs %d MiB", dir,
 		(space.NeededBytes+1<<20-1)>>20)

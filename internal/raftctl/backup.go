@@ -67,7 +67,8 @@ func (c *backupCommand) Run(out *printer) error {
 			}
 			p.warnOfUnlisted(out)
 		}
-		// A backup harms no group, but --keep would delete the backups of the other one.
+		// An ambiguous name is only a warning, because a backup harms neither group. With --keep it
+		// is an error, because the rotation would delete the backups of the other group.
 		err = p.checkUnambiguous(c.Group) // everyGroup with --all
 		if two, ok := errors.AsType[*ambiguityError](err); ok && c.Keep == nil {
 			out.note("warning: %s: check with raftctl status that the backup is of the right one",
@@ -106,7 +107,8 @@ func (c *backupCommand) backUpOne(out *printer, p *processes) error {
 	return err
 }
 
-// groupOf returns the statuses of the group with a member at an address, and of all others in --at.
+// groupOf returns the statuses of the group whose member runs at address. It also asks all
+// addresses in --at.
 func (p *processes) groupOf(name, address string) (*verdict.Group, error) {
 	client, release := p.client(name, append([]string{address}, p.At...))
 	defer release()
@@ -145,7 +147,8 @@ func (c *groupClient) awaitBackupSources() ([]group.BackupSource, error) {
 		if isElecting {
 			time.Sleep(waitPause)
 		}
-		// The end of the timeout is a worse cause than the last one.
+		// Keep the previous error if the timeout has expired: it explains more than the timeout
+		// does.
 		if found, next := c.backupSources(); next == nil || c.ctx.Err() == nil {
 			sources, err = found, next
 		}
@@ -262,7 +265,8 @@ func createFile(
 	return synced.Rename(file.Name(), name)
 }
 
-// explainMissingParent replaces an error that names only a temporary file beside name.
+// explainMissingParent returns a clearer error if the directory of name does not exist. The
+// original error names only a temporary file.
 func explainMissingParent(name string, err error) error {
 	if !errors.Is(err, os.ErrNotExist) {
 		return err

@@ -17,7 +17,8 @@ import (
 	"example.com/raftactor/internal/platform/synced"
 )
 
-// incompleteInfix and a number follow the name of a directory until it has all backups.
+// incompleteInfix and a number are appended to the name of a backup directory until it contains all
+// backups.
 const incompleteInfix = ".incomplete-"
 
 // A pendingBackup is the directory of a backup of all groups, under its temporary name.
@@ -27,12 +28,12 @@ type pendingBackup struct {
 	// list.Groups and backups have one item for each of groups, in the same order.
 	list    *contents
 	backups []copied
-	// doubtful has the processes that are left out, but may belong to the cluster.
+	// doubtful lists the processes that are left out, but may belong to the cluster.
 	doubtful []string
 }
 
-// backUpAll makes a directory with a backup of each group, and a list of its contents. It gets its
-// name only if it has all.
+// backUpAll creates a directory with a backup of each group, and a list of its contents. The
+// directory gets its final name only if all backups have succeeded.
 func (c *backupCommand) backUpAll(out *printer, p *processes, name string) error {
 	if err := checkNewDirectory(name); err != nil {
 		return err
@@ -122,7 +123,8 @@ func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) er
 }
 
 // checkComplete returns an error if a group is missing, or if the backups do not fit together.
-// failures counts the groups whose backup has failed, and misfit is the error of the hold on mail.
+// failures counts the groups whose backup has failed, and misfit is the error from releasing
+// [processes.holdMail].
 func (b *pendingBackup) checkComplete(failures int, misfit error) error {
 	switch {
 	case failures > 0:
@@ -167,7 +169,7 @@ func (p *processes) backUp(
 		client, release := p.client(g.name, []string{s.Member.Address})
 		defer release()
 		index, sum, err := client.backUpToFile(ctx, s.Member, filepath.Join(dir, listed.File))
-		if errors.Is(err, errSentNothing) { // also in the middle: the file is new each time
+		if errors.Is(err, errSentNothing) { // even midway: each attempt uses a new file
 			return group.UnservedError{Cause: err}
 		}
 		if err == nil {

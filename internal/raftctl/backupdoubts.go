@@ -9,18 +9,20 @@ import (
 	"example.com/raftactor/internal/group/verdict"
 )
 
-// A copied group has the member whose state is in its backup, and the statuses of all members.
+// A copied describes the backup of one group. source is the status of the member whose state was
+// copied, and group contains the statuses of all members.
 type copied struct {
 	name string
 	// source is nil if the backup has failed, and group if the members have not answered.
 	source *raft.Status
 	group  *verdict.Group
-	// passedOver names the members that were asked before and have not served, with their errors.
+	// passedOver contains an error for each member that was tried earlier and did not make the
+	// backup.
 	passedOver []error
 }
 
-// doubts are the problems with which one name stands for several states. A backup stays possible,
-// so that an operator can save each state.
+// doubts lists the problems that mean that several different states exist under one group name.
+// They only cause a warning, so that an operator can back up each state.
 var doubts = []struct {
 	kind           raft.Problem_Kind
 	effect, remedy string
@@ -37,7 +39,7 @@ var doubts = []struct {
 	},
 }
 
-// warnOfDoubts names the backups, if any, that may have the wrong one of several states.
+// warnOfDoubts names the backups, if any, that may contain the wrong one of several states.
 func warnOfDoubts(out *printer, backups ...copied) {
 	for _, doubt := range doubts {
 		var names []string

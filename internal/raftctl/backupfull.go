@@ -10,15 +10,16 @@ import (
 	"example.com/raftactor/internal/platform/oserror"
 )
 
-// isVolumeFull reports whether a file of this process has found no space. The error of a member's
-// disk names no such file.
+// isVolumeFull reports whether err means that this process had no space to write a file. It is
+// false for a full disk at a member, whose error is not a file error.
 func isVolumeFull(err error) bool {
 	_, isOfFile := errors.AsType[*fs.PathError](err)
 	_, isOfRename := errors.AsType[*os.LinkError](err)
 	return (isOfFile || isOfRename) && oserror.IsFull(err)
 }
 
-// withFullVolume adds a full volume to the summary of a backup, if it is among the groups' errors.
+// withFullVolume appends to summary the first of the groups' errors that reports a full volume, if
+// there is one.
 func withFullVolume(summary error, ofGroups []error) error {
 	if k := slices.IndexFunc(ofGroups, isVolumeFull); k >= 0 {
 		return fmt.Errorf("%w: %w", summary, ofGroups[k])

@@ -14,12 +14,12 @@ import (
 	"example.com/raftactor/node"
 )
 
-// backupTimeLayout names the backups of --keep, so that their order is that of their times.
+// backupTimeLayout names the backups of --keep, so that sorting by name sorts them by time.
 const backupTimeLayout = "2006-01-02T150405Z"
 
-// backUpInTurn adds a backup of all groups to a directory, and deletes the older ones beyond
-// --keep, except the last one of a replaced group. A failed backup displaces only other failed
-// ones.
+// backUpInTurn implements --keep. It adds a backup of all groups to a directory, and deletes the
+// oldest backups beyond the limit, except the last backup of a replaced group. If the new backup
+// fails, only other failed backups are deleted.
 func (c *backupCommand) backUpInTurn(out *printer, p *processes) error {
 	if err := synced.MkdirAll(c.File, 0o700); err != nil {
 		return err
@@ -54,10 +54,10 @@ func (c *backupCommand) backUpInTurn(out *printer, p *processes) error {
 	return failure
 }
 
-// groupIDs has the ID of each group in a backup, by name.
+// groupIDs maps the name of each group in a backup to its ID.
 type groupIDs map[string]node.GroupID
 
-// backupIDs reads each of the backups in a directory at most once.
+// backupIDs caches the groupIDs of the backups in a directory, so that each is read at most once.
 type backupIDs struct {
 	dir   string
 	known map[string]groupIDs
@@ -65,7 +65,8 @@ type backupIDs struct {
 
 func newBackupIDs(dir string) backupIDs { return backupIDs{dir, map[string]groupIDs{}} }
 
-// of leaves out the files that cannot be read, because they cannot be restored either.
+// of returns the IDs of the groups in a backup. It leaves out the files that cannot be read,
+// because they cannot be restored either.
 func (b backupIDs) of(backup string) groupIDs {
 	if b.known[backup] == nil {
 		b.known[backup] = groupIDs{}
@@ -81,8 +82,9 @@ func (b backupIDs) of(backup string) groupIDs {
 	return b.known[backup]
 }
 
-// replacedGroups returns the quoted names of the groups in a backup that the newer backups have
-// only with other IDs. A group that they lack counts as deleted.
+// replacedGroups returns the quoted names of the groups in backup that the newer backups contain
+// only with different IDs. A group that no newer backup contains counts as deleted, not as
+// replaced.
 func (b backupIDs) replacedGroups(backup string, newer []string) (names []string) {
 	for name, id := range b.of(backup) {
 		hasGroup := func(n string) bool { other, ok := b.of(n)[name]; return ok && other == id }
@@ -117,7 +119,8 @@ func earlierBackups(dir, own string) (complete, incomplete []string, err error) 
 	return complete, incomplete, err
 }
 
-// removeBackup first takes the name from a backup, so that an interruption leaves no part under it.
+// removeBackup deletes a backup directory. It first renames it as incomplete, so that an
+// interruption leaves no partial backup under the name of a complete one.
 func removeBackup(path string) error {
 	if !strings.Contains(filepath.Base(path), incompleteInfix) {
 		if err := synced.Rename(path, path+incompleteInfix+"0"); err != nil {

@@ -17,14 +17,16 @@ import (
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
-// The durable grains of the module cluster are in several groups, their partitions, which send each
-// other mail. If a message moved between the backups of two partitions, a restore would have it
-// twice, or not at all. So the partitions accept no mail during a backup. Their calls go on.
+// The durable grains of module cluster are stored in several groups, their partitions, which send
+// each other messages ("mail"). If a message moved between the backups of two partitions, a restore
+// would contain it twice, or not at all. So the partitions accept no mail during a backup. They
+// still serve calls.
 
 var partitionName = regexp.MustCompile(`^(.+)\.durable\.\d+-of-(\d+)$`)
 
 const (
-	// holdTime ends the hold of a backup that was killed. A running one renews it.
+	// holdTime is how long a hold lasts, so that it expires if the backup is killed. A running
+	// backup renews it.
 	holdTime = 30 * time.Second
 	// holdRoundsMax limits the wait for mail that was accepted before the hold, and is not
 	// committed.
@@ -90,7 +92,8 @@ func partitionsIn(groups []surveyed) (partitions []surveyed, missing error) {
 	return partitions, missing
 }
 
-// hold has partitions accept no mail for a time. Each returns a text that changes when it does.
+// hold tells the partitions to accept no mail for the duration d. It returns a token from each
+// partition, which changes whenever that partition accepts mail.
 func (p *processes) hold(partitions []surveyed, d time.Duration) ([][]byte, error) {
 	received, errs := make([][]byte, len(partitions)), make([]error, len(partitions))
 	parallel.Each(len(partitions), groupsAtOnce, func(k int) {

@@ -20,7 +20,7 @@ import (
 	raftremote "example.com/raftactor/remote"
 )
 
-// A connection is how a command reaches running processes.
+// A connection contains the flags with which a command reaches running processes.
 type connection struct {
 	At []string `required:"" placeholder:"HOST:PORT" env:"RAFTCTL_AT" help:"Member addresses."`
 
@@ -30,7 +30,7 @@ type connection struct {
 	newSystem SystemFactory
 }
 
-// credentials are the flags with which processes accept a command.
+// credentials are the flags for TLS, with which a command authenticates to the processes.
 type credentials struct {
 	TLS      string `placeholder:"FILE" env:"RAFTACTOR_TLS" help:"Certificate and key: certs/db1."`
 	Insecure bool   `env:"RAFTACTOR_INSECURE" help:"Connect without TLS."`
@@ -47,10 +47,10 @@ type credentials struct {
 // A SystemFactory returns a new actor system.
 type SystemFactory func() *actor.ActorSystem
 
-// NewSystem is the factory for the machine's own network.
+// NewSystem is the factory for real use, as opposed to a simulation.
 func NewSystem() *actor.ActorSystem { return actor.NewActorSystem(actor.WithLoggerFactory(quiet)) }
 
-// AfterApply keeps the factory of [Run]. The parser calls it.
+// AfterApply stores the factory that was passed to [Run]. The parser calls it.
 func (c *connection) AfterApply(newSystem SystemFactory) error {
 	c.newSystem = newSystem
 	return nil
@@ -83,7 +83,7 @@ type groupClient struct {
 	group  string
 	ctx    context.Context // ends after the timeout
 	routes *group.Routes
-	// status is Client.Status, and records the routes.
+	// status calls Client.Status, and records the member's address in routes.
 	status func(context.Context, *actor.PID) (*raft.Status, error)
 }
 
@@ -95,7 +95,8 @@ func (c connection) Validate() error {
 	return nil
 }
 
-// patience is the time for further members after one has replied, so that a frozen one fails alone.
+// patience returns how long to wait for the other members once one has replied, so that a frozen
+// member does not make the whole command time out.
 func (c connection) patience() time.Duration { return min(c.Timeout/4, 5*time.Second) }
 
 // connect calls a function with connections to the processes, which all groups share.
@@ -116,7 +117,7 @@ func (c connection) connect(do func(*processes) error) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { // sends the last messages, such as the end of a backup, also after a timeout
+	defer func() { // flush the last messages, such as the end of a backup, even after a timeout
 		ctx, cancel := context.WithTimeout(context.Background(), min(c.Timeout, time.Second))
 		defer cancel()
 		_ = remote.Stop(ctx)
@@ -129,7 +130,8 @@ func (c *groupClient) member(address string, id uint64) *actor.PID {
 	return actor.NewPID(address, raft.Name(c.group, raft.ID(id)))
 }
 
-// survey prefers the addresses in the order of --at, for all of its patience.
+// survey returns a survey that prefers the addresses in the order of --at. Its head start is as
+// long as its patience.
 func (c *groupClient) survey() group.Survey {
 	return group.Survey{
 		Group: c.group, Ask: c.status, Patience: c.patience(), HeadStart: c.patience(),
@@ -145,7 +147,8 @@ func (c *groupClient) first(check func(*raft.Status) error) (*actor.PID, *raft.S
 	return c.member(r.Member.Address, r.Status.Id), r.Status, nil
 }
 
-// statuses asks the members in --at, and all others. It takes the time of --timeout at most.
+// statuses asks the members in --at for their status, and then all other members. It takes at most
+// --timeout.
 func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
@@ -174,8 +177,8 @@ func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
 	return nil, err
 }
 
-// withMoved looks for the members without a status at the addresses that others have left: members
-// may have exchanged theirs.
+// withMoved looks for the members that have not answered, in case members have exchanged their
+// addresses. It asks at the addresses that other members have left.
 func (c *groupClient) withMoved(ctx context.Context, g *verdict.Group) *verdict.Group {
 	if len(g.Errors) == 0 {
 		return g

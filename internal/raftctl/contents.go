@@ -23,7 +23,7 @@ import (
 
 // Names in a directory from backup --all. Each file may also be in gzip, with gzipSuffix.
 const (
-	// contentsName sorts before the backups, so that an interrupted copy tends to have it.
+	// contentsName sorts before the backups, so that an interrupted copy is likely to include it.
 	contentsName = "00-contents.json"
 	backupSuffix = ".backup"
 	gzipSuffix   = ".gz"
@@ -31,15 +31,16 @@ const (
 
 const contentsVersion = 1
 
-// contents lists the groups that a directory from backup --all is meant to have. Without the list,
-// a lost file would go unnoticed, and its group would be founded again, empty.
+// contents lists the groups that a directory from backup --all should contain. Without the list, a
+// lost file would go unnoticed, and its group would be founded again, empty.
 type contents struct {
 	Version int            `json:"version"`
 	Groups  []listedBackup `json:"groups"`
-	// Unreached has the addresses of processes whose groups are all missing, and unknown.
+	// Unreached lists the processes whose groups are all missing from the backup. The names of
+	// those groups are unknown.
 	Unreached []string `json:"unreached,omitempty"`
-	// Unlisted has the addresses of the other processes that have not listed their groups. Only
-	// groups without a member elsewhere are missing, and usually there are none.
+	// Unlisted lists the other processes that did not report their groups. The backup lacks only
+	// those of their groups that have no member elsewhere, and usually there are none.
 	Unlisted []string `json:"unlisted,omitempty"`
 }
 
@@ -66,14 +67,14 @@ func newContents(groups []surveyed) *contents {
 			file = groupfile.Unique(g.name)
 		}
 		if osfile.IsReserved(file + backupSuffix) {
-			file = "+" + file // no group has this character
+			file = "+" + file // no group name contains a "+"
 		}
 		c.Groups = append(c.Groups, listedBackup{Group: g.name, File: file + backupSuffix})
 	}
 	return c
 }
 
-// write replaces the list in a directory, durably and all at once.
+// write replaces the list in a directory, durably and atomically.
 func (c *contents) write(dir string) error {
 	text, err := json.MarshalIndent(c, "", "\t")
 	if err != nil {
@@ -93,7 +94,7 @@ func (c *contents) write(dir string) error {
 
 // readContents returns the list in a directory, or nil if there is none.
 func readContents(dir string) (*contents, error) {
-	isMissing := func(name string) bool { // unlike a link to nothing
+	isMissing := func(name string) bool { // a dangling link is not missing
 		_, err := os.Lstat(name)
 		return errors.Is(err, fs.ErrNotExist)
 	}
@@ -124,7 +125,7 @@ func readContents(dir string) (*contents, error) {
 
 func (b listedBackup) isInvalid() bool { return !node.IsGroupName(b.Group) || b.File == "" }
 
-// checksum returns the SHA-256 of a file without gzip.
+// checksum returns the SHA-256 of a file's content, after decompressing gzip.
 func checksum(name string) (string, error) {
 	sum := sha256.New()
 	err := rescue.CopyUnpacked(sum, name)

@@ -13,7 +13,7 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// inspect reads the store in a directory. The error for another directory has a hint.
+// inspect reads the store in a directory. If there is no store, the error contains a hint.
 func inspect(
 	dir string, read func(string) (*persist.Inspection, error),
 ) (*persist.Inspection, error) {
@@ -52,7 +52,8 @@ func createIn(out *printer, dir string, command func() error) error {
 // storesMax limits the stores in an error.
 const storesMax = 5
 
-// storesBelow names some directories in this one that have stores.
+// storesBelow returns a clause for an error that names some subdirectories of dir that contain
+// stores, or "".
 func storesBelow(dir string) string {
 	pattern := filepath.Join(rescue.Escape(dir), "*", "*.wal")
 	segments, _ := filepath.Glob(pattern) // the pattern is valid

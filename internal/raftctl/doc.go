@@ -1,9 +1,10 @@
-// Package raftctl has the commands of cmd/raftctl. It is a package of its own so that the
+// Package raftctl implements the commands of cmd/raftctl. It is a package of its own so that the
 // simulation can run them, and compare their exit codes with the facts. run.go lists the commands.
-// Most are in the file of their name, and their form with --all in one such as statusall.go.
+// Most commands are in a file of the same name, and their --all variants in files such as
+// statusall.go.
 //
 // A backup of all groups needs a list of its groups, or a lost file would go unnoticed
-// (contents.go). The list is a file beside the backups, and no part of them. An older raftctl thus
+// (contents.go). The list is a file beside the backups, and not part of them. An older raftctl thus
 // ignores the list, and each backup stays usable alone.
 //
 // # Where to start

@@ -32,8 +32,8 @@ func (c *eventsCommand) Run(out *printer) error {
 	})
 }
 
-// print prints the new events until next returns false. After a first reply, it outlasts the
-// failure of any members.
+// print prints the new events until next returns false. Once any member has replied, it keeps going
+// even if members fail.
 func (c *eventsCommand) print(out *printer, client *groupClient, next func() bool) error {
 	g, err := client.statuses(context.Background())
 	if err != nil {
@@ -72,8 +72,9 @@ func printEvents(
 	}
 	var latest []event
 	for _, m := range members {
-		// The numbers begin again with each start of the member, and its clock may be set back. So
-		// all events are new unless the last one that was printed is among them.
+		// Event numbers restart with each start of the member, and its clock may be set back, so
+		// neither shows which events are new. The new events are those after the last printed one,
+		// or all if that event is not in the list.
 		events := m.GetEvents()
 		isLast := func(e *raft.Event) bool { return proto.Equal(e, printed[m.Id]) }
 		for _, e := range events[slices.IndexFunc(events, isLast)+1:] {

@@ -20,8 +20,8 @@ func adviseSkip(out *printer, group string, v verdict.Verdict) {
 	}
 }
 
-// withoutRepetitions returns the errors of all addresses, except for the failure that the verdict
-// has shown.
+// withoutRepetitions returns the errors of all addresses, without the lines that repeat the failure
+// that the verdict has already shown.
 func withoutRepetitions(group string, err error) error {
 	shown := rafterr.Text(rafterr.FailureOf(err))
 	rest := []error{fmt.Errorf("the group %q has failed", group)}

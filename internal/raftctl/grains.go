@@ -8,7 +8,7 @@ import (
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
-// grainsFlags are those of all commands for durable grains.
+// grainsFlags contains the flags that all commands for durable grains share.
 type grainsFlags struct {
 	connection `embed:""`
 	JSON       bool `help:"Print a line of JSON for each grain and each message."`
@@ -89,7 +89,7 @@ func (c *showGrainCommand) Run(out *printer) error {
 	})
 }
 
-// A grainCommand has the name of its action.
+// A grainCommand changes one grain. The name of the subcommand selects the action.
 type grainCommand struct {
 	oneGrain    `embed:""`
 	Yes         bool `help:"Make the change. Without it, the command only describes it."`
@@ -118,14 +118,15 @@ func (c *grainCommand) Run(out *printer, command *kong.Context) error {
 	})
 }
 
-// A messageCommand has the name of its action.
+// A messageCommand changes one message. The name of the subcommand selects the action.
 type messageCommand struct {
 	ID          string `arg:"" help:"ID of the message, from 'grains messages' or the status."`
 	Yes         bool   `help:"Make the change. Without it, the command only describes it."`
 	grainsFlags `embed:""`
 }
 
-// actionWords has the words for each action, before and after it.
+// actionWords contains the text for each action: plan for a dry run, and outcome for after the
+// change.
 var actionWords = map[grainadmin.Action]struct{ plan, outcome string }{
 	grainadmin.Restart: {
 		"give up its turn and keep its state", "The grain starts again with its next message.",

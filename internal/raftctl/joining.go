@@ -18,8 +18,8 @@ func (p *processes) checkOpened() error {
 	return nil
 }
 
-// checkPartitioned returns an error if a process in --at has durable kinds, and none of the groups
-// is a partition.
+// checkPartitioned returns an error if a process in --at has durable kinds of grains, but none of
+// the groups is a partition.
 func (p *processes) checkPartitioned(groups []surveyed) error {
 	partitions, _ := partitionsIn(groups)
 	for _, address := range p.At {
@@ -52,7 +52,7 @@ func (p *processes) warnOfAbsences(out *printer, groups []surveyed) {
 	}
 }
 
-// warnOfOutsiders reports the addresses in --at that no member of a group has.
+// warnOfOutsiders reports the addresses in --at that belong to no member of the group.
 func (c *groupClient) warnOfOutsiders(out *printer, g *verdict.Group) {
 	known := map[string]bool{}
 	for _, s := range g.Answers {

@@ -11,17 +11,18 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// An inventory has all members of which some directories have a trace, by group. A program founds a
-// missing group again, empty. So a recovery names each group that it leaves out.
+// An inventory lists, by group, all members that have left a trace in some directories. A program
+// founds a missing group again, without its data. So a recovery uses the inventory to name each
+// group that it leaves out.
 type inventory map[string]*traces
 
 // traces are the members of one group, except those of a deleted group.
 type traces struct {
-	// survivors have entries, and empty members have none.
+	// survivors are the members with entries, and empty are the members without any.
 	survivors, empty []rescue.Survivor
 	// former are the members with entries in the former files of repairs, the newest first.
 	former []rescue.Survivor
-	// replaced are the former files with an earlier group of this name.
+	// replaced lists the directories of former files that contain an earlier group of this name.
 	replaced []string
 	// deletedIn is a directory with former members in which a group of this name was deleted.
 	deletedIn string
@@ -36,7 +37,8 @@ const (
 		"with the --id of the process"
 )
 
-// replacedNote has a place for former files that a salvage does not read.
+// replacedNote is the format of a note about a directory of former files that a salvage does not
+// read.
 const replacedNote = "%s is left out: it has an earlier group of this name"
 
 // takeInventory reads the traces in some stores, and in their directories.
@@ -97,7 +99,8 @@ func takeInventory(stores ...*persist.Inspection) (inventory, error) {
 // names returns the groups in order.
 func (all inventory) names() []string { return slices.Sorted(maps.Keys(all)) }
 
-// namesBesides returns the groups that should have data in the directories, except some.
+// namesBesides returns the groups that should have data in the directories, except the excluded
+// ones.
 func (all inventory) namesBesides(excluded ...string) []string {
 	return slices.DeleteFunc(all.names(), func(name string) bool {
 		t := all[name]
@@ -105,7 +108,8 @@ func (all inventory) namesBesides(excluded ...string) []string {
 	})
 }
 
-// checkLost returns the remedy for a group without survivors, unless it was deleted or left.
+// checkLost returns an error with the remedy for a group without survivors. It returns nil if the
+// group was deleted, or its member has left.
 func (t *traces) checkLost() error {
 	switch {
 	case len(t.former) > 0:
@@ -123,8 +127,9 @@ func (t *traces) checkLost() error {
 	return nil
 }
 
-// deletionNote returns the end of a plan for a group that only former files have, and that may have
-// been recovered and deleted since, or "". Nothing shows which came first. t may be nil.
+// deletionNote returns a warning to append to a group's plan, or "". It warns if only former files
+// contain the group, and a group of this name was deleted in the store. The group may have been
+// recovered and deleted after the repair, but nothing shows which came first. t may be nil.
 func (t *traces) deletionNote() string {
 	if t == nil || t.deletedIn == "" || len(t.survivors) > 0 {
 		return ""
@@ -138,7 +143,8 @@ func (t *traces) hasOnlyLeft() bool {
 	return t != nil && t.hasLeft && len(t.survivors)+len(t.former) == 0
 }
 
-// isReplacedIn reports whether former files have an earlier group of this name. t may be nil.
+// isReplacedIn reports whether the former files in dir contain an earlier group of this name. t may
+// be nil.
 func (t *traces) isReplacedIn(dir string) bool {
 	return t != nil && slices.Contains(t.replaced, dir)
 }

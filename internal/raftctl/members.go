@@ -14,7 +14,7 @@ type membersCommand struct {
 	JSON          bool `help:"Print each member as a line of JSON."`
 }
 
-// Run prints the newest list of members that any of them has. Unlike status, it succeeds also if
+// Run prints the newest list of members that any member reports. Unlike status, it succeeds even if
 // the group does not work.
 func (c *membersCommand) Run(out *printer) error {
 	return c.use(func(client *groupClient) error {
@@ -27,7 +27,7 @@ func (c *membersCommand) Run(out *printer) error {
 			return nil
 		}
 		for _, m := range g.Best.Members {
-			address, _ := json.Marshal(m.Address) // has no error for this type
+			address, _ := json.Marshal(m.Address) // cannot fail for this type
 			out.line(`{"id":%d,"address":%s,"voter":%t,"leader":%t}`, m.Id, address, m.Voter,
 				m.Id == g.Leader.GetId())
 		}
@@ -77,7 +77,8 @@ func (c *removeCommand) Run(out *printer) error {
 		}
 		members := p.connectTo(c.Group, at)
 		defer members.Disconnect()
-		// After its removal, the member at --at may stop. A silent member must not delay it.
+		// Get the statuses for the warning concurrently: the member at --at may stop after its
+		// removal, and a silent member must not delay the removal.
 		var g *verdict.Group
 		var survey sync.WaitGroup
 		survey.Go(func() { g, _ = p.statuses(c.Group, at) })

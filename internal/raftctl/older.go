@@ -8,18 +8,20 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// This file has the warnings of a drain in groups with members of the releases 0.2 to 0.4.
+// This file contains the warnings of a drain for groups with members of releases 0.2 to 0.4.
 
-// judgeStopWithoutRollCall is for a leader of 0.4 or before, which denies a CheckStop. It notices a
-// loss late, so only the voters that have just answered count.
+// judgeStopWithoutRollCall is judgeStop for a leader of 0.4 or earlier, which denies a CheckStop
+// request. Such a leader notices a lost voter late, so only the voters that have just answered
+// count.
 func judgeStopWithoutRollCall(g *verdict.Group) stopCheck {
 	check := judgeStop(g, raftstatus.Rank(g.Best, g.Answers).Confirmed())
 	check.isUnknown = check.isUnknown || hasLateOlderVoter(g)
 	return check
 }
 
-// olderCandidates returns the other voters of 0.2 and 0.3 that would lead even if their machines
-// hung. No roll call sees their machines. g may be nil.
+// olderCandidates returns the other voters of 0.2 and 0.3 that would become or stay leaders even if
+// their state machines hung. The leader's CheckStop does not cover their state machines. g may be
+// nil.
 func olderCandidates(g *verdict.Group) (older []*raftpb.Status) {
 	if g == nil {
 		return nil
@@ -41,7 +43,8 @@ func hasLateOlderVoter(g *verdict.Group) bool {
 	})
 }
 
-// hangingCandidates returns the addresses of the olderCandidates whose machines do hang.
+// hangingCandidates returns the addresses of the olderCandidates whose state machines are known to
+// hang.
 func hangingCandidates(g *verdict.Group) (addresses []string) {
 	for _, s := range olderCandidates(g) {
 		if raftstatus.Has(s, raftpb.Problem_MACHINE_STALLED) {

@@ -11,11 +11,12 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// errMissingGroup is a wrong usage that only the processes' replies can show.
+// errMissingGroup is a usage error that shows only when the processes have listed their groups.
 var errMissingGroup = errors.New("missing --group")
 
-// An observedGroup has the flags of a command that changes nothing in one running group. Only such
-// a command may infer its group: a change at a mistyped address would hit any group there.
+// An observedGroup contains the flags of a read-only command for one running group. Only read-only
+// commands may infer their group: with a mistyped address, a change would hit whichever group runs
+// there.
 type observedGroup struct {
 	connection `embed:""`
 	Group      string `placeholder:"G" help:"Name of the group. Default: the only one."`
@@ -58,7 +59,8 @@ func (p *processes) onlyGroup() (string, error) {
 		len(names), firstNames(names))
 }
 
-// awaitOnlyGroup is onlyGroup for processes that may still start. It waits for --timeout.
+// awaitOnlyGroup is onlyGroup for processes that may still be starting. It retries for up to
+// --timeout.
 func (p *processes) awaitOnlyGroup(out *printer) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	defer cancel()

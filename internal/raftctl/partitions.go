@@ -21,12 +21,13 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// partitions lead to the durable grains of one cluster.
+// partitions sends requests to the partitions of one cluster's durable grains.
 type partitions struct {
 	*processes
-	// groups has an element for each partition. That of a missing one has only an error.
+	// groups has an element for each partition. For a missing partition, only err is set.
 	groups []surveyed
-	// hasWaited: one has used up the timeout, in which the others could also elect a leader.
+	// hasWaited is true once a request has used up the timeout. The other partitions have had the
+	// same time to elect a leader, so later requests are not retried.
 	hasWaited bool
 }
 
@@ -83,8 +84,8 @@ func (p *partitions) change(partition int, c grainadmin.Change) (grainadmin.Repo
 	return p.ask(partition, &raftpb.ChangeGrains{Group: p.groups[partition].name, Change: data})
 }
 
-// ask follows the leader of a partition until the timeout. It repeats no change that may have had
-// its effect.
+// ask sends a request to the leader of a partition, and retries through changes of the leader until
+// the timeout. It never repeats a change that may have taken effect.
 func (p *partitions) ask(partition int, request proto.Message) (grainadmin.Report, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	defer cancel()
@@ -138,8 +139,8 @@ type paging struct {
 	After string `placeholder:"POSITION" help:"Continue an earlier output."`
 }
 
-// list shows the pages of an inspection, and returns the position of the rest, or "". It passes
-// over a partition that fails, so that the others can be seen, and then returns an error.
+// list shows the pages of an inspection, and returns the position of the rest, or "". It skips a
+// partition that fails, so that the others are still shown, and returns the error at the end.
 func (p *partitions) list(
 	i grainadmin.Inspection, pages paging, show func(grainadmin.Report),
 ) (next string, failures error) {

@@ -14,7 +14,7 @@ import (
 // characters as escapes.
 type printer struct {
 	w io.Writer
-	// notes gets progress and warnings at once.
+	// notes receives progress reports and warnings, without buffering.
 	notes io.Writer
 	buf   bytes.Buffer
 	err   error

@@ -15,8 +15,8 @@ import (
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
-// A grainPrinter shows grains and messages. Their texts come from the users of the program, so each
-// stays within its line.
+// A grainPrinter shows grains and messages. Their texts come from the program's users, so it
+// escapes line breaks in them.
 type grainPrinter struct {
 	*printer
 	isJSON bool
@@ -43,13 +43,13 @@ func (out grainPrinter) list(p *partitions, i grainadmin.Inspection, pages pagin
 	return err
 }
 
-// plan is outcome for a change that lacks --yes.
+// plan prints a dry run.
 func (out grainPrinter) plan(r grainadmin.Report, err error, action string) error {
 	return out.outcome(r, err,
 		"Nothing has been changed. To "+action+", repeat the command with --yes.")
 }
 
-// outcome shows the object of a change and a sentence, unless it returns err.
+// outcome prints the object of a change and a sentence. If err is not nil, it only returns err.
 func (out grainPrinter) outcome(r grainadmin.Report, err error, sentence string) error {
 	if err != nil {
 		return err

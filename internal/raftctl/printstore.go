@@ -108,7 +108,7 @@ func names(members []persist.MemberName) string {
 	return strings.Join(list, ", ")
 }
 
-// verdict is the last line of verify.
+// verdict prints the last line of "wal verify".
 func (p *printer) verdict(i *persist.Inspection) {
 	counts := strings.Join([]string{
 		count(len(i.Segments), "segment"), count(i.Batches, "batch"), count(i.Records, "record"),

@@ -32,7 +32,8 @@ func (c oneProcess) use(do func(ctx context.Context, p *processes, address strin
 	})
 }
 
-// processContext lasts longer than the process waits, so that its reason for a timeout arrives.
+// processContext returns a context that lasts longer than the timeout that the process gets, so
+// that the process's own explanation of a timeout can still arrive.
 func (c connection) processContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), c.Timeout+c.patience())
 }
@@ -76,7 +77,7 @@ func (c *drainCommand) Run(out *printer) error {
 	})
 }
 
-// drain drains the process at an address once. The warnings are valid with an error, too.
+// drain drains the process at an address once. The warnings are valid even if it returns an error.
 func (p *processes) drain(address string) (stopWarnings, error) {
 	ctx, cancel := p.processContext()
 	defer cancel()
@@ -89,7 +90,8 @@ func (p *processes) drain(address string) (stopWarnings, error) {
 	if err != nil {
 		return warnings, err
 	}
-	// The warnings may have taken seconds, in which a sick successor gives the leadership back.
+	// Collecting the warnings may have taken seconds, and an unhealthy successor may have handed
+	// the leadership back meanwhile.
 	if led, err = p.leadersAt(address, p.Timeout); err != nil {
 		return warnings, fmt.Errorf("%s is drained, but has not said whether it leads again; "+
 			"repeat the drain with a longer --timeout: %w", address, err)
@@ -195,7 +197,7 @@ func (c *removeProcessCommand) Run(out *printer) error {
 
 // remove removes the member at an address from a group.
 func (p *processes) remove(g surveyed, address string) error {
-	if g.Leader == nil { // to wait for each such group would take long
+	if g.Leader == nil { // waiting for each leaderless group would take too long
 		v := g.Verdict()
 		return fmt.Errorf("%s %s", v.Title, v.Reason)
 	}

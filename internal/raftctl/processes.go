@@ -18,7 +18,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// processes has the connections to the running processes, and remembers which groups each one has
+// processes holds the connections to the running processes, and caches the groups that each one has
 // listed. It is safe for concurrent use.
 type processes struct {
 	connection
@@ -85,7 +85,8 @@ func (p *processes) list(address string) (*raftpb.GroupList, error) {
 	return listing()
 }
 
-// requestList waits until the timeout, but at most for the patience after another process's reply.
+// requestList asks a process for its groups. It waits until the timeout, but no longer than
+// p.patience() after any other process has replied.
 func (p *processes) requestList(address string) (*raftpb.GroupList, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	defer cancel()
@@ -108,8 +109,8 @@ func (p *processes) asked() []string {
 	return slices.Sorted(maps.Keys(p.listings))
 }
 
-// groupsAt returns the addresses at which each group runs or has failed. The error is that of all
-// processes, if none has listed its groups.
+// groupsAt returns the addresses at which each group runs or has failed. If no process has listed
+// its groups, it returns the errors of all.
 func (p *processes) groupsAt(addresses []string) (map[string][]string, error) {
 	parallel.Each(len(addresses), groupsAtOnce, func(k int) { _, _ = p.list(addresses[k]) })
 	found := map[string][]string{}

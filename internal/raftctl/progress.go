@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// progressPause is the least time between two reports of progress.
+// progressPause is the minimum time between two reports of progress.
 const progressPause = time.Second
 
-// progress returns a function that counts a finished group, for any goroutine. A command that takes
-// less than a pause reports nothing.
+// progress returns a function to call after each finished group, which is safe for concurrent use.
+// A command that takes less than progressPause reports nothing.
 func (p *printer) progress(activity string, total int) (step func()) {
 	var mu sync.Mutex // guards the following
 	done, reported, hasReported := 0, time.Now(), false

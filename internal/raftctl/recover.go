@@ -125,7 +125,7 @@ func isSame(a, b string) bool {
 	return os.SameFile(first, second)
 }
 
-// recoverInPlace continues with the newest log in the locked stores.
+// recoverInPlace recovers one group from the newest log in the locked stores.
 func (c *recoverCommand) recoverInPlace(
 	out *printer, stores []*persist.Inspection, all inventory, unlock func() error,
 ) error {
@@ -232,7 +232,7 @@ func (p *printer) describePlan(plan recoveryPlan) {
 	}
 }
 
-// lastWrite describes the time of an entry. Entries of the early layout have none.
+// lastWrite describes the time of an entry. Entries in the early layout have no time.
 func lastWrite(t time.Time) string {
 	if t.UnixNano() == 0 {
 		return "unknown"

@@ -54,7 +54,8 @@ func (c *recoverCommand) recoverAll(
 	return checkFailures(failures)
 }
 
-// warnOfUnnamed reports the former files of repairs that have a group which no plan can name.
+// warnOfUnnamed warns of former files that contain entries of a group whose name is unreadable, and
+// which no plan can therefore include.
 func (c *recoverCommand) warnOfUnnamed(out *printer) error {
 	for _, dir := range c.Dirs {
 		for _, former := range rescue.FormerFiles(dir) {
@@ -71,7 +72,7 @@ func (c *recoverCommand) warnOfUnnamed(out *printer) error {
 	return nil
 }
 
-// plans returns a plan for each group whose survivors fit together.
+// plans returns a plan for each group whose survivors all have compatible group ids.
 func (all inventory) plans() (plans []recoveryPlan) {
 	for _, found := range all {
 		if len(found.survivors) == 0 {
@@ -85,7 +86,7 @@ func (all inventory) plans() (plans []recoveryPlan) {
 }
 
 // planAll prints a line for each group, and returns the plans of those that are to be recovered.
-// failures counts the groups that cannot be.
+// failures counts the groups that cannot be recovered.
 func (c *recoverCommand) planAll(
 	out *printer, all inventory, fates map[string]group.Fate,
 ) (plans []recoveryPlan, failures int) {

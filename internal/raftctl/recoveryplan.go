@@ -12,17 +12,19 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// A recoveryPlan has what happens to the survivors of one group.
+// A recoveryPlan describes what happens to the survivors of one group.
 type recoveryPlan struct {
-	// survivors are the newest first. That one becomes the only member of a new group, and the
-	// others are deleted.
+	// survivors are sorted by their logs, the newest first. The first becomes the only member of a
+	// new group, and the others are deleted.
 	survivors []rescue.Survivor
-	// voters counts those in the newest log, and surviving those among the survivors.
+	// voters counts the voters in the newest log's configuration. surviving counts how many of them
+	// are survivors.
 	voters, surviving int
 }
 
-// planRecovery returns an error if the survivors, of which there is at least one, belong to
-// namesakes. The plan is still complete then, so that it can be printed.
+// planRecovery returns the plan for survivors, which must not be empty. It also returns an error if
+// they belong to different groups of the same name. The plan is complete even then, so that it can
+// be printed.
 func planRecovery(survivors []rescue.Survivor) (recoveryPlan, error) {
 	rescue.SortNewestFirst(survivors)
 	plan := recoveryPlan{survivors: survivors}
@@ -42,7 +44,8 @@ func (p recoveryPlan) newest() rescue.Survivor { return p.survivors[0] }
 
 func (p recoveryPlan) hasMajority() bool { return p.surviving > p.voters/2 }
 
-// executeIfConfirmed is execute after a check of the space. Without --yes, it changes nothing.
+// executeIfConfirmed checks the disk space, and then calls execute. Without --yes, it changes
+// nothing.
 func (c *recoverCommand) executeIfConfirmed(
 	out *printer, plans []recoveryPlan, unlock func() error,
 ) (deleted []rescue.Survivor, err error) {
@@ -87,7 +90,7 @@ func (c *recoverCommand) execute(
 	return deleted, err
 }
 
-// progress is that of the printer with --all. One group has no progress to report.
+// progress is [printer.progress] with --all. For a single group, it reports nothing.
 func (c *recoverCommand) progress(out *printer, activity string, total int) (step func()) {
 	if !c.All {
 		return func() {}
@@ -95,7 +98,7 @@ func (c *recoverCommand) progress(out *printer, activity string, total int) (ste
 	return out.progress(activity, total)
 }
 
-// checkSpace prints the space that keepCopies needs, and returns an error if it is missing.
+// checkSpace prints the space that keepCopies needs, and returns an error if too little is free.
 func (c *recoverCommand) checkSpace(out *printer) error {
 	for _, dir := range c.Dirs {
 		space, err := persist.SpaceForCopy(dir)

@@ -9,13 +9,14 @@ import (
 	"example.com/raftactor/internal/group/verdict"
 )
 
-// slowRemoval is the duration from which on a removal casts doubt on the remaining majority, which
-// has had to store two entries for it. A status shows a slow disk only during a write.
+// slowRemoval is the duration from which a removal suggests that the remaining majority is slow,
+// because that majority had to store two entries for it. A status would not reveal that: it shows a
+// slow disk only during a write.
 const slowRemoval = 2 * time.Second
 
 // mayNeedSickVoter reports whether the voters that remain after a removal need one that is slow,
-// whose disk is nearly full, or that has not answered. The leader accepts all of these if they
-// store an entry.
+// whose disk is nearly full, or that has not answered. The leader allows the removal in all these
+// cases, as long as the voter stores an entry.
 func mayNeedSickVoter(
 	g *verdict.Group, isRemoved func(*raft.MemberInfo) bool, took time.Duration,
 ) bool {

@@ -56,7 +56,7 @@ func (c *repairCommand) repair(out *printer) error {
 func (c *repairCommand) describeLoss(out *printer, loss rescue.Loss) {
 	var lost, needed []string
 	for _, v := range loss.Members {
-		lost = append(lost, strings.TrimSuffix(v.String(), "/0")) // a snapshot has no ID
+		lost = append(lost, strings.TrimSuffix(v.String(), "/0")) // a snapshot names no member ID
 		if v.IsNeededForMajority() {
 			needed = append(needed, v.Group)
 		}

@@ -7,8 +7,8 @@ import (
 	"example.com/raftactor/internal/host/rescue"
 )
 
-// restoreAll restores all groups in a directory of backups, or none. With --partial, these are the
-// groups whose backups are usable.
+// restoreAll restores all groups in a directory of backups, or none. With --partial, it restores
+// those whose backups are usable.
 func (c *restoreCommand) restoreAll(out *printer) error {
 	backups, err := findBackups(c.File)
 	if err != nil {

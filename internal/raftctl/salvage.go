@@ -7,7 +7,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// salvage founds the selected groups in a new directory. It only reads the others.
+// salvage founds the selected groups in a new directory. It only reads the source directories.
 func (c *recoverCommand) salvage(out *printer, known inventory) error {
 	var all rescue.Salvages
 	defer all.Close()
@@ -44,7 +44,7 @@ func (c *recoverCommand) salvage(out *printer, known inventory) error {
 	return failure
 }
 
-// describeSalvage prints what each directory has of one group, and returns its log.
+// describeSalvage prints which data of one group each directory contains, and returns its log.
 func (c *recoverCommand) describeSalvage(
 	out *printer, all *rescue.Salvages, known inventory,
 ) ([]*rescue.SalvagedLog, error) {

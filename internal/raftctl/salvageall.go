@@ -9,7 +9,7 @@ import (
 )
 
 // describeSalvages prints a line for each group, and returns the logs of those that can be founded.
-// The error is about the others.
+// The error reports the groups that cannot.
 func (c *recoverCommand) describeSalvages(
 	out *printer, all *rescue.Salvages, known inventory,
 ) (logs []*rescue.SalvagedLog, _ error) {

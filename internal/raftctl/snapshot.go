@@ -49,7 +49,8 @@ func (c *snapshotCommand) Run(out *printer) error {
 	})
 }
 
-// takeAll takes one snapshot at a time, because each may need memory for a copy of its state.
+// takeAll makes each member of a process take a snapshot. They do so one at a time, because each
+// may need memory for a copy of its state.
 func (c *snapshotCommand) takeAll(out *printer, p *processes, address string) error {
 	list, err := p.list(address)
 	if err != nil {

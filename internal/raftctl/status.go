@@ -47,13 +47,13 @@ func (c *statusCommand) Validate() error {
 	return cmp.Or(c.connection.Validate(), c.prepare())
 }
 
-// noticeTime is the time in which a leader notices a loss, with the default timeouts.
+// noticeTime is how long a leader takes to notice a lost member, with the default timeouts.
 const noticeTime = 3 * time.Second
 
 // A statusReport is the result of asking the selected groups once.
 type statusReport struct {
 	groups []surveyed
-	// unready is the reason for which --wait goes on, or nil.
+	// unready is the reason why --wait keeps waiting, or nil.
 	unready error
 	// describe prints the report, and returns an error unless the groups work.
 	describe func() error
@@ -116,7 +116,7 @@ func (c *statusCommand) await(
 	noteReason := out.waitNotes()
 	for r.unready != nil && async.Sleep(ctx, waitPause) == nil {
 		noteReason(r.unready)
-		// A report that the timeout cuts short would blame members that are well.
+		// Ignore a report that the timeout has cut short: it would blame healthy members.
 		if next := ask(ctx); next.unready == nil || ctx.Err() == nil {
 			r = next
 		}
@@ -128,7 +128,8 @@ func (c *statusCommand) await(
 	return err
 }
 
-// reportFailure returns the report if no member has answered. It has a verdict if one has failed.
+// reportFailure returns the report if no member has answered. The report includes a verdict if a
+// member is known to have failed.
 func (c *statusCommand) reportFailure(out *printer, err error) statusReport {
 	if rafterr.FailureOf(err) == nil {
 		return statusReport{unready: err, describe: func() error { return err }}
@@ -136,7 +137,7 @@ func (c *statusCommand) reportFailure(out *printer, err error) statusReport {
 	v, rest := verdict.Disconnected(false, err), withoutRepetitions(c.Group, err)
 	return statusReport{unready: rest, describe: func() error {
 		if c.JSON {
-			text, _ := json.Marshal(v) // has no error for this type
+			text, _ := json.Marshal(v) // cannot fail for this type
 			out.line(`{"verdict":%s}`, text)
 		} else {
 			out.line("%s %s", v.Title, v.Reason)
@@ -146,13 +147,13 @@ func (c *statusCommand) reportFailure(out *printer, err error) statusReport {
 	}}
 }
 
-// describe returns errReported unless the group works.
+// describe prints the status of one group. It returns errReported unless the group works.
 func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 	v := g.Verdict()
 	if c.JSON {
-		text, _ := json.Marshal(v) // has no error for this type
+		text, _ := json.Marshal(v) // cannot fail for this type
 		for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
-			// The verdict is a further field, because scripts take each line for a member.
+			// Add the verdict as a field of each line, because scripts expect one member per line.
 			status := protojson.MarshalOptions{}.Format(g.Answers[id])
 			out.line(`%s,"verdict":%s}`, strings.TrimSuffix(status, "}"), text)
 		}
@@ -249,8 +250,8 @@ func explainSilence(out *printer, g *verdict.Group) {
 	}
 }
 
-// leadingNote returns a member's priority, the cause for which it is unfit to lead, and whether an
-// operator has placed it. It returns "" if none of that applies.
+// leadingNote returns a member's priority, the reason why it is unfit to lead, and whether an
+// operator has made it the leader. It returns "" if none of that applies.
 func leadingNote(s *raft.Status) string {
 	var facts []string
 	switch priority := s.GetPriority(); {

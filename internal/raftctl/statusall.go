@@ -52,7 +52,8 @@ func (c *statusCommand) printAll(out *printer, first *processes) error {
 
 func (c *statusCommand) isExcepted(g surveyed) bool { return slices.Contains(c.Except, g.name) }
 
-// describeAll returns an error unless all groups are known, and those that count work.
+// describeAll prints the status of all groups. It returns an error unless all groups are known, and
+// all work, apart from those in --except.
 func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveyed) error {
 	all, verdicts := make([]statusLine, len(groups)), make([]verdict.Verdict, len(groups))
 	for k, g := range groups {
@@ -116,7 +117,7 @@ func (p *processes) checkReached(groups []surveyed) error {
 }
 
 func (p *printer) groupsAsJSON(overall verdict.Verdict, groups []statusLine) {
-	text, _ := json.Marshal(overall) // has no error for these types
+	text, _ := json.Marshal(overall) // cannot fail for these types
 	p.line(`{"groups":%d,"verdict":%s}`, len(groups), text)
 	for _, g := range groups {
 		var members []string

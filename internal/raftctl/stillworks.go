@@ -20,8 +20,9 @@ const rejoinAdvice = "a recovery would lose the newer commands, so nothing has b
 	"rejoin, start the process as before, or with an empty directory if it was removed. For a " +
 	"drill, add --into NEW-DIR. To recover all the same, stop the other members, or add --force"
 
-// askGroups returns the fates of the groups that some plans would replace, by name. Its result is
-// empty for a group that it cannot ask: the recovered member asks again at its start.
+// askGroups returns the fates of the groups that the plans would replace, by name. The fate is the
+// zero value for a group that it cannot ask. That is safe, because the recovered member asks again
+// when it starts.
 func (c *recoverCommand) askGroups(out *printer, plans ...recoveryPlan) map[string]group.Fate {
 	var traces []group.Trace
 	var asked []recoveryPlan
@@ -38,7 +39,7 @@ func (c *recoverCommand) askGroups(out *printer, plans ...recoveryPlan) map[stri
 		At: traces[0].Addresses, Timeout: time.Minute, credentials: c.credentials,
 		newSystem: c.newSystem,
 	}
-	to.Insecure = !c.tls().IsSet() // the questions have no data of the groups
+	to.Insecure = !c.tls().IsSet() // the requests carry no data of the groups
 	fates := make([]group.Fate, len(traces))
 	err := to.connect(func(p *processes) error {
 		out.describeSilence(group.DropSilent(context.Background(), p.system, traces), to.Insecure)
@@ -60,8 +61,8 @@ func (c *recoverCommand) askGroups(out *printer, plans ...recoveryPlan) map[stri
 	return byName
 }
 
-// checkTLSFlags returns an error if the command line names unusable certificate files. Those in the
-// environment may be meant for other commands, so they prevent no recovery.
+// checkTLSFlags returns an error if the command line names unusable certificate files. Files that
+// the environment names may be meant for other commands, so they do not prevent a recovery.
 func (c *recoverCommand) checkTLSFlags() error {
 	if c.TLS == variable("RAFTACTOR_TLS") && c.TLSCert == variable("RAFTACTOR_TLS_CERT") {
 		return nil
@@ -73,7 +74,8 @@ func (c *recoverCommand) checkTLSFlags() error {
 	return nil
 }
 
-// describeSilence prints the causes, because a process that rejects the connection is not lost.
+// describeSilence prints why each process could not be asked. The cause matters: a process that
+// rejects the connection is not lost.
 func (p *printer) describeSilence(silent map[string]error, isInsecure bool) {
 	if len(silent) == 0 {
 		return
@@ -95,8 +97,9 @@ func (p recoveryPlan) hasOriginal() bool {
 	})
 }
 
-// hasRunningOriginals reports whether each survivor runs in a leader's group, with the same
-// storage. Their directories here are then copies, also if nothing in them shows that.
+// hasRunningOriginals reports whether each survivor is currently running in the leader's group,
+// with the same incarnation. The directories here must then be copies, even if nothing in them
+// shows that.
 func (p recoveryPlan) hasRunningOriginals(system *actor.ActorSystem, leader *raft.Status) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), group.StepTimeout)
 	defer cancel()

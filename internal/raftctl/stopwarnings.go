@@ -15,7 +15,7 @@ import (
 // namedGroupsMax limits the names in a warning.
 const namedGroupsMax = 20
 
-// stopWarnings has the reasons against the stop of a process.
+// stopWarnings collects the reasons not to stop a process.
 type stopWarnings struct {
 	all []string
 	// obstacle is the first warning that a group may need the process, or that the process would
@@ -104,8 +104,8 @@ func (w *stopWarnings) addNextStart(address string, members []*raftpb.Status) {
 	}
 }
 
-// addOutvoted names the members at an address whose state no majority has. It may be the right one,
-// and exist only in memory.
+// addOutvoted names the members at an address whose state a majority contradicts. That state may be
+// the right one, and may exist only in memory.
 func (w *stopWarnings) addOutvoted(address string, members []*raftpb.Status) {
 	var names []string
 	for _, s := range members {
@@ -123,9 +123,9 @@ func (w *stopWarnings) addStartObstacle(address, reason string) {
 	w.addObstacle("do not stop %s, which would not start again: %s", address, reason)
 }
 
-// distantVoters returns the voters that are far from these leaders, by group. Their successors need
-// seconds to notice the same. It omits a distant majority, for which the slow link is probably that
-// of the leader.
+// distantVoters returns, by group, the voters that these leaders consider distant. A new leader
+// would need seconds to measure that again. If a majority of a group's voters is distant, the group
+// is omitted, because the slow link is probably the leader's own.
 func distantVoters(leaders map[string]*raftpb.Status) map[string][]uint64 {
 	distant := map[string][]uint64{}
 	for name, s := range leaders {

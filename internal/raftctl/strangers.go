@@ -11,12 +11,14 @@ import (
 
 // A command for all groups follows the addresses that members advertise. From where raftctl runs,
 // such an address may lead to another cluster, whose groups the command must leave alone. So a
-// process outside of --at counts only if it has one of the groups that were found, by its id.
+// process outside of --at counts only if it runs one of the groups that were found, judged by the
+// group id.
 
 var errStranger = errors.New("it shares no group with the processes in --at, and may belong to " +
 	"another cluster")
 
-// related returns the asked processes without those that have only other groups than these.
+// related returns the processes that were asked, except those outside --at that run only groups
+// other than the given ones.
 func (p *processes) related(groups []surveyed) []string {
 	ids := map[uint64]bool{}
 	for _, g := range groups {
@@ -36,7 +38,8 @@ func (p *processes) related(groups []surveyed) []string {
 	})
 }
 
-// excludeStrangers makes an error of the lists of the processes that are not related to any group.
+// excludeStrangers makes [processes.list] return errStranger for each process that is not related
+// to groups.
 func (p *processes) excludeStrangers(groups []surveyed) {
 	related, asked := p.related(groups), p.asked()
 	p.mu.Lock()
@@ -48,8 +51,8 @@ func (p *processes) excludeStrangers(groups []surveyed) {
 	}
 }
 
-// doubtful returns the excluded processes that may belong to the cluster all the same. Only a group
-// of a known name and with another id shows that a process does not.
+// doubtful returns the excluded processes that may belong to the cluster all the same. A process is
+// known not to belong only if it runs a group with a known name and a different id.
 func (p *processes) doubtful(groups []surveyed) []string {
 	p.mu.Lock()
 	excluded, listings := slices.Sorted(maps.Keys(p.strangers)), maps.Clone(p.listings)

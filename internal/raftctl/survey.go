@@ -19,10 +19,11 @@ import (
 	"example.com/raftactor/internal/platform/parallel"
 )
 
-// statusesAtOnce is above groupsAtOnce: a status is cheap, and a busy process is slow to reply.
+// statusesAtOnce limits the groups whose status is requested at a time. It is above groupsAtOnce,
+// because a status is cheap, and a busy process is slow to reply.
 const statusesAtOnce = 256
 
-// A surveyed group has the statuses of its members, or the reason why there are none.
+// A surveyed contains the statuses of a group's members, or the reason why there are none.
 type surveyed struct {
 	name string
 	// at has the addresses of the processes that have listed the group.
@@ -30,7 +31,8 @@ type surveyed struct {
 	// Group is nil if err is not.
 	*verdict.Group
 	err error
-	// routes lead from the addresses in the statuses to those that have answered.
+	// routes maps the addresses in the statuses to the addresses at which the members have
+	// answered.
 	routes *group.Routes
 }
 
@@ -58,7 +60,8 @@ func (p *processes) survey(out *printer) (all []surveyed, err error) {
 		}
 		if len(next) == 0 {
 			parallel.Each(len(all), statusesAtOnce, func(k int) {
-				// A failed member names no others, which may have been found since.
+				// A failed member names no other members. Ask again if more processes with its
+				// group have been found since.
 				if g := &all[k]; g.err != nil && len(found[g.name]) > len(g.at) {
 					g.at = found[g.name]
 					g.Group, g.err = p.statuses(g.name, g.at)
@@ -77,7 +80,7 @@ func (p *processes) survey(out *printer) (all []surveyed, err error) {
 	}
 }
 
-// surveyWhile repeats the survey while a group is in some state, for the time of --timeout.
+// surveyWhile repeats the survey while isIn is true for any group, for up to --timeout.
 func (p *processes) surveyWhile(out *printer, isIn func(surveyed) bool) ([]surveyed, error) {
 	deadline := time.Now().Add(p.Timeout)
 	groups, err := p.survey(out)
@@ -88,7 +91,8 @@ func (p *processes) surveyWhile(out *printer, isIn func(surveyed) bool) ([]surve
 	return groups, err
 }
 
-// failureOf returns an error if one of some processes has listed its member of a group as failed.
+// failureOf returns an error if any of the processes in at has listed its member of a group as
+// failed.
 func (p *processes) failureOf(name string, at []string) error {
 	for _, address := range at {
 		list, _ := p.list(address)
@@ -99,8 +103,8 @@ func (p *processes) failureOf(name string, at []string) error {
 	return nil
 }
 
-// unreached returns the processes in --at that have not listed their groups, and that have a member
-// of none of the surveyed ones. So all their groups are missing.
+// unreached returns the processes in --at that have not listed their groups, and that run no member
+// of any surveyed group. So all their groups are missing.
 func (p *processes) unreached(groups []surveyed) []string {
 	return slices.DeleteFunc(slices.Clone(p.At), func(address string) bool {
 		isThere := func(m *raft.MemberInfo) bool { return m.Address == address }
@@ -130,7 +134,7 @@ func (p *processes) statuses(name string, at []string) (*verdict.Group, error) {
 	return g, err
 }
 
-// Verdict is that of the group, also if no member has answered.
+// Verdict returns the group's verdict, even if no member has answered.
 func (g surveyed) Verdict() verdict.Verdict {
 	if g.err != nil {
 		return verdict.Disconnected(false, g.err)
@@ -142,7 +146,8 @@ func (g surveyed) mayBeOutdated() bool { return g.err == nil && g.MayBeOutdated(
 
 func (g surveyed) isElecting() bool { return g.err == nil && g.IsElecting() }
 
-// maySoonHaveLeader also holds while the members have yet to notice the loss of their leader.
+// maySoonHaveLeader reports whether a group without a leader is electing one, or its members have
+// yet to notice the loss of their leader.
 func (g surveyed) maySoonHaveLeader() bool {
 	if g.err != nil || g.Leader != nil {
 		return false

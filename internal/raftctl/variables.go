@@ -11,8 +11,9 @@ import (
 	"example.com/raftactor/internal/host"
 )
 
-// readVariablesAsMembersDo lets raftctl share a file of variables with a member, whatever the
-// loader of that file leaves around the values.
+// readVariablesAsMembersDo makes the parser trim environment variables as a member does. raftctl
+// can then share a file of variables with a member, even if the file's loader leaves quotes or
+// spaces around the values.
 func readVariablesAsMembersDo(parser *kong.Kong) {
 	_ = kong.Visit(parser.Model, func(node kong.Visitable, next kong.Next) error {
 		if value, ok := node.(*kong.Value); ok && len(value.Tag.Envs) > 0 {
@@ -22,7 +23,7 @@ func readVariablesAsMembersDo(parser *kong.Kong) {
 	})
 }
 
-// A variableMapper parses a flag that has a variable.
+// A variableMapper parses a flag that an environment variable can set.
 type variableMapper struct{ kong.Mapper }
 
 // Decode implements [kong.Mapper]. The parser passes a variable as if it were the flag's value. Any
@@ -49,7 +50,8 @@ func variable(name string) string {
 	return value
 }
 
-// spellBool translates the booleans of members, such as "t" or an empty one, for the parser.
+// spellBool converts a boolean as members accept it, such as "t" or "", into a form that the parser
+// accepts.
 func spellBool(value string) string {
 	if b, err := strconv.ParseBool(cmp.Or(value, "false")); err == nil {
 		return strconv.FormatBool(b)

@@ -17,10 +17,10 @@ import (
 type backupSet struct {
 	dir   string
 	files []backupFile
-	// hasList is true if the directory has its contents, also damaged ones.
+	// hasList is true if the directory contains the list of its contents, even a damaged list.
 	hasList bool
 
-	// verify sets the following.
+	// verify sets the following fields. usable maps each group that can be restored to its file.
 
 	// usable has the file of each group that can be restored.
 	usable map[string]string
@@ -39,10 +39,10 @@ type backupFile struct {
 	isCompressed bool
 }
 
-// findBackups lists the backups in a directory, also those in gzip. It ignores other files, and
-// those that macOS adds to a copy.
+// findBackups lists the backups in a directory, including those in gzip format. It ignores all
+// other files, such as the "._" files that macOS adds to a copy.
 func findBackups(dir string) (*backupSet, error) {
-	if info, err := os.Stat(dir); err == nil && !info.IsDir() { // to open a pipe would wait
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() { // opening a pipe would block
 		return nil, fmt.Errorf("%s is no directory", dir)
 	}
 	entries, err := os.ReadDir(dir)
@@ -127,7 +127,7 @@ func (s *backupSet) chooseListed(list *contents) {
 				s.reject("group %q: %w", listed.Group, err)
 				continue
 			}
-			if listed.SHA256 == "" { // the file is whole, and the list is the one from the start
+			if listed.SHA256 == "" { // the file is complete, but the list was never updated
 				s.reject("group %q: the list has no checksum of %s: the backup was interrupted",
 					listed.Group, f.path)
 			}
@@ -163,7 +163,7 @@ func (s *backupSet) chooseIntact() {
 	}
 }
 
-// summary describes the directory after its problems.
+// summary returns a sentence that counts the directory's problems and usable backups.
 func (s *backupSet) summary() string {
 	return fmt.Sprintf("%s has %s, and usable backups of %s", s.dir,
 		count(len(s.problems), "problem"), count(len(s.usable), "group"))

@@ -15,14 +15,15 @@ import (
 const (
 	// waitPause is the time between two checks of --wait.
 	waitPause = 200 * time.Millisecond
-	// waitNotePause is the time between two notes of the reason for which a command waits.
+	// waitNotePause is the time between two notes on why a command is still waiting.
 	waitNotePause = 15 * time.Second
 	// partitionCopies is the number of voters that the module cluster gives a partition.
 	partitionCopies = 3
 )
 
-// A goal has the flags that say what status waits for. Ready members are not the end of each
-// procedure: a group is also ready before a new process has asked to join, or with a full disk.
+// A goal contains the flags that specify what status waits for. Ready members are not enough for
+// every procedure: a group is also ready before a new process has asked to join, or with a full
+// disk.
 type goal struct {
 	Wait    bool     `help:"Wait until all members are ready, for the time of --timeout."`
 	Joined  bool     `help:"Also wait until each process in --at is a member of each group."`
@@ -75,8 +76,8 @@ func (w goal) check(g surveyed, at []string) error {
 	return nil
 }
 
-// checkJoined returns an error if a group lacks one of some processes. A partition of durable
-// grains chooses its own processes, so it only needs its number of copies.
+// checkJoined returns an error if any of the processes in at has no member in the group. A
+// partition of durable grains chooses its own processes, so it only needs its number of copies.
 func checkJoined(g surveyed, at []string) error {
 	if partitionName.MatchString(g.name) {
 		got, want := len(raftstatus.Voters(g.Best)), min(partitionCopies, len(at))
@@ -107,8 +108,8 @@ func hasMemberAt(g surveyed, address string) bool {
 	})
 }
 
-// waitNotes returns a function that takes the reason for which a command still waits, and notes it
-// now and then.
+// waitNotes returns a function that takes the reason why a command is still waiting, and prints it
+// at most once per waitNotePause.
 func (p *printer) waitNotes() func(reason error) {
 	noted := time.Now()
 	return func(reason error) {

@@ -18,9 +18,9 @@ type Request struct {
 // Append appends the encoding of an envelope to b, and returns the extended buffer. It only reads
 // the envelope.
 //
-// requests take the place of e.Forwards, because only the transport can route their replies. The
-// encoding also omits FromAddress and FromSystem, which the receiving transport sets. [Decode]
-// accepts up to 65,000 messages and requests in one envelope.
+// The requests are encoded instead of e.Forwards, because only the transport can route their
+// replies. The encoding also omits FromAddress and FromSystem, which the receiving transport sets.
+// [Decode] accepts up to 65,000 messages and requests in one envelope.
 func Append(b []byte, e *node.PeerEnvelope, requests ...Request) []byte {
 	return link.AppendEnvelope(b, e, len(requests), func(k int) (uint64, []byte) {
 		return requests[k].Number, requests[k].Data
@@ -29,7 +29,7 @@ func Append(b []byte, e *node.PeerEnvelope, requests ...Request) []byte {
 
 // Decode decodes one result of [Append]. It returns an error for malformed data, and needs memory
 // only in proportion to the size of the data. The envelope owns its memory, but the Data of each
-// request is a part of data.
+// request aliases data.
 func Decode(data []byte) (*node.PeerEnvelope, []Request, error) {
 	var requests []Request
 	e := link.DecodeEnvelope(data, func(number uint64, data []byte) {

@@ -85,7 +85,7 @@ func OpenLoss(dir string) (loss Loss) {
 			}
 		}
 	}
-	resolved, _ := os.ReadFile(filepath.Join(dir, persist.RepairedFile)) // if unreadable, no member is resolved
+	resolved, _ := os.ReadFile(filepath.Join(dir, persist.RepairedFile)) // else none is resolved
 	lines := slices.Sorted(strings.Lines(string(resolved)))
 	for _, group := range slices.Sorted(maps.Keys(newest)) {
 		v := newest[group]

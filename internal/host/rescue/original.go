@@ -20,7 +20,7 @@ const inodePrefix = "inode "
 func MarkOriginal(dir string) {
 	lock := filepath.Join(dir, "LOCK")
 	if text, err := os.ReadFile(lock); err == nil && string(text) != markOf(lock) {
-		_ = synced.WriteFile(lock, []byte(markOf(lock)), 0o600) // without a mark, IsCopy is false, too
+		_ = synced.WriteFile(lock, []byte(markOf(lock)), 0o600) // without a mark, it is no copy
 	}
 }
 

@@ -1,11 +1,11 @@
 // Package grainadmin is the protocol between "raftctl grains" and the partitions of durable grains.
 //
-// raftctl does not link the module cluster, and reaches only the ports of members. A command in a
-// partition's log would not do: an older copy would ignore it. So a request goes to the agent of
-// the leader's process, which an older release rejects. The leader makes a change with the writes
-// that a turn uses, which all releases apply.
+// raftctl does not link module cluster, and reaches only the ports of members. A command in a
+// partition's log would not work, because a replica of an older release would ignore it. So a
+// request goes to the agent of the leader's process, and an older release rejects it there. The
+// leader makes a change with the same writes that a grain's turn uses, which all releases apply.
 //
-// The types travel as JSON, so their names for it must stay.
+// The types travel as JSON, so their JSON names must not change.
 package grainadmin
 
 import (
@@ -13,24 +13,24 @@ import (
 	"time"
 )
 
-// HoldCommand begins the command with which a backup has a partition accept no mail. A duration in
-// milliseconds follows, as text.
+// HoldCommand begins the command with which a backup tells a partition to accept no mail. A
+// duration in milliseconds follows, as text.
 const HoldCommand = "hold "
 
 // A Subject is what an inspection looks at.
 type Subject string
 
 const (
-	// Grains are those of a Kind, without their states.
+	// Grains selects the grains of a Kind, without their states.
 	Grains Subject = "grains"
-	// BrokenGrains are those that hang, or have lately failed to start for a call.
+	// BrokenGrains selects the grains that hang, or have recently failed to start for a call.
 	BrokenGrains Subject = "broken"
-	// State is that of the grain with a Kind and an Identity.
+	// State selects the state of the grain with a Kind and an Identity.
 	State Subject = "state"
-	// Messages are those that are due or have failed. A Kind narrows them. With an Identity, they
-	// are all messages and reminders of one grain.
+	// Messages selects the messages that are due or have failed, optionally only those for a Kind.
+	// With an Identity, it selects all messages and reminders of one grain.
 	Messages Subject = "messages"
-	// OneMessage is the message with an ID.
+	// OneMessage selects the message with an ID.
 	OneMessage Subject = "message"
 )
 
@@ -68,7 +68,8 @@ type Change struct {
 	ID       string `json:"id,omitzero"`
 }
 
-// A Report is a page, or has the object of a change as it was before.
+// A Report is one page of an inspection. In the reply to a change, it contains the object as it was
+// before the change.
 type Report struct {
 	Grains   []Grain   `json:"grains,omitzero"`
 	Messages []Message `json:"messages,omitzero"`
@@ -76,7 +77,7 @@ type Report struct {
 	Next []byte `json:"next,omitzero"`
 }
 
-// A Grain is also a line of raftctl's JSON.
+// A Grain describes a grain. It is also a line of raftctl's JSON output.
 type Grain struct {
 	Kind       string `json:"kind"`
 	Identity   string `json:"identity"`
@@ -87,7 +88,7 @@ type Grain struct {
 	Stored []byte `json:"stored,omitzero"`
 }
 
-// A Message is also a line of raftctl's JSON.
+// A Message describes a message to a grain. It is also a line of raftctl's JSON output.
 type Message struct {
 	// ID begins with the number of the partition and a hyphen.
 	ID       string `json:"id"`

@@ -14,8 +14,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Server has the partitions of a process, by the names of their groups. Its methods return after
-// a commit. An error may match [raftpb.ErrNotLeader] or [raftpb.ErrUnknown].
+// A Server serves the requests for the partitions of a process, which it finds by the names of
+// their groups. Its methods return after a commit. An error may match [raftpb.ErrNotLeader] or
+// [raftpb.ErrUnknown].
 type Server interface {
 	Inspect(group string, i Inspection) (Report, error)
 	Change(group string, c Change) (Report, error)

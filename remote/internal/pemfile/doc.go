@@ -1,2 +1,3 @@
-// Package pemfile reads PEM files as editors and shells leave them.
+// Package pemfile reads PEM files, and tolerates the stray characters that editors and shells leave
+// in them.
 package pemfile

@@ -8,14 +8,15 @@ import (
 	"regexp"
 )
 
-// bytesMax limits a file. A bundle of all public authorities has less than 1 MiB.
+// bytesMax limits a file. A bundle of all public CAs is smaller than 1 MiB.
 const bytesMax = 64 << 20
 
 // boundary matches the first and the last line of a block, with the white space before them.
 var boundary = regexp.MustCompile(`\s*(-----(BEGIN|END) )`)
 
 // Read returns the text of a file, with each block at the start of a line. Package pem silently
-// skips a block that is indented, or follows a byte order mark or a file without a final newline.
+// skips a block that is indented, follows a byte order mark, or was appended to a file without a
+// final newline.
 func Read(name string) ([]byte, error) {
 	text, err := readLimited(name)
 	switch {

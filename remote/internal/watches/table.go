@@ -11,14 +11,14 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// A Table has watches by their owner, which is a connection or a stream. It is safe for concurrent
-// use.
+// A Table stores watches by their owner, which is a connection or a stream. It is safe for
+// concurrent use.
 type Table struct {
 	system *actor.ActorSystem
 	self   *actor.PID
 
 	mu       sync.Mutex
-	owners   map[any]map[watch]string // guarded by mu; with the name of the actor here
+	owners   map[any]map[watch]string // guarded by mu; the value is the local actor's name
 	count    int                      // guarded by mu; of all owners
 	watched  map[string]bool          // guarded by mu; the actors that the table watches
 	isClosed bool                     // guarded by mu
@@ -39,8 +39,8 @@ func (p pid) bytes() int { return len(p.address) + len(p.id) }
 var tables atomic.Uint64
 
 const (
-	// countMax limits the watches of all owners, ownerCountMax those of one, and watchBytesMax the
-	// names in a watch.
+	// countMax limits the watches of all owners together, and ownerCountMax the watches of one
+	// owner. watchBytesMax limits the size of the PIDs in a watch.
 	countMax      = 1 << 16
 	ownerCountMax = 1 << 14
 	watchBytesMax = 2 << 10
@@ -56,7 +56,7 @@ func New(system *actor.ActorSystem) *Table {
 	return t
 }
 
-// Close removes the process when the watched actors have ended.
+// Close unregisters the table's process as soon as all watched actors have ended.
 func (t *Table) Close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -70,8 +70,8 @@ func (t *Table) removeIfDone() {
 	}
 }
 
-// Add adds a watch on the actor with a name, unless it exceeds a limit. The watcher's Terminated
-// has the PID by which it knows the actor.
+// Add adds a watch on the local actor with the given name, unless that would exceed a limit. The
+// Terminated message that the watcher receives contains known, the PID by which it knows the actor.
 func (t *Table) Add(owner any, watcher, known *actor.PID, name string) error {
 	isFirst, err := t.record(owner, newWatch(watcher, known), name)
 	if !isFirst {
