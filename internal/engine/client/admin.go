@@ -11,9 +11,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// Membership changes name the desired configuration, and the group accepts one that was made
-// already. So they are sent again until there is an answer. If several clients change the same
-// member at the same time, a change can undo a later one: leave that to one client.
+// Membership changes name the desired configuration, and the group accepts a change that was
+// already made. So the client retries them until it gets an answer. If several clients change the
+// same member at the same time, a retry can undo a later change, so only one client should change a
+// given member.
 
 // AddMember implements raft.Client.AddMember.
 func (c *Client) AddMember(ctx context.Context, id node.ID, address string) error {

@@ -9,8 +9,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A request without a majority goes round all members, and its last rejection is often that of a
-// member that is down. A member that runs knows more about the cause, so the error has its report.
+// While the group has no majority, a request tries all members in turn, and its last rejection
+// often comes from a member that is down. A running member knows more about the cause, so the error
+// includes that member's report.
 
 // adviceAgeMax limits the age of that report. A client without a leader asks for one every second.
 const adviceAgeMax = 3 * time.Second
@@ -21,14 +22,16 @@ func isSilence(r *raftpb.Rejected) bool {
 		r.Code == raftpb.Code_DEADLINE
 }
 
-// knowsBetterThan reports whether a local query keeps its last rejection, in which a member has
-// named why it shows no state, because the next member is only silent.
+// knowsBetterThan reports whether a query with AllowStale keeps its last rejection instead of next.
+// It does if a member has explained why it cannot serve its state, and next only means that a
+// remote member is silent.
 func (o *clientRequest) knowsBetterThan(next *raftpb.Rejected) bool {
 	return o.first.AllowStale && isSilence(next) && !o.attempt.to.isLocal &&
 		o.lastRejection.GetCode() == raftpb.Code_NOT_LEADER
 }
 
-// adviceOnSilence returns the end of the text of an error whose last rejection is a silence.
+// adviceOnSilence returns the advice to append to an error whose last rejection is a silence, or
+// "".
 func (c *Client) adviceOnSilence(last *raftpb.Rejected) string {
 	if member, problem := c.leaderlessMember(); member != nil {
 		return "; " + c.resolve(member).name() + " last reported: " + problem
@@ -42,8 +45,8 @@ func (c *Client) adviceOnSilence(last *raftpb.Rejected) string {
 	return ""
 }
 
-// leaderlessMember returns a member that has lately reported that it has no leader, with the detail
-// of that problem. It returns nil if there is none.
+// leaderlessMember returns a member that has recently reported that it has no leader, with the
+// detail of that problem. It returns nil if there is none.
 func (c *Client) leaderlessMember() (member *actor.PID, problem string) {
 	for _, member := range c.table.members() {
 		r := c.table.row(member)

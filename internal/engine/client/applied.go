@@ -21,7 +21,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// An otherGroupError has the remedy of a [raftpb.CompactedError], but no index to continue from.
+// An otherGroupError reports that the group was replaced. It has the same remedy as a
+// [raftpb.CompactedError], but no index to continue from.
 type otherGroupError struct{}
 
 func (otherGroupError) Error() string {
@@ -32,12 +33,13 @@ func (otherGroupError) Error() string {
 func (otherGroupError) Is(target error) bool { return target == raftpb.ErrCompacted }
 
 const (
-	// creditWindow limits the commands that wait for the loop, and creditWindowBytes their size
-	// before the last one.
+	// creditWindow limits the commands that wait for the caller's loop. creditWindowBytes limits
+	// their total size, which the last command may exceed.
 	creditWindow      = 1024
 	creditWindowBytes = 4 << 20
 	// appliedTimeout is how long a stream waits for a message of its member before it subscribes
-	// again. Silence after the start is normal in this process, where no message is lost.
+	// again. It does not apply once a subscription at a member in this process has started, because
+	// no message can be lost there.
 	appliedTimeout = 10 * time.Second
 	// Pauses after failed subscriptions.
 	appliedPauseMin = 5 * time.Millisecond
@@ -49,7 +51,8 @@ func (c *Client) Applied(ctx context.Context, from node.Index) iter.Seq2[machine
 	return c.Commands(ctx, 0, from)
 }
 
-// Commands is Applied in the group with an id. With zero, the client chooses the group.
+// Commands is like Applied, but only for the group with the given id. If the id is zero, the client
+// chooses the group.
 func (c *Client) Commands(
 	ctx context.Context, group uint64, from node.Index,
 ) iter.Seq2[machine.Command, error] {
@@ -59,7 +62,8 @@ func (c *Client) Commands(
 	}
 }
 
-// Results is Commands with their results, which come from the [hooks.Results] of the members.
+// Results is like Commands, but also yields the results, which come from the members'
+// [hooks.Results].
 func (c *Client) Results(
 	ctx context.Context, group uint64, from node.Index,
 ) iter.Seq2[hooks.Applied, error] {
@@ -116,29 +120,31 @@ type appliedStream struct {
 
 	// next is the first index that was not received. Zero: the stream has not started yet.
 	next node.Index
-	// tooLargeAt is the value of next when a subscription has last ended with TOO_LARGE.
+	// tooLargeAt is the value that next had when a subscription last ended with TOO_LARGE.
 	tooLargeAt node.Index
 	// failures counts the subscriptions that have failed since the last start.
 	failures int
-	// passed are the members that have failed or stalled since one has last served, and resume is
-	// the lowest index that one of them has offered instead of next, or zero.
+	// passed lists the members that have failed or stalled in this round, that is, since any member
+	// last served the stream. resume is the lowest index that one of them has offered instead of
+	// next, or zero.
 	passed []*actor.PID
 	resume node.Index
-	// absent are the passed members that were down, and may be back. Before the stream ends with
-	// resume, it asks them once more, without pauses. isLastCall: it is doing that.
+	// absent lists the passed members that were down, and may be back. Before the stream gives up
+	// with a CompactedError, it asks them once more, without pauses. isLastCall is true during that
+	// last round.
 	absent     []*actor.PID
 	isLastCall bool
 
-	// group is the id of the group to which next belongs, or zero. metOtherGroup: a passed member
-	// has another one.
+	// group is the id of the group to which next belongs, or zero. metOtherGroup is true if a
+	// passed member belongs to a different group.
 	group         uint64
 	metOtherGroup bool
 
-	// present is the latest subscription, and messages come from its member.
+	// present is the latest subscription. messages receives the messages of its member.
 	present  appliedSubscription
 	messages chan any
-	// choices come while the stream has a member. chosen is the next member, or nil for the next in
-	// turn.
+	// choices receives the results of the periodic checks while the stream has a member. chosen is
+	// the member to use next, or nil for the next member in turn.
 	choices chan memberChoice
 	chosen  *actor.PID
 }
@@ -146,13 +152,16 @@ type appliedStream struct {
 // An appliedSubscription is the part of a stream that comes from one member.
 type appliedSubscription struct {
 	member, subscriber *actor.PID
-	// isStarted: the member has confirmed the subscription. isReady: it has passed the last check.
+	// isStarted is true once the member has confirmed the subscription. isReady is true if the
+	// member has passed the last check.
 	isStarted, isReady bool
 	// hasTimedOut: the member was silent for the stream's timeout.
 	hasTimedOut bool
-	// silence is the time since the last message, as far as the stream has waited.
+	// silence is how long the stream has waited since the last message. Time in the caller's loop
+	// does not count.
 	silence time.Duration
-	// number and bytes count the commands, up to granted and grantedBytes.
+	// number and bytes count the received commands. granted and grantedBytes are the credit up to
+	// which the member may send.
 	number, bytes         uint64
 	granted, grantedBytes uint64
 }
@@ -205,8 +214,9 @@ func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume
 	return err
 }
 
-// nextMember returns the chosen member or the next in turn, unless they were passed. When all were,
-// it returns the reason why none can continue the stream, or begins another round.
+// nextMember returns the chosen member or the next in turn, and skips the members in s.passed. If
+// all members are in s.passed, it returns the reason why none can continue the stream, or begins
+// another round.
 func (s *appliedStream) nextMember(last *actor.PID) (*actor.PID, error) {
 	members := s.client.table.streamSources()
 	k := slices.IndexFunc(members, last.Equal) + 1
@@ -254,8 +264,8 @@ func (s *appliedStream) staysAfter(c memberChoice, member *actor.PID, silence ti
 	return stays
 }
 
-// stream yields the commands from one member until the subscription fails. Then resume is the first
-// index in the member's log, if that is the reason. An error ends the stream.
+// stream yields the commands from one member until the subscription fails. If the member no longer
+// has the next command, resume is the first index that it can deliver. An error ends the stream.
 func (s *appliedStream) stream(
 	ctx context.Context, member *actor.PID,
 ) (resume node.Index, err error) {
@@ -303,8 +313,8 @@ func (s *appliedStream) stream(
 	return 0, nil
 }
 
-// checkSize returns an error if the same command has ended two subscriptions as too large. One is
-// no proof: a member reports that reason for any loss of remoting's connection after a large
+// checkSize returns an error if the same command has ended two subscriptions as too large. Once is
+// not enough: a member reports that reason for any loss of remoting's connection after a large
 // command.
 func (s *appliedStream) checkSize(end *raftpb.SubscriptionEnded) error {
 	if end.Reason != raftpb.SubscriptionEnded_TOO_LARGE {
@@ -362,7 +372,8 @@ func (s *appliedStream) onTimeout(sub *appliedSubscription) bool {
 	return false
 }
 
-// causeOfEnd returns the results of [appliedStream.stream] for the last message of a subscription.
+// causeOfEnd converts the last message of a subscription into the results of
+// [appliedStream.stream].
 func causeOfEnd(message any) (resume node.Index, err error) {
 	switch m := message.(type) {
 	case *raftpb.SubscriptionEnded:

@@ -20,7 +20,7 @@ const (
 	// command would make a slow link slower.
 	timePerByte = 10 * time.Microsecond
 	// lostAttemptMax is the time after which an attempt counts as lost. It also doubles with each
-	// late one, so that some attempt outlasts any commit.
+	// late attempt, so that some attempt outlasts any commit.
 	lostAttemptMax = time.Minute
 )
 
@@ -31,7 +31,7 @@ type attempt struct {
 	// to is nil before the first attempt.
 	to     *destination
 	sentAt int64 // by the worker's clock
-	// late is the attempt before, if that is still open.
+	// late is the previous attempt, if that is still open.
 	late *attempt
 }
 
@@ -39,7 +39,7 @@ func (o *clientRequest) wasSent() bool { return o.attempt.to != nil }
 
 func (o *clientRequest) awaitsReply() bool { return o.attempt.request != nil }
 
-// find returns the late attempt with a request, and otherwise a itself.
+// find returns the late attempt whose request is r, or a itself if there is none.
 func (a *attempt) find(r *request.Request) *attempt {
 	for late := a.late; late != nil; late = late.late {
 		if late.request == r {
@@ -49,7 +49,7 @@ func (a *attempt) find(r *request.Request) *attempt {
 	return a
 }
 
-// keepOpen adds an attempt to the late ones.
+// keepOpen adds a copy of the current attempt to the late attempts.
 func (a *attempt) keepOpen() {
 	late := *a
 	a.late = &late
@@ -65,7 +65,7 @@ func (a *attempt) isLateOneOpen() bool {
 	return false
 }
 
-// cancel has the members drop an attempt and the late ones.
+// cancel tells the members to drop this attempt and all late attempts.
 func (a *attempt) cancel() {
 	for each := a; each != nil; each = each.late {
 		if r := each.request; r != nil && !r.Answered.Load() {
@@ -75,8 +75,8 @@ func (a *attempt) cancel() {
 	a.request, a.late = nil, nil
 }
 
-// retryTimeout returns the time for which to wait for a reply, after so many late attempts. usual
-// is the time that the last such reply has taken: if all are slow, repetitions only add load.
+// retryTimeout returns how long to wait for a reply after lateCount late attempts. usual is how
+// long the last comparable reply took: if all replies are slow, retries only add load.
 func retryTimeout(lateCount uint8, usual time.Duration) time.Duration {
 	return max(async.Backoff(retryTimeoutMin, retryTimeoutMax, int(lateCount)), 2*usual)
 }
@@ -97,7 +97,7 @@ func (o *clientRequest) isRepeatable(isLocal bool) bool {
 	return o.isIdempotent() && (o.first.IsWrite() || !isLocal)
 }
 
-// attemptTimeout returns the time for which a member keeps an attempt that begins now. Zero is the
+// attemptTimeout returns how long a member should keep an attempt that begins now. Zero means the
 // member's default.
 func (o *clientRequest) attemptTimeout(isLocal bool) time.Duration {
 	limit := time.Duration(0)
@@ -107,8 +107,8 @@ func (o *clientRequest) attemptTimeout(isLocal bool) time.Duration {
 	case !o.first.IsWrite(), o.first.Kind == request.Snapshot:
 		limit = request.TimeoutMax
 	}
-	// The timeout of a command that no actor awaits may yet be lifted. If its member gave it up,
-	// the client would only repeat it.
+	// The timeout of a command that no actor awaits may still be lifted, so the attempt ignores the
+	// deadline. If the member dropped the attempt, the client would only have to repeat it.
 	if limit != 0 && o.Asker.isGone() {
 		return limit
 	}
@@ -127,7 +127,7 @@ func (o *clientRequest) attemptTimeout(isLocal bool) time.Duration {
 // overdueAt returns the time at which the attempt in flight is late or lost, by the worker's clock.
 func (o *clientRequest) overdueAt() int64 {
 	wait := cmp.Or(o.attempt.request.Timeout, lostAttemptMax)
-	wait += wait / 4 // the member's own rejection comes first, and has the cause
+	wait += wait / 4 // let the member's own rejection, which names the cause, arrive first
 	lostAt := o.attempt.sentAt + ticksOf(wait)
 	if !o.isRepeatable(o.attempt.to.isLocal) {
 		return lostAt
@@ -135,8 +135,9 @@ func (o *clientRequest) overdueAt() int64 {
 	return min(lostAt, o.waitsSince()+ticksOf(o.retryTimeout()))
 }
 
-// waitsSince returns the time from which the attempt in flight has a reason to expect its reply. A
-// command is not late while the older ones get their results, because it only waits for its turn.
+// waitsSince returns the time from which the wait for the reply to the attempt in flight is
+// measured. A command is not late while older commands get their results, because it is only
+// waiting for its turn.
 func (o *clientRequest) waitsSince() int64 {
 	if o.first.Kind != request.Propose {
 		return o.attempt.sentAt

@@ -17,7 +17,8 @@ import (
 //
 // A backlog is safe for concurrent use. It has a goroutine only while commands wait.
 type backlog struct {
-	// start starts a command that has waited for some time, and fail reports its error.
+	// start starts a command, and gets the time that the command has already waited. fail reports
+	// the error of a command.
 	start func(_ Call, waited time.Duration) error
 	fail  func(*Call, error)
 	// bytesMax limits bytes. A single command may be larger.
@@ -25,7 +26,7 @@ type backlog struct {
 	// count and bytes measure the commands here and at the version gate. count also includes the
 	// calls of ProposeAsync that have not returned.
 	count, bytes atomic.Int64
-	// isBusy: the goroutine has not started all commands yet. It changes with mu held.
+	// isBusy is true until the goroutine has started all commands. It changes only with mu held.
 	isBusy atomic.Bool
 
 	mu     sync.Mutex
@@ -36,7 +37,8 @@ type backlog struct {
 type chunk struct {
 	calls []Call
 	begun time.Time
-	// started, unless it is nil, is closed when the commands have left. No more join the chunk.
+	// started, unless it is nil, is closed when the chunk's commands have left the backlog. Once it
+	// is set, no more commands are added to the chunk.
 	started chan struct{}
 }
 
@@ -80,7 +82,7 @@ func (b *backlog) push(c Call) {
 	last.calls = append(last.calls, c)
 }
 
-// mark returns a channel that is closed when the present commands have left the backlog.
+// mark returns a channel that is closed when all commands that are in the backlog now have left it.
 func (b *backlog) mark() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -89,7 +91,8 @@ func (b *backlog) mark() <-chan struct{} {
 	return last.started
 }
 
-// openChunk returns the last chunk, which has room. The caller holds mu.
+// openChunk returns the last chunk, and appends a new one first if that is full or marked. The
+// caller holds mu.
 func (b *backlog) openChunk() *chunk {
 	if n := len(b.chunks); n > 0 {
 		if last := b.chunks[n-1]; last.started == nil && len(last.calls) < chunkCallsMax {
@@ -103,7 +106,8 @@ func (b *backlog) openChunk() *chunk {
 	return b.chunks[len(b.chunks)-1]
 }
 
-// nextChunk takes the first chunk, or returns nil when run is to end.
+// nextChunk removes and returns the first chunk. If there is none, it marks the backlog as idle,
+// and returns nil.
 func (b *backlog) nextChunk() (first *chunk) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -132,7 +136,7 @@ func (b *backlog) run() {
 	}
 }
 
-// startInTurn starts the first command, which has waited since about some time.
+// startInTurn starts the backlog's first command. since is roughly when the command began to wait.
 func (b *backlog) startInTurn(c *Call, since time.Time) error {
 	if c.After != nil {
 		select {

@@ -50,8 +50,8 @@ func (c *Client) OpenSnapshot(
 	}, data, err
 }
 
-// backupOutageMin is the time for which a backup waits for a member that it cannot reach. Its
-// caller has written the earlier parts, so it cannot continue at another member.
+// backupOutageMin is how long a backup waits for a member that it cannot reach. The caller has
+// already written the earlier parts, so the backup cannot continue at another member.
 const backupOutageMin = 30 * time.Second
 
 // A snapshotDownload reads a member's snapshot.
@@ -59,14 +59,15 @@ type snapshotDownload struct {
 	client            *Client
 	member            *actor.PID
 	acceptsCompressed bool
-	// index is zero before the first part. streamID is zero, unless the snapshot has no file.
+	// index is zero before the first part. streamID is set only if the snapshot is streamed from
+	// the state, without a file.
 	index, streamID uint64
-	// size is that of a snapshot with a file.
+	// size is the size of the snapshot, if it has a file.
 	size  int64
 	parts *stream.Reader
 }
 
-// open has the member take a snapshot, and returns the first part.
+// open makes the member take a snapshot, and returns the first part.
 func (s *snapshotDownload) open(ctx context.Context) (*raftpb.SnapshotPart, error) {
 	c := s.client
 	for {
@@ -114,7 +115,7 @@ func (s *snapshotDownload) streamConfig(first []byte) stream.Config {
 			if !ok {
 				return stream.Part{}, fmt.Errorf("unexpected reply %T", reply)
 			}
-			// A member that has lost its store may have this index again, in another form.
+			// A member that has lost its store may have a different snapshot at the same index.
 			if s.streamID == 0 && part.Size != s.size {
 				return stream.Part{}, fmt.Errorf("the snapshot at %d now has %d bytes instead of "+
 					"%d: start again", s.index, part.Size, s.size)

@@ -9,7 +9,7 @@ import (
 
 // appendDue appends the finished requests whose callbacks may run. Outcomes can arrive in any
 // order: from several members, or as a rejection that needs no commit. So the callback of an
-// ordered command waits for those of the older ones, unless its context has ended.
+// ordered command waits for the callbacks of older ordered commands, unless its context has ended.
 func (l *requestList) appendDue(due []*clientRequest) []*clientRequest {
 	isOlderUnfinished := false
 	for o, left := l.oldest, l.inState[finished]; left > 0; o = o.newer {
@@ -45,7 +45,7 @@ func (w *clientWorker) runCallbacks() {
 func (w *clientWorker) runCallback(o *clientRequest) {
 	c := w.client
 	c.mu.Lock()
-	o.list.release(o) // first: the callback may propose
+	o.list.release(o) // first, because the callback may propose
 	c.mu.Unlock()
 	hasReturned := false
 	defer func() {
@@ -56,7 +56,7 @@ func (w *clientWorker) runCallback(o *clientRequest) {
 		}
 		if p := recover(); p != nil {
 			c.logger.Error("callback panicked", "error", fmt.Errorf("%v\n%s", p, debug.Stack()))
-		} else if !hasReturned { // the rest of the turn is lost, so no request may wait for it
+		} else if !hasReturned { // the rest of the turn is lost, so fail all requests
 			c.logger.Error("callback panicked", "error", async.ErrGoexit)
 			c.Close()
 			w.failAll(ErrClosed)

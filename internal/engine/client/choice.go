@@ -12,18 +12,18 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Commands follow the leader, which is fit if any member is. Streams and reads stay with a member,
-// so the client has to check that one: if it is cut off or hangs, it is as silent as a quiet group.
-// The member cannot end all subscriptions whenever it is unwell, because some programs wait at that
-// member for its return. A stream therefore asks for the status of its member, and the client
-// decides whether to continue at another one.
+// Commands follow the leader, which is fit if any member is. But streams and reads stay with one
+// member, so the client has to check that member: if it is cut off or hangs, it is as silent as an
+// idle group. The member cannot simply end all subscriptions whenever it is unhealthy, because some
+// programs want to wait there until it recovers. A stream therefore asks for the status of its
+// member, and the client decides whether to continue at a different member.
 
-// memberCheckInterval is the time between two checks, and the time for each reply.
+// memberCheckInterval is the time between two checks, and the timeout for each reply.
 const memberCheckInterval = time.Second
 
 // watchReads handles linearizable reads that are late at a member in another system. The client
-// asks the members for their status, and goes to a fit leader if its own member is unwell. It
-// repeats the reads that wait at a member that it has left.
+// asks the members for their status, and switches to a fit leader if its current member is
+// unhealthy. It repeats the reads that wait at a member that it has left.
 func (w *clientWorker) watchReads(now int64) {
 	c, route := w.client, w.client.route.Load()
 	if route == nil || route.isLocal {
@@ -57,11 +57,11 @@ func (o *clientRequest) isLateRead() bool { return o.isMovableRead() && o.isLate
 type memberChoice struct {
 	member     *actor.PID
 	firstIndex node.Index
-	// isEscape: the stream's present member has a lower grade.
+	// isEscape is true if the stream's current member has a lower grade than the chosen one.
 	isEscape bool
 }
 
-// chooseMembers sends a choice after each check at which a member is ready.
+// chooseMembers checks the members periodically, and sends its choice whenever any member is ready.
 func (c *Client) chooseMembers(
 	ctx context.Context, present *actor.PID, choices chan<- memberChoice,
 ) {
@@ -79,8 +79,8 @@ func (c *Client) chooseMembers(
 	}
 }
 
-// chooseMember returns a member with the best grade. It prefers one in this actor system, and then
-// the present one.
+// chooseMember returns a member with the best grade. Among equals, it prefers a member in this
+// actor system, and then the stream's current member.
 func (c *Client) chooseMember(ctx context.Context, present *actor.PID) (memberChoice, bool) {
 	choice, own := memberChoice{member: present}, c.table.check(ctx, present).grade
 	best := own
@@ -97,8 +97,9 @@ func (c *Client) chooseMember(ctx context.Context, present *actor.PID) (memberCh
 	return choice, best != gradeNotReady
 }
 
-// learnSources asks a member for the voters, unless the client knows some beyond those that it was
-// given. Otherwise a new client would report a gap if a status reached its worker late.
+// learnSources asks a member for the list of voters, unless the client already knows members beyond
+// the configured ones. Otherwise a new client would report a gap in the stream merely because its
+// worker had not received a status yet.
 func (c *Client) learnSources(ctx context.Context, member *actor.PID) {
 	if len(c.table.streamSources()) > len(c.members) {
 		return
@@ -110,7 +111,8 @@ func (c *Client) learnSources(ctx context.Context, member *actor.PID) {
 	}
 }
 
-// isSameMember reports whether two PIDs mean one member. The id 0 stands for any at its address.
+// isSameMember reports whether two PIDs mean one member. The id 0 matches any member at the same
+// address.
 func isSameMember(a, b *actor.PID) bool {
 	anyMember := process.MemberName(process.GroupOf(a), 0)
 	return a.GetAddress() == b.GetAddress() &&

@@ -26,48 +26,52 @@ import (
 type Client struct {
 	system  *actor.ActorSystem
 	members []*actor.PID
-	// unusable is the error of all requests to the group, or nil.
+	// unusable is the error of an invalid configuration, with which all requests to the group fail,
+	// or nil.
 	unusable error
 	logger   *async.Logger
 	version  *uint32
-	// term is that of the fence, or zero. With one, fenced gets all commands.
+	// term is the fence's term, or zero. If it is set, all commands go to fenced.
 	term   node.Term
 	fenced *destination
 	// stream identifies the ordered commands at the leader if they have no session.
 	stream uint64
 	// firstSuffix is set before the first command.
 	firstSuffix []byte
-	// isPaced: ordered commands wait for the group's pace (pace.go).
+	// isPaced is true if ordered commands are held back to match the group's throughput (pace.go).
 	isPaced bool
-	// asksWait: the commands of Ask wait for room, because the program has set no InFlightMax.
+	// asksWait is true if the commands of Ask wait for room instead of failing, because the program
+	// has not set InFlightMax.
 	asksWait bool
 	// asks keeps the callbacks of Ask in order.
 	asks reenter.Order
 	// route is the member that gets the requests: the leader, if it is known. Nil if there are no
 	// members. Only the worker changes it.
 	route atomic.Pointer[destination]
-	// groupID is that of the members in the configuration, or zero. After a recovery, the addresses
-	// that they have named may belong to another group. Siblings share it.
+	// groupID is the group id that the configured members report, or zero. It is needed because
+	// after a recovery, the addresses that those members have named may belong to a different
+	// group. Siblings share it.
 	groupID *atomic.Uint64
 	table   *memberTable
 
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// The lowest sequence of a session must wait for nothing but commands, and no other request may
-	// keep a session from opening. So each kind has its list.
+	// Each kind of request has its own list. The command with the lowest sequence of a session must
+	// wait only for other commands, and no other request may keep a session from opening.
 	commands, queries, openings requestList
-	// isWorkerWoken: the worker has a woken in its mailbox.
+	// isWorkerWoken is true while a woken message is in the worker's mailbox.
 	isWorkerWoken bool
-	// drain is the time of a call of Drain with a deadline, or zero.
+	// drain contains the start and the deadline of a call of Drain that has a deadline. Otherwise
+	// it is zero.
 	drain struct{ began, deadline time.Time }
 
 	// versionGate is nil unless each sender has its own order.
 	versionGate *versionGate
 	backlog     backlog
 	failures    Failures
-	// isDraining: the client rejects new commands. timeoutLifts counts the calls of Await to which
-	// [LiftTimeouts] applies.
+	// isDraining is true once the client rejects new commands. timeoutLifts counts the calls of
+	// Await to which [LiftTimeouts] applies.
 	isDraining   atomic.Bool
 	timeoutLifts atomic.Int32
 	// awaits counts the calls of Await that have not returned.
@@ -78,14 +82,14 @@ type Client struct {
 	taps           taps
 	shared         sharedQueries
 	leaders        leaderHistory
-	// isTraced: the client has had a request within a trace.
+	// isTraced is true once the client has had a request within a trace.
 	isTraced   atomic.Bool
 	worker     *clientWorker
 	askTimeout *async.SharedTimeout
 	closing    sync.Once
 	closed     chan struct{} // closed by Close
-	// donePool has channels with room for a token, all empty. A pool for all clients would move
-	// them between the bubbles of testing/synctest.
+	// donePool contains empty channels with a buffer of one. Each client has its own pool, because
+	// a global pool would move channels between the bubbles of testing/synctest.
 	donePool sync.Pool
 	// kit is nil outside of the test kit.
 	kit hooks.ClientKit

@@ -11,20 +11,21 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// ErrClosed: the client was closed.
+// ErrClosed reports that the client was closed.
 var ErrClosed = errors.New("raft: the client is closed")
 
 var errDraining = notApplied(ErrClosed)
 
-// Timeouts says what happens, during [Client.Await], to the timeouts of the commands of Ask that
-// have no callback, or whose actor has ended. A timeout is there for a caller that waits. A job
-// that has sent its commands, and then closes the client with ample time, wants them applied.
+// Timeouts specifies what happens during [Client.Await] to the timeouts of the commands of Ask that
+// have no callback, or whose actor has ended. A timeout only serves a caller that waits for the
+// result. A job that has sent its commands, and then closes the client with ample time, wants those
+// commands applied.
 type Timeouts bool
 
 const (
-	// KeepTimeouts leaves the commands their timeouts.
+	// KeepTimeouts lets the commands time out as usual.
 	KeepTimeouts Timeouts = false
-	// LiftTimeouts keeps the commands while the group applies commands.
+	// LiftTimeouts suspends the timeouts while the group keeps applying commands.
 	LiftTimeouts Timeouts = true
 )
 
@@ -33,7 +34,7 @@ func (c *Client) Close() {
 	c.closing.Do(func() {
 		close(c.closed)
 		c.mu.Lock()
-		for _, l := range c.lists() { // the worker fails the others, but may be in a callback
+		for _, l := range c.lists() { // the worker fails the admitted ones, but may be in a callback
 			for l.firstWaiting != nil {
 				l.firstWaiting.fail(ErrClosed)
 			}
@@ -96,15 +97,16 @@ func (c *Client) Await(ctx context.Context, timeouts Timeouts) (left int) {
 			c.timeoutLifts.Add(-1)
 		}
 	}()
-	// New commands may keep an open client from ever being idle, so it counts the results. Those of
-	// Propose pass the backlog, so the count begins again when the present backlog has started.
+	// New commands may keep an open client from ever being idle, so count the results instead. But
+	// commands of Propose overtake the backlog, and their results count, too. So set the goal again
+	// once all commands that are now in the backlog have started.
 	var backlogStarted <-chan struct{}
 	if c.backlog.isBusy.Load() {
 		backlogStarted = c.backlog.mark()
 	}
 	for p.pending > 0 && (backlogStarted != nil || p.applied < goal || c.isDraining.Load()) {
 		stalled := time.Since(progressAt)
-		// Polling slows down with the stall, and so adds at most a sixteenth to it.
+		// The polling interval grows with the stall, and prolongs the stall by at most a sixteenth.
 		if stalled >= stallTimeout || outages.explains(peers, p, allowed) ||
 			async.Sleep(ctx, time.Millisecond+stalled/16) != nil {
 			outages.record(peers, c.progress())
@@ -132,14 +134,15 @@ type progress struct {
 	// pending counts the commands without an outcome, and applied all that have succeeded.
 	pending int
 	applied uint64
-	// stalled is the time for which the pending commands have seen no result. isRejected: a member
-	// has since given a rejection that any command would get.
+	// stalled is how long the pending commands have seen no result. isRejected is true if a member
+	// has since returned a rejection that any command would get.
 	stalled    time.Duration
 	isRejected bool
 }
 
-// progress does not wait for the callbacks of results, because a callback may be the caller. It
-// counts a failure until that is reported, because Shutdown then looks at the reports.
+// progress returns the state of the client's commands. A command with a result is not pending while
+// its callback is outstanding, because the caller may itself be a callback. A failed command stays
+// pending until its error is in [Failures], because Shutdown then reads those errors.
 func (c *Client) progress() progress {
 	pending := int(c.backlog.count.Load()) // first, because commands move from there to the list
 	c.mu.Lock()
@@ -157,7 +160,7 @@ func (c *Client) progress() progress {
 }
 
 // peers returns the addresses of the members in other processes. If the client knows of none, it
-// returns that of its own actor system.
+// returns the address of its own actor system.
 func (c *Client) peers() (addresses []string) {
 	for _, member := range c.table.members() {
 		if !async.IsLocal(c.system, member) {

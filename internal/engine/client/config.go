@@ -25,16 +25,17 @@ type Config struct {
 	InFlightBytesMax int
 	NoPacing         bool
 	Logger           hclog.Logger
-	// found is that of a sibling, or nil.
+	// found is the discoveries of a sibling client, or nil.
 	found *discoveries
 
 	// Only tests set the remaining fields.
 
 	// Timer is the source of ticks. Nil means one for the whole process.
 	Timer timer.Source
-	// Seed of the pauses between attempts. Zero: random.
+	// Seed seeds the random pauses between attempts. Zero means a random seed.
 	Seed uint64
-	// Scheduler runs the client's worker under a test's control. Nil: a goroutine does.
+	// Scheduler runs the client's worker under a test's control. If it is nil, a goroutine runs the
+	// worker.
 	Scheduler *mailbox.Scheduler
 }
 

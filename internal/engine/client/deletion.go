@@ -14,8 +14,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A deletionInquiry finds out whether the members that a client misses were deleted, so that it
-// waits for them in vain. It is safe for concurrent use.
+// A deletionInquiry finds out whether the members that a client cannot reach were deleted, so that
+// the client does not wait for them in vain. It is safe for concurrent use.
 type deletionInquiry struct {
 	// deleted is the id of a group whose tombstone a process has reported, or zero.
 	deleted atomic.Uint64
@@ -23,7 +23,8 @@ type deletionInquiry struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// sender gets the replies about the group with the id asked, until cancel. A reply has no id.
+	// sender receives the replies about the group whose id is asked, until cancel is called. Each
+	// id needs its own sender, because a reply contains no id.
 	asked  uint64
 	sender *actor.PID
 	cancel func()
@@ -74,14 +75,17 @@ func (d *deletionInquiry) unregister() {
 }
 
 const (
-	// A client asks every inquiryTicks, until suspicionTicks after it has last found no member. A
-	// member stops before its tombstone is written.
+	// A client asks for a tombstone every inquiryTicks, until suspicionTicks after a process last
+	// reported that it has no member. One inquiry is not enough, because a member stops before its
+	// tombstone is written.
 	inquiryTicks, suspicionTicks = 10, 30
-	// deletionPauses is the number of pauses in which a request can find a new group of the name.
+	// deletionPauses is the number of retry pauses that a request gets to find a new group of the
+	// same name, before it fails with ErrDeleted.
 	deletionPauses = 5
 )
 
-// suspectDeletion has the next ticks ask for a deletion, because a process has no member.
+// suspectDeletion makes the next ticks ask whether the group was deleted. It is called when a
+// process reports that it has no member.
 func (w *clientWorker) suspectDeletion() { w.inquireUntil = w.clock.Ticks() + suspicionTicks }
 
 // failIfDeleted fails the requests when they find no member because their group was deleted.
@@ -101,7 +105,8 @@ func (w *clientWorker) failIfDeleted(now int64) {
 	}
 }
 
-// hasSearchedInVain reports whether a request has had its time to find a new group of the name.
+// hasSearchedInVain reports whether any request has used up its deletionPauses without finding a
+// new group of the same name.
 func (c *Client) hasSearchedInVain() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -7,11 +7,12 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// discoveries has what a client and its siblings know of their group. It is safe for concurrent
-// use. No caller may change the slices that it passes or gets.
+// discoveries contains what a client and its siblings know about their group. It is safe for
+// concurrent use. Callers must not modify the slices that they pass or receive.
 type discoveries struct {
 	groupID atomic.Uint64
-	// hasFirstLeft: the group has had a member at the first given address, and has none now.
+	// hasFirstLeft is true if the group once had a member at the first configured address, and has
+	// none there now.
 	hasFirstLeft atomic.Bool
 
 	mu sync.Mutex
@@ -19,7 +20,8 @@ type discoveries struct {
 
 	// known are the members from the configuration, and then the voters that they name.
 	known []*actor.PID
-	// sources are the members for streams. They include the voters that may get no requests.
+	// sources are the members that can serve streams. Unlike known, they include the voters that
+	// must not get requests because of their older version.
 	sources []*actor.PID
 }
 

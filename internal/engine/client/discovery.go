@@ -14,20 +14,21 @@ import (
 // Members implements raft.Client.Members.
 func (c *Client) Members() []*actor.PID { return slices.Clone(c.table.members()) }
 
-// Discovered returns the known members that the client was not given, and the id of their group.
+// Discovered returns the known members that are not in the client's configuration, and the id of
+// their group.
 func (c *Client) Discovered() (members []*actor.PID, group uint64) {
 	return c.Members()[len(c.members):], c.groupID.Load()
 }
 
-// HasFirstLeft reports whether the group has had a member at the first given address, and has none
-// now. That host may be gone, and cost a timeout.
+// HasFirstLeft reports whether the group once had a member at the first configured address, and has
+// none there now. That host may be gone, so asking it may cost a timeout.
 func (c *Client) HasFirstLeft() bool { return c.table.hasFirstLeft.Load() }
 
-// Discover has the client ask for the members, as it does at its first request. It does not wait.
+// Discover makes the client ask for the members, as it does at its first request. It does not wait.
 func (c *Client) Discover() { c.worker.post(membersNeeded{}) }
 
-// firstSource returns the member at which a stream or a sibling begins. That is the first given
-// one while it belongs to the group.
+// firstSource returns the member at which a stream or a sibling begins. That is the first
+// configured member, as long as it belongs to the group.
 func (c *Client) firstSource() *actor.PID {
 	if c.HasFirstLeft() {
 		return c.route.Load().pid
@@ -56,8 +57,8 @@ func (w *clientWorker) abandonAt(
 	w.abandonAll(l, func(o *clientRequest) bool { return o.attempt.to == former && matches(o) })
 }
 
-// onResult looks for the leader after the first result of a term or of a member. The way through a
-// follower is slower. It is safe for concurrent use.
+// onResult starts a search for the leader after the first result in a new term, or from a new
+// member, because requests through a follower are slower. It is safe for concurrent use.
 func (w *clientWorker) onResult(term node.Term) {
 	w.client.leaders.record(term, 0, false)
 	if uint64(term) >= w.discoverTerm.Load() {
@@ -66,8 +67,8 @@ func (w *clientWorker) onResult(term node.Term) {
 	}
 }
 
-// discover asks the known members for their status. This also connects to them before the leader
-// ends. A client that uses a local member asks only the local ones.
+// discover asks the known members for their status. This also opens connections to them, which are
+// then ready if the leader fails. A client that uses a local member asks only the local ones.
 func (w *clientWorker) discover(now int64) {
 	w.checkOwnMember(now)
 	if now < w.discoverAt {
@@ -82,7 +83,7 @@ func (w *clientWorker) discover(now int64) {
 	}
 }
 
-// onStatus learns the group, the leader and the voters.
+// onStatus records the group id, the leader and the voters from a member's status.
 func (w *clientWorker) onStatus(s *raftpb.Status) {
 	c := w.client
 	from := memberOf(s, c.table.members())
@@ -126,8 +127,9 @@ func (w *clientWorker) onStatus(s *raftpb.Status) {
 	c.table.setMembers(voters)
 }
 
-// follow goes to the leader. A client stays with a given member if it only reads, and with local
-// members in any case: they forward requests to a leader elsewhere.
+// follow routes the client's requests to the leader. A client that only reads stays with a
+// configured member. A client that uses a local member never switches to a leader in another
+// process, because the local member forwards its requests.
 func (w *clientWorker) follow(leader *actor.PID, g grade) {
 	c, route := w.client, w.client.route.Load()
 	w.fitLeader = nil
@@ -166,7 +168,7 @@ func memberOf(s *raftpb.Status, members []*actor.PID) (from *actor.PID) {
 	return from
 }
 
-// withVoters returns the members that the client was given, and then the other voters in a status.
+// withVoters returns the configured members, followed by the other voters in a status.
 func (c *Client) withVoters(s *raftpb.Status) []*actor.PID {
 	isGiven := func(voter *actor.PID) bool { return slices.ContainsFunc(c.members, voter.Equal) }
 	return append(slices.Clip(c.members), slices.DeleteFunc(c.votersOf(s), isGiven)...)

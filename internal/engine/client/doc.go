@@ -22,8 +22,8 @@
 //
 // The states differ in what the request waits for:
 //
-//   - A waiting request has found no room within InFlightMax and InFlightBytesMax, and its caller
-//     waits with it. These limits count the requests in all later states.
+//   - A waiting request does not fit within InFlightMax and InFlightBytesMax, and its caller waits
+//     with it. These limits count the requests in all later states.
 //   - A queued request is admitted: it has room and a sequence. [requestList.reasonToWait] is the
 //     one function that decides whether it may be sent. It returns the reason if not, and the error
 //     of a request that was never sent names that reason.
@@ -39,10 +39,10 @@
 //	                                  ^        (unordered)          ^
 //	                                  firstQueued                   firstWaiting
 //
-// Two places precede the list. An actor must not wait for room, and a request takes about 480
-// bytes, too many for a long burst. So the commands of Ask wait in a compact backlog (backlog.go).
-// With Options.OrderPerActor, a command that needs a newer version of the group waits before the
-// backlog, so that other actors can pass it (versiongate.go).
+// A command may wait in two places before it enters the list. An actor must not wait for room, and
+// a request takes about 480 bytes, too many for a long burst. So the commands of Ask wait in a
+// compact backlog (backlog.go). With Options.OrderPerActor, a command that needs a newer version of
+// the group waits before the backlog, so that other actors can pass it (versiongate.go).
 //
 // # When a command is sent, refused and timed out
 //
@@ -72,13 +72,14 @@
 //	ProposeAsync        at once, with all        never                    at its deadline
 //	without a callback  commands before it
 //
-// The command of an actor that has ended keeps its row, but counts as one without a callback while
-// Close, Shutdown or Leave waits. Each command first needs room within InFlightMax, and that wait
-// ends at its deadline, unless [LiftTimeouts] applies.
+// The command of an actor that has ended stays in its row of this table, but counts as a command
+// without a callback while Close, Shutdown or Leave waits. Each command first needs room within
+// InFlightMax, and that wait ends at its deadline, unless [LiftTimeouts] applies.
 //
 // # Who changes a request
 //
-// The client's mutex guards all lists and requests. One method makes each change of the state:
+// The client's mutex guards all lists and requests. Each change of a request's state is made by one
+// method:
 //
 //	to         method                       goroutine
 //	queued     [requestList.admit]          the caller, or the goroutine that has freed the room
@@ -104,7 +105,7 @@
 //  5. Ordered commands leave in the order of the list: only firstQueued may be sent, and only one
 //     goroutine sends them at a time. Each attempt names its predecessor, so the order also holds
 //     if attempts are lost (order.go). The comment of package dispatch explains the leader's part.
-//  6. The callbacks of admitted, ordered commands run in the order of the list, except that of a
+//  6. The callbacks of admitted, ordered commands run in the order of the list, except for a
 //     command whose context has ended (callbacks.go). Package reenter orders the callbacks of an
 //     actor, including those of commands that were never admitted.
 //
@@ -117,7 +118,8 @@
 //   - Why a request waits: wait.go, with order.go, resultwindow.go, pace.go and shedding.go.
 //   - Retries and failover: retry.go, attempt.go, discovery.go, failover.go, own.go.
 //   - Commands that the group refuses for their version: versionrefusals.go.
-//   - Timeouts that give way, and the end of a client: timeouts.go, close.go, outage.go.
+//   - Timeouts that can be extended or lifted, and the end of a client: timeouts.go, close.go,
+//     outage.go.
 //   - The members that a client knows, and their grades: discoveries.go, membertable.go.
 //   - How a client without requests follows its group to new hosts: quiet.go.
 //   - The causes that an error names: advice.go, deletion.go.
@@ -144,8 +146,8 @@
 //     for 100 ms, may be sent again. They take effect once, but have two entries in the log. The
 //     pace does not measure them, so a burst that begins then and exceeds its timeout can end with
 //     ErrUnknown instead of refusals.
-//   - A client that meets an election leaves its own member for three seconds. When it returns, it
-//     also repeats the ordered commands that have waited for a second at the leader.
+//   - After an election, a client avoids its own member for three seconds. When it returns, it also
+//     repeats the ordered commands that have waited for a second at the leader.
 //   - Many commands in flight can evict their own session if their results are much larger than the
 //     recent ones. The client continues in a new session, in order, but a command whose reply is
 //     lost at that moment fails with ErrUnknown.
@@ -155,9 +157,9 @@
 //     member's PendingMax, by all but one of its queries.
 //   - A client that is idle while the last group of its members' processes is deleted gets
 //     ErrUnreachable instead of ErrDeleted, because the processes close their ports.
-//   - A quiet client notices a new voter only when it loses the connection to an old one. It loses
+//   - An idle client notices a new voter only when it loses the connection to an old one. It loses
 //     a group whose voters all leave processes that keep running, or whose only voter is replaced,
 //     or whose former voters all stop together. Plain remoting reports no lost connection to it.
-//   - A given member that was removed and keeps running can name former voters to the client.
+//   - A configured member that was removed and keeps running can name former voters to the client.
 //     Commands still work, but a backup or a check of the health can fail.
 package client

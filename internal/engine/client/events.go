@@ -16,8 +16,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// clientEvents has the subscriptions that all clients of an actor system share. With one for each
-// client, each event of the system would visit all groups.
+// clientEvents contains the event subscriptions that all clients of an actor system share. If each
+// client subscribed by itself, every event of the system would be delivered to the clients of all
+// groups.
 type clientEvents struct {
 	system  *actor.ActorSystem
 	awaited awaitedReplies
@@ -26,9 +27,9 @@ type clientEvents struct {
 	// Guarded by mu. The subscriptions exist while there are clients that are not closed.
 	clients         int
 	events, notices *eventstream.Subscription
-	// traced has the clients that have had a request within a trace, by their groups.
+	// traced lists the clients that have had a request within a trace, by group.
 	traced map[string][]*Client
-	// connected has the workers to notify when the connection to an address is next lost.
+	// connected lists, by address, the workers to notify when that connection is next lost.
 	connected map[string][]*clientWorker
 }
 
@@ -66,8 +67,9 @@ func (c *Client) unsubscribeFromEvents() {
 	}
 }
 
-// followLeaderChanges has the client learn of each new leader of the members in its system. Such a
-// member holds a request during an election, so the client would notice nothing of it.
+// followLeaderChanges subscribes the client to the leader changes of the members in its actor
+// system, for its traces. A local member holds a request during an election, so the client would
+// otherwise not notice the election.
 func (c *Client) followLeaderChanges() {
 	if c.isTraced.Load() {
 		return

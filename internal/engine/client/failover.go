@@ -13,13 +13,13 @@ import (
 // A leader that falls silent or hangs rejects nothing. So a client whose command is late asks the
 // members who leads, and repeats the command if the leader is new.
 
-// waitPerInterval is the ratio of a command's wait to the interval between these requests. The
-// interval grows, so that a slow group leaves the link to its neighbors. It is lateTicks until the
-// first retry timeout.
+// waitPerInterval is the ratio of a command's waiting time to the interval between these status
+// requests. The interval thus grows with the wait, so that a slow group does not crowd out other
+// groups on the link. Until the first retry timeout, the interval is lateTicks.
 const waitPerInterval = int64(retryTimeoutMin/clientTick) / lateTicks
 
-// watchLeader has the members asked for their status soon, if a command may wait at a former
-// leader.
+// watchLeader schedules an early request for the members' status, if a command may be waiting at a
+// former leader.
 func (w *clientWorker) watchLeader(o *clientRequest, now int64) {
 	mayBeSilent := o.list == &w.client.commands && o.isLate() && !w.client.route.Load().isLocal
 	if mayBeSilent || o.isRepeatedCommand() {
@@ -47,8 +47,8 @@ func (o *clientRequest) OnStranded(r *request.Request) {
 	o.list.client.worker.post(attemptStranded{o, r})
 }
 
-// onStranded repeats a command at once. A slow member may still deliver the results of older ones,
-// so this one would never be late.
+// onStranded repeats a stranded command at once. A slow member may still be delivering the results
+// of older commands, so this command would never count as late.
 func (w *clientWorker) onStranded(o *clientRequest, r *request.Request) {
 	if o.attempt.request == r && o.isIdempotent() {
 		w.abandon(o)
@@ -62,7 +62,8 @@ func (o *clientRequest) isRepeatedCommand() bool {
 		o.first.Kind == request.Propose && o.isIdempotent() && o.list.client.term == 0)
 }
 
-// isLate reports whether another system is late with an attempt that can be repeated.
+// isLate reports whether a repeatable attempt at a member in another actor system has had no reply
+// for lateTicks.
 func (o *clientRequest) isLate() bool {
 	return o.awaitsReply() && !o.attempt.to.isLocal && o.isIdempotent() &&
 		o.list.client.now()-o.attempt.sentAt >= lateTicks
@@ -73,9 +74,9 @@ func (o *clientRequest) isStuck() bool {
 	return o.isLate() && o.list.client.now()-o.waitsSince() >= lateTicks
 }
 
-// isLeftBehind reports whether an ordered command is late at a member that the client has left. The
-// later commands cannot pass it, so it does not wait there for its whole retry timeout. At a member
-// that works, it is likely to be only slow, and waits longer.
+// isLeftBehind reports whether an ordered command is late at a member that the client has left.
+// Later commands cannot overtake it, so it must not wait there for its whole retry timeout. If that
+// member still works, the command is probably just slow, and gets more time.
 func (w *clientWorker) isLeftBehind(o *clientRequest, now int64) bool {
 	route, to := w.client.route.Load(), o.attempt.to
 	if !o.isOrdered || !o.isIdempotent() || to == route {
@@ -89,7 +90,8 @@ func (w *clientWorker) isLeftBehind(o *clientRequest, now int64) bool {
 }
 
 // leaveStalledMembers repeats the late commands at the members that a leader knows to be stalled.
-// Such a member may still deliver the results of older commands. A stalled leader is no faster.
+// Waiting for a timeout would not work, because a stalled member may still deliver the results of
+// older commands. It does nothing if the leader is stalled, too.
 func (w *clientWorker) leaveStalledMembers(leader *raftpb.Status) {
 	for _, m := range leader.Members {
 		if !isStalled(m) || isStalled(raftstatus.Member(leader, leader.Id)) {

@@ -12,7 +12,7 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// reportPause is the least time between two log records of a client's failures.
+// reportPause is the minimum time between two log records of a client's failures.
 const reportPause = time.Second
 
 // Failures logs and counts the failed commands of a client whose errors reach no callback. It is
@@ -26,7 +26,7 @@ type Failures struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// count failures have happened since loggedAt, and first is the error of the first one.
+	// count is the number of failures since loggedAt, and first is the error of the first of them.
 	count    int64
 	first    error
 	loggedAt time.Time
@@ -35,7 +35,7 @@ type Failures struct {
 	earliest error
 }
 
-// Failures returns the place for failures that reach no callback.
+// Failures returns the collector of the failures that reach no callback.
 func (c *Client) Failures() *Failures { return &c.failures }
 
 // Report records a failure, and does not block.
@@ -48,7 +48,7 @@ func (f *Failures) Report(err error) {
 	f.Log(err)
 }
 
-// Log is Report for a failure that Err leaves out.
+// Log logs and counts a failure like Report, but Err does not include it.
 func (f *Failures) Log(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -94,8 +94,8 @@ func (f *Failures) measure(count int64) {
 	}
 }
 
-// flush logs the failures so far, and the number of commands that a closing client leaves. The
-// process may end next.
+// flush logs the failures so far, and the number of commands that a closing client leaves
+// unfinished. It flushes the logger, because the process may exit next.
 func (f *Failures) flush(left int) {
 	f.publish()
 	if left > 0 {

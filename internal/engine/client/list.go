@@ -15,7 +15,7 @@ type requestList struct {
 	client *Client
 	// countMax and bytesMax limit the admitted requests. A single one may exceed bytesMax.
 	countMax, bytesMax int
-	// hasSessions: the requests are commands in a session.
+	// hasSessions is true if the requests are commands in a session.
 	hasSessions bool
 
 	oldest, newest *clientRequest
@@ -23,38 +23,40 @@ type requestList struct {
 	firstWaiting *clientRequest
 	// firstQueued is the oldest ordered command that is queued, or nil.
 	firstQueued *clientRequest
-	// inState counts the requests in each state. The other two count the ordered ones among them.
+	// inState counts the requests in each state. queuedOrdered and orderedInFlight count only the
+	// ordered commands.
 	inState                        [finished + 1]int
 	queuedOrdered, orderedInFlight int
 	// count and bytes measure the admitted requests. A shared request counts each of its queries.
 	count, bytes int
 	nextSequence uint64
-	// isSending: a goroutine is in sendOrdered.
+	// isSending is true while a goroutine runs the loop of sendOrdered.
 	isSending bool
 
-	// The remaining fields concern commands.
+	// The remaining fields concern commands. session is the ID of the open session, or zero.
 
 	// session is the open one, or zero.
 	session uint64
 	results resultWindow
 	order   commandOrder
 	pace    pace
-	// overload is zero again as soon as no command is queued.
+	// overload is reset as soon as no ordered command is queued.
 	overload overload
-	// isHolding: at the last result, the pace was holding back a command without a callback.
+	// isHolding is true if the pace was holding back a command without a callback when the last
+	// result arrived.
 	isHolding bool
 	// applied counts the commands that have succeeded, and unreported the failed ones whose errors
 	// are on their way to [Failures].
 	applied    uint64
 	unreported int
-	// obstacle is the last rejection since the last result that any command would get, or nil. It
-	// explains the errors of queued commands.
+	// obstacle is the latest rejection that any command would get, or nil if a result has arrived
+	// since. It explains the errors of queued commands.
 	obstacle *raftpb.Rejected
-	// progressAt is the time of the last result, or of a later admission that found nothing to do.
-	// advancedAt is the last time at which the oldest command was found with a result.
+	// progressAt is the time of the last result, or of a later admission into an idle list.
+	// advancedAt is the last time at which the oldest command was seen to have a result.
 	progressAt, advancedAt int64
-	// lastLatency is that of the last result. It and hasResult are zero after a time without
-	// requests.
+	// lastLatency is the latency of the last result. It and hasResult are reset after a period
+	// without requests.
 	lastLatency time.Duration
 	hasResult   bool
 }
@@ -155,8 +157,8 @@ func (l *requestList) admitWaiting() {
 	}
 }
 
-// renumber gives an unordered command that has had no effect the next sequence. As the oldest one,
-// it would stop all others as soon as the session has no room for further results.
+// renumber gives the next sequence to an unordered command that has had no effect. If it stayed the
+// oldest command, it would block all others as soon as the session has no room for more results.
 func (l *requestList) renumber(o *clientRequest) {
 	l.unlink(o)
 	l.link(o, l.firstWaiting)
@@ -165,7 +167,7 @@ func (l *requestList) renumber(o *clientRequest) {
 	l.admitWaiting()
 }
 
-// setState changes the state of a request, and keeps the counts and firstQueued true.
+// setState changes the state of a request, and updates the counts and firstQueued.
 func (l *requestList) setState(o *clientRequest, next state) {
 	former := o.state
 	l.inState[former]--
@@ -194,9 +196,9 @@ func (l *requestList) setState(o *clientRequest, next state) {
 	}
 }
 
-// finish gives a request its outcome, which is its reply if err is nil. It is the one end of all
-// requests. It reports whether a goroutine awaits the outcome. Then the caller gives done its
-// token.
+// finish records the outcome of a request: err, or o.reply if err is nil. Every request ends here.
+// It reports whether a goroutine awaits the outcome, in which case the caller must send a token to
+// o.done.
 func (l *requestList) finish(o *clientRequest, err error) (isAwaited bool) {
 	former := o.state
 	o.err = err
@@ -241,7 +243,8 @@ func (l *requestList) recordResult(o *clientRequest) {
 	next := l.firstQueued
 	l.isHolding = next != nil && next.id.Sequence <= l.order.lastUnawaited &&
 		(l.isHolding || !next.wasSent())
-	// The result of a repeated command may be that of any attempt, so it measures no latency.
+	// The result of a repeated command may come from any of its attempts, so its latency is not
+	// recorded.
 	if o.depth > 0 && o.awaitsReply() && o.attemptsInDoubt == 1 {
 		l.pace.record(durationOf(o.attempt.sentAt), durationOf(now), int(o.depth))
 	}
@@ -264,7 +267,7 @@ func (l *requestList) remove(o *clientRequest) {
 	l.admitWaiting()
 }
 
-// link inserts a request before another one, or with nil at the end.
+// link inserts o before newer, or at the end if newer is nil.
 func (l *requestList) link(o, newer *clientRequest) {
 	if o.newer = newer; newer == nil {
 		o.older, l.newest = l.newest, o
@@ -295,7 +298,7 @@ func (l *requestList) unlink(o *clientRequest) {
 // unfinished returns the number of admitted requests without an outcome.
 func (l *requestList) unfinished() int { return l.inState[queued] + l.inState[inFlight] }
 
-// matching returns the admitted requests that match, from the oldest one on.
+// matching returns the admitted requests that match, oldest first.
 func (l *requestList) matching(matches func(*clientRequest) bool) (found []*clientRequest) {
 	for o := l.oldest; o != l.firstWaiting; o = o.newer {
 		if matches(o) {

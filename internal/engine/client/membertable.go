@@ -14,13 +14,13 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A memberTable has the members that a client knows, and the last report of each. It makes the
+// A memberTable lists the members that a client knows, and the last report of each. It makes the
 // requests for a status on behalf of the worker, which looks for the leader, and of the streams,
 // which check their member. It has no timer and no goroutine, so an idle client costs nothing. It
 // is safe for concurrent use.
 //
-// The table is a process, and the sender of these requests. A rejection does not name its member,
-// so the RequestId of the sender's PID says to which row a reply belongs.
+// The table is an [actor.Process], and the sender of these requests. A rejection does not name its
+// member, so the RequestId of the sender's PID identifies the row to which a reply belongs.
 type memberTable struct {
 	system *actor.ActorSystem
 	id     string
@@ -44,7 +44,8 @@ type memberRow struct {
 
 	report              memberReport
 	askedAt, answeredAt time.Time
-	// answered is closed at the next reply. It is nil unless a request is open, since openedAt.
+	// answered is closed at the next reply. It is nil unless a request is open. openedAt is the
+	// time of the oldest open request.
 	answered chan struct{}
 	openedAt time.Time
 	// owedToWorker counts the worker's requests without a reply.
@@ -76,7 +77,7 @@ func reportOf(s *raftpb.Status) memberReport {
 	return r
 }
 
-// A grade says how well a member serves reads and streams. A higher one is better.
+// A grade rates how well a member can serve reads and streams. Higher is better.
 type grade int
 
 const (
@@ -88,8 +89,8 @@ const (
 const (
 	// reportFreshness is the time for which streams share a report, instead of asking again.
 	reportFreshness = 100 * time.Millisecond
-	// rowLife is the time after its last request for which a member that is no longer known keeps
-	// its row. A stream may still use a voter that has become a learner.
+	// rowLife is how long a member that is no longer known keeps its row after the last request to
+	// it. A stream may still use a voter that has become a learner.
 	rowLife = time.Minute
 )
 
@@ -129,7 +130,8 @@ func (t *memberTable) setMembers(known []*actor.PID) {
 // poll asks a member for its status, which the worker gets as a message.
 func (t *memberTable) poll(member *actor.PID) { t.ask(member, true) }
 
-// check returns a fresh report of a member, or none if the member does not reply in time.
+// check returns a fresh report of a member, or the zero report if the member does not reply in
+// time.
 func (t *memberTable) check(ctx context.Context, member *actor.PID) memberReport {
 	if r := t.row(member); time.Since(r.answeredAt) < reportFreshness {
 		return r.report
@@ -158,7 +160,8 @@ func (t *memberTable) isMissing(member *actor.PID) bool {
 		r.answered != nil && time.Since(r.openedAt) > memberCheckInterval
 }
 
-// serves reports whether a member answers, and leads a term or passes commands on to its leader.
+// serves reports whether a member answers, and either leads the given term or forwards commands to
+// that term's leader.
 func (t *memberTable) serves(member *actor.PID, term uint64) bool {
 	return t.row(member).report.servedTerm == term && !t.isMissing(member)
 }
@@ -183,7 +186,8 @@ func (t *memberTable) find(member *actor.PID) *memberRow {
 	return nil
 }
 
-// ask sends a request, also if one is open: messages can be lost. The next reply closes the result.
+// ask sends a request for a member's status, even if an earlier request is open, because messages
+// can be lost. It returns a channel that is closed at the next reply.
 func (t *memberTable) ask(member *actor.PID, isForWorker bool) <-chan struct{} {
 	t.mu.Lock()
 	r := t.find(member)
@@ -210,7 +214,8 @@ func (t *memberTable) ask(member *actor.PID, isForWorker bool) <-chan struct{} {
 	return answered
 }
 
-// SendUserMessage records a reply. Any other than a status means that the member is not there.
+// SendUserMessage records a reply. Any reply other than a status means that the member is not
+// there.
 func (t *memberTable) SendUserMessage(sender *actor.PID, reply any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

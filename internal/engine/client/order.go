@@ -3,10 +3,11 @@ package client
 import "example.com/raftactor/raftpb"
 
 // The commands of ProposeAsync are ordered. Each attempt names the command's predecessor, and a
-// leader appends it only after that one (/internal/engine/dispatch/order.go). This file has the
-// client's part: who precedes whom, and when another attempt can succeed.
+// leader appends it only after that predecessor (/internal/engine/dispatch/order.go). This file
+// contains the client's part: it decides which command is the predecessor, and when another attempt
+// can succeed.
 //
-// What the predecessor is depends on how the command before has ended:
+// A command's predecessor depends on the state of the previous command:
 //
 //   - It is in flight: it is the predecessor.
 //   - It was applied: there is none, because all later entries follow it.
@@ -27,8 +28,8 @@ type commandOrder struct {
 	// client would send all queued commands each time that the member has room for a few. As TCP's
 	// window does, it grows by one with each result.
 	overloadLimit uint64
-	// lastUnawaited is the sequence of the newest command without a callback, and lastExpiring
-	// that of the newest one among them that ends with its caller's context.
+	// lastUnawaited is the sequence of the newest command without a callback. lastExpiring is the
+	// sequence of the newest command without a callback that ends with its caller's context.
 	lastUnawaited, lastExpiring uint64
 }
 
@@ -77,10 +78,12 @@ func (o *clientRequest) predecessor(lowest uint64) uint64 {
 }
 
 // takeBack prepares the next attempt of a command after a rejection. It reports whether the command
-// has a predecessor. Then it needs no pause, because it waits for the attempts of that one.
+// has a predecessor. If so, the command needs no pause, because it waits for its predecessor
+// anyway.
 func (l *requestList) takeBack(o *clientRequest, code raftpb.Code) (hasPredecessor bool) {
 	if code == raftpb.Code_CHANGE_IN_PROGRESS {
-		// so that the commands behind many such get their turn
+		// The command was refused for its version. Widen the result window and the pace, so that
+		// the commands behind many refused ones still get their turn.
 		l.results.record(0)
 		l.pace.depth = max(l.pace.depth, l.orderedInFlight)
 		l.isHolding = false // they wait for an upgrade now, and may time out

@@ -9,10 +9,11 @@ import (
 )
 
 // The last process of a cluster has no quorum, and closes its groups one after the other. If each
-// waited for its commands anew, the waits would add up. So a client that gives its commands up
-// records an outage. Other clients with a member in the same processes then count the time for
-// which their own commands have been stalled already. An outage says nothing about the groups of
-// other processes, nor to a caller that allows more time: a short wait also ends at a slow command.
+// group waited the full time for its commands, the waits would add up. So a client that gives up
+// its commands records an outage. Other clients with a member in the same processes then count the
+// time for which their own commands have already been stalled. A recorded outage does not apply to
+// the groups of other processes. Nor does it apply to a caller that allows more time, because a
+// short wait may have ended merely at a slow command.
 
 const (
 	// stallTimeout is the time without an applied command after which Await gives up. It allows for
@@ -23,7 +24,7 @@ const (
 	silenceMin, rejectionMin = 500 * time.Millisecond, pauseTicksMax * clientTick
 )
 
-// An outage was recorded at some time, with commands that were stalled for so long.
+// An outage records when a client gave up its commands, and how long they had been stalled.
 type outage struct {
 	recordedAt time.Time
 	stalled    time.Duration
@@ -31,7 +32,8 @@ type outage struct {
 
 func (o outage) isRecent() bool { return time.Since(o.recordedAt) < stallTimeout }
 
-// outages are those that the clients of an actor system have met. It is safe for concurrent use.
+// outages contains the outages that the clients of an actor system have recorded. It is safe for
+// concurrent use.
 type outages struct {
 	mu sync.Mutex
 	// last has the last outage for each of [Client.peers]. Guarded by mu.
@@ -60,8 +62,9 @@ func (s *outages) record(peers []string, p progress) {
 	}
 }
 
-// explains reports whether commands have been stalled for as long as those of a recent outage,
-// which was about as long as the allowed time, or longer.
+// explains reports whether a recent outage at peers justifies giving up the commands in p. That
+// outage must have lasted about as long as the allowed time, or longer. The commands must have been
+// stalled equally long, or have been rejected for rejectionMin.
 func (s *outages) explains(peers []string, p progress, allowed time.Duration) bool {
 	last, ok := s.recent(peers)
 	if !ok || allowed > last.stalled+rejectionMin {

@@ -10,17 +10,18 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A client's own member is one that it was given, and that runs in its actor system. Local queries
-// never leave that member. Other requests leave it when it is late or has no leader, and the client
-// then follows the leader. If it stayed there, the reads of all processes would in time collect at
-// the leader. So a client that is away checks its own member, and returns when that is ready.
+// A client's own member is a configured member that runs in its actor system. Local queries never
+// leave that member. Other requests leave it when it is late or has no leader, and the client then
+// follows the leader. If the client stayed with the leader, the reads of all processes would
+// eventually end up there. So a client that is away checks its own member, and returns when that is
+// ready.
 
 // awayTicks is the time from leaving the own member to the first check, because a member needs some
 // time to notice its own fault. Further checks follow every ownCheckTicks.
 const awayTicks, ownCheckTicks = 300, 100
 
-// ownMember returns the client's own member, or nil. Among several, it prefers the present one. It
-// is safe for concurrent use.
+// ownMember returns the client's own member, or nil. If there are several, it prefers the one that
+// currently gets the requests. It is safe for concurrent use.
 func (c *Client) ownMember() *actor.PID {
 	route := c.route.Load()
 	if route == nil {
@@ -50,13 +51,14 @@ func (o *clientRequest) localDestination() *destination {
 	case own == nil, last == raftpb.Code_STOPPED:
 		return c.runningMember(route)
 	case len(c.members) > 1 && own == route.pid:
-		return route // after a failure, the client tries the next member that it was given
+		return route // after a failure, the client tries the next configured member
 	}
 	return c.resolve(own) // a failure does not change the route
 }
 
-// runningMember returns the route, unless only another member is known to run. Without a majority,
-// other requests take the route round all members, also the silent ones.
+// runningMember returns route, unless that member is missing and a different member is known to
+// run. While the group has no majority, other requests move the route through all members in turn,
+// including the silent ones.
 func (c *Client) runningMember(route *destination) *destination {
 	if c.table.isMissing(route.pid) {
 		if member, _ := c.leaderlessMember(); member != nil {

@@ -8,53 +8,58 @@ import "time"
 // wait in the list, where their outcome is known (wait.go).
 //
 // A high latency alone is no reason to send less: distance and slow disks delay any number of
-// commands alike. Only results that arrive one after the other show that commands take turns. As in
-// TCP's slow start, the commands in flight grow step by step, so that a client sees the backlog of
-// other senders before its next step.
+// commands alike. Only results that arrive one after the other show that commands are queuing. As
+// in TCP's slow start, the commands in flight grow step by step, so that a client sees the backlog
+// of other senders before its next step.
 //
-// The client's unordered commands count as those of another sender. Nothing holds them back, so an
-// ordered command that waited for their number to fall might never leave.
+// The pace treats the client's unordered commands like the commands of another sender. Nothing
+// holds them back, so an ordered command that waited for their number to fall might never leave.
 
 const (
-	// backlogMin is the number of commands that are sent without any measurement. So many finish
+	// backlogMin is the number of commands that are sent without any measurement. That many finish
 	// within the 5 s of Ask even if each takes 300 ms.
 	backlogMin = 16
 	// The commands in flight grow by quickGrowth with each round trip, which reaches the default
-	// InFlightMax in two steps: 16, 256, 4,096. Once they take turns, they grow by slowGrowth.
+	// InFlightMax in two steps: 16, 256, 4,096. Once commands are queuing, they grow by slowGrowth.
 	quickGrowth, slowGrowth = 16, 2
-	// A command with less than tightTime skips these steps, unless it has room for tripsToMeasure:
-	// twice the three round trips that the steps take.
+	// A command whose timeout is below tightTime skips these steps, unless the timeout allows
+	// tripsToMeasure round trips, which is twice as many as the steps take.
 	tightTime, tripsToMeasure = 2 * time.Second, 6
-	// A command plans to spend one part in backlogShare of its time behind its client's others. The
-	// other parts are for senders that add their backlogs before the client has measured them.
+	// A command plans to spend at most 1/backlogShare of its time queued behind the client's other
+	// commands. The rest is for the backlogs that other senders add before the client has measured
+	// them.
 	backlogShare = 3
 	// reserveMax is the time that a command keeps for unforeseen delays after a long wait.
 	reserveMax = 125 * time.Millisecond
 )
 
-// A pace is the speed of a client's ordered commands. Its times are those of the worker's clock.
-// The zero value has no measurement.
+// A pace estimates how fast the group finishes a client's ordered commands. Its times come from the
+// worker's clock. The zero value contains no measurement.
 type pace struct {
-	// latency is that of the last result, which has arrived at resultAt.
+	// latency is the latency of the last result, which arrived at resultAt.
 	latency, resultAt time.Duration
 	// cost is the time that each command in flight adds to a latency. It may be zero.
 	cost time.Duration
-	// depth is the most commands in flight that a result of the present burst has measured.
+	// depth is the highest number of commands in flight that a result of the current burst has
+	// measured.
 	depth int
 	trip  roundTrip
-	// earlierLatency is the first one of the round trip before.
+	// earlierLatency is the first latency of the previous round trip.
 	earlierLatency time.Duration
 }
 
-// A roundTrip has the results from its first one until that of a command which was sent afterwards.
+// A roundTrip summarizes a series of results. It begins with one result, and ends before the first
+// result of a command that was sent after that beginning.
 type roundTrip struct {
 	start, firstLatency time.Duration
-	// gaps counts the times between the results. longestGap may be a stall, or the next sync.
+	// gaps counts the intervals between the results. The estimate leaves out longestGap, which may
+	// be a stall, or the wait for the next sync.
 	gaps       int
 	longestGap time.Duration
 }
 
-// record records the result of a command that was sent with so many in flight, itself included.
+// record records the result of a command. depth is the number of commands that were in flight when
+// it was sent, including itself.
 func (p *pace) record(sentAt, now time.Duration, depth int) {
 	latency, t := now-sentAt, &p.trip
 	if sentAt > t.start || p.depth == 0 || depth == 1 {
@@ -66,7 +71,8 @@ func (p *pace) record(sentAt, now time.Duration, depth int) {
 	if t.gaps > 1 {
 		spread, gaps := now-t.start-t.longestGap, time.Duration(t.gaps-1)
 		p.cost = min(p.cost, (spread+2*clientTick)/gaps) // the clock may hide a tick at each end
-		// The results may be apart only because their commands were. Then the latency stays.
+		// The results may be spread out only because their commands were sent that way. The latency
+		// would then be constant, so only a growing latency raises the cost.
 		if latency-t.firstLatency > t.longestGap {
 			p.cost = max(p.cost, spread/gaps)
 		}
@@ -77,14 +83,16 @@ func (p *pace) record(sentAt, now time.Duration, depth int) {
 	p.latency, p.resultAt, p.depth = latency, now, max(p.depth, depth)
 }
 
-// judge decides about a command that has waited for some time, and has some time left. So many
-// others are in flight, and have seen no result for the stalled time.
+// judge decides whether a command may be sent. The command has waited for the duration waited, and
+// left is the time until its deadline. ahead commands are in flight, and have seen no result for
+// the duration stalled.
 func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason {
-	// Only a latency that two round trips have shown is more than a single delay.
+	// A latency counts as usual only if two round trips have shown it. Otherwise it may be a single
+	// delay.
 	usual := min(p.latency, p.earlierLatency)
-	// The margins are not exact: they are shares with which the load matrix has only few unknown
-	// outcomes. The reserve allows for a latency that varies by a quarter, and costs at most an
-	// eighth of the time that the command has waited, so a new command keeps all of its time.
+	// The margins are empirical: with these fractions, the load matrix has few unknown outcomes.
+	// The reserve allows for a latency that varies by a quarter, and costs at most an eighth of the
+	// time that the command has waited, so a new command keeps all of its time.
 	reserve := min(max(reserveMax, usual/4), waited/8)
 	// A latency may grow by an eighth until the next result. With two reserves here, a lasting
 	// overload leaves room for a backlog of several commands.
@@ -106,8 +114,9 @@ func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason 
 	return paced
 }
 
-// judgeWithGrace is judge for a command that a backlog's latency must not refuse, because quick
-// commands may follow slow ones. Such a command leaves alone, and its grace covers the risk.
+// judgeWithGrace is like judge, but for a command that must not be refused merely because a backlog
+// had a high latency: quick commands may follow slow ones. If judge would hold the command back, it
+// is sent alone, and its grace covers the risk.
 func (p *pace) judgeWithGrace(ahead int, stalled, waited, left time.Duration) waitReason {
 	switch {
 	case left <= refusalLead:
@@ -116,7 +125,7 @@ func (p *pace) judgeWithGrace(ahead int, stalled, waited, left time.Duration) wa
 		return noReason
 	case ahead > 0:
 		return paced
-	case p.depth == 1 && p.latency > left+askGrace/2: // the last one has left alone, too
+	case p.depth == 1 && p.latency > left+askGrace/2: // the last one was sent alone, too
 		return tooLate
 	}
 	return noReason

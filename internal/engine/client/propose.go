@@ -67,7 +67,8 @@ func (c *Client) Ask(ctx actor.Context, command []byte, done func(machine.Result
 }
 
 // AskFor sends a command of an actor, now or later. It does not wait. If the command fails before
-// its admission, Done gets the error at once, and may therefore pass those of earlier commands.
+// its admission, Done gets the error at once, and may therefore run before the callbacks of earlier
+// commands.
 func (c *Client) AskFor(sender *actor.PID, call Call) {
 	if err := c.ask(sender, call); err != nil {
 		c.failCall(&call, err)
@@ -81,7 +82,8 @@ func (c *Client) ask(sender *actor.PID, call Call) error {
 	if isHeld, err := c.versionGate.hold(sender, call); isHeld || err != nil {
 		return err
 	}
-	// A try that finds no room would leave a failed span.
+	// Skip the immediate attempt if it would find no room, because it would leave a failed span in
+	// the trace.
 	isFutile := c.asksWait && tracing.IsTraced(call.Context) && !c.hasRoom(call.Data)
 	if call.After == nil && !c.backlog.isBusy.Load() && !isFutile {
 		err := c.startOrdered(call, 0)
@@ -125,7 +127,7 @@ func (c *Client) startAfterBacklog(call Call) error {
 	return c.startOrdered(call, time.Since(began))
 }
 
-// startOrdered starts an ordered command that has waited for some time since its call.
+// startOrdered starts an ordered command. waited is the time since its call.
 func (c *Client) startOrdered(call Call, waited time.Duration) (err error) {
 	o := newRequest(&c.commands, request.Propose, call)
 	o.isOrdered, o.hasNoCallback, o.dueAt = true, call.Done == nil, c.now()-ticksOf(waited)
@@ -161,7 +163,8 @@ func (c *Client) failCall(call *Call, err error) {
 	}
 }
 
-// reportFailure takes the error of a command without a callback, which may be nil.
+// reportFailure passes the error of a command without a callback to [Failures]. It does nothing if
+// err is nil.
 func (c *Client) reportFailure(err error) {
 	if err != nil {
 		c.failures.Report(err)
@@ -185,7 +188,8 @@ func (c *Client) ProposeFuture(ctx context.Context, command []byte) *actor.Futur
 	if err != nil {
 		finish(err)
 	}
-	// NewFuture returns a pointer until 2025, and an interface since.
+	// NewFuture returns a pointer in versions of Proto.Actor up to 2025, and an interface in later
+	// ones.
 	if pointer, ok := any(future).(*actor.Future); ok {
 		return pointer
 	}

@@ -15,7 +15,7 @@ import (
 
 // A Query is a request of [Client.SendQuery].
 type Query struct {
-	// Payload belongs to the client from then on.
+	// Payload belongs to the client once the query is sent.
 	Payload []byte
 	// IsLocal allows a stale state that has reached MinIndex, as [Client.QueryLocal] does.
 	IsLocal  bool
@@ -30,10 +30,10 @@ type Answer struct {
 	Origin Origin
 }
 
-// An Origin is the member that has answered a query. Only that one has the further pages of a large
-// answer.
+// An Origin is the member that has answered a query. Only that member has the remaining pages of a
+// large answer.
 type Origin struct {
-	// System is that of the client, which closes Closed at its end.
+	// System is the client's actor system. Closed is closed when the client is closed.
 	System *actor.ActorSystem
 	Closed <-chan struct{}
 	Member *actor.PID
@@ -87,7 +87,7 @@ func (c *Client) newQuery(ctx context.Context, q Query) *clientRequest {
 func (o *clientRequest) recordOrigin(to *destination) {
 	origin := &o.target.origin
 	origin.Member = to.pid
-	// The attempt may have named no group, or another one.
+	// The attempt may have named no group, or a different group.
 	if to.isLocal || origin.Group != o.list.client.groupID.Load() {
 		origin.Group = 0
 	}

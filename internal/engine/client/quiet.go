@@ -13,22 +13,23 @@ import (
 )
 
 // A client discovers members only while it has requests, so all the hosts that it knows could be
-// replaced while it is quiet. Asking at intervals would keep an idle group busy. Instead, the
-// client stays connected to all voters, and asks the others when it loses one. While a voter is not
+// replaced while it is idle. Asking at intervals would keep an idle group busy. Instead, the client
+// stays connected to all voters, and asks the others when it loses one. While a voter is not
 // connected, the client asks again, and doubles the pause each time.
 //
-// The replies only renew the list of members. A quiet client must not go over to another group of
-// the name, because its program may hold an index of the former one.
+// The replies only renew the list of members. An idle client must not switch to a different group
+// of the same name, because its program may hold an index of the former group.
 
 // voterPauseMin is the first pause before the client asks the voters again.
 const voterPauseMin = time.Second
 
-// A voterContact has a client's connections to the voters. It belongs to the worker.
+// A voterContact tracks a client's connections to the voters. It belongs to the worker.
 type voterContact struct {
-	// voters are those in other actor systems, from a status with the commit index commitIndex.
+	// voters are the voters in other actor systems, according to a status whose commit index was
+	// commitIndex.
 	voters      []*actor.PID
 	commitIndex uint64
-	// wasFirstListed: a status has listed a member at the first given address.
+	// wasFirstListed is true once a status has listed a member at the first configured address.
 	wasFirstListed bool
 	// connected has the addresses that have answered since their connection was last lost.
 	connected []string
@@ -47,9 +48,10 @@ type (
 	voterAnswered  struct{ status *raftpb.Status }
 )
 
-// keepContact records a status that the worker has accepted. A client with a given member in its
-// own actor system can always ask that one. With a test's timer, real time would make the run
-// unrepeatable.
+// keepContact records a status that the worker has accepted, and keeps the client connected to its
+// voters. It does nothing if a configured member is in the client's own actor system, because the
+// client can always ask that member. It also does nothing with a test's timer, because real time
+// would make the run unrepeatable.
 func (w *clientWorker) keepContact(from *actor.PID, s *raftpb.Status) {
 	c, k := w.client, &w.contact
 	if !w.isRealTime || c.isLocal(from) || slices.ContainsFunc(c.members, c.isLocal) {

@@ -35,7 +35,7 @@ func (c *Client) newRequestTo(
 	return o
 }
 
-// askMember asks only that member.
+// askMember sends a request to exactly the given member, without failover.
 func (c *Client) askMember(
 	ctx context.Context, member *actor.PID, k request.Kind,
 ) (node.Index, error) {

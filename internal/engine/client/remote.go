@@ -17,8 +17,9 @@ import (
 )
 
 // remoteRequests are the requests of a client to members in other actor systems. A request cannot
-// leave its process, so it is sent as a message. This process is the sender of the messages, and
-// the RequestId of its PID says which request a reply belongs to. It is safe for concurrent use.
+// leave its process, so it is sent as a message. This [actor.Process] is the sender of the
+// messages, and the RequestId of its PID identifies which request a reply belongs to. It is safe
+// for concurrent use.
 type remoteRequests struct {
 	system  *actor.ActorSystem
 	id      string
@@ -27,9 +28,10 @@ type remoteRequests struct {
 	writtenGroup atomic.Uint64
 
 	mu     sync.Mutex
-	open   map[uint32]remoteRequest // guarded by mu; also those given up since the last tick
+	open   map[uint32]remoteRequest // guarded by mu; includes those given up since the last tick
 	lastID uint32                   // guarded by mu
-	// isAwaited: awaited has this client, until a tick finds no open request. Guarded by mu.
+	// isAwaited is true while awaited lists this client, which lasts until a tick finds no open
+	// request. Guarded by mu.
 	isAwaited bool
 }
 
@@ -57,7 +59,7 @@ func (r *remoteRequests) close() {
 	r.awaited.remove(r)
 }
 
-// add returns the sender of a request.
+// add registers a request, and returns the PID to use as its sender.
 func (r *remoteRequests) add(c remoteRequest) *actor.PID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -135,8 +137,9 @@ func (r *remoteRequests) reject(address string) {
 	}
 }
 
-// awaitedReplies has the clients of an actor system with open remote requests. So a lost connection
-// visits no others. The zero value is ready for use, and safe for concurrent use.
+// awaitedReplies lists the clients of an actor system that have open remote requests, so that a
+// lost connection need not visit all clients. The zero value is ready for use, and safe for
+// concurrent use.
 type awaitedReplies struct {
 	mu sync.Mutex
 	// Guarded by mu. The clients are numbered, so that a simulation visits them in the same order.

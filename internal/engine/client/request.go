@@ -28,10 +28,11 @@ type Call struct {
 	After <-chan struct{}
 	// Asker is zero unless an actor sends the command.
 	Asker Asker
-	// HasDefaultTimeout reports that the program has not chosen the deadline, which may give way.
+	// HasDefaultTimeout reports that the program has not chosen the deadline, so the client may
+	// extend it.
 	HasDefaultTimeout bool
 
-	// waitsForRoom: without room in the list, the request waits instead of failing.
+	// waitsForRoom makes the request wait if the list is full, instead of failing.
 	waitsForRoom bool
 }
 
@@ -51,15 +52,16 @@ const (
 // Once the request is in its list, the client's mutex guards all fields that change. Its methods
 // expect that mutex to be held, unless they state otherwise.
 type clientRequest struct {
-	// From the admission on, the Data of a command is a copy with the header for id.
+	// Once a command is admitted, its Data is a copy that includes the header for id.
 	Call
-	// first is the first attempt. All others ask for the same. Until the admission, the Payload of
-	// a command is its [session.Draft].
+	// first is the first attempt. Later attempts repeat its arguments. Until the admission, the
+	// Payload of a command is its [session.Draft].
 	first request.Request
 	list  *requestList
 	// target is nil unless the caller cares which member answers.
 	target *target
-	// done is nil unless a goroutine waits for the outcome, and then gets one token.
+	// done is nil unless a goroutine waits for the outcome. It gets one token when the request
+	// finishes.
 	done chan struct{}
 	// waitEnded is nil unless the request has to wait for room, and is closed when that wait ends.
 	waitEnded chan struct{}
@@ -69,7 +71,7 @@ type clientRequest struct {
 	id session.CommandID
 	// after is the sequence of the ordered command before this one, or zero.
 	after uint64
-	// attempt is the last one.
+	// attempt is the latest attempt.
 	attempt attempt
 	// dueAt is the time from which the request may be sent, by the worker's clock: the call of an
 	// ordered command, or the end of a pause.
@@ -79,31 +81,35 @@ type clientRequest struct {
 	reply attemptReply
 	err   error
 
-	// Small fields stand together, because there is a request for each command in flight.
+	// The small fields stand together to save memory, because there is a request for each command
+	// in flight. attemptsInDoubt counts the attempts that may have had an effect, or may still have
+	// one.
 
 	// attemptsInDoubt counts the attempts that may have had an effect, or may still have one.
 	attemptsInDoubt int32
 	// bytes is the size of the command or the query, counted up to 2 GiB.
 	bytes int32
-	// depth counts the commands in flight at the last attempt of an ordered one, itself included.
+	// depth is the number of ordered commands that were in flight at this command's last attempt,
+	// including itself.
 	depth uint16
 	state state
-	// isOrdered: the request is a command of Ask or ProposeAsync. hasNoCallback: the program has
-	// passed none with it, although tracing and the test kit may set Done.
+	// isOrdered is true for a command of Ask or ProposeAsync. hasNoCallback is true if the program
+	// has passed no callback, although tracing and the test kit may still set Done.
 	isOrdered, hasNoCallback bool
-	// hasGrace: the command may outlast its timeout by askGrace.
+	// hasGrace is true if the command may outlast its timeout by askGrace.
 	hasGrace bool
-	// isExpired: the context has ended, so the callback waits for no earlier one.
+	// isExpired is true if the context has ended. The callback then does not wait for earlier
+	// callbacks.
 	isExpired bool
-	// isDropped: the test kit is about to fail the request, which must not be sent.
+	// isDropped is true if the test kit is about to fail the request, which must not be sent.
 	isDropped bool
 	// These count the pauses, the late attempts, and the retries without a pause.
 	pauses, lateCount, quickRetries uint8
-	// detailBytes belongs to reply.
+	// detailBytes is DetailBytes of the reply.
 	detailBytes uint8
 }
 
-// A target has the member of a request.
+// A target records the member that a request must go to, or that has answered it.
 type target struct {
 	// only is the only member to ask, or nil.
 	only *actor.PID
@@ -111,15 +117,16 @@ type target struct {
 	origin Origin
 }
 
-// An attemptReply is the request.Reply with a result, without its small field.
+// An attemptReply is the part of a request.Reply that contains a result. DetailBytes is kept in
+// clientRequest.detailBytes, to save memory.
 type attemptReply struct {
 	Index  node.Index
 	Term   node.Term
 	Result []byte
 }
 
-// newRequest copies a command, which must not happen with the mutex held: an allocation may have to
-// assist the garbage collector, and all other callers would wait for that.
+// newRequest returns a new request. It copies a command, so the caller must not hold the mutex: an
+// allocation may have to assist the garbage collector, and all other callers would wait for that.
 func newRequest(l *requestList, kind request.Kind, call Call) *clientRequest {
 	o := &clientRequest{
 		Call: call, first: request.Request{Kind: kind}, list: l,
@@ -167,7 +174,8 @@ func (o *clientRequest) OnReply(answered *request.Request, r request.Reply) {
 	}
 }
 
-// takeResult takes the mutex, and reports whether done has to get its token.
+// takeResult finishes the request with a result. It takes the mutex, and reports whether the caller
+// must send a token to o.done.
 func (o *clientRequest) takeResult(answered *request.Request, r request.Reply) (isAwaited bool) {
 	c := o.list.client
 	c.mu.Lock()
@@ -203,7 +211,7 @@ func (o *clientRequest) await() (machine.Result, error) {
 		c.mu.Lock()
 		o.expire()
 		c.mu.Unlock()
-		<-o.done // of this outcome or an earlier one; the next request gets the channel
+		<-o.done // take the token in any case: the next request reuses the channel
 	}
 	return o.result()
 }
@@ -258,7 +266,8 @@ func (o *clientRequest) failure(cause error) error {
 	return fmt.Errorf("raft: %s: %w; last rejection: %w", o.describe(), cause, rejected)
 }
 
-// explain is failure for a caller that leaves a shared request. It takes the mutex.
+// explain is like failure, but takes the mutex. It is for a caller that stops waiting for a shared
+// request.
 func (o *clientRequest) explain(cause error) error {
 	c := o.list.client
 	c.mu.Lock()

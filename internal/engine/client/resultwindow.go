@@ -18,23 +18,24 @@ type resultWindow struct {
 }
 
 const (
-	// sessionShare is the part of the group's limit that one client plans for. The rest is for
-	// other clients, and for results that are larger than the recent ones.
+	// sessionShare is the divisor for the group's limit: one client plans for 1/sessionShare of it.
+	// The rest is for other clients, and for results that are larger than the recent ones.
 	sessionShare = 4
 	// unknownResultBytes is the estimate before the first result.
 	unknownResultBytes = 1 << 20
-	// recentResults is the number of results over which the estimate follows a change.
+	// recentResults is the number of results over which meanBytes is averaged.
 	recentResults = 64
 )
 
-// hasRoom reports whether a command may be sent that is so many sequences after the oldest one.
+// hasRoom reports whether a command may be sent whose sequence exceeds the oldest command's by
+// distance.
 func (w *resultWindow) hasRoom(distance uint64) bool {
 	budget := cmp.Or(w.bytesMax, session.BytesMaxDefault) / sessionShare
 	return distance < session.SequencesMax &&
 		distance*cmp.Or(w.meanBytes, unknownResultBytes) <= budget
 }
 
-// record records a result with so many bytes of data.
+// record records a result with dataBytes bytes of data.
 func (w *resultWindow) record(dataBytes int) {
 	stored := uint64(dataBytes) + session.ResultBytes
 	w.meanBytes = (cmp.Or(w.meanBytes, stored)*(recentResults-1) + stored) / recentResults

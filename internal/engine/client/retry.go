@@ -14,8 +14,9 @@ import (
 // it. Both lead to retryOrFail. Except for abandonAll, the functions here expect the mutex to be
 // held.
 
-// onRejected handles the rejection of any attempt. That of a late one matters only if it is the
-// final answer to a read: for a write, the attempt in flight may still have an effect.
+// onRejected handles the rejection of any attempt. The rejection of a late attempt ends the request
+// only if it is the final answer to a read. For a write, the attempt in flight may still take
+// effect.
 func (w *clientWorker) onRejected(o *clientRequest, r *request.Request, rejected *raftpb.Rejected) {
 	if o.state == finished {
 		return
@@ -43,8 +44,8 @@ func (w *clientWorker) abandonAll(l *requestList, matches func(*clientRequest) b
 	}
 }
 
-// abandon goes on without the reply to the attempt in flight, unless that reply is on its way. If
-// another attempt follows, this one stays open.
+// abandon stops waiting for the reply to the attempt in flight, unless that reply is already being
+// delivered. If another attempt follows, the abandoned attempt stays open.
 func (w *clientWorker) abandon(o *clientRequest) {
 	r, to := o.attempt.request, o.attempt.to
 	rejected := reject.New(raftpb.Code_DEADLINE, r.LostOutcome(), "%s has not answered", to.name())
@@ -64,8 +65,8 @@ func (w *clientWorker) abandon(o *clientRequest) {
 func (w *clientWorker) retryOrFail(o *clientRequest, rejected *raftpb.Rejected) {
 	c, code := w.client, rejected.Code
 	o.attempt.request = nil
-	// The deadline of one caller is no sign of a sick member, and another attempt would have no
-	// time. The context ends the request, so that its caller finds the context done.
+	// One caller's deadline is no sign of an unhealthy member, and another attempt would have no
+	// time. Let the context end the request, so that the caller finds its context done.
 	if code == raftpb.Code_DEADLINE && o.isAboutToExpire() {
 		return
 	}
@@ -104,8 +105,8 @@ func (w *clientWorker) learnFrom(o *clientRequest, rejected *raftpb.Rejected) (n
 			w.suspectDeletion()
 		}
 		needsNoPause = o.onlyMember() == nil && o.quickRetries < quickRetriesMax
-		// A member that has just lost the leader names a pause, and holds the next attempt until
-		// there is another leader.
+		// A member that has just lost the leader sets RetryAfterMs, and holds the next attempt
+		// until there is a new leader. So stay with that member.
 		if rejected.RetryAfterMs == 0 || !needsNoPause {
 			w.tryNextMember(o.attempt.to)
 		}
@@ -119,23 +120,24 @@ func (w *clientWorker) learnFrom(o *clientRequest, rejected *raftpb.Rejected) (n
 	return needsNoPause
 }
 
-// lastMoment covers the time by which an attempt, which counts ticks, ends before its context.
+// lastMoment is how much earlier than its context an attempt may time out, because attempts are
+// timed in ticks.
 const lastMoment = 5 * clientTick
 
-// isAboutToExpire reports whether the context of a request ends within a moment.
+// isAboutToExpire reports whether the context of a request ends within lastMoment.
 func (o *clientRequest) isAboutToExpire() bool {
 	deadline, ok := o.deadline()
 	return ok && o.Context.Done() != nil && !o.mayLeaveLate() && time.Until(deadline) <= lastMoment
 }
 
-// recordRejection records a rejection for the request's error. That of a missing member does not
-// replace one that names the missing founders, and the remedy.
+// recordRejection records a rejection for the request's error. The rejection for a missing member
+// does not replace a rejection that names the missing founders and the remedy.
 func (o *clientRequest) recordRejection(r *raftpb.Rejected) {
 	if o.knowsBetterThan(r) {
 		return
 	}
 	isMissing := r.Code == raftpb.Code_UNREACHABLE || r.Code == raftpb.Code_STOPPED
-	if r.Code == raftpb.Code_OUT_OF_ORDER || // the cause is that of an earlier command
+	if r.Code == raftpb.Code_OUT_OF_ORDER || // an earlier command has the real cause
 		isMissing && o.isRetryable(r.Code) && rafterr.IsNotFounded(o.lastRejection) {
 		return
 	}

@@ -19,9 +19,10 @@ type destination struct {
 	pid     *actor.PID
 	process actor.Process // nil if there is no such actor
 	isLocal bool          // in the client's actor system
-	// isRemoting: the member is behind Proto.Actor's remoting.
+	// isRemoting is true if the member is reached through Proto.Actor's remoting.
 	isRemoting bool
-	// isDetour: the client has left the member only for a closer one. Owned by the worker.
+	// isDetour is true if the client has left this member only because another is closer, and not
+	// because of a fault. Owned by the worker.
 	isDetour bool
 }
 
@@ -84,11 +85,12 @@ func (d *destination) sendByRemoting(attempt *request.Request, envelope *actor.M
 	})
 }
 
-// SetFirstSuffix names an end of commands that only the first command of a group needs. The client
-// omits it from the messages to a group that has applied one. Call it before the first command.
+// SetFirstSuffix sets a suffix of commands that only the first command of a group needs. The client
+// strips it from the messages to a group that has already applied a command. Call it before the
+// first command.
 func (c *Client) SetFirstSuffix(suffix string) { c.firstSuffix = []byte(suffix) }
 
-// setGroupID needs no reflection for the frequent requests.
+// setGroupID sets the group id in a request. It avoids reflection for the frequent types.
 func setGroupID(message proto.Message, group uint64) {
 	switch m := message.(type) {
 	case *raftpb.Propose:

@@ -9,7 +9,7 @@ import (
 
 // beginNew lets the goroutine of a caller make the first attempt, unless the request has to wait.
 // That saves a hand-over to the worker. It returns the attempt of an unordered request, or nil. The
-// caller sends that after it has released the mutex, which it then need not take again.
+// caller sends that attempt after it has released the mutex, and thus need not lock it again.
 func (l *requestList) beginNew(o *clientRequest) (*destination, *request.Request) {
 	if o.isOrdered {
 		l.sendOrdered()
@@ -36,7 +36,7 @@ search:
 			due = append(due, o)
 		case paused:
 			dueAt = min(dueAt, o.dueAt)
-		case sessionFull: // as it is for all newer commands
+		case sessionFull: // all newer commands would wait, too
 			break search
 		}
 	}
@@ -77,7 +77,8 @@ func (l *requestList) sendOrdered() {
 	}
 }
 
-// wakeWorkerIfNeeded gives the worker a turn, unless only results can help the queued requests.
+// wakeWorkerIfNeeded gives the worker a turn if requests are queued, unless they can only proceed
+// after further results.
 func (l *requestList) wakeWorkerIfNeeded() {
 	hasUnordered := l.hasSessions && l.inState[queued] > l.queuedOrdered
 	hasOrdered := l.firstQueued != nil && !l.isSending
@@ -143,7 +144,8 @@ func (l *requestList) prepareCommand(o *clientRequest, r *request.Request) {
 	}
 	if o.isOrdered {
 		r.Order = request.Order{
-			// The commands of an expired session have no effect, so they must count for no other.
+			// The stream is the session, if there is one. The commands of an expired session have
+			// no effect, so they must not count as predecessors in a new session.
 			Stream: cmp.Or(id.Session, c.stream), Number: id.Sequence, After: o.predecessor(lowest),
 		}
 		l.order.sent, o.depth = id.Sequence, uint16(l.orderedInFlight)

@@ -42,7 +42,7 @@ func (w *clientWorker) onSessionOpened(r machine.Result, err error) {
 		return
 	}
 	if opening.isRetryable(opening.lastRejection.GetCode()) {
-		return // no command awaited it, and those that have arrived since get another opening
+		return // it was given up as unneeded; newer commands get another opening
 	}
 	for _, o := range l.matching(l.lacksSession) {
 		o.lastRejection = opening.lastRejection

@@ -11,9 +11,9 @@ import (
 )
 
 // A request costs the client and the raft actor more than most queries cost the state machine. So
-// concurrent queries to a member in this actor system share one, as package share describes. The
-// state machine still gets each query by itself, in the order of the calls, and each caller returns
-// as soon as its query has run. So a lookup does not wait for a later scan.
+// concurrent queries to a member in this actor system share one request, as package share
+// describes. The state machine still gets each query by itself, in the order of the calls, and each
+// caller returns as soon as its query has run. So a lookup does not wait for a later scan.
 //
 // A shared request has one attempt. After any rejection, the callers without an answer make
 // requests of their own, with all retries, and with the causes in their errors.
@@ -24,7 +24,7 @@ const sharedQueriesMax, sharedBytesMax = 256, 1 << 10
 // sharedQueries collects the concurrent queries of a client. It is safe for concurrent use.
 type sharedQueries struct {
 	share.Queue[*request.BatchedQuery, struct{}]
-	// unused has queries whose turn is over.
+	// unused contains finished queries for reuse.
 	unused sync.Pool
 }
 
@@ -34,7 +34,7 @@ func (s *sharedQueries) init(c *Client) {
 }
 
 // mayShare reports whether a query may share a request. All concurrent queries must fit into the
-// client's limits, so that none passes another that waits for room.
+// client's limits, so that none overtakes another that waits for room.
 func (c *Client) mayShare(payload []byte) bool {
 	callers, route := c.shared.Callers(), c.route.Load()
 	fits := len(payload) <= sharedBytesMax && callers <= c.queries.countMax &&
@@ -42,7 +42,8 @@ func (c *Client) mayShare(payload []byte) bool {
 	return fits && route != nil && route.isLocal && querybatch.Len(payload) == 0
 }
 
-// queryShared returns the outcome of a query, unless it needs a request of its own.
+// queryShared runs a query in a shared request. isDone is false if the query needs a request of its
+// own.
 func (c *Client) queryShared(
 	ctx context.Context, payload []byte,
 ) (r machine.Result, isDone bool, err error) {
@@ -66,8 +67,8 @@ func (c *Client) queryShared(
 	return machine.Result{Index: reply.Index, Data: reply.Result}, true, nil
 }
 
-// startShared sends a request for some queries. It drops any error, because their callers then ask
-// alone.
+// startShared sends one request for several queries. It drops any error, because each caller then
+// makes its own request.
 func (c *Client) startShared(
 	ctx context.Context, queries []*request.BatchedQuery, e *share.Explainer,
 ) (await func()) {

@@ -12,14 +12,14 @@ import (
 // Each loop over [Client.Applied] could have a subscription of its own. But then each command would
 // cross the network once for each loop, and a client with a few watchers would need a wider link
 // than a follower does (TestClientsShareOneSubscription). So the loops that are at the same index
-// share one subscription, their tap. Two taps merge when they reach the same index, and a loop that
-// falls behind the others leaves.
+// share one subscription, which is called a tap. Two taps merge when they reach the same index, and
+// a loop that falls behind the others leaves its tap.
 
 // taps are the subscriptions of a client at members in other processes. The zero value is empty.
 type taps struct {
 	mu sync.Mutex
-	// open has the taps that a loop can join, by their positions. mu also guards their fields, and
-	// those of their loops.
+	// open contains the taps that a loop can join, by position. mu also guards the fields of all
+	// taps and loops.
 	open map[position]*tap
 }
 
@@ -43,12 +43,13 @@ type tap struct {
 
 // An appliedLoop is the queue of one loop over applied commands.
 type appliedLoop struct {
-	// tap is nil while the loop has none. position then follows the last command in the queue.
+	// tap is nil while the loop has no tap. position is then the position after the last command in
+	// the queue.
 	tap      *tap
 	position position
 	queue    []hooks.Applied
 	bytes    int
-	// err follows the queue.
+	// err is the error that the loop gets after the commands in the queue.
 	err error
 	// changed has a token after a change of the other fields.
 	changed chan struct{}
@@ -94,7 +95,8 @@ func (c *Client) endOfLoop(ctx context.Context) error {
 	}
 }
 
-// take returns the next command of a loop, or its end. A loop without both gets a tap.
+// take returns the next command of a loop, or the error that ends it. If there is neither, it
+// attaches the loop to a tap, unless the loop has one.
 func (ts *taps) take(c *Client, l *appliedLoop) (a hooks.Applied, ok bool, err error) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
@@ -116,7 +118,8 @@ func (ts *taps) take(c *Client, l *appliedLoop) (a hooks.Applied, ok bool, err e
 	return a, false, l.err
 }
 
-// leave takes a loop from its tap. After the last one, it waits for the end of the subscription.
+// leave removes a loop from its tap. If that was the last loop, it cancels the subscription, and
+// waits for it to end.
 func (ts *taps) leave(l *appliedLoop) {
 	ts.mu.Lock()
 	t := l.tap
@@ -207,11 +210,12 @@ func (ts *taps) end(t *tap, err error) {
 	}
 }
 
-// moveTo sets the position of a tap, where no other one is open. The caller holds mu.
+// moveTo sets the position of a tap. No other tap may be open at that position. The caller holds
+// mu.
 func (ts *taps) moveTo(t *tap, p position) {
 	ts.close(t)
 	if t.position = p; p.group == 0 || p.next == 0 {
-		return // another loop with these zeros may mean another place
+		return // zero means unknown, so the tap cannot be shared
 	}
 	if ts.open == nil {
 		ts.open = map[position]*tap{}

@@ -38,9 +38,9 @@ func (w *clientWorker) checkRequests(l *requestList, now int64) {
 	if o := l.oldest; o != nil && o.state == finished && o.err == nil {
 		l.advancedAt = now // its result has arrived during a slow callback
 	}
-	// Commands share their contexts, which may end during the search. Searching from the newest one
-	// on, it finds with each command all older ones of that context, so the callbacks keep their
-	// order.
+	// Commands share their contexts, which may end during the search. Search from the newest
+	// command to the oldest: if a command is found expired, all older commands with the same
+	// context then are, too, so the callbacks keep their order.
 	var timedOut, overdue []*clientRequest
 	for o := l.newest; o != nil; o = o.older {
 		switch {
@@ -68,7 +68,7 @@ func (w *clientWorker) checkRequests(l *requestList, now int64) {
 	}
 }
 
-// wakeAt has the worker check the requests at this time, at the latest.
+// wakeAt makes the worker check the requests no later than at.
 func (w *clientWorker) wakeAt(at int64) { w.nextCheckAt = min(w.nextCheckAt, at) }
 
 func (w *clientWorker) startTicks() {
@@ -84,7 +84,7 @@ func (w *clientWorker) startTicks() {
 	w.discover(w.clock.Ticks()) // now, because the only known member may end soon
 }
 
-// setAlarm has the worker woken at the next tick, or later if nothing is urgent.
+// setAlarm schedules the worker's next wake-up: at the next tick, or later if nothing is urgent.
 func (w *clientWorker) setAlarm() {
 	if !w.ticking.Load() {
 		return
@@ -126,8 +126,8 @@ func (w *clientWorker) isIdle() bool {
 	return c.commands.oldest == nil && c.queries.oldest == nil && c.openings.oldest == nil
 }
 
-// forgetResults follows an idle time. The next commands may be different ones, and the worker's
-// clock may now stand still.
+// forgetResults resets the measurements after an idle period. The next commands may be different
+// ones, and the worker's clock may now stand still.
 func (c *Client) forgetResults() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

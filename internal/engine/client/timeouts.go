@@ -8,14 +8,14 @@ import (
 )
 
 // The pace refuses a command so that its caller can send it again. That must not cost a command
-// that would have been applied without the pace, so the timeout of Ask gives way in two cases:
+// that would have been applied without the pace, so the timeout of Ask is extended in two cases:
 //
 //   - No caller can repeat a command without a callback, so the pace never refuses it, and it does
 //     not time out while the group applies commands. It is held back, so that the commands of
 //     others find a short backlog. Without the pace, it would be in the log by now, so commands
-//     that were held back at the last result also outlast any outage. So do those behind them,
-//     because a slow command looks like an outage. If its caller's context or a closing client
-//     would end a command, it is sent at once, and so are the commands before it.
+//     that were held back at the last result also outlast any outage. So do the commands behind
+//     them, because a slow command looks like an outage. If its caller's context or a closing
+//     client would end a command, it is sent at once, and so are the commands before it.
 //   - Within a deadline, no rule can both send each command that would succeed and know each
 //     outcome. So with the default timeout, a command that has waited in a backlog may await its
 //     result for askGrace longer, as long as results arrive.
@@ -27,8 +27,9 @@ import (
 const (
 	// askGrace covers a wrong prediction for a command that is sent just before its deadline.
 	askGrace = 500 * time.Millisecond
-	// refusalLead is the time before the default timeout at which a command that is held back
-	// fails. A shared timeout may be 20 ms late, and the rest is for the way to the actor's caller.
+	// refusalLead is how long before the default timeout a command that is held back is refused. A
+	// shared timeout may be 20 ms late, and the rest of the lead lets the refusal reach the actor's
+	// caller.
 	refusalLead = askTimeout / 64
 )
 
@@ -38,7 +39,8 @@ type Asker struct{ instance *reenter.Instance }
 // noCallback stands in for the instance of an actor that has passed no callback.
 var noCallback = new(reenter.Instance)
 
-// AskerOf returns the asker whose callback belongs to an instance. That is nil without a callback.
+// AskerOf returns the Asker for the actor instance that a callback belongs to. instance is nil if
+// the actor has passed no callback.
 func AskerOf(instance *reenter.Instance) Asker {
 	if instance == nil {
 		return Asker{noCallback}
@@ -70,7 +72,8 @@ func (o *clientRequest) effectiveContext() context.Context {
 	return o.Context
 }
 
-// grantsGrace reports whether a command with the default timeout leaves a backlog that advances.
+// grantsGrace reports whether a command gets askGrace: it has the default timeout, and has waited
+// in a backlog that is making progress.
 func (l *requestList) grantsGrace(o *clientRequest) bool {
 	return o.HasDefaultTimeout && l.client.isPaced && o.waited() >= longWait && l.hasProgress() &&
 		o.Context.Err() == nil
@@ -90,7 +93,8 @@ func (o *clientRequest) mayLeaveLate() bool {
 	return o.list.client.isPaced && o.Asker.isActor() && o.isUnawaited()
 }
 
-// hasTimedOut reports whether the time of a request is over, and no goroutine waits for that.
+// hasTimedOut reports whether the worker must fail a request because its time is over. It is false
+// if a goroutine waits for the request, because that goroutine watches the context itself.
 func (o *clientRequest) hasTimedOut() bool {
 	if o.done != nil || o.effectiveContext().Err() == nil {
 		return false

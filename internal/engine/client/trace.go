@@ -15,10 +15,10 @@ import (
 
 // A requestTrace is a request that runs within a trace.
 type requestTrace struct {
-	// span gets the events. Unless isOwn, it is that of a larger operation, or nil.
+	// span receives the events. Unless isOwn is true, it belongs to a larger operation, or is nil.
 	span  *tracing.Request
 	isOwn bool
-	// leader is the last one that the client knew when the request began.
+	// leader is the last leader that the client knew when the request began.
 	leader *knownLeader
 }
 
@@ -77,8 +77,8 @@ type tracedRetry struct {
 	cause raftpb.Code
 }
 
-// traceRetry keeps a retry for the span of its request. The opening of a session has none, so its
-// retries count for the commands that wait for it.
+// traceRetry keeps a retry for the span of its request. The opening of a session has no span, so
+// its retries are recorded for the commands that wait for it.
 func (w *clientWorker) traceRetry(o *clientRequest, cause raftpb.Code) {
 	if !w.client.isTraced.Load() {
 		return
@@ -92,7 +92,8 @@ func (w *clientWorker) traceRetry(o *clientRequest, cause raftpb.Code) {
 	}
 }
 
-// recordRetries calls the application's tracer, so the caller does not hold the mutex.
+// recordRetries passes the retries of this turn to their spans. That calls the application's
+// tracer, so the caller must not hold the mutex.
 func (w *clientWorker) recordRetries() {
 	for _, r := range w.retries {
 		r.span.RecordRetry(r.cause)
@@ -100,9 +101,10 @@ func (w *clientWorker) recordRetries() {
 	w.retries = nil
 }
 
-// A leaderHistory lists the leaders of which a client has learned. The client keeps only the last
-// one. A traced request keeps the one of its start, and thereby all later ones, so a change of the
-// leader need not visit the requests. It is safe for concurrent use.
+// A leaderHistory lists the leaders of which a client has learned. It is a linked list, of which
+// the client references only the last element. A traced request references the leader at its start,
+// and through it all later leaders, so a leader change need not visit the requests. It is safe for
+// concurrent use.
 type leaderHistory struct {
 	mu   sync.Mutex // guards changes
 	last atomic.Pointer[knownLeader]
@@ -113,7 +115,7 @@ type knownLeader struct {
 	term  node.Term
 	id    node.ID
 	since time.Time
-	// isNew is false for the first leader that a client finds, which may have led for long.
+	// isNew is false for the first leader that a client finds, which may have led for a long time.
 	isNew bool
 	next  atomic.Pointer[knownLeader]
 }

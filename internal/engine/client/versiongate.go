@@ -24,7 +24,8 @@ type Versions struct {
 	Needed func(command []byte) uint32
 	// Status returns the status of a member.
 	Status func(context.Context) (*raftpb.Status, error)
-	// Running is done when waiting has no use any more, as after the end of the client.
+	// Running is done when there is no point in waiting any more, for example after the client is
+	// closed.
 	Running context.Context
 }
 
@@ -42,8 +43,9 @@ const checkPause, statusPause = 10 * time.Millisecond, 100 * time.Millisecond
 type versionGate struct {
 	Versions
 	backlog *backlog
-	// allowed is the highest version of a command that has passed. The group requires that version
-	// from then on, whereas a version that it has only reached may be rolled back.
+	// allowed is the highest version needed by any command that has passed the gate. The group
+	// requires that version from then on, whereas a version that it has merely reached may still be
+	// rolled back.
 	allowed atomic.Uint32
 
 	// mu is locked before the mutex of the backlog.
@@ -51,7 +53,7 @@ type versionGate struct {
 	// Guarded by mu.
 
 	held    []heldCommand
-	senders map[*actor.PID]bool // of held
+	senders map[*actor.PID]bool // the senders of the commands in held
 }
 
 type heldCommand struct {
@@ -66,7 +68,8 @@ func (c *Client) OrderPerSender(v Versions) {
 	c.versionGate = &versionGate{Versions: v, backlog: &c.backlog, senders: map[*actor.PID]bool{}}
 }
 
-// hold takes a command that has to wait, or returns an error if the backlog is full. g may be nil.
+// hold keeps a command at the gate if it has to wait, and reports whether it has done so. It
+// returns an error if the backlog is full. g may be nil.
 func (g *versionGate) hold(sender *actor.PID, c Call) (isHeld bool, err error) {
 	if g == nil || g.allowed.Load() == g.Own {
 		return false, nil
@@ -80,7 +83,7 @@ func (g *versionGate) hold(sender *actor.PID, c Call) (isHeld bool, err error) {
 	if err := g.backlog.reserve(&c); err != nil {
 		return false, err
 	}
-	c.waitsForRoom = true // the held commands may be more than fit in flight
+	c.waitsForRoom = true // more may be held than fit in flight
 	if len(g.held) == 0 {
 		go g.run()
 	}
@@ -96,7 +99,7 @@ type versionReport struct {
 
 var errNoLeader = errors.New("no leader has reported the group's version")
 
-// run ends when no command is held.
+// run releases held commands as the group's version allows. It returns when no command is held.
 func (g *versionGate) run() {
 	ctx, cancel := context.WithCancel(g.Running)
 	defer cancel()
@@ -121,7 +124,7 @@ func (g *versionGate) poll(ctx context.Context, reports chan<- versionReport) {
 	for ctx.Err() == nil {
 		status, err := g.Status(ctx)
 		r := versionReport{version: status.GetGroupVersion()}
-		if errors.Is(err, raftpb.ErrDenied) { // only the commands themselves can find out
+		if errors.Is(err, raftpb.ErrDenied) { // no status: send the commands to find out
 			r.version = g.Own
 		} else if status.GetLeader() == 0 {
 			r.err = cmp.Or(err, errNoLeader)
@@ -153,7 +156,7 @@ func (g *versionGate) advance(reached uint32) (expired []heldCommand, hasMore bo
 		}
 		return true
 	})
-	g.allowed.Store(allowed) // last, so that no new command passes those of its sender
+	g.allowed.Store(allowed) // last, so that no new command overtakes held ones of its sender
 	if len(g.held) == 0 {
 		g.held = nil
 	}

@@ -20,9 +20,11 @@ var errHoldsUpOthers = errors.New("the command holds up later ones: to let it wa
 
 // versionRefusals are the recent rejections of commands for their version. Owned by the worker.
 type versionRefusals struct {
-	// The present series of refusals has begun at since, and ends at until without a further one.
+	// The current series of refusals began at since. It ends at until, unless another refusal
+	// extends it.
 	since, until int64
-	// heldUp is the newest command that a leader would have accepted but for its predecessor.
+	// heldUp is the sequence of the newest command that a leader has rejected only because its
+	// predecessor was missing.
 	heldUp uint64
 }
 

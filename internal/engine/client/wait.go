@@ -26,7 +26,7 @@ const (
 
 func (r waitReason) endsWithResults() bool { return r >= noRoom }
 
-// waitsFor completes the error of a request that has waited until its end.
+// waitsFor describes each reason, for the error of a request whose context ended while it waited.
 var waitsFor = map[waitReason]string{
 	noSession:        "the group to open a session",
 	noRoom:           "room within InFlightMax and InFlightBytesMax",
@@ -37,10 +37,10 @@ var waitsFor = map[waitReason]string{
 }
 
 const (
-	// progressTime is the time after a result for which the group counts as working. It is the
-	// longest default election timeout, after which the group would replace a silent leader.
+	// progressTime is how long after a result the group still counts as working. It is the longest
+	// default election timeout, after which the group would replace a silent leader.
 	progressTime = time.Second
-	// longWait is the time after which a waiting command shows an overload. It is far above the
+	// longWait is the waiting time of a command that indicates an overload. It is far above the
 	// time of an fsync, and far below the timeout of Ask.
 	longWait = 200 * time.Millisecond
 )
@@ -82,14 +82,15 @@ func (l *requestList) paceVerdict(o *clientRequest) waitReason {
 	}
 	ahead, waited := l.orderedInFlight, o.waited()
 	if !l.isJudged(waited) || o.id.Sequence <= l.order.lastExpiring {
-		return noReason // timeouts.go has the reasons
+		return noReason // see timeouts.go for the reasons
 	}
 	if o.isUnawaited() {
 		return l.unawaitedVerdict(o)
 	}
 	deadline, hasDeadline := o.effectiveContext().Deadline()
 	if d := l.client.drain; !d.deadline.IsZero() && (!hasDeadline || d.deadline.Before(deadline)) {
-		// A closing client ends the command, and counts it. A later command without a callback
+		// The client is closing, and will end this command at the drain's deadline and count it as
+		// unfinished. Do not hold it back if a later command has no callback, because that command
 		// would end together with this one.
 		waited = min(waited, time.Since(d.began))
 		if o.id.Sequence < l.order.lastUnawaited ||
@@ -122,8 +123,9 @@ func (l *requestList) awaitedVerdict(o *clientRequest, waited, left time.Duratio
 	return paced
 }
 
-// unawaitedVerdict keeps the backlog of commands without a callback as short as that of others,
-// which have used about a third of their time when their backlog is longest.
+// unawaitedVerdict decides about a command without a callback. It keeps the backlog of these
+// commands as short as the backlog of awaited commands, which have used about a third of their
+// timeout when their backlog is longest.
 func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	deadline, hasDeadline := o.Context.Deadline()
 	ahead, stalled := l.orderedInFlight, l.stalled()
@@ -135,7 +137,7 @@ func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	}
 	timeout := o.waited() + time.Until(deadline)
 	// No result has arrived while the command waited, so it can time out, and must reach the log
-	// before. Commands that wait for room can time out, too, so a full list cannot wait that long.
+	// before it does. Commands that wait for room can time out, too, so a full list sends sooner.
 	if !l.isHolding && (stalled > timeout/2 || stalled > longWait && l.firstWaiting != nil) {
 		return noReason
 	}
@@ -145,8 +147,8 @@ func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	return noReason
 }
 
-// isJudged reports whether the pace concerns a command. A few new ones pass, unless the results
-// are missing: even a few commands in each timeout can keep a slow group overloaded.
+// isJudged reports whether the pace applies to a command. A few new commands are exempt, unless
+// results have stopped arriving: even a few commands per timeout can keep a slow group overloaded.
 func (l *requestList) isJudged(waited time.Duration) bool {
 	return l.orderedInFlight >= backlogMin || waited >= longWait || l.stalled() > progressTime
 }
@@ -160,7 +162,7 @@ func (l *requestList) stalled() time.Duration { return l.client.since(l.progress
 func (l *requestList) hasProgress() bool { return l.hasResult && l.stalled() <= progressTime }
 
 // explainExpiry returns the error of a request's context. If the request was never sent, the error
-// names the reason, unless a rejection will.
+// also names the reason, unless a rejection is going to explain it.
 func (l *requestList) explainExpiry(o *clientRequest) error {
 	err := o.Context.Err()
 	isListed := o.state == queued || o.waitEnded != nil

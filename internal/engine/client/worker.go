@@ -26,50 +26,51 @@ type clientWorker struct {
 
 	// clock counts ticks while a client of the actor system has requests in flight.
 	clock *ticker.Ticker
-	// ticking: the worker has an alarm, as long as requests are in flight, and for idleTicks
-	// wake-ups afterwards.
+	// ticking is true while the worker has an alarm: as long as requests are in flight, and for
+	// idleTicks wake-ups afterwards.
 	ticking atomic.Bool
 	alarm   *ticker.Alarm
 	// alarmAt is the time of the next wake-up, and nextCheckAt the time at which a pause or a
 	// retry timeout ends next. Both may be noTime.
 	alarmAt, nextCheckAt int64
 	idle                 int
-	// hasCallbacks: the client has had a request whose context only the worker watches.
+	// hasCallbacks is true once the client has had a request whose context only the worker watches.
 	hasCallbacks atomic.Bool
-	// isRealTime: no test has set the timer. Then stoppedAt is the time when the ticks last ended,
-	// or zero, and stoppedTick the clock at that time.
+	// isRealTime is true unless a test has set the timer. If it is true, stoppedAt is the time when
+	// the ticks last stopped, or zero, and stoppedTick is the clock's value at that time.
 	isRealTime  bool
 	stoppedAt   time.Time
 	stoppedTick int64
 
-	// jitter lengthens the pauses that begin in this turn: all by the same, which keeps their
-	// order.
+	// jitter lengthens the pauses that begin in this turn. They all use the same factor, which
+	// keeps their order.
 	jitter float64
 	// sessionRequest is the request that opens a session, or nil.
 	sessionRequest *clientRequest
 	refusals       versionRefusals
-	// retries are those of this turn that traces have yet to get.
+	// retries are the retries of this turn that are not yet recorded in their traces.
 	retries []tracedRetry
 	// due is the buffer of runCallbacks.
 	due []*clientRequest
 
 	// next is the index of the known member to try next. The members are asked for their status at
-	// discoverAt. term is the highest one in a status of the group with the id group, and
-	// leaderTerm the last one with a leader.
+	// discoverAt. term is the highest term in any status from the group whose id is group.
+	// leaderTerm is the last term in which a status named a leader.
 	next       int
 	discoverAt int64
 	group      uint64
 	term       uint64
 	leaderTerm uint64
-	// discoverTerm is the term from which on a result shows that another member may lead. Any
-	// goroutine uses it.
+	// discoverTerm is the lowest term whose results start a search for the leader, because a
+	// different member may lead. Any goroutine may use it.
 	discoverTerm atomic.Uint64
 	// fitLeader is a fit leader that has answered since the members were last asked, or nil.
 	fitLeader *actor.PID
-	// checkAt is the time from which on a late read has the members asked again.
+	// checkAt is the earliest time at which a late read triggers another request for the members'
+	// status.
 	checkAt int64
 	// ownCheckAt is the time of the next check of the own member, while the client is away from it.
-	// mayReturn: the first of these checks has begun.
+	// mayReturn is true once the first of these checks has begun.
 	ownCheckAt int64
 	mayReturn  bool
 	// The worker asks for a deletion at the ticks from inquireAt to inquireUntil.
@@ -93,7 +94,8 @@ type (
 	// ownMemberLeft: the client has left a member in its own actor system.
 	ownMemberLeft struct{ member *actor.PID }
 	ticksNeeded   struct{}
-	// membersNeeded: the client needs the leader, or the members that it was not given.
+	// membersNeeded: the client needs to find the leader, or the members beyond the configured
+	// ones.
 	membersNeeded struct{}
 	ticked        struct{}
 	// workerStopped is posted too late to be delivered. It becomes a dead letter when Proto.Actor
@@ -107,10 +109,11 @@ const (
 	// relaxedTicks is the time between two wake-ups while a local member has all requests. That
 	// member keeps their deadlines, and no attempt is late so soon.
 	relaxedTicks = 50
-	// pauseTicksMax limits the pause before an attempt. The first one is a tick, and each further
-	// one is twice as long. A member may ask for a longer one.
+	// pauseTicksMax limits the pause before an attempt. The first pause is one tick, and each
+	// further pause is twice as long. A member may ask for a longer pause.
 	pauseTicksMax = 10
-	// backoffsMax limits the counts that double a pause or a timeout, far beyond their effect.
+	// backoffsMax caps the counters that double a pause or a timeout. It is far above the value at
+	// which the doubling stops.
 	backoffsMax = 16
 	// quickRetriesMax limits the retries of a request without a pause. When a leader's process
 	// ends, another member holds the request until the next leader is elected.
@@ -119,7 +122,8 @@ const (
 	// the leader answers and after a rejection.
 	discoverTicks, discoverTicksMin = 1000, 100
 	// lateTicks is the time without a reply after which a leader may have fallen silent. The client
-	// then begins to ask the members: they elect another one before the connection ends.
+	// then begins to ask the members who leads, because they elect a new leader before the
+	// connection to the old one times out.
 	lateTicks = 10
 )
 
