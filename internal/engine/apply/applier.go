@@ -20,10 +20,10 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Config has what an applier needs of its member.
+// Config contains what an applier needs from its member.
 type Config struct {
 	Group string
-	// NewMachine creates the machine when the applier starts.
+	// NewMachine creates the state machine when the applier starts.
 	NewMachine func() machine.Machine
 	// CreateSnapshot returns the destination of a snapshot, and whether it wants compressed data.
 	CreateSnapshot func(node.SnapshotMeta) (w node.SnapshotWriter, isCompressed bool, err error)
@@ -37,19 +37,21 @@ type Config struct {
 	RestoreIndex *atomic.Uint64
 	// Hub sends the applied commands to subscribers.
 	Hub *subscribe.Hub
-	// UnappliedBytesMax limits the size of the entries that wait for the machine.
+	// UnappliedBytesMax limits the size of the entries that wait for the state machine.
 	UnappliedBytesMax int
 	// ChecksumEntries is the number of entries between two checksums of the results.
 	ChecksumEntries node.Index
-	// Skip are the indices of the commands that the machine does not get.
+	// Skip are the indices of the commands that the state machine does not get.
 	Skip []node.Index
-	// Skips has those of Skip. The applier adds the indices on trial that it skips.
+	// Skips contains the indices in Skip. The applier adds each index whose command it skips after
+	// a failed trial.
 	Skips *Skips
 	// IsLeader reports whether the member leads. Written by the raft actor.
 	IsLeader *atomic.Bool
 	// IsHalted reports whether the member has failed or begun to stop. Written by the raft actor.
 	IsHalted *atomic.Bool
-	// IsOutvoted reports whether a majority has another state. Written by the raft actor.
+	// IsOutvoted reports whether a majority contradicts the member's state. Written by the raft
+	// actor.
 	IsOutvoted *atomic.Bool
 	// IsSnapshotAwaited reports whether a request waits for a snapshot. Written by the raft actor.
 	IsSnapshotAwaited *atomic.Bool
@@ -57,7 +59,7 @@ type Config struct {
 	FinishedCount *atomic.Uint64
 	// LastIndex is the last index of the log at the member's start.
 	LastIndex node.Index
-	// History is for a machine that reads it.
+	// History is passed to a state machine that implements [hooks.HistoryReader].
 	History hooks.History
 	// OnApplied is nil outside of a simulation, which compares the result of each command.
 	OnApplied func(c machine.Command, result []byte)
@@ -73,8 +75,8 @@ func New(cfg Config) actor.Actor {
 	}
 }
 
-// The applier owns the user's machine. It applies commands, replies to their requests, answers
-// queries, and captures snapshots, in the order of its work.
+// The applier owns the user's state machine. It applies commands, replies to their requests,
+// answers queries, and captures snapshots, in the order of its work.
 type applier struct {
 	Config
 	machine *hooks.Machine
@@ -83,22 +85,22 @@ type applier struct {
 	// applied is the last applied index, and term is its term.
 	applied node.Index
 	term    node.Term
-	// lastCommand is at least the index of the last command that the machine has.
+	// lastCommand is at least the index of the last command that the state machine has applied.
 	lastCommand node.Index
-	// gap is the latest series of entries without commands at which a snapshot was taken.
+	// gap is the latest run of entries without commands that ends at a snapshot.
 	gap subscribe.Gap
-	// storedIndex is the AppliedIndex of a durable machine at its start. Until the applier has
-	// reached it, the state of the machine is ahead.
+	// storedIndex is the AppliedIndex of a durable state machine at its start. Until the applier
+	// has reached that index, the state machine is ahead of the applier.
 	storedIndex node.Index
-	// versions are those since the last restored snapshot. versionFrom is the index from which all
-	// commands have the newest one.
+	// versions lists the group's versions since the last restored snapshot. versionFrom is the
+	// index from which all commands have the newest version.
 	versions    subscribe.Versions
 	versionFrom node.Index
 	batch       batch
 	hashes      stateHashes
 	// batchedLeft counts the queries of the current item that are not in FinishedCount yet.
 	batchedLeft int
-	// failures are those in machine.Trial.Failures.
+	// failures is a copy of the positions stored in machine.Trial.Failures.
 	failures []hooks.Position
 	// skipQuestions are the indices of a Compare of SubjectSkipped that are not applied yet.
 	skipQuestions []node.Index
@@ -108,17 +110,17 @@ type applier struct {
 	sessions *session.Table
 	// results is the checksum of the current block of the log.
 	results blockChecksum
-	// awaited are the requests whose entries are not applied, in the order in which they were
-	// accepted, and queries are those for an index that is not applied.
+	// awaited are the writes whose entries are not applied yet, in the order in which they were
+	// accepted. queries are the reads that wait for an index that is not applied yet.
 	awaited, queries []*request.Request
 	slow             slowQueries
 	headStart        headStart
-	// isSkipping: an older snapshot was skipped. The applier applies and answers nothing until it
-	// has restored the newest.
+	// isSkipping is true after the applier has skipped an outdated snapshot. It then applies and
+	// answers nothing until it has restored the newest snapshot.
 	isSkipping bool
 	// isStopping ends the writing of snapshots. The snapshot writers read it.
 	isStopping atomic.Bool
-	// hasFailed: the machine's state is invalid.
+	// hasFailed is true once the state machine has failed, so that its state is invalid.
 	hasFailed bool
 }
 
@@ -146,7 +148,7 @@ func (a *applier) Receive(ctx actor.Context) {
 		if a.batch.isScheduled = false; !a.hasFailed {
 			a.check(a.applyCollected())
 		}
-	case *actor.Terminated: // a child may have computed a hash, for which the next one has waited
+	case *actor.Terminated: // a hash may have waited for this child to finish
 		if !a.hasFailed && !a.isStopping.Load() {
 			a.hashIfWanted()
 		}
@@ -192,7 +194,7 @@ func (a *applier) start() error {
 	return nil
 }
 
-// setMachine takes a new machine, and reports it to the member.
+// setMachine installs a new state machine, and reports it to the member.
 func (a *applier) setMachine(m *hooks.Machine) error {
 	if m.Machine == nil {
 		return errNoMachine
@@ -209,7 +211,8 @@ func (a *applier) setMachine(m *hooks.Machine) error {
 	return nil
 }
 
-// isAhead reports whether a durable machine has commands after the applied index.
+// isAhead reports whether a durable state machine has already applied commands after the applied
+// index.
 func (a *applier) isAhead() bool { return a.applied < a.storedIndex }
 
 var errNoMachine = errors.New("raft: the newMachine function returned nil")

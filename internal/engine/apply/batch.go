@@ -18,8 +18,9 @@ type batch struct {
 	commands []machine.Command
 }
 
-// applyCollected follows the work that was in the mailbox when the batch began. So a machine that
-// waits for its disk gets everything that has been committed meanwhile at once.
+// applyCollected is a message that the applier sends to itself when it begins a batch, so it
+// arrives after all work that was already in the mailbox. A state machine that waits for its disk
+// thus gets everything that was committed meanwhile in one batch.
 type applyCollected struct{}
 
 func (applyCollected) IgnoreDeadLetterLogging() {}
@@ -42,7 +43,7 @@ func (a *applier) applyCollected() error {
 	return a.apply(entries)
 }
 
-// applyBatch applies the commands in entries with one call of the machine.
+// applyBatch applies the commands in entries with one call of the state machine.
 func (a *applier) applyBatch(entries []node.Entry) error {
 	if a.IsHalted.Load() {
 		return errStopped

@@ -6,12 +6,13 @@ import (
 	"runtime/debug"
 )
 
-// A MachinePanic is a panic in a method of the machine or its view. The member survives it.
+// A MachinePanic is a panic in a method of the state machine or its view. The member survives it.
 type MachinePanic struct{ method, value, Stack string }
 
 func (e *MachinePanic) Error() string { return fmt.Sprintf("%s panicked: %s", e.method, e.value) }
 
-// CallMachine calls a method of the machine or its view, and returns a panic as a [*MachinePanic].
+// CallMachine calls a method of the state machine or its view, and returns a panic as a
+// [*MachinePanic].
 func CallMachine(method string, call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -6,20 +6,21 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Machines must return the same results for the same commands. Members compare a checksum of the
-// results in each block of the log. A difference in their states appears in the results sooner or
-// later.
+// State machines must return the same results for the same commands. Members compare a checksum of
+// the results in each block of the log. A difference in their states appears in the results sooner
+// or later.
 //
-// The answer to a retry may be the result of an earlier program, from a snapshot, so it adds
-// nothing to the checksum. Release 0.5 adds it, and 0.6 has no checksum for such a block. Members
-// compare only blocks with the same bounds. A block with a retry therefore names the index before
-// it as its first one, and both releases ignore it.
+// The answer to a retry may come from a snapshot, and so be the result of an earlier program. It is
+// therefore left out of the checksum. Release 0.5 includes it, and 0.6 has no checksum for such a
+// block. Members compare only blocks with the same bounds. So a block with a retry reports a first
+// index that is too low by one, which makes both releases ignore it.
 
 // A blockChecksum is the checksum of the results in the current block. Owned by the applier.
 type blockChecksum struct {
 	// entries is the length of a block. Constant. Block k ends at k * entries.
 	entries node.Index
-	// first is the first index in sum, next the one to add, and end the last one of the block.
+	// first is the first index that sum covers, next is the next index to add, and end is the last
+	// index of the block.
 	first, next, end node.Index
 	sum              uint32
 	hasRetry         bool

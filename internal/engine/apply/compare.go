@@ -31,7 +31,9 @@ func (a *applier) compare(c *Compare) {
 	}
 }
 
-// answerSkipQuestions reports whether the machine has got the commands, as far as that is known.
+// answerSkipQuestions tells the member, for each index in skipQuestions that is now applied,
+// whether its command was kept from the state machine. It sends no answer if that is no longer
+// known.
 func (a *applier) answerSkipQuestions() {
 	a.skipQuestions = slices.DeleteFunc(a.skipQuestions, func(index node.Index) bool {
 		if known := &a.sessions.Suppressed; index <= a.applied && index >= known.From {

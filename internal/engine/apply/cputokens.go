@@ -17,7 +17,7 @@ import (
 // tokenLease is the time after which a state machine loses its token, because it may hang.
 const tokenLease = 100 * time.Millisecond
 
-// cpuTokens has an element for each token in use.
+// cpuTokens is a semaphore: it contains an element for each token in use.
 type cpuTokens chan struct{}
 
 var tokensOfSystem = persystem.NewSlot(func(*actor.ActorSystem) *cpuTokens {
@@ -46,7 +46,7 @@ func (h *tokenHolder) take() {
 	}
 }
 
-// release returns the token, unless its lease has done so.
+// release returns the token, unless its lease has expired, which has already returned it.
 func (h *tokenHolder) release() {
 	if h.isHeld && h.expiry.Stop() {
 		<-h.tokens

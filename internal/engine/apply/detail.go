@@ -2,7 +2,8 @@ package apply
 
 import "example.com/raftactor/internal/engine/request"
 
-// markDetail marks the end of a command's result that only this release knows.
+// markDetail records in r how many bytes at the end of the result are a detail, which earlier
+// releases do not know. See SplitResult in [hooks.Machine].
 func (a *applier) markDetail(r *request.Reply) {
 	if split := a.machine.SplitResult; split != nil {
 		_, detail := split(r.Result)

@@ -1,22 +1,23 @@
-// Package apply has the applier: the actor that owns the user's machine. [New] creates it. It gets
-// the [Work] of each turn, replies to the requests in it, and reports to the member with messages.
+// Package apply contains the applier: the actor that owns the user's state machine. [New] creates
+// it. It gets the [Work] of each turn, replies to the requests in it, and reports to the member
+// with messages.
 //
 // # Skipping commands
 //
-// An operator can have members skip a command at which the machine fails (skip.go). The setting
-// names an index, with or without a group.
+// An operator can make members skip a command at which the state machine fails (skip.go). The
+// setting names an index, with or without a group.
 //
 // A skip that names its group causes no snapshot. The log still has the command, so the operator
 // can undo a wrong skip by a restart with a corrected setting.
 //
 // An index without a group is ambiguous, because all groups of a process usually share their
 // options. Only a failure shows which group the operator means. The applier therefore tries the
-// command, and undoes and skips it if the machine fails. The member then takes a snapshot, so that
-// a corrected program does not apply the command later.
+// command, and undoes and skips it if the state machine fails. The member then takes a snapshot, so
+// that a corrected program does not apply the command later.
 //
-// A durable machine cannot undo such a trial. A member with a machine of the user's own therefore
-// records the commands at which that machine fails (failures.go). If the machine cannot be
-// replaced, the member skips a recorded command without a trial.
+// A durable state machine cannot undo such a trial. A member with a user-defined state machine
+// therefore records the commands at which it fails (failures.go). If the state machine cannot be
+// replaced by a new one, the member skips a recorded command without a trial.
 //
 // # Comparing states
 //

@@ -17,8 +17,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A step is the handling of one entry: prepare decides, the machine applies the command if it is to
-// get it, and finish replies.
+// A step is the handling of one entry: prepare decides what to do, the state machine applies the
+// command unless it is suppressed, and finish replies.
 type step struct {
 	kind  stepKind
 	reply request.Reply
@@ -32,7 +32,7 @@ type stepKind uint8
 const (
 	stepDone       stepKind = iota // the reply is complete
 	stepApply                      // the machine gets the command
-	stepDuplicate                  // the reply is that of an earlier entry, or reports its loss
+	stepDuplicate                  // the reply repeats an earlier result, or reports its loss
 	stepResultLost                 // other members have a result that this one lacks
 )
 
@@ -98,7 +98,7 @@ func (a *applier) applyEach(entries []node.Entry) (err error) {
 	return nil
 }
 
-// applyCommand has the machine apply a command.
+// applyCommand passes one command to the state machine's Apply.
 func (a *applier) applyCommand(c *machine.Command) (result []byte, err error) {
 	if err := a.callApply("Apply", c, c, func() (err error) {
 		result, err = a.machine.Apply(*c)
@@ -109,8 +109,9 @@ func (a *applier) applyCommand(c *machine.Command) (result []byte, err error) {
 	return result, nil
 }
 
-// callApply is [CallMachine] for a method that applies the commands from first to last. After a
-// runtime.Goexit it cannot return, so it fails the member itself, while the index is known.
+// callApply is [CallMachine] for a method that applies the commands from first to last. If the
+// method calls runtime.Goexit, callApply cannot return an error. It then fails the member itself,
+// so that the error still names the index.
 func (a *applier) callApply(method string, first, last *machine.Command, call func() error) error {
 	hasReturned := false
 	defer func() {
@@ -123,8 +124,9 @@ func (a *applier) callApply(method string, first, last *machine.Command, call fu
 	return err
 }
 
-// applyFailed returns the error of a machine at one of some commands, with the way out, and the
-// stack of a panic. It records the failure of a single command.
+// applyFailed returns the error for a state machine that has failed at one of the commands from
+// first to last. The error includes the remedy, and the stack of a panic. If there is only one
+// command, it also records the failure.
 func (a *applier) applyFailed(first, last *machine.Command, err error) error {
 	failure := &rafterr.MachineError{Kind: raftpb.Failure_COMMAND, Stack: stackOf(err)}
 	indices, index := fmt.Sprintf("one of the indices %d to %d", first.Index, last.Index), "INDEX"
@@ -140,7 +142,8 @@ func (a *applier) applyFailed(first, last *machine.Command, err error) error {
 	return failure
 }
 
-// prepare updates the sessions and the version, and decides what the machine gets of an entry.
+// prepare updates the sessions and the version, and decides whether the state machine gets the
+// entry's command.
 func (a *applier) prepare(e *node.Entry, s *step) error {
 	s.reply = request.Reply{Index: e.Index, Term: e.Term}
 	if e.Kind != node.EntryCommand {

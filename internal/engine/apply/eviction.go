@@ -2,8 +2,8 @@ package apply
 
 import "example.com/raftactor/node"
 
-// EvictionDue: after the entry at Index, which has Term, the table of sessions needs an opening
-// entry with this limit on sessions.
+// EvictionDue reports that the session table needs an eviction after the entry with Index and Term.
+// The leader must append an opening entry with the limit SessionsMax.
 type EvictionDue struct {
 	Index       node.Index
 	Term        node.Term

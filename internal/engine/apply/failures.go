@@ -7,8 +7,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// loadFailures reads the notes of earlier starts. Without them, a command is tried again, so an
-// error fails no member.
+// loadFailures reads the failures that earlier starts have recorded. A read error does not fail the
+// member, because without the notes, a command is merely tried again.
 func (a *applier) loadFailures() {
 	if a.machine.Trial.Failures == nil {
 		return
@@ -17,15 +17,17 @@ func (a *applier) loadFailures() {
 	if a.failures, err = a.machine.Trial.Failures.Load(); err != nil {
 		a.Logger.Warn("reading the note of failed commands", "error", err)
 	}
-	// A machine that can be replaced gets every trial, so that members with and without a note
-	// decide alike. It has no state yet.
+	// If the state machine can be replaced, drop the notes and run every trial, so that members
+	// with and without notes decide alike. Replacing it as a test is safe here, because it has no
+	// state yet.
 	if len(a.failures) > 0 && len(a.machine.Trial.Indices) > 0 && a.replaceMachine() == nil {
 		a.failures = nil
 		a.saveFailures()
 	}
 }
 
-// hasFailedAt reports whether the machine has failed at this entry, and not only at its index.
+// hasFailedAt reports whether the state machine has failed at this very entry, and not just at an
+// entry with the same index.
 func (a *applier) hasFailedAt(e *node.Entry) bool {
 	return slices.Contains(a.failures,
 		hooks.Position{Index: e.Index, Term: e.Term, Time: e.Time})
@@ -38,7 +40,7 @@ func (a *applier) recordFailure(p hooks.Position) {
 	}
 }
 
-// dropOutdatedFailures drops the commands that the member has passed, and does not skip.
+// dropOutdatedFailures forgets the failures at applied indices that the member does not skip.
 func (a *applier) dropOutdatedFailures() {
 	count := len(a.failures)
 	a.failures = slices.DeleteFunc(a.failures, func(p hooks.Position) bool {

@@ -3,18 +3,21 @@ package apply
 import "time"
 
 const (
-	// slowRunMin is the time from which on a run of entries counts as slow.
+	// slowRunMin is the duration from which a run of entries counts as slow.
 	slowRunMin = 50 * time.Millisecond
-	// headStartTime lets a caller wake up and lock the state. It costs a slow machine 2 % at most.
+	// headStartTime lets a caller wake up and lock the state. It slows a slow state machine down by
+	// at most 2 %.
 	headStartTime = time.Millisecond
 )
 
 // A headStart keeps a read from waiting for a later command. The caller of a Ready request reads
 // the state on its own goroutine. The applier would lock the state for its next command before that
-// goroutine wakes up, and a slow command could then take the rest of the caller's time. So a slow
-// machine pauses after such a reply. The zero value is ready for use.
+// goroutine wakes up, and a slow command could then take the rest of the caller's time. So if the
+// state machine is slow, the applier pauses briefly after such a reply. The zero value is ready for
+// use.
 type headStart struct {
-	// isSlow: a run was slow since the last pause. isDue: a Ready request was answered after it.
+	// isSlow is true if a run has been slow since the last pause. isDue is true if a Ready request
+	// was answered after that run.
 	isSlow, isDue bool
 }
 
@@ -26,7 +29,7 @@ func (h *headStart) recordRun(start time.Time) {
 // recordReady records the reply to a Ready request.
 func (h *headStart) recordReady() { h.isDue = h.isSlow }
 
-// give pauses if a caller is about to read the state of a slow machine.
+// give pauses if a caller is about to read the state of a slow state machine.
 func (h *headStart) give() {
 	if h.isDue {
 		*h = headStart{}

@@ -8,21 +8,25 @@ import (
 const (
 	// workSlice is the time for which a snapshot works between two pauses.
 	workSlice = time.Millisecond
-	// pauseFactor is the ratio of a pause to the work before it. pauseMax limits it, because a
-	// machine that takes long for one piece probably waits for something else than the CPU.
+	// pauseFactor is the ratio of a pause to the work before it. pauseMax limits the pause, because
+	// a state machine that takes long for one piece is probably waiting for something other than
+	// the CPU.
 	pauseFactor = 2
 	pauseMax    = 20 * time.Millisecond
 )
 
-// A pacer makes a snapshot leave room for commands. All members take theirs at the same index, and
-// each would otherwise keep a CPU busy for seconds. Without commands, there are no pauses.
+// A pacer throttles the writing of a snapshot, so that it leaves CPU time for commands. All members
+// take their snapshots at the same index, and each would otherwise keep a CPU busy for seconds. It
+// does not pause while no commands are applied.
 type pacer struct {
-	// isAwaited: a request waits for the snapshot, and may have a timeout. Then there are none.
+	// isAwaited is true while a request waits for the snapshot. There are no pauses then, because
+	// the request may have a timeout.
 	isAwaited *atomic.Bool
-	// applied is the index of the machine, and seen its value at the start of the present slice.
+	// applied is the state machine's applied index. seen is its value at the start of the current
+	// slice.
 	applied *atomic.Uint64
 	seen    uint64
-	// worked is the time of the present slice, apart from that since resumed.
+	// worked is the working time in the current slice, without the time since resumed.
 	worked  time.Duration
 	resumed time.Time
 }
@@ -31,13 +35,15 @@ func newPacer(applied *atomic.Uint64, isAwaited *atomic.Bool) pacer {
 	return pacer{isAwaited: isAwaited, applied: applied, seen: applied.Load(), resumed: time.Now()}
 }
 
-// endPiece follows a piece of the machine's work, and reports whether that ends a slice.
+// endPiece is called after each piece of the state machine's work. It reports whether the slice is
+// used up.
 func (p *pacer) endPiece() bool {
 	p.worked += time.Since(p.resumed)
 	return p.worked >= workSlice
 }
 
-// pause follows a slice. It sleeps if commands were applied in that slice, or in the pause before.
+// pause is called at the end of a slice. It sleeps if commands were applied during that slice, or
+// during the pause before it.
 func (p *pacer) pause() {
 	if applied := p.applied.Load(); applied != p.seen && !p.isAwaited.Load() {
 		p.seen = applied
@@ -46,5 +52,5 @@ func (p *pacer) pause() {
 	p.worked = 0
 }
 
-// resume precedes the next piece. The time since pause does not count as work.
+// resume is called before the next piece of work. The time since endPiece does not count as work.
 func (p *pacer) resume() { p.resumed = time.Now() }

@@ -48,8 +48,9 @@ func (a *applier) serve(c *request.Request) {
 	a.complete(c, r)
 }
 
-// serveBatch answers the queries of a batch in order, each as soon as it has run. It passes over a
-// query that needs more than a call of the machine, whose caller then asks alone.
+// serveBatch answers the queries of a batch in order, each as soon as it has run. It skips slow
+// queries and requests for pages, which need more than a call of Query. Their callers then make
+// their own requests.
 func (a *applier) serveBatch(c *request.Request) {
 	querier, pager := a.machine.SlowQuerier, a.machine.Pager
 	for q := c.Batch().Next(); q != nil && !c.Answered.Load(); q = c.Batch().Next() {
@@ -63,7 +64,7 @@ func (a *applier) serveBatch(c *request.Request) {
 			return
 		}
 		c.FinishNext(runs)
-		if a.batchedLeft > 0 { // otherwise the batch has waited for its index, and is counted
+		if a.batchedLeft > 0 { // zero if the batch was queued, and thus counted already
 			a.batchedLeft--
 			a.FinishedCount.Add(1)
 		}
@@ -75,8 +76,8 @@ func (a *applier) answerQuery(payload []byte) request.Reply {
 	return request.Reply{Index: a.applied, Result: result, Rejected: rejected}
 }
 
-// query queries the machine. An error or a panic fails this query only. It is safe for
-// concurrent use.
+// query calls a query function of the state machine. An error or a panic fails this query only. It
+// is safe for concurrent use.
 func (a *applier) query(call func() ([]byte, error)) (result []byte, rejected *raftpb.Rejected) {
 	err := CallMachine("Query", func() (err error) {
 		result, err = call()

@@ -10,7 +10,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// suppressedReply returns the reply to a command that its session keeps from the machine.
+// suppressedReply returns the reply to a command that its session keeps from the state machine.
 func suppressedReply(
 	id session.CommandID, verdict session.Verdict, known session.Result,
 ) (stepKind, request.Reply) {

@@ -19,8 +19,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// restore restores a snapshot, unless a newer one has replaced it, whose work follows. Then its
-// file may be gone.
+// restore restores a snapshot. It skips the snapshot if a newer one has replaced it: the work item
+// for the newer one follows, and the file of the older one may be gone.
 func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 	meta := m.Meta
 	state, err := a.Storage.OpenSnapshot(meta)
@@ -78,15 +78,16 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 	return nil
 }
 
-// hasStateOf reports whether a durable machine has all commands that a snapshot covers. The last
-// entries before a snapshot need not be commands.
+// hasStateOf reports whether a durable state machine has already applied all commands that a
+// snapshot covers. Comparing indices is not enough, because the last entries before a snapshot need
+// not be commands.
 func (a *applier) hasStateOf(m *RestoreSnapshot) bool {
 	errMissing := errors.New("the machine lacks a command")
 	return a.storedIndex > 0 &&
 		a.replay(m, a.storedIndex+1, func(*machine.Command) error { return errMissing }) == nil
 }
 
-// rebuild builds the state of a snapshot in a new machine, if the log still has all entries.
+// rebuild builds the state of a snapshot in a new state machine, if the log still has all entries.
 func (a *applier) rebuild(m *RestoreSnapshot) error {
 	if m.First > 1 {
 		return fmt.Errorf("it starts at index %d", m.First)
@@ -103,8 +104,8 @@ func (a *applier) rebuild(m *RestoreSnapshot) error {
 
 var errDurable = errors.New("the machine is durable")
 
-// replaceMachine replaces a machine that has failed, perhaps halfway and with a lock held, by one
-// in the initial state.
+// replaceMachine replaces a failed state machine by a new one in the initial state. The failed one
+// cannot be reused, because it may have stopped halfway, with a lock held.
 func (a *applier) replaceMachine() error {
 	if a.isDurable() {
 		return errDurable

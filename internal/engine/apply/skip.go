@@ -14,8 +14,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Skips are the indices that a member skips: those of its configuration, and those on trial whose
-// commands have failed, or may have. It is safe for concurrent use.
+// Skips lists the indices that a member skips: the indices in its configuration, and the indices on
+// trial whose commands have failed, or may have failed. It is safe for concurrent use.
 type Skips struct {
 	mu      sync.Mutex
 	indices []node.Index // guarded by mu
@@ -40,7 +40,8 @@ func (s *Skips) All() []node.Index {
 // newMachine returns a machine in its initial state.
 func (a *applier) newMachine() *hooks.Machine { return hooks.MachineOf(a.NewMachine()) }
 
-// skip keeps a command from subscribers, and rejects its requests.
+// skip records that a command is skipped, so that subscribers do not get it, and its requests are
+// rejected.
 func (a *applier) skip(index node.Index, id *session.CommandID, s *step) {
 	a.Logger.Warn("command skipped", "index", uint64(index))
 	a.sessions.Suppressed.Add(index)
@@ -48,7 +49,7 @@ func (a *applier) skip(index node.Index, id *session.CommandID, s *step) {
 	s.kind, s.reply = stepDone, skippedReply(index)
 }
 
-// skipSetting returns the value of Options.Skip that skips a further index.
+// skipSetting returns the value of Options.Skip that skips index in addition to the current ones.
 func (a *applier) skipSetting(index string) string {
 	elements := slices.Clone(a.machine.Trial.Setting)
 	if elements == nil { // the member has only a Config
@@ -88,14 +89,15 @@ func (a *applier) applyOnTrial(e *node.Entry) error {
 		if err := a.try(&s); err != nil {
 			return err
 		}
-	case stepResultLost: // a durable machine does not show whether it has got the command
+	case stepResultLost: // a durable state machine may have skipped it
 		a.Skips.Add(e.Index)
 	}
 	a.finish(e, &s)
 	return nil
 }
 
-// try has the machine apply a command. After a failure, it undoes and skips the command.
+// try passes a command to the state machine on trial. After a failure, it undoes and skips the
+// command.
 func (a *applier) try(s *step) (failure error) {
 	index := s.command.Index
 	setting := a.skipSetting(fmt.Sprint(index))
@@ -119,14 +121,15 @@ func (a *applier) try(s *step) (failure error) {
 	return nil
 }
 
-// reportFailedTrial has the member report a skip, compare it, and record it in a snapshot.
+// reportFailedTrial makes the member report a skip, compare it, and record it in a snapshot.
 func (a *applier) reportFailedTrial(index node.Index) {
 	a.Skips.Add(index)
 	a.compare(&Compare{Subject: node.SubjectSkipped, Index: index})
 	a.ctx.Send(a.Member, &TrialFailed{Index: index})
 }
 
-// applyAlone applies one command with the method that the machine usually gets it by.
+// applyAlone applies one command, with ApplyBatch if the state machine has that method, and
+// otherwise with Apply.
 func (a *applier) applyAlone(c *machine.Command) ([]byte, error) {
 	if a.batch.machine == nil {
 		return a.applyCommand(c)
@@ -138,11 +141,11 @@ func (a *applier) applyAlone(c *machine.Command) ([]byte, error) {
 	return results[0], nil
 }
 
-// prepareUndo returns a function that brings the present state back after the command at an index
-// has failed, perhaps halfway and with a lock held.
+// prepareUndo returns a function that restores the current state if the command at index fails,
+// even if it fails halfway and with a lock held.
 func (a *applier) prepareUndo(index node.Index) (undo func() error) {
 	if a.isDurable() {
-		// Its memory may have half of the command, and a second instance would share its files.
+		// Its memory may reflect half of the command, and a second instance would share its files.
 		return func() error { return errDurable }
 	}
 	var state bytes.Buffer

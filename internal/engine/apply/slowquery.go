@@ -13,12 +13,13 @@ import (
 )
 
 const (
-	// slowQueriesMax and slowQueryBytesMax limit the queries that have left the applier. They do
-	// not count as pending, or watchers would take the room of reads.
+	// slowQueriesMax and slowQueryBytesMax limit the slow queries that run outside the applier.
+	// These do not count as pending requests, or watchers would use up the limit for reads.
 	slowQueriesMax    = 1 << 16
 	slowQueryBytesMax = 64 << 20
-	// slowQueryMax limits the timeout of a slow query, of which it may use three quarters. It is a
-	// client's retryTimeoutMin: after that, the client asks the next member, which may be unwell.
+	// slowQueryMax caps the timeout of a slow query, which may run for three quarters of its
+	// timeout. It equals a client's retryTimeoutMin: after that time, the client asks the next
+	// member, which may be unhealthy.
 	slowQueryMax = 2 * time.Second
 )
 
@@ -38,7 +39,8 @@ func (s *slowQueries) stop() {
 	}
 }
 
-// startSlowQuery reports whether the query is a slow one, which then gets its reply later.
+// startSlowQuery starts a slow query on its own goroutine, which replies later. It returns false if
+// the query is not slow.
 func (a *applier) startSlowQuery(c *request.Request) bool {
 	querier := a.machine.SlowQuerier
 	if querier == nil || !querier.IsSlow(c.Payload) {

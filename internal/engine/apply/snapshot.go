@@ -13,8 +13,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// takeSnapshot captures a view of the machine. A child writes it, while the applier applies further
-// entries.
+// takeSnapshot captures a view of the state machine. A child actor writes it, while the applier
+// applies further entries.
 func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 	meta := m.Meta
 	if meta.Index != a.applied {
@@ -52,8 +52,9 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 	return nil
 }
 
-// recordGap records the last entries of a snapshot that are no commands, such as those of
-// elections. A subscriber that has the last command misses nothing with them, also after a restart.
+// recordGap records the run of entries without commands, such as the entries of elections, at the
+// end of a snapshot. A subscriber that has received the last command misses nothing if these
+// entries are compacted, even after a restart.
 func (a *applier) recordGap(snapshot node.Index) {
 	gap := subscribe.Gap{Lo: a.lastCommand + 1, Hi: snapshot + 1}
 	if gap.Lo <= a.gap.Hi { // no command has followed the last gap

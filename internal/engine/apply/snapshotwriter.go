@@ -15,15 +15,15 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A snapshotWriterActor writes a view of the machine to the storage, reports SnapshotEnded, and
-// stops.
+// A snapshotWriterActor writes a view of the state machine to the storage, reports SnapshotEnded,
+// and stops.
 type snapshotWriterActor struct {
 	create func(node.SnapshotMeta) (w node.SnapshotWriter, isCompressed bool, err error)
 	member *actor.PID
 	meta   node.SnapshotMeta
 	header []byte
 	view   machine.View
-	// isStopping: the member stops, so the snapshot is not needed.
+	// isStopping is true once the member stops, so that the snapshot is no longer needed.
 	isStopping *atomic.Bool
 	pacer      pacer
 	tokens     cpuTokens
@@ -50,7 +50,7 @@ func (s *snapshotWriterActor) write(ended *SnapshotEnded) error {
 		return fmt.Errorf("raft: creating the snapshot at %d: %w", s.meta.Index, err)
 	}
 	defer writer.Abort()
-	// The pacer follows the compression, which thus counts as work.
+	// The pacer is downstream of the compression, which thus counts as work.
 	written := &errorRecordingWriter{
 		to: writer, isStopping: s.isStopping, pacer: s.pacer, token: tokenHolder{tokens: s.tokens},
 	}
@@ -90,9 +90,10 @@ func (s *snapshotWriterActor) releaseView() error {
 	})
 }
 
-// An errorRecordingWriter records the errors of the storage, to distinguish them from those of the
-// machine. Its writes are paced, and fail when the member stops. A view with long work between its
-// writes makes empty ones, which show the member that the snapshot does not hang.
+// An errorRecordingWriter records the errors of the storage, to distinguish them from errors of the
+// state machine. Its writes are paced, and fail when the member stops. A view that works for long
+// between its writes also makes empty writes, which show the member that the snapshot does not
+// hang.
 type errorRecordingWriter struct {
 	to         io.Writer
 	isStopping *atomic.Bool
@@ -102,7 +103,8 @@ type errorRecordingWriter struct {
 	err        error
 }
 
-// smallWriteBytes is the size below which a write costs less than passing a token on would.
+// smallWriteBytes is the size below which a write keeps the CPU token, because passing it on would
+// cost more than the write.
 const smallWriteBytes = 4 << 10
 
 // fill lets a state machine write all its data, and returns their size before the compression.
@@ -112,7 +114,7 @@ func (w *errorRecordingWriter) fill(isCompressed bool, write func(io.Writer) err
 	return compress.Write(w, isCompressed, write)
 }
 
-// resume precedes each piece of the state machine's work.
+// resume is called before each piece of the state machine's work.
 func (w *errorRecordingWriter) resume() {
 	w.token.take()
 	w.pacer.resume()

@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// hashCostPerEntry is the time that a busy member spends on hashes, for each entry at most.
+	// hashCostPerEntry limits the time that a busy member spends on hashes, averaged per entry.
 	hashCostPerEntry = time.Microsecond
-	// leaderStallMax is the time for which a leader may hold up commands for a hash. If its machine
-	// needs longer, only the followers compare, for whom no proposal waits, until results differ.
+	// leaderStallMax is the time for which a leader may hold up commands for a hash. If capturing
+	// the state takes longer, only the followers hash their states, because no proposal waits for
+	// them. The leader joins in when results differ.
 	leaderStallMax = 100 * time.Millisecond
 )
 
@@ -30,7 +31,8 @@ type stateHashes struct {
 	demanded node.Index
 	// stall is the time that the last capture of the state has taken, for a hash or a snapshot.
 	stall time.Duration
-	// last is the newest hash, or nil. The child that computes it writes both fields.
+	// last is the newest hash, or nil. The child actor that computes a hash sets last, and clears
+	// isRunning.
 	last      atomic.Pointer[Found]
 	isRunning atomic.Bool
 }
@@ -81,7 +83,7 @@ func (a *applier) hashIfWanted() {
 	}
 }
 
-// hash captures the state, and has a child compute its hash.
+// hash captures the state, and spawns a child actor that computes its hash.
 func (a *applier) hash() {
 	h := &a.hashes
 	if h.machine == nil || h.isRunning.Load() || a.isAhead() || a.isSkipping {

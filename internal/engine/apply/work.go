@@ -10,7 +10,7 @@ import (
 // Work is the work that one turn of the raft actor has for the applier, in order.
 type Work struct {
 	Items []any
-	// early counts the items that can wait for others.
+	// early counts the items from AddEarly, which need not be delivered until other work is.
 	early int
 	// batched counts the queries in the batches among the items.
 	batched   int
@@ -20,7 +20,7 @@ type Work struct {
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
 func (*Work) IgnoreDeadLetterLogging() {}
 
-// applierWorks has finished work for reuse.
+// applierWorks contains finished work for reuse.
 var applierWorks = sync.Pool{New: func() any { return &Work{} }}
 
 // NewWork returns empty work. The applier reuses it when it is done.
@@ -62,7 +62,7 @@ func (w *Work) AddRun(entries []node.Entry) {
 // Run is a run of committed entries.
 type Run struct{ Entries []node.Entry }
 
-// RestoreSnapshot has the machine restore a snapshot.
+// RestoreSnapshot makes the state machine restore a snapshot.
 type RestoreSnapshot struct {
 	Meta node.SnapshotMeta
 	// First is the first index in the log. InMemory are the entries from there on, as far as the
@@ -71,7 +71,8 @@ type RestoreSnapshot struct {
 	InMemory []node.Entry
 }
 
-// Compare requests a [Found] for an index. There is none if the value is not known.
+// Compare requests a [Found] for an index. The applier sends no reply if it does not know the
+// value.
 type Compare struct {
 	Subject node.Subject
 	Index   node.Index

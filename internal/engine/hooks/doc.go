@@ -16,7 +16,7 @@
 // A member resolves each contract once, when it starts, and keeps the result in a field that may be
 // nil.
 //
-// A user's wrapper, such as one that measures the store, has only the public methods. It keeps the
-// others with a method Unwrap, which [As] follows. Without one, [Hides] finds the wrapped value,
-// and the member logs a [Loss].
+// A user's wrapper, such as one that measures the store, has only the public methods. The other
+// methods stay available if the wrapper has a method Unwrap, which [As] follows. Otherwise [Hides]
+// detects the wrapped value, and the member logs a [Loss].
 package hooks

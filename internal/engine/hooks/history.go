@@ -21,7 +21,7 @@ func PositionOf(c machine.Command) Position { return Position{c.Index, c.Term, c
 // A History distinguishes the old entries of a member from new ones, without its wall clock. It is
 // safe for concurrent use.
 type History interface {
-	// Start returns the moment of the member's start, and Now the present one.
+	// Start returns the moment of the member's start, and Now returns the current moment.
 	Start() Moment
 	Now() Moment
 	// ShareResults lets the member send results to subscribers that ask for them.
@@ -29,24 +29,24 @@ type History interface {
 	// GroupID returns Status.GroupId, which is zero until the member has founded or joined its
 	// group.
 	GroupID() uint64
-	// HasBegunEmpty reports whether the member knows that the group with that ID was bootstrapped,
-	// and neither restored, recovered nor imported.
+	// HasBegunEmpty reports whether the member knows that the group with the ID from GroupID was
+	// bootstrapped without data, and neither restored, recovered nor imported.
 	HasBegunEmpty() bool
 }
 
 // A Moment is a point in the life of a member.
 type Moment interface {
-	// IsAfter reports whether a committed entry was proposed before the moment. In doubt, it was
-	// not. IsAfter may wait for a heartbeat of the leader, until ctx is done.
+	// IsAfter reports whether the moment is after the proposal of a committed entry. In case of
+	// doubt, it returns false. It may wait for a heartbeat of the leader, until ctx is done.
 	IsAfter(ctx context.Context, entry Position) (bool, error)
 }
 
-// A HistoryReader is a machine that needs the History of its member.
+// A HistoryReader is a state machine that needs the History of its member.
 type HistoryReader interface {
 	// SetHistory is called before the first Apply.
 	SetHistory(History)
-	// BeforeRestore announces a snapshot, with the term and the time of its last entry, and an
-	// index after which it has no command. A Restore without it only undoes a command that has
-	// failed.
+	// BeforeRestore is called before a snapshot is restored. last contains the term and the time of
+	// the snapshot's last entry, and an index after which the snapshot contains no command. A
+	// Restore that BeforeRestore has not announced only undoes a failed command.
 	BeforeRestore(last Position)
 }

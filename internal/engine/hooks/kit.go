@@ -13,16 +13,16 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// A Kit is the test kit's place between a program and the library. Only the processes of
-// raftactortest have one, so a program links none of what the kit does to its requests. The methods
-// are safe for concurrent use, and do not block.
+// A Kit lets the test kit intercept the calls between a program and the library. Only the processes
+// of raftactortest have a Kit, so a real program links none of the code that injects failures into
+// requests. The methods are safe for concurrent use, and do not block.
 type Kit interface {
 	// NewClient returns the kit's part of a client.
 	NewClient(group string) ClientKit
-	// OnGrainCall returns the call that stands in for one of the program.
+	// OnGrainCall returns the call to make instead of the program's call.
 	OnGrainCall(GrainCall) Call
-	// OnTurn returns the error with which a durable grain's turn ends: its own, [ErrTurnDiscarded]
-	// or [ErrTurnRepeated].
+	// OnTurn returns the error with which a durable grain's turn ends: the turn's own error,
+	// [ErrTurnDiscarded] or [ErrTurnRepeated].
 	OnTurn(Turn) error
 	// OnActivation reports the start of a grain.
 	OnActivation(kind, identity string)
@@ -45,7 +45,7 @@ func KitOf(system *actor.ActorSystem) Kit {
 	return nil
 }
 
-// A ClientKit makes the requests of one client in its place.
+// A ClientKit intercepts the requests of one client, and decides how each is started.
 type ClientKit interface {
 	// Run starts a request without a callback, and returns its outcome.
 	Run(Request) (machine.Result, error)
@@ -73,7 +73,7 @@ type Request interface {
 	Await() (machine.Result, error)
 	// MapOutcome passes the outcome of an ordered command through f.
 	MapOutcome(f func(machine.Result, error) (machine.Result, error))
-	// Repeat sends an ordered command through the same client, past the kit.
+	// Repeat sends an ordered command through the same client, bypassing the kit.
 	Repeat(ctx context.Context, command []byte, done func(machine.Result, error))
 }
 
@@ -104,7 +104,8 @@ type GrainCall struct {
 	// IsUnknown distinguishes the two.
 	Fail      func(isUnknown bool, cause error) error
 	IsUnknown func(error) bool
-	// Copy returns the same call with another timeout, or nil if it cannot outlive its caller.
+	// Copy returns the same call with a different timeout, or nil if the call cannot outlive its
+	// caller.
 	Copy func(timeout time.Duration) Call
 }
 
@@ -130,6 +131,7 @@ type RaftActor struct {
 	PID   *actor.PID
 	// IsSpawned reports whether the program itself has called raft.Spawn.
 	IsSpawned bool
-	// Compact has the member drop its log up to an index, as a store does that needs the room.
+	// Compact makes the member drop its log up to an index, as a store does when it needs the
+	// space.
 	Compact func(through uint64)
 }

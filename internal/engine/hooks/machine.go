@@ -8,7 +8,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A Machine is a state machine with all its optional abilities. A field is zero if it lacks one.
+// A Machine is a state machine with all its optional abilities. A field is zero if the state
+// machine lacks that ability.
 type Machine struct {
 	machine.Machine
 
@@ -26,9 +27,9 @@ type Machine struct {
 	LocalReader LocalReader
 	History     HistoryReader
 	Yielder     Yielder
-	// SplitResult returns the two parts of a result of Apply that may end with a detail of at most
-	// 255 bytes. Members and clients of earlier releases do not know the detail. So it has its own
-	// field in replies, and is not in checksums.
+	// SplitResult splits a result of Apply into the plain result and its detail, an optional suffix
+	// of at most 255 bytes. Members and clients of earlier releases do not know the detail. So it
+	// has its own field in replies, and checksums leave it out.
 	SplitResult func(whole []byte) (result, detail []byte)
 	// HasOwnCodec reports whether the program has chosen the encoding of its values. Equal results
 	// may then have different bytes.
@@ -75,34 +76,34 @@ func (h *Machine) Losses() (losses []Loss) {
 	return losses
 }
 
-// A Trial has the indices of commands that are skipped if the state machine fails at them.
+// A Trial lists the indices of commands that are skipped if the state machine fails at them.
 type Trial struct {
 	Indices []node.Index
-	// Setting has the elements of Options.Skip, also those of other groups.
+	// Setting lists all elements of Options.Skip, including those for other groups.
 	Setting []string
 	// Failures may be nil.
 	Failures FailureNotes
 }
 
-// FailureNotes keep the commands at which a machine has failed across restarts. A machine that
-// cannot undo a trial skips such a command without one.
+// FailureNotes stores, across restarts, the commands at which a state machine has failed. A state
+// machine that cannot undo a trial skips these commands without a trial.
 type FailureNotes interface {
 	Load() ([]Position, error)
 	Save([]Position) error
 }
 
-// A SlowQuerier is a machine with queries that wait, or take long.
+// A SlowQuerier is a state machine with queries that wait, or take long.
 type SlowQuerier interface {
 	// IsSlow reports whether StartQuery answers a query, in place of Query.
 	IsSlow(payload []byte) bool
-	// StartQuery is called as Query is. answer then runs once, on another goroutine. It stops
-	// waiting when ctx is done, which is shortly before the request times out, or when the member
-	// stops.
+	// StartQuery is called on the applier's goroutine, like Query. answer then runs once, on a
+	// different goroutine. It must stop waiting when ctx is done, which is shortly before the
+	// request times out, or when the member stops.
 	StartQuery(payload []byte, applied node.Index) (answer func(context.Context) ([]byte, error))
 }
 
-// A Pager is a state machine that sends large answers in pages. Its methods are safe for
-// concurrent use, also during Apply.
+// A Pager is a state machine that sends large answers in pages. Its methods are safe for concurrent
+// use, even during Apply.
 type Pager interface {
 	// IsPageRequest reports whether a query asks for a further page of an answer.
 	IsPageRequest(payload []byte) bool
@@ -110,32 +111,32 @@ type Pager interface {
 	Page(payload []byte) ([]byte, error)
 }
 
-// A LocalReader is a state machine with queries that must not see a state from before the
-// member has replayed its log. The raft actor calls the methods, also during Apply.
+// A LocalReader is a state machine with queries that must not see a state from before the member
+// has replayed its log. The raft actor calls the methods, even during Apply.
 type LocalReader interface {
 	// IsLocalRead reports whether a query is one of these.
 	IsLocalRead(payload []byte) bool
-	// IsEmpty reports whether the machine has had neither a command nor a snapshot.
+	// IsEmpty reports whether the state machine has received neither a command nor a snapshot.
 	IsEmpty() bool
 }
 
-// A Yielder is a machine whose leader has work in progress outside of the log, as the partitions of
-// durable grains have. A requested transfer of the leadership waits for that work, and so does the
-// removal or demotion of the leader.
+// A Yielder is a state machine whose leader has work in progress outside of the log, as the
+// partitions of durable grains have. A requested transfer of the leadership waits for that work,
+// and so does the removal or demotion of the leader.
 type Yielder interface {
 	// PrepareToYield begins or continues to finish the work, and reports whether it is finished.
 	// The raft actor calls it in each tick until then, so it must not wait, and must report true
 	// after a limited time.
 	PrepareToYield() (isReady bool)
-	// Resume follows if the request has failed, and the member still leads.
+	// Resume is called if the request has failed, and the member still leads.
 	Resume()
 }
 
 // ErrOtherProgram matches an error of Restore for which the program is to blame, not the snapshot.
-// To apply the log with that program instead would hide the mistake.
+// The member then does not fall back to replaying the log, which would hide the mistake.
 var ErrOtherProgram = errors.New("the snapshot is that of another program")
 
-// NilDetail is the detail of a result that is a nil protobuf message, which protobuf encodes as it
-// does an empty one. It is the only detail that snapshots keep. Its bytes are the reserved field
-// 19000, so an earlier release that gets them within an answer skips them.
+// NilDetail is the detail of a result that is a nil protobuf message, which protobuf encodes just
+// like an empty message. It is the only detail that snapshots keep. Its bytes are the reserved
+// field 19000, so an earlier release that gets them within an answer skips them.
 const NilDetail = "\xc0\xa3\x09\x00"

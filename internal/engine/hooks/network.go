@@ -20,7 +20,7 @@ type Network interface {
 	Delay(group, address string) time.Duration
 	// Cluster returns the ID of the cluster, or "".
 	Cluster() string
-	// CheckRestart returns an error if the network would not start again with its present files.
+	// CheckRestart returns an error if the network would not start again with its current files.
 	CheckRestart() error
 	// ForgetFailure undoes [Link.RecordFailure] for a group.
 	ForgetFailure(group string)
@@ -64,8 +64,8 @@ type Receiver interface {
 	// name may not. The link asks before it routes the member's requests for the sender's ID to the
 	// sender's address.
 	Admits(*node.PeerEnvelope) bool
-	// Vouches reports whether the sender of an admitted envelope may have left the address that
-	// the member knows, without further proof.
+	// Vouches reports whether the link may believe, without further proof, that the sender of an
+	// admitted envelope has moved away from the address that the member knows.
 	Vouches(*node.PeerEnvelope) bool
 	// Refused gets an envelope whose sender the link has rejected.
 	Refused(*node.PeerEnvelope)
@@ -83,7 +83,7 @@ type EndedSender interface {
 	HasEnded()
 }
 
-// Transport has the optional abilities of a [node.Transport]. Each field may be nil.
+// Transport contains the optional abilities of a [node.Transport]. Each field may be nil.
 type Transport struct {
 	Addressed     node.AddressedTransport
 	Authenticated node.AuthenticatedTransport

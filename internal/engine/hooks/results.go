@@ -11,10 +11,10 @@ type Applied struct {
 	Result  []byte
 }
 
-// Results are the latest commands of a machine with their results, which the log does not have.
-// They are safe for concurrent use.
+// Results provides the latest commands of a state machine together with their results, which the
+// log does not contain. It is safe for concurrent use.
 type Results interface {
 	// After returns some of the commands that directly follow an index. The caller must not change
-	// them. Commands up to floor may be missing, so there are none for an index below it.
+	// them. Commands up to floor may be missing, so it returns none if index is below floor.
 	After(index node.Index) (next []Applied, floor node.Index)
 }

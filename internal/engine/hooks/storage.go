@@ -11,12 +11,13 @@ type SharedStorage interface {
 	// Room returns the bytes of the commands that the member may accept now, from clients and from
 	// its leader.
 	Room() (proposedBytes, replicatedBytes int64)
-	// NeedRoom has the store make room for a command, and reports whether it has given up.
+	// NeedRoom asks the store to free space for a command, and reports whether the store has given
+	// up.
 	NeedRoom(bytes int64) (isFull bool)
 	// IsFull reports whether the store refuses commands until an operator makes room.
 	IsFull() bool
 	// HasOpenedFull reports whether the store has had no room since it was opened. Commands wait
-	// while it tries to make some, but a restart must not look like a repair.
+	// while the store tries to free space, but a mere restart must not make a full disk look fixed.
 	HasOpenedFull() bool
 	// WriteAge returns the time for which the store has been busy with its current write, or zero.
 	WriteAge() time.Duration
@@ -26,13 +27,13 @@ type SharedStorage interface {
 	WritesAlone() bool
 }
 
-// A MemoryStorage ends with its process.
+// A MemoryStorage is a storage whose data is lost when its process ends.
 type MemoryStorage interface {
 	// InMemory has no effect.
 	InMemory()
 }
 
-// Storage has the optional abilities of a [node.Storage].
+// Storage contains the optional abilities of a [node.Storage].
 type Storage struct {
 	// Shared may be nil.
 	Shared     SharedStorage

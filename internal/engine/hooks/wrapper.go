@@ -5,8 +5,8 @@ import (
 	"reflect"
 )
 
-// As returns the first T among a value and those that it wraps. A wrapper has the method Unwrap()
-// W.
+// As returns the first value of type T in the chain that begins with outer, and follows the method
+// Unwrap() W.
 func As[T, W any](outer W) (found T, ok bool) {
 	for {
 		if found, ok = any(outer).(T); ok {
@@ -62,7 +62,7 @@ func wrappedBy(wrapper reflect.Value, kind reflect.Type) (inner reflect.Value) {
 	return inner
 }
 
-// A Loss describes what a user's wrapper hides, and how it can keep that.
+// A Loss describes what a user's wrapper hides, and how the wrapper can expose it.
 type Loss struct{ wrapper, lost, remedy string }
 
 // NewLoss returns the loss of a wrapper.
