@@ -34,7 +34,7 @@ func (c *Client) Close() {
 	c.closing.Do(func() {
 		close(c.closed)
 		c.mu.Lock()
-		for _, l := range c.lists() { // the worker fails the admitted ones, but may be in a callback
+		for _, l := range c.lists() { // the worker fails the others, but may be in a callback
 			for l.firstWaiting != nil {
 				l.firstWaiting.fail(ErrClosed)
 			}

@@ -2,8 +2,9 @@ package request
 
 import "sync/atomic"
 
-// A Batch is the [Responder] of a query that carries the concurrent queries of a client, to a
-// member in its own actor system. It counts in the limits as those that have not had their turn.
+// A Batch carries the concurrent queries of a client in one request to a member in the same actor
+// system. It is that request's [Responder]. Only the queries that have not had their turn count
+// towards the member's limits.
 type Batch struct {
 	// Responder gets the reply to the request, which has no result.
 	Responder
@@ -14,15 +15,16 @@ type Batch struct {
 	// finished counts the queries that have had their turn, and finishedBytes is their size in the
 	// limits. Written by the applier.
 	finished, finishedBytes atomic.Int64
-	// notified counts the queries whose Done has its value. The request may end, for example with
-	// its member, while the applier is at a query.
+	// notified counts the queries whose Done has received its value. It can differ from finished,
+	// because the request may end, for example with its member, while the applier is running a
+	// query.
 	notified atomic.Int64
 }
 
 // A BatchedQuery is one query of a [Batch].
 type BatchedQuery struct {
 	Payload []byte
-	// IsAbandoned: the caller has left, so the query need not run.
+	// IsAbandoned is true if the caller has stopped waiting, so the query need not run.
 	IsAbandoned atomic.Bool
 	// Done has room for one value, and gets exactly one. After true, Reply is set, and the caller
 	// may reuse the query. After false, the query needs a request of its own.

@@ -52,8 +52,8 @@ func Copy(system *actor.ActorSystem, posted any) any {
 	return posted
 }
 
-// envelop returns the copy of a request in an envelope like the original one. The headers become
-// those of the reply, whose middleware may change them.
+// envelop returns the copy of a request in an envelope like the original one. It copies the
+// headers, because the reply reuses them, and middleware may then change them.
 func envelop(e *actor.MessageEnvelope, posted, message any) *actor.MessageEnvelope {
 	if original, ok := posted.(*actor.MessageEnvelope); ok {
 		e.Header, e.Sender = maps.Clone(original.Header), original.Sender

@@ -1,3 +1,3 @@
-// Package request has a request on its way through a member. [Decode] makes a [Request] of a
-// message, which gets exactly one [Reply]. A [Forward] carries it from a follower to the leader.
+// Package request represents a request on its way through a member. [Decode] turns a message into a
+// [Request], which gets exactly one [Reply]. A [Forward] carries it from a follower to the leader.
 package request

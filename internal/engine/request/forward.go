@@ -16,18 +16,19 @@ import (
 // A Forward is a request that a follower has received and its leader executes. In the leader's
 // system, it is the request that the transport delivers.
 type Forward struct {
-	// A Forward that a follower has made has the follower's request.
+	// These fields are set if a follower in this process has made the Forward.
 	followerRequest *Request
 	system          *actor.ActorSystem
 	follower        actor.Mailbox
-	// A Forward from another process has its message, and the function that sends the reply.
+	// If the Forward comes from another process, message is the request, and reply sends the reply.
 	message proto.Message
 	reply   func(encoded []byte)
 
 	bytes int
-	// claimed: the request was executed or rejected. The transport may deliver it twice.
+	// claimed is true once the request was executed or rejected. The transport may deliver it
+	// twice.
 	claimed atomic.Bool
-	// hasReply: the follower has received a reply, and ignores further ones.
+	// hasReply is true once the follower has received a reply. It ignores further replies.
 	hasReply atomic.Bool
 }
 
@@ -48,8 +49,9 @@ type Returned struct {
 // IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.
 func (*Returned) IgnoreDeadLetterLogging() {}
 
-// Forward returns the request for the leader, whose reply answers it. If the request is an actor's,
-// and its rejection is transient, the follower's mailbox gets a [Returned] instead.
+// Forward returns the Forward that carries c to the leader. The leader's reply answers c. But if c
+// comes from an actor, and the leader's rejection is transient, the follower's mailbox gets a
+// [Returned] instead.
 func (c *Request) Forward(system *actor.ActorSystem, follower actor.Mailbox) *Forward {
 	f := &Forward{followerRequest: c, system: system, follower: follower, bytes: c.Bytes()}
 	if c.Kind != Propose {

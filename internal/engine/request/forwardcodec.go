@@ -56,7 +56,8 @@ func appendForwardedCommand(b []byte, c *Request) []byte {
 	return quickpb.AppendPropose(append(b, kindPropose), &m)
 }
 
-// encodeForwardedResult is the same for the result of a command.
+// encodeForwardedResult is EncodeForwarded for the result of a command, without a message on the
+// heap.
 func encodeForwardedResult(c *Request, r *Reply) []byte {
 	const usualFieldBytes = 16
 	m, b := c.proposed(r), make([]byte, 0, usualFieldBytes+len(r.Result))

@@ -16,7 +16,7 @@ func (c *Request) RecordReceived(member *stats.Member) {
 func (c *Request) RecordAnswered(r Reply) {
 	switch {
 	case c.Batch() != nil && r.Rejected != nil && r.Rejected.Code != raftpb.Code_DEADLINE:
-		// Each query comes again, and counts then.
+		// Each query is sent again in its own request, and is counted then.
 	case r.Rejected != nil:
 		for range c.calls() {
 			c.member.RecordRejected(r.Rejected.Code)

@@ -20,9 +20,9 @@ type Kind uint8
 // The kinds of requests.
 const (
 	Propose     Kind = iota
-	OpenSession      // a session
+	OpenSession      // opens a session
 	Query
-	Ready // an empty query, answered when the machine has applied all committed entries
+	Ready // an empty query, answered when all committed entries are applied
 	Change
 	Transfer
 	Snapshot
@@ -44,8 +44,8 @@ type Request struct {
 	Timeout  time.Duration
 	Deadline int64
 
-	// Sender gets the reply as a message with the tag, or Responder gets it directly. Without
-	// either, the member sets a Responder of its own.
+	// Sender gets the reply as a message with the tag, or Responder gets it directly. If neither is
+	// set, the member sets a Responder of its own.
 	Sender    *actor.PID
 	tag       uint64
 	Responder Responder
@@ -54,40 +54,45 @@ type Request struct {
 	ForwardedTo node.ID
 	// usage counts the request, until it is released.
 	usage atomic.Pointer[Usage]
-	// member is the one that has admitted the request, or nil. Admitted is the time of that, if
-	// there are metrics, or if it is the first request of its turn.
+	// member contains the counters of the member that has admitted the request, or is nil. Admitted
+	// is the time of the admission. It is set only if there are metrics, or if this is the first
+	// request of its turn.
 	member   *stats.Member
 	Admitted time.Duration
 
-	// Small fields stand together, because there is a request for each command in flight.
+	// The small fields stand together to save memory, because there is a request for each command
+	// in flight.
 
 	Answered atomic.Bool
 	// Ticket numbers an actor's command among those that the member has sent to a leader.
 	Ticket uint32
-	// Version is the one that the command needs, if HasVersion. At first, it is the sender's own.
+	// Version is the version that the command needs, if HasVersion is true. Initially, it is the
+	// sender's own version.
 	Version    uint32
 	HasVersion bool
 	Kind       Kind
-	// NoForward: the sender forbids forwarding, or a follower has forwarded the request already.
+	// NoForward is true if the sender forbids forwarding, or a follower has already forwarded the
+	// request.
 	NoForward bool
-	// WaitsForLeader: the sender is an actor, which does not try another member. So the request
-	// waits for a leader until its timeout.
+	// WaitsForLeader is true if the sender is an actor, which does not try another member. The
+	// request then waits for a leader until its timeout.
 	WaitsForLeader bool
-	IsChecked      bool // by the machine's CheckCommand
+	IsChecked      bool // the state machine's CheckCommand has passed it
 	AllowStale     bool // the query need not be linearizable
 	// isOfRemoteClient is true if the sender is a client in a different actor system.
 	isOfRemoteClient bool
-	// IsOfDeletion: the change is a step in the deletion of the group.
+	// IsOfDeletion is true if the change is a step in the deletion of the group.
 	IsOfDeletion bool
-	// IsFenced: only the leader of Term may append the command, and no member forwards it.
+	// IsFenced is true if only the leader of Term may append the command. No member forwards it.
 	IsFenced bool
-	// Submitted: the node, or the leader, has received the command. Unless the node rejects it, it
-	// may be in the log, and may still be applied. Owned by the raft actor.
+	// Submitted is true once the node, or the leader, has received the command. Unless the node
+	// rejects it, it may be in the log, and may still be applied. Owned by the raft actor.
 	Submitted bool
-	// AtApplier: the applier has the request, and releases it. Set by the raft actor.
+	// AtApplier is true once the applier has the request, and is responsible for releasing it. Set
+	// by the raft actor.
 	AtApplier bool
-	// IsStranded: the member has appended the command, and has then stalled and been replaced as
-	// the leader. Owned by the raft actor.
+	// IsStranded is true if the member has appended the command, and has then stalled and been
+	// replaced as the leader. Owned by the raft actor.
 	IsStranded bool
 
 	// Index must be applied before the applier replies. For a command, it is the index of its
@@ -116,7 +121,8 @@ type Repeater interface {
 }
 
 // ReportStranded reports to a [Repeater], once, that its command is stranded. The raft actor calls
-// it. A rejection would discard the result that the member may still deliver.
+// it. It does not reject the request, because that would discard the result that the member may
+// still deliver.
 func (c *Request) ReportStranded() {
 	if repeater, ok := c.Responder.(Repeater); ok && !c.IsStranded {
 		c.IsStranded = true
@@ -124,8 +130,8 @@ func (c *Request) ReportStranded() {
 	}
 }
 
-// EchoHeaders has the reply to the sender carry headers, which the request keeps. Few requests have
-// any, so they take no field.
+// EchoHeaders makes the reply to the sender carry headers, and keeps the map. Few requests have
+// headers, so they are stored in a Responder instead of a field.
 func (c *Request) EchoHeaders(system *actor.ActorSystem, headers map[string]string) {
 	if len(headers) > 0 && c.Sender != nil && async.HeadersFit(headers) {
 		c.Responder = &headerEcho{system, headers}
@@ -195,8 +201,8 @@ func (c *Request) releaseAndDeliver(system *actor.ActorSystem, r Reply) {
 	}
 }
 
-// sendReply needs no goroutine for a client on a connection, whose queue never blocks,
-// unless the reply has to pass the application's middleware.
+// sendReply sends the reply to c.Sender. For a client on a connection, it sends directly, because
+// that queue never blocks. A reply that has to pass the application's middleware is always queued.
 func (c *Request) sendReply(system *actor.ActorSystem, r Reply) {
 	if c.isOfRemoteClient && !async.HasSenderMiddleware(system.Root) {
 		process, _ := async.Find(system, c.Sender)
@@ -208,8 +214,8 @@ func (c *Request) sendReply(system *actor.ActorSystem, r Reply) {
 	c.sendAsync(system, r, nil)
 }
 
-// sendAsync queues the reply to the sender. A rejection takes the place of a result that the
-// sender's remoting does not accept.
+// sendAsync queues the reply to the sender. If the result is too large for the sender's remoting,
+// the sender gets a rejection instead.
 func (c *Request) sendAsync(system *actor.ActorSystem, r Reply, headers map[string]string) {
 	reply := async.WithHeaders(c.replyMessage(r), headers)
 	if len(r.Result) > async.RemotingFrameBytesMax/2 { // smaller ones fit with any headers

@@ -11,7 +11,8 @@ var transferPurposes = map[raftpb.TransferLeadership_Purpose]node.TransferPurpos
 	raftpb.TransferLeadership_BALANCE: node.TransferBalances,
 }
 
-// TransferEvent returns the event for a leadership transfer. An unknown purpose yields.
+// TransferEvent returns the event for a leadership transfer. An unknown purpose is treated as
+// YIELD.
 func TransferEvent(target node.ID, purpose raftpb.TransferLeadership_Purpose) node.Event {
 	return &node.TransferLeadership{Target: target, Purpose: transferPurposes[purpose]}
 }

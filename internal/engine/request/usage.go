@@ -6,8 +6,8 @@ import (
 	"example.com/raftactor/internal/engine/request/querybatch"
 )
 
-// A Class has its own limits. So waiting reads do not block proposals, and an overloaded
-// leader can still transfer its leadership.
+// A Class is a category of requests with its own limits. So waiting reads do not block proposals,
+// and an overloaded leader can still transfer its leadership.
 type Class uint8
 
 // The classes of requests, and their number.
@@ -32,13 +32,13 @@ func (c *Request) Class() Class {
 }
 
 // A Usage counts the admitted requests of one class and their bytes. A request counts until it is
-// answered or, if the applier has it, until the applier drops it. So a machine that hangs holds no
-// more than the limit.
+// answered or, if the applier has it, until the applier drops it. So the requests that pile up
+// behind a hanging state machine stay within the limit.
 type Usage struct {
 	Requests, Bytes atomic.Int64
 
-	// RejectedSince is the tick of the first rejection since a request was last accepted, or zero,
-	// and RejectedLast that of the last one. Owned by the raft actor.
+	// RejectedSince is the tick of the first rejection since a request was last accepted, or zero.
+	// RejectedLast is the tick of the last rejection. Owned by the raft actor.
 	RejectedSince, RejectedLast int64
 }
 

@@ -24,7 +24,7 @@ const (
 // client still waits for.
 type CommandID struct{ Session, Sequence, Lowest uint64 }
 
-// Validate reports an id that no correct client sends.
+// Validate returns an error for an id that no correct client sends.
 func (id CommandID) Validate() error {
 	switch {
 	case id.Sequence == 0:
@@ -62,8 +62,8 @@ func appendSessionHeader(h []byte, id CommandID) []byte {
 	return binary.AppendUvarint(h, id.Sequence-id.Lowest)
 }
 
-// A Draft is a copy of a command, after room for any header. With it, a client can copy a command
-// before it takes the lock under which the command gets its ID.
+// A Draft is a copy of a command, preceded by enough space for any header. With it, a client can
+// copy a command before it takes the lock under which the command gets its ID.
 type Draft []byte
 
 // NewDraft copies a command.
@@ -74,7 +74,7 @@ func NewDraft(command []byte) Draft {
 }
 
 // Encode writes the header for an ID, whose session may be zero, and returns the encoded command.
-// That is a part of the draft, so Encode is called once.
+// The result aliases the draft, so call Encode only once.
 func (d Draft) Encode(id CommandID) []byte {
 	var header [OverheadMax]byte
 	h := append(header[:0], KindCommand)
@@ -101,7 +101,7 @@ type Command struct {
 	SessionsMax, BytesMax uint64
 }
 
-// Decode decodes a command. Its Data is a part of encoded.
+// Decode decodes a command. Its Data aliases encoded.
 func Decode(encoded []byte) (c Command, err error) {
 	if len(encoded) == 0 {
 		return c, errors.New("raft: decoding a command: it is empty")

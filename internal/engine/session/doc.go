@@ -4,7 +4,7 @@
 // [Table] of the sessions with the results of their newest commands. The table is a function of the
 // log alone: all members recognize the same duplicates, and evict the same sessions.
 //
-// The package also has the encoding of commands in the log.
+// The package also contains the encoding of commands in the log.
 //
 // # Design
 //
@@ -19,19 +19,20 @@
 // lower limit on the number of sessions (eviction.go). No client uses the session of that entry,
 // and the next opening raises the limit again. All releases apply such an entry alike.
 //
-// Up to release 0.5, the size of results did evict sessions. The last opening entry says which rule
-// holds, so old logs keep their effect, and a leader of 0.5 brings its rule back for all members.
+// Up to release 0.5, the size of results did evict sessions. The last opening entry determines
+// which rule applies, so old logs keep their effect, and a leader of 0.5 brings its rule back for
+// all members.
 //
-// A member with a durable machine may lack a result, and one that applies batches gets the results
-// late. With these machines, the data of results counts under neither rule: the table drops it
-// instead ([Table.DropsData]).
+// A member with a durable state machine may lack a result, and a state machine that applies batches
+// returns its results late. For these state machines, the size of results counts under neither
+// rule: the table drops it instead ([Table.DropsData]).
 //
 // # Known gaps
 //
 //   - The last results of a client that has ended stay until its session is evicted. No command can
 //     acknowledge its own result, so dropping them all would need a new kind of entry. A member
 //     must not drop them by itself, because their size decides evictions under a leader of 0.5. An
-//     eviction by age would break programs that hold a quiet session.
+//     eviction by age would break programs that hold an idle session.
 //   - A well-formed table in a snapshot takes the memory of its results, however small the
 //     compressed file is. A limit would refuse the data of some program.
 //   - A member exceeds the limit on results until it has applied the entry that evicts, and for as

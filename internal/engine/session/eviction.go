@@ -2,8 +2,9 @@ package session
 
 import "math"
 
-// byEntry is a bit in the limit on bytes of an opening entry. It means that only entries evict
-// sessions. Releases up to 0.5 never set it, and read it as a limit that is never reached.
+// byEntry is a flag bit in the byte limit of an opening entry. It means that only entries evict
+// sessions, and the size of results does not. Releases up to 0.5 never set it, and read it as a
+// limit that is never reached.
 const byEntry = 1 << 63
 
 // BytesMaxDefault is the default limit on the results of all sessions.
@@ -21,7 +22,8 @@ func (t *Table) Eviction() (sessionsMax int, isDue bool) {
 	if t.bytesMax&byEntry == 0 {
 		return math.MaxInt, t.Len() > 0
 	}
-	// A session itself does not count, or a low limit would evict it before its first command.
+	// The overhead of the sessions themselves does not count, or a low limit would evict a session
+	// before its first command.
 	bytes := t.countedBytes() - sessionBytes*uint64(t.Len())
 	if bytes <= t.BytesMax() {
 		return 0, false
@@ -41,13 +43,14 @@ func (t *Table) Eviction() (sessionsMax int, isDue bool) {
 	return kept + 1, true
 }
 
-// shed bounds a session until the entry that evicts it is applied, and in the replay of a log whose
-// program had smaller results. It drops each result whose successors alone exceed the limit.
+// shed bounds the memory of a session until the entry that evicts it is applied. It also does so
+// during the replay of a log whose original program had smaller results. It drops each result whose
+// successors alone exceed the limit.
 //
 // A member of release 0.5 keeps those results, and a leader of 0.5 lets them count again. But a
 // client acknowledges results in order. So while a dropped result counts, the session exceeds the
-// limit without it, too, and all members evict the same sessions. That leader may have the default
-// limit in place of a lower one.
+// limit without it, too, and all members evict the same sessions. shed keeps at least
+// BytesMaxDefault, because that leader may use the default limit instead of a lower one.
 func (t *Table) shed(s *session) {
 	keptBytes := max(t.BytesMax(), BytesMaxDefault)
 	for s.shedTo = max(s.shedTo, s.firstSequence); s.dataBytes() > keptBytes; s.shedTo++ {

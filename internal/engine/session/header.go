@@ -7,7 +7,7 @@ import (
 	"io"
 )
 
-// A snapshot has a header before the machine's state:
+// A snapshot has a header before the state machine's data:
 //
 //	8 bytes  headerMagic; its last byte is the version
 //	8 bytes  length of the table, big-endian
@@ -28,7 +28,7 @@ func EncodeHeader(t *Table) []byte {
 
 var errHeader = errors.New("raft: reading a snapshot: invalid header, or that of a newer version")
 
-// ReadHeader returns the table in a snapshot, and a reader of the machine's state.
+// ReadHeader returns the table in a snapshot, and a reader of the state machine's data.
 func ReadHeader(snapshot io.ReaderAt, size int64) (*Table, io.Reader, error) {
 	if size < int64(headerBytes) {
 		return nil, nil, errHeader

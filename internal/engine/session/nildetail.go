@@ -6,11 +6,12 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 )
 
-// A retry that is answered from a restored snapshot must still get nil, and not an empty message.
-// But earlier releases reject a table with any further field. So the length of such a result has a
-// needless last byte, 0x81 0x00 in place of 0x01, which they read as the same number.
+// If a command's result was a nil message, a retry that is answered from a restored snapshot must
+// still get nil, and not an empty message. But earlier releases reject a table with any additional
+// field. So the varint with the length of such a result is padded with a redundant last byte, 0x81
+// 0x00 instead of 0x01, which earlier releases read as the same number.
 
-// appendLength appends the length of a result's Data, with the mark of a nil message.
+// appendLength appends the length of a result's Data, with padding if the result is a nil message.
 func appendLength(b []byte, r *Result) []byte {
 	b = binary.AppendUvarint(b, uint64(len(r.Data)))
 	if string(r.Detail) == hooks.NilDetail {
@@ -20,7 +21,7 @@ func appendLength(b []byte, r *Result) []byte {
 	return b
 }
 
-// detailOf returns the detail that the needless bytes of a length stand for.
+// detailOf returns the detail that the padding of a length stands for.
 func detailOf(padding int) []byte {
 	if padding > 0 {
 		return []byte(hooks.NilDetail)

@@ -9,15 +9,16 @@ import (
 	"example.com/raftactor/node"
 )
 
-// SuppressedIndices are the commands of the log that the machine has not applied, because they are
-// duplicates, belong to an unknown session, or were skipped. Subscribers do not receive them. An
-// entry does not show whether it is a duplicate, so the indices are kept as long as the log.
+// SuppressedIndices lists the commands in the log that the state machine has not applied, because
+// they are duplicates, belong to an unknown session, or were skipped. Subscribers do not receive
+// them. An entry does not show whether it is a duplicate, so each index is kept as long as its
+// entry is in the log.
 type SuppressedIndices struct {
 	// From is the first index from which the list is complete.
 	From    node.Index
 	indices []node.Index // in ascending order
-	// IdleFrom is only for a snapshot: the machine has got no command from this index to the
-	// snapshot's end. It is zero if the last entry may be a command.
+	// IdleFrom is used only for snapshots: the state machine has received no command from this
+	// index to the snapshot's end. It is zero if the last entry may be a command.
 	IdleFrom node.Index
 }
 
@@ -37,16 +38,17 @@ func (s *SuppressedIndices) DropBefore(first node.Index) {
 	}
 }
 
-// Between returns the indices from lo up to, but without hi. The caller may keep the slice.
+// Between returns the indices in the range [lo, hi). The caller may keep the slice.
 func (s *SuppressedIndices) Between(lo, hi node.Index) []node.Index {
 	i, _ := slices.BinarySearch(s.indices, lo)
 	j, _ := slices.BinarySearch(s.indices, hi)
 	return s.indices[i:max(i, j):max(i, j)]
 }
 
-// Earlier releases reject a table with any further field. So IdleFrom is in the list, and needless
-// bytes at the end of its number mark it, as in nildetail.go. These releases take it for one more
-// index that the machine has not got, which is true, and write it again without the mark.
+// Earlier releases reject a table with any additional field. So IdleFrom is encoded as an element
+// of the list, and is marked by padding at the end of its varint, as in nildetail.go. Earlier
+// releases take it for one more index that the state machine has not applied, which is true, and
+// write it again without the padding.
 const (
 	idlePadding           = 1
 	idleSuppressedPadding = 2 // the index also belongs to the list

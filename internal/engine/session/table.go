@@ -9,19 +9,19 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A Table has the sessions and the results of their newest commands.
+// A Table contains the sessions and the results of their newest commands.
 type Table struct {
 	sessions map[uint64]*list.Element // of *session
-	// byUse has the sessions. The one that has not been used for the longest time comes first.
+	// byUse lists the sessions, the least recently used first.
 	byUse list.List
-	// sessionsMax and bytesMax are the limits of the newest session. bytesMax includes the bit
-	// byEntry. bytes is the size of all results.
+	// sessionsMax and bytesMax are the limits from the entry that opened the newest session.
+	// bytesMax includes the bit byEntry. bytes is the size of all sessions with their results.
 	sessionsMax, bytesMax, bytes uint64
-	// dataBytes is the part of bytes that the results' Data has.
+	// dataBytes is the part of bytes that the Data of results takes.
 	dataBytes uint64
-	// DropsData is for members that do not know the size of each result when they need the next
-	// verdict. The Data of results then evicts no session, so that all members evict the same
-	// ones. The table drops it instead, when it alone exceeds the limit.
+	// DropsData is set for members that do not always know the size of earlier results when they
+	// check the next command. The Data of results then evicts no session, so that all members evict
+	// the same sessions. Instead, the table drops Data when its size alone exceeds the limit.
 	DropsData bool
 	// Suppressed are the commands that were not applied.
 	Suppressed SuppressedIndices
@@ -32,7 +32,7 @@ type session struct {
 	// firstSequence is the first sequence whose result is kept. The client does not wait for
 	// earlier ones.
 	firstSequence uint64
-	// results[first:] are the results from lowest on.
+	// results[first:] are the results from firstSequence on.
 	results []Result
 	first   int
 	bytes   uint64
@@ -45,9 +45,9 @@ type Result struct {
 	Index node.Index
 	Term  node.Term
 	Data  []byte
-	// Detail is the end of the result that older releases do not have. It is in no snapshot, and
-	// counts for no limit, so that their members read the same results and evict the same sessions.
-	// Snapshots only keep the mark of a nil message (nildetail.go).
+	// Detail is the suffix of the result that older releases do not have. Snapshots leave it out,
+	// and no limit counts it, so that older members read the same results and evict the same
+	// sessions. Snapshots keep only the mark of a nil message (nildetail.go).
 	Detail []byte
 }
 
@@ -55,7 +55,7 @@ type Result struct {
 const (
 	// TermLost: the command was applied, but this member does not have its result.
 	TermLost node.Term = 0
-	// TermSkipped: the operator has had the command skipped.
+	// TermSkipped: the command was skipped at the operator's request.
 	TermSkipped node.Term = math.MaxUint64
 )
 
@@ -65,7 +65,7 @@ const (
 	ResultBytes  = 48
 )
 
-// A Verdict says how to handle a command.
+// A Verdict specifies how to handle a command.
 type Verdict uint8
 
 const (
@@ -82,9 +82,9 @@ const (
 // Len returns the number of sessions.
 func (t *Table) Len() int { return len(t.sessions) }
 
-// Open opens a session, and applies its limits to all sessions. There is always room for one. It
-// returns the id of the session: the one in the command or, if that exists, the next free one. The
-// leader draws the id at random, so that no session of an earlier group has it.
+// Open opens a session, and applies its limits to all sessions. The limits always leave room for
+// one session. It returns the id of the session: the one in the command or, if that exists, the
+// next free one. The leader draws the id at random, so that no session of an earlier group has it.
 func (t *Table) Open(c *Command) (id uint64) {
 	t.sessionsMax, t.bytesMax = max(c.SessionsMax, 1), max(c.BytesMax, sessionBytes)
 	id = max(c.Session, 1)
@@ -110,8 +110,8 @@ func (s *session) dataBytes() uint64 {
 	return s.bytes - sessionBytes - ResultBytes*uint64(len(s.results)-s.first)
 }
 
-// evict removes the sessions that have not been used for the longest time, until the limits hold.
-// With the bit byEntry, the limit on bytes always holds.
+// evict removes the least recently used sessions until the limits hold. If the bit byEntry is set,
+// the limit on bytes is never reached.
 func (t *Table) evict() {
 	for t.Len() > 0 && (uint64(t.Len()) > t.sessionsMax || t.countedBytes() > t.bytesMax) {
 		s := t.byUse.Remove(t.byUse.Front()).(*session)
@@ -131,7 +131,7 @@ func (t *Table) countedBytes() uint64 {
 	return t.bytes
 }
 
-// dropData drops the results of the least recently used sessions. It makes room for many more, so
+// dropData drops the results of the least recently used sessions. It frees half of the limit, so
 // that it runs rarely.
 func (t *Table) dropData() {
 	for e := t.byUse.Front(); t.dataBytes > t.BytesMax()/2; e = e.Next() {
@@ -172,7 +172,7 @@ func (t *Table) SetData(id *CommandID, data []byte) {
 	}
 }
 
-// Check says how to handle a command, and drops the results that its client no longer waits for.
+// Check decides how to handle a command, and drops the results that its client no longer waits for.
 func (t *Table) Check(id *CommandID) (Verdict, Result) {
 	element := t.sessions[id.Session]
 	if element == nil {
@@ -226,7 +226,8 @@ func (t *Table) dropAcked(s *session, lowest uint64) {
 	s.firstSequence = lowest
 }
 
-// grow adds an empty result. It moves the results only if at least as many were dropped.
+// grow appends an empty result. Instead of growing a full slice, it moves the kept results to the
+// front if at least as many were dropped.
 func (s *session) grow() {
 	if len(s.results) == cap(s.results) && s.first >= len(s.results)-s.first {
 		n := copy(s.results, s.results[s.first:])

@@ -47,7 +47,7 @@ func (r *tableReader) next() uint64 {
 	return number
 }
 
-// nextPadded reads a number, and counts the needless bytes at its end.
+// nextPadded reads a number, and counts the padding bytes at its end.
 func (r *tableReader) nextPadded() (number uint64, padding int) {
 	if r.err != nil {
 		return 0, 0
@@ -65,7 +65,7 @@ func (r *tableReader) nextPadded() (number uint64, padding int) {
 	return number, size - uvarintBytes(number)
 }
 
-// bytes reads so many bytes. A pass that only checks skips them.
+// bytes reads length bytes. A pass that only checks skips them.
 func (r *tableReader) bytes(length uint64) []byte {
 	if r.require(length <= uint64(r.left)); r.err != nil {
 		return nil
@@ -82,7 +82,7 @@ func (r *tableReader) bytes(length uint64) []byte {
 	return data
 }
 
-// skip passes bytes without reading further ones.
+// skip skips length bytes, without reading those that are not buffered.
 func (r *tableReader) skip(length int64) {
 	r.left -= length
 	if length <= int64(r.buffered.Buffered()) {

@@ -11,16 +11,16 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A chunk has the commands in a part of the log, from lo up to, but without hi.
+// A chunk contains the commands in the range [lo, hi) of the log.
 type chunk struct {
 	lo, hi   node.Index
 	commands []machine.Command // aliases the log, whose data is immutable
 	group    uint64
-	// copies has the data of the commands that were sent. All subscribers share it.
+	// copies contains a copy of the data of each command that was sent. All subscribers share it.
 	copies [][]byte
 
-	// copied are the last messages, from command first on. Subscribers with the same number share
-	// them.
+	// copied caches the messages that were built last, from the command at position first on.
+	// Subscribers that have received the same number of messages share them.
 	copied []raftpb.Applied
 	first  int
 }
@@ -56,8 +56,8 @@ func (c *chunk) fill(m *LogChunk) error {
 	return nil
 }
 
-// messages returns the commands from first up to, but without end, for subscribers with this number
-// whose last command had index previous.
+// messages returns the messages for the commands at the positions [first, end). They are for
+// subscribers that have received number messages, the last of which had the index previous.
 func (c *chunk) messages(first, end int, previous node.Index, number uint64) []raftpb.Applied {
 	count := end - first
 	if count <= len(c.copied) && c.first == first && (count == 0 ||
@@ -104,21 +104,21 @@ type LogRequest struct{ From node.Index }
 
 // LogChunk is a part of the log for the hub. It passes through the applier, which marks duplicates.
 type LogChunk struct {
-	// From is that of the LogRequest, or zero.
+	// From is From of the LogRequest that the chunk answers, or zero.
 	From    node.Index
 	Entries []node.Entry
-	// Suppressed are the indices of duplicates, in ascending order. The machine has not applied
-	// them.
+	// Suppressed are the indices of duplicates, in ascending order. The state machine has not
+	// applied them.
 	Suppressed []node.Index
 	Versions   Versions
 	// First is the first index in the log, if it has changed.
 	First node.Index
-	// Gap has entries that a subscriber does not miss if they were compacted.
+	// Gap is a range without commands, so a subscriber misses nothing if it was compacted.
 	Gap Gap
 }
 
-// A Gap is a part of the log without commands for the machine, such as the entries of elections. It
-// is from Lo up to, but without Hi.
+// A Gap is the range [Lo, Hi) of the log, which contains no commands for the state machine, but for
+// example the entries of elections.
 type Gap struct{ Lo, Hi node.Index }
 
 func (g Gap) covers(lo, hi node.Index) bool { return g.Lo <= lo && hi <= g.Hi }

@@ -1,20 +1,22 @@
 // Package subscribe sends applied commands to subscribers, as far as their credit goes. The [Hub]
 // asks the member for the log with a [LogRequest], and gets a [LogChunk].
 //
-// A queue of commands for each subscriber would either grow without a limit or hold up the machine.
-// Subscribers get their commands from the log instead, so a slow subscriber costs the machine
-// nothing.
+// A queue of commands for each subscriber would either grow without a limit or hold up the state
+// machine. Subscribers get their commands from the log instead, so a slow subscriber costs the
+// state machine nothing.
 //
-// The log has no results. A subscription with results therefore reads those that the machine keeps,
-// and a chunk only shows it how far the machine has come (results.go).
+// The log contains no results. A subscription with results therefore reads the results that the
+// state machine keeps, and uses a chunk only to learn how far the state machine has come
+// (results.go).
 //
 // A member that has just started applies old commands again, which a subscription "from now on" has
-// to pass (start.go).
+// to skip (start.go).
 //
 // # Known gaps
 //
-//   - A plain subscription gets the group ID zero, which stands for an unknown one, in its start
-//     from an index at a new group, and in the old commands at a new member.
+//   - A plain subscription may get the group ID zero, which means unknown. This happens in its
+//     SubscriptionStarted if it starts from an index at a new group, and in the old commands at a
+//     new member.
 //   - A plain Subscribe from now on can deliver older commands at a founder's first start, and at a
 //     member that has not caught up three election timeouts after its start.
 //   - A snapshot of release 0.6 or earlier may end with an entry that is no command. After a

@@ -20,8 +20,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Hub sends applied commands to subscribers. It is an actor, so that subscribers do
-// not delay the machine. Their requests are handled on their own goroutines.
+// A Hub sends applied commands to subscribers. It is an actor, so that subscribers do not delay the
+// state machine. Their requests are handled on the senders' goroutines.
 //
 // The hub reads the log one chunk at a time, for the subscription that has waited longest, and
 // sends the chunk to all subscriptions whose next index is in it. So it has one chunk in memory,
@@ -34,11 +34,11 @@ type Hub struct {
 	member, self   *actor.PID // the raft actor and this one
 	subscribersMax int
 
-	// Applied is the last applied index, or that of the snapshot from which the machine starts.
-	// Written by the applier.
+	// Applied is the last applied index, or the index of the snapshot from which the state machine
+	// starts. Written by the applier.
 	Applied atomic.Uint64
-	// Awaited is the index of the LogRequest that waits for the machine, or zero. Written by the
-	// raft actor.
+	// Awaited is the index of the LogRequest that waits for the state machine, or zero. Written by
+	// the raft actor.
 	Awaited atomic.Uint64
 	// Count is the number of subscriptions.
 	Count atomic.Int64
@@ -59,9 +59,10 @@ type Hub struct {
 	chunk     chunk  // reused
 	// exclusion is the reason why the member gets no more commands, or "".
 	exclusion string
-	// results is nil unless the machine keeps them.
+	// results is nil unless the state machine keeps its results.
 	results hooks.Results
-	// catchUp is that of the last SetCatchUp, and seeking are the subscriptions that depend on it.
+	// catchUp is the argument of the last SetCatchUp. seeking lists the subscriptions that depend
+	// on it.
 	catchUp CatchUp
 	seeking []*subscription
 }
@@ -69,7 +70,8 @@ type Hub struct {
 // subscriberKey identifies a subscriber.
 type subscriberKey struct{ address, id string }
 
-// keyOf returns the key of a subscriber. A local one has several addresses.
+// keyOf returns the key of a subscriber. The key of a local subscriber omits the address, because
+// several addresses may denote this system.
 func (h *Hub) keyOf(pid *actor.PID) subscriberKey {
 	if pid == nil || async.IsLocal(h.system, pid) {
 		return subscriberKey{id: pid.GetId()}
@@ -83,7 +85,7 @@ type probeSubscribers struct{}
 
 func (probeSubscribers) IgnoreDeadLetterLogging() {}
 
-// commandsPassed: the connection has taken the first bytes of a subscription.
+// commandsPassed reports how many bytes of a subscription the connection has taken so far.
 type commandsPassed struct {
 	subscription *subscription
 	bytes        uint64
@@ -101,11 +103,11 @@ const (
 	ChunkMessagesMax = 1 << 14
 )
 
-// Config has what a hub needs of its member.
+// Config contains what a hub needs from its member.
 type Config struct {
 	// GroupID returns Status.GroupId. It is safe for concurrent use.
 	GroupID func() uint64
-	// Now returns the present moment. It is safe for concurrent use.
+	// Now returns the current moment. It is safe for concurrent use.
 	Now func() hooks.Moment
 	// CatchUp holds until the first SetCatchUp.
 	CatchUp CatchUp
@@ -114,11 +116,11 @@ type Config struct {
 	Member         *actor.PID // the raft actor
 	Stats          *stats.Member
 	SubscribersMax int
-	// Applied is the index of the snapshot from which the machine starts.
+	// Applied is the index of the snapshot from which the state machine starts.
 	Applied node.Index
 }
 
-// Start opens the hub, and has spawn start its actor.
+// Start opens the hub, and calls spawn to start its actor.
 func (h *Hub) Start(cfg Config, spawn func(actor.Producer) *actor.PID) {
 	h.groupID, h.now, h.catchUp = cfg.GroupID, cfg.Now, cfg.CatchUp
 	h.system, h.stats, h.member = cfg.System, cfg.Stats, cfg.Member
@@ -168,8 +170,8 @@ func (h *Hub) readMore() {
 	}
 }
 
-// SetExclusion makes each subscription end when it has all applied commands, because no further
-// ones will come. With an empty reason, they go on.
+// SetExclusion makes each subscription end once it has received all applied commands, because no
+// more will come. An empty reason lets the subscriptions continue.
 func (h *Hub) SetExclusion(reason string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -252,8 +254,9 @@ func (h *Hub) Receive(ctx actor.Context) {
 	}
 }
 
-// removeTerminated removes a subscriber, unless it is a new actor of that name. Remoting connects
-// again, so a subscriber that has only lost its connection learns of the end. The caller holds mu.
+// removeTerminated removes a subscriber, unless a new actor of the same name has subscribed since.
+// A subscriber that has only lost its connection is told that its subscription has ended, as soon
+// as remoting reconnects. The caller holds mu.
 func (h *Hub) removeTerminated(m *actor.Terminated) {
 	s := h.subscriptions[h.keyOf(m.Who)]
 	if s == nil {
@@ -300,8 +303,8 @@ func (h *Hub) onCompacted(first node.Index, gap Gap) {
 	}
 }
 
-// publish sends a chunk to the subscriptions whose next index is in it. They are last in the next
-// turn. The caller holds mu.
+// publish sends a chunk to the subscriptions whose next index is in it. They then move to the back
+// of the queue. The caller holds mu.
 func (h *Hub) publish(m *LogChunk) error {
 	if m.First > 0 {
 		h.onCompacted(m.First, m.Gap)

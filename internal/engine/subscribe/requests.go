@@ -22,7 +22,7 @@ func (h *Hub) HandleInline(message any, sender *actor.PID) bool {
 		h.subscribe(m, cmp.Or(m.Subscriber, sender), h.requester(m.Subscriber, sender))
 	case *raftpb.Unsubscribe:
 		h.unsubscribe(cmp.Or(m.Subscriber, sender), h.requester(m.Subscriber, sender))
-	case *actor.Terminated: // from a transport, so that they cannot pile up in the hub's mailbox
+	case *actor.Terminated: // inline, so that these cannot pile up in the hub's mailbox
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.removeTerminated(m)

@@ -10,7 +10,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// SetResults gives the hub the results of its machine. It precedes the first chunk.
+// SetResults gives the hub the results of its state machine. Call it before the first chunk.
 func (h *Hub) SetResults(results hooks.Results) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -19,7 +19,7 @@ func (h *Hub) SetResults(results hooks.Results) {
 
 // The callers of the remaining methods hold mu.
 
-// firstResult returns the index from which on the member can send results.
+// firstResult returns the first index from which the member can send results.
 func (h *Hub) firstResult() node.Index {
 	if h.results == nil || h.exclusion != "" { // an excluded member may have been outvoted
 		return node.Index(h.Applied.Load()) + 1
@@ -34,8 +34,8 @@ func (h *Hub) readsResults(s *subscription) bool {
 		s.next >= h.firstResult()
 }
 
-// publishResults is [subscription.publish] for a subscription with results. The machine has
-// reached the index applied, at least.
+// publishResults is [subscription.publish] for a subscription with results. The state machine has
+// reached at least the index applied.
 func (h *Hub) publishResults(
 	s *subscription, process actor.Process, applied node.Index, countMax int,
 ) (count int) {
@@ -68,7 +68,7 @@ func (s *subscription) sendResult(process actor.Process, a *hooks.Applied, group
 		Version: c.Version, GroupId: group, PreviousIndex: uint64(s.previous), Number: s.number + 1,
 		Command: c.Data, Result: a.Result,
 	}
-	if s.isLocal { // the machine keeps the originals
+	if s.isLocal { // the state machine keeps the originals
 		m.Command, m.Result = bytes.Clone(m.Command), bytes.Clone(m.Result)
 	}
 	s.number, s.sentBytes = m.Number, s.sentBytes+m.CreditBytes()
@@ -76,9 +76,9 @@ func (s *subscription) sendResult(process actor.Process, a *hooks.Applied, group
 	s.sendApplied(process, m)
 }
 
-// skipToResults moves a subscription that is before the first result past the entries of the chunk
-// that are no commands. A snapshot may end with such entries. It reports whether the subscription
-// can go on.
+// skipToResults is for a subscription whose next index is before the first result. It skips the
+// entries of the chunk that are not commands, because a snapshot may end with such entries. It
+// reports whether the subscription can continue.
 func (h *Hub) skipToResults(s *subscription) bool {
 	k := h.chunk.search(s.next)
 	if k == len(h.chunk.commands) {

@@ -9,24 +9,24 @@ import (
 )
 
 // A subscription "from now on" begins after the applied index. But a member that has just started
-// is still applying old commands, from its own log and from its leader's. It cannot begin after the
-// leader's commit index either, because the subscriber's own proposals may overtake that answer. So
-// such a subscription seeks its start: it passes the commands that were proposed before the moment
-// of its Subscribe, and sends SubscriptionStarted at the first other one.
+// is still applying old commands, from its own log and from its leader's. The subscription cannot
+// begin after the leader's commit index either, because the subscriber's own proposals may overtake
+// that answer. So such a subscription seeks its start: it skips the commands that were proposed
+// before the moment of its Subscribe, and sends SubscriptionStarted at the first later command.
 
 // CatchUp is the progress of a member after its start.
 type CatchUp struct {
 	// Commit is the member's commit index, and Snapshot the last entry of its snapshot.
 	Commit   node.Index
 	Snapshot hooks.Position
-	// Target is a commit index of the leader. It is zero until the member knows one, and the
-	// leader's time.
+	// Target is a commit index of the leader. It is zero until the member knows both a commit index
+	// and the leader's time.
 	Target node.Index
 	// HasLeader reports whether the member knows a leader now.
 	HasLeader bool
 	// IsLate reports that a group with a majority would have elected a leader by now.
 	IsLate bool
-	// IsDone reports that the machine has no old commands left to apply.
+	// IsDone reports that the state machine has no old commands left to apply.
 	IsDone bool
 }
 
@@ -57,7 +57,7 @@ func (h *Hub) nextFromNow(applied node.Index) node.Index {
 	return max(applied, h.catchUp.Commit) + 1
 }
 
-// beginSeeking has a new subscription seek its start.
+// beginSeeking makes a new subscription seek its start.
 func (h *Hub) beginSeeking(s *subscription) {
 	s.call = h.now()
 	if h.seek(s); s.isSeeking() {
@@ -86,7 +86,7 @@ func (h *Hub) seek(s *subscription) {
 	}
 }
 
-// seekInChunk passes the old commands of the chunk, which contains the subscription's next index.
+// seekInChunk skips the old commands of the chunk, which contains the subscription's next index.
 func (h *Hub) seekInChunk(s *subscription) {
 	for _, c := range h.chunk.commands[h.chunk.search(s.next):] {
 		if c.Index > h.catchUp.Target || !s.isOld(hooks.PositionOf(c)) {

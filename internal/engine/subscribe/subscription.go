@@ -17,8 +17,8 @@ import (
 const (
 	// CreditDefault is the credit of a Subscribe without one.
 	CreditDefault = 1024
-	// QueuedBytesMax limits the commands that wait for the connection to a subscriber in another
-	// system, before the last one.
+	// QueuedBytesMax limits the size of the commands that wait for the connection to a subscriber
+	// in another system. The last command may exceed it.
 	QueuedBytesMax = 4 << 20
 )
 
@@ -26,26 +26,28 @@ const (
 type subscription struct {
 	system     *actor.ActorSystem
 	subscriber *actor.PID
-	// process is the subscriber, if it is an actor of this system. A later one of the same name is
-	// another subscriber.
+	// process is the subscriber, if it is an actor of this system. A later actor with the same name
+	// is a different subscriber.
 	process *actor.ActorProcess
 	isLocal bool   // it lives in this system
-	order   uint64 // in which subscriptions began
-	// withResults is that of the Subscribe.
+	order   uint64 // the order in which the subscriptions began
+	// withResults is WithResults of the Subscribe.
 	withResults bool
 	// ready is the element in the hub's list, or nil without credit.
 	ready *list.Element
 
-	// granted limits the number of messages, and grantedBytes their size before the last one.
+	// granted limits the number of messages. grantedBytes limits their size, which the last message
+	// may exceed.
 	granted, grantedBytes uint64
 	// number counts the messages, and sentBytes is their size.
 	number, sentBytes uint64
 	// passedBytes have been passed to the connection, if the subscriber is in another system.
 	passedBytes uint64
-	// oversized is the last command that remoting does not carry by default, or nil.
+	// oversized is the last command that exceeds remoting's default size limit, or nil.
 	oversized *oversizedCommand
 
-	// next is the first index that was not sent, and previous that of the last command.
+	// next is the first index that was not sent. previous is the index of the last command that was
+	// sent.
 	next, previous node.Index
 	first          node.Index // the index from which the subscription started
 	started        bool       // SubscriptionStarted was sent
@@ -54,18 +56,20 @@ type subscription struct {
 	// call is the moment of the Subscribe while the subscription seeks its start, and otherwise
 	// nil.
 	call hooks.Moment
-	// requester is the sender of the Subscribe until it has a reply, if it is another actor.
+	// requester is the sender of the Subscribe, if that is not the subscriber itself. It is nil
+	// once the sender has a reply.
 	requester *actor.PID
 }
 
-// An oversizedCommand is sent nevertheless, because the subscriber may have raised gRPC's limit.
+// An oversizedCommand exceeds gRPC's default limit. It is sent anyway, because the subscriber may
+// have raised the limit.
 type oversizedCommand struct {
 	index node.Index
 	bytes int
 	sent  time.Time
 }
 
-// resolveProcess finds the subscriber. It does not exist if another process has its name.
+// resolveProcess finds the subscriber. exists is false if a different process has taken its name.
 func (s *subscription) resolveProcess() (process actor.Process, exists bool) {
 	process, exists = s.system.ProcessRegistry.Get(s.subscriber)
 	if s.process != nil && exists {

@@ -7,13 +7,13 @@ package querybatch
 
 import "encoding/binary"
 
-// tag is a request of a value that releases up to 0.5 do not know.
+// tag begins a batch. It is a kind of request to a value that releases up to 0.5 do not know.
 const tag = "\x00value\x00\x01b"
 
 // PartsMax limits the parts of a batch.
 const PartsMax = 128
 
-// New returns an empty batch with room for so many bytes.
+// New returns an empty batch with the given capacity for parts, in bytes.
 func New(bytes int) []byte { return append(append(make([]byte, 0, len(tag)+1+bytes), tag...), 0) }
 
 // Append adds prefix and rest as one part. The batch must have fewer than [PartsMax].

@@ -6,7 +6,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// A tag precedes a field, and has its number and its type. Up to the number 15, it is one byte.
+// A tag precedes a field, and encodes its number and its wire type. For numbers up to 15, it is one
+// byte.
 type tag byte
 
 const (
@@ -15,7 +16,7 @@ const (
 	bytesType  = tag(protowire.BytesType)
 )
 
-// appendPresent also appends a zero, which the other functions leave out.
+// appendPresent appends a varint field even if it is zero, which the other functions omit.
 func appendPresent(b []byte, t tag, v uint64) []byte {
 	return binary.AppendUvarint(append(b, byte(t)), v)
 }
