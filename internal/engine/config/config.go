@@ -51,7 +51,7 @@ type Config struct {
 	// Clocks replaces the clocks from which commands get their time. Both count nanoseconds, wall
 	// since 1970.
 	Clocks func() (wall, monotonic int64)
-	// IsDiskQuick: under the scheduler, all writes count as quick.
+	// IsDiskQuick makes all writes count as quick under the Scheduler.
 	IsDiskQuick bool
 	// NeverSleeps gives the member a turn at each tick, even if it is idle.
 	NeverSleeps bool

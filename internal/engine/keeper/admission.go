@@ -8,8 +8,8 @@ type Arrival struct {
 	From string
 	// Message is the first message of the envelope, or nil.
 	Message node.Message
-	// IsEmpty reports that the member's log has the first entry at most. Otherwise LogGroup is the
-	// id in its newest configuration, which may be zero.
+	// IsEmpty reports that the member's log contains at most the first entry. Otherwise LogGroup is
+	// the id in its newest configuration, which may be zero.
 	IsEmpty  bool
 	LogGroup node.GroupID
 }

@@ -1,5 +1,6 @@
-// Package keeper connects a raft actor with the loop that looks after it, without public API and
-// without the event stream, where the application's handlers may delay or drop events.
+// Package keeper connects a raft actor with the control loop that manages it (package member). The
+// connection needs no public API, and avoids the event stream, where the application's handlers may
+// delay or drop events.
 package keeper
 
 import (
@@ -11,34 +12,35 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Keeper looks after a member that the library has spawned. No method may block.
+// A Keeper manages a member that the library has spawned. No method may block.
 type Keeper interface {
-	// OnEvent gets each event of the member when it happens, and those of this package.
+	// OnEvent gets each event of the member when it happens, including the event types of this
+	// package.
 	OnEvent(event any)
-	// Problems returns further problems for a status. Any goroutine calls it.
+	// Problems returns further problems for a status. Any goroutine may call it.
 	Problems(*raftpb.Status) []*raftpb.Problem
-	// Notes returns further notes for a status. Any goroutine calls it.
+	// Notes returns further notes for a status. Any goroutine may call it.
 	Notes() []string
 	// DelaysFounding reports whether an empty founder still listens for an existing group. isEarly
 	// is true until the members of such a group have had the time to contact it.
 	DelaysFounding(isEarly bool) bool
-	// Reluctance returns the cause for which the member should not lead although it works, or "".
-	// The member calls it in each turn.
+	// Reluctance returns the reason why the member should not lead although it works, or "". The
+	// member calls it in each turn.
 	Reluctance() string
-	// HasJoinedBefore reports whether the group has added the member before a status of its leader,
-	// although the member's log may not show that yet.
+	// HasJoinedBefore reports whether the group had added the member before the leader produced the
+	// given status, although the member's log may not show that yet.
 	HasJoinedBefore(leader *raftpb.Status) bool
-	// MayJoin reports whether the keeper adds the member to a group that lacks it.
+	// MayJoin reports whether the keeper would add the member to a group that does not list it.
 	MayJoin() bool
 	// IsLeaving reports whether the program has asked for the removal of the member.
 	IsLeaving() bool
-	// Screen decides about an envelope before the transport trusts its address. Any goroutine calls
-	// it.
+	// Screen decides about an envelope before the transport trusts its address. Any goroutine may
+	// call it.
 	Screen(Arrival) Admission
 	// Present returns a context that is done when the program has no use for the member any more,
 	// which may be long after a failure.
 	Present() context.Context
-	// Ignores reports whether a message comes from a deleted group. Any goroutine calls it.
+	// Ignores reports whether a message comes from a deleted group. Any goroutine may call it.
 	Ignores(*node.Header) bool
 }
 
@@ -47,24 +49,25 @@ type Keeper interface {
 type Started struct {
 	Status func() *raftpb.Status
 	Wake   func()
-	// FinishCommands has the member reject all further commands, and waits until the accepted ones
-	// have their results. It does not wait without a quorum.
+	// FinishCommands makes the member reject all further commands, and waits until the accepted
+	// ones have their results. It does not wait without a quorum.
 	FinishCommands func(context.Context)
 }
 
-// FitnessChanged reports that the member has become fit to lead, or unfit, or has changed its
-// opinion of the process. The keeper then reads the status again, for the balancer.
+// FitnessChanged reports that the member has become fit to lead, or unfit, or that DoubtsProcess
+// has changed. The keeper then reads the status again, for the balancer.
 type FitnessChanged struct {
 	IsFit bool
-	// DoubtsProcess: the member is on probation for a fault that the others in its process share,
-	// which is a stall of the disk, a freeze or an outage.
+	// DoubtsProcess is true if the member is on probation for a fault that the other members in its
+	// process share: a stalled disk, a freeze or an outage.
 	DoubtsProcess bool
 }
 
-// HadDisk reports to a member in memory that a peer remembers a disk at its address.
+// HadDisk reports to a member that stores its data in memory that a peer remembers a member with a
+// disk at the same address.
 type HadDisk struct{}
 
-// CaughtUp is the end of the problem CATCHING_UP.
+// CaughtUp reports that the problem CATCHING_UP has ended.
 type CaughtUp struct{}
 
 // LeaderFound reports that the group has a leader, although the member has none.
@@ -73,20 +76,20 @@ type LeaderFound struct{ Address string }
 // RemovedForDeletion reports that this leader has appended the removal of a member, as a step in
 // the deletion of the group. The keeper stores it as JSON.
 type RemovedForDeletion struct {
-	// GroupID is the id as a status has it, and Index is that of the removal.
+	// GroupID is the group id in the form of Status.GroupId. Index is the index of the removal.
 	GroupID, Index uint64
 	// Remaining is the number of members after the removal.
 	Remaining int
-	// Addresses are those of the members before it.
+	// Addresses lists the members' addresses before the removal.
 	Addresses []string
 }
 
 // Halted reports that the member has failed or begins to stop. It sends no message and writes no
-// entry any more, but its storage stays open until the machine has returned.
+// entry any more, but its storage stays open until the state machine has returned.
 type Halted struct {
 	// Failure is nil unless the member has failed.
 	Failure error
-	// Status is the last one, and Group is the id in the member's newest configuration, or zero.
+	// Status is the member's last status. Group is the id in its newest configuration, or zero.
 	Status *raftpb.Status
 	Group  node.GroupID
 	// MeterFailure shows the member as failed in the metrics. The keeper calls it for a failure
@@ -98,7 +101,7 @@ type Halted struct {
 }
 
 // Excluded reports that the member gets no more commands, or must not show its state, because of a
-// problem. If that is nil, the member serves again.
+// problem. If Problem is nil, the member serves again.
 type Excluded struct{ Problem *raftpb.Problem }
 
 // Stopped is the last event. Watchers get Self in Terminated, and the keeper may change its address.

@@ -1,4 +1,4 @@
-// Package memory has a store and a transport within one process.
+// Package memory provides a store and a transport within one process.
 package memory
 
 import "example.com/raftactor/node"

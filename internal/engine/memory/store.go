@@ -68,7 +68,7 @@ func (l *memoLog) SetMemo(memo []byte) error {
 	return nil
 }
 
-// A storage is that of one member. All writes are durable at once.
+// A storage is the [node.Storage] of one member. All writes count as durable at once.
 type storage struct {
 	store  *Store
 	log    *memoLog

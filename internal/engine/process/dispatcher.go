@@ -8,9 +8,10 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// A Dispatcher keeps the goroutine of one actor while that is idle. Proto.Actor's own starts a new
-// one for each wake-up, whose stack has to grow again: for the applier, with one command in flight,
-// that took a quarter of the CPU time (BenchmarkClientPropose).
+// A Dispatcher keeps the goroutine of one actor parked while the actor is idle. Proto.Actor's own
+// dispatcher starts a new goroutine for each wake-up, whose stack has to grow again: for the
+// applier, with one command in flight, that took a quarter of the CPU time
+// (BenchmarkClientPropose).
 type Dispatcher struct {
 	work chan func() // for the parked goroutine; nil ends it
 
@@ -23,8 +24,8 @@ var _ actor.Dispatcher = (*Dispatcher)(nil)
 // NewDispatcher returns a dispatcher without a goroutine.
 func NewDispatcher() *Dispatcher { return &Dispatcher{work: make(chan func(), 1)} }
 
-// Transient is the dispatcher of other actors that call the machine. It keeps no goroutine, but
-// also continues after a runtime.Goexit.
+// Transient is the dispatcher of other actors that call the state machine. It keeps no goroutine,
+// but like a [Dispatcher], it continues after a runtime.Goexit.
 var Transient actor.Dispatcher = transient{}
 
 type transient struct{}

@@ -1,3 +1,3 @@
-// Package process has the names of the members' actors, and the small processes and wrappers that
-// the actors of a member or a client share.
+// Package process contains the names of the members' actors, and the small processes and wrappers
+// that the actors of a member or a client share.
 package process

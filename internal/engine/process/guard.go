@@ -45,5 +45,5 @@ func Fail(ctx actor.Context, owner *actor.PID, err error) {
 	ctx.Send(owner, &Failed{Err: err})
 }
 
-// Failed: the machine or the storage has failed.
+// Failed reports that the state machine or the storage has failed.
 type Failed struct{ Err error }

@@ -10,15 +10,15 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A MachineError is an error of the program's machine that fails its member. Probes and advice
-// depend on its kind, because a restart seldom cures it.
+// A MachineError is an error of the program's state machine that fails its member. Probes and
+// advice depend on its kind, because a restart seldom cures it.
 type MachineError struct {
 	Kind raftpb.Failure_Kind
 	// Index and Advice are as in [raftpb.Failure].
 	Index  node.Index
 	Advice string
 	Cause  error
-	// Stack is that of a panic, after a line break, or empty.
+	// Stack is a line break followed by the stack of a panic, or empty.
 	Stack string
 }
 
@@ -33,12 +33,13 @@ func (e *FailedError) Error() string { return FailedText + e.Cause.Error() }
 
 func (e *FailedError) Unwrap() error { return e.Cause }
 
-// failureBytesMax limits the [Text] of a failure. A connection passes it on without another cut.
+// failureBytesMax limits the [Text] of a failure. The text is short enough that a connection does
+// not truncate it again.
 const failureBytesMax = 480
 
 // Describe returns the error with which a member has failed in the form for other processes: one
-// line of valid UTF-8. Advice that does not fit into the first line is left out whole, because
-// it names an index.
+// line of valid UTF-8. Advice that does not fit is left out entirely, because truncating it could
+// change the index that it names.
 func Describe(cause error) *raftpb.Failure {
 	f := &raftpb.Failure{}
 	if e, ok := errors.AsType[*MachineError](cause); ok {

@@ -38,7 +38,7 @@ func parseReason(r *raftpb.RejectedError) raftpb.Rejected_Reason {
 
 var (
 	failedCommand = regexp.MustCompile(`the machine failed to apply (?:index (\d+):)?`)
-	// ownAdvice has the advice as a group unless it was cut off.
+	// ownAdvice matches the advice. It captures the advice only if it was not cut off.
 	ownAdvice = regexp.MustCompile(
 		`; (?:("raftctl wal dump.*RAFTACTOR_SKIP=.*\.Skip)|"raftctl wal dump.*)$`)
 )

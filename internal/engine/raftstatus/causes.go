@@ -6,8 +6,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// Causes returns the problems of a member that a report for people shows: it omits the effects of
-// others in the list. A judgement needs all problems, because an effect may be the more severe one.
+// Causes returns the problems to show in a report for people: it omits those that are effects of
+// other problems in the list. Code that makes decisions needs all problems, because an effect may
+// be more severe than its cause.
 func Causes(problems []*raftpb.Problem) []*raftpb.Problem {
 	return slices.DeleteFunc(slices.Clone(problems), func(effect *raftpb.Problem) bool {
 		return effect.Cause != 0 && slices.ContainsFunc(problems, func(p *raftpb.Problem) bool {
@@ -16,8 +17,9 @@ func Causes(problems []*raftpb.Problem) []*raftpb.Problem {
 	})
 }
 
-// CausesInGroup is [Causes] for a report on a whole group, which has the statuses of the members by
-// their ids. It also omits what a member suffers from another one that reports the cause itself.
+// CausesInGroup is [Causes] for a report on a whole group. group contains the members' statuses by
+// id. It also omits the problems that a different member causes, if that member reports the cause
+// itself.
 func CausesInGroup(s *raftpb.Status, group map[uint64]*raftpb.Status) []*raftpb.Problem {
 	return slices.DeleteFunc(Causes(s.GetProblems()), func(p *raftpb.Problem) bool {
 		for id, other := range group {

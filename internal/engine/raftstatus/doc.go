@@ -1,6 +1,6 @@
 // Package raftstatus answers the common questions about the status of a member. [FaultOf] is the
-// one rule for the members that work. A [Ranking] orders them by it, and shows what their group is
-// without one.
+// single rule that decides whether a member works. A [Ranking] orders the members by their faults,
+// and shows what the group would lack without one of them.
 //
 // # Where to start
 //

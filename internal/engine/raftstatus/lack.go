@@ -2,9 +2,10 @@ package raftstatus
 
 import "example.com/raftactor/raftpb"
 
-// LackWithout returns what a group has now, and would lack if a member stopped, as far as statuses
-// show. A disk or a machine that has just begun to hang shows only in a roll call of the leader.
-// Voters with full disks store no commands, but their majority still serves reads.
+// LackWithout returns what a group has now, but would lack if a member stopped, as far as statuses
+// show. A disk or a state machine that has just begun to hang shows only when the leader actively
+// checks its voters (a roll call). Voters with full disks store no commands, but a majority of them
+// still serves reads.
 func (r Ranking) LackWithout(id uint64) raftpb.StopChecked_Lack {
 	stopped := r.Stopping(id)
 	now, rest := r.Tally(), stopped.Tally()
@@ -23,7 +24,7 @@ func (r Ranking) LackWithout(id uint64) raftpb.StopChecked_Lack {
 }
 
 // HasRoom reports whether a majority of the voters stores commands, and is not about to refuse them
-// for lack of room.
+// for lack of disk space.
 func (r Ranking) HasRoom() bool {
 	count := 0
 	for _, m := range r {

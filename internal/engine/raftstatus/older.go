@@ -44,8 +44,9 @@ var (
 	unusableTLS     = regexp.MustCompile(`^cannot reload the TLS|^the TLS cert.* has expired`)
 )
 
-// PreventsStart reports whether a member would not start again with a problem. Up to release 0.5
-// there is only the text, and a drained process does not check its TLS files.
+// PreventsStart reports whether the problem p would keep a member from starting again. Releases up
+// to 0.5 report that only in the text. checksTLS is false for those releases, because their
+// processes do not check the TLS files in a drain.
 func PreventsStart(p *raftpb.Problem, checksTLS bool) bool {
 	isRenamed := strings.Contains(p.Detail, "but the certificate is for system")
 	return p.PreventsStart || damagedSnapshot.MatchString(p.Detail) ||

@@ -5,7 +5,7 @@ import (
 	"net"
 )
 
-// DescribePorts returns a possible cause for which no peer reaches a member, or "". The member
+// DescribePorts returns a possible reason why no peer reaches a member, or "". The member
 // advertises address, and listens on bound. Different ports are no error, because one may be
 // forwarded to the other.
 func DescribePorts(address, bound string) string {

@@ -8,8 +8,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Ranking has members of a group with their faults, the soundest first. Among equals, the one
-// that lacks fewer entries comes first. Its methods leave it unchanged.
+// A Ranking lists the members of a group with their faults, the healthiest first. Among equals, the
+// one that lacks fewer entries comes first. Its methods leave it unchanged.
 type Ranking []Ranked
 
 // Ranked is a member in a [Ranking].
@@ -20,8 +20,9 @@ type Ranked struct {
 	Fault Fault
 }
 
-// Rank returns the members in the status view, which may be nil. answers has their own statuses by
-// ID, as far as the caller has them. For the others, Rank believes a leader.
+// Rank ranks the members that the status view lists. view may be nil. answers contains the members'
+// own statuses by ID, as far as the caller has them. For the other members, Rank relies on view if
+// it comes from a leader.
 func Rank(view *raftpb.Status, answers map[uint64]*raftpb.Status) Ranking {
 	var r Ranking
 	for _, m := range view.GetMembers() {
@@ -38,12 +39,13 @@ func (r Ranking) sorted() Ranking {
 }
 
 // Confirmed returns the ranking in which the members without an answer are absent. A leader notices
-// a loss late, above all while its heartbeats pause.
+// a loss late, especially while its heartbeats pause.
 func (r Ranking) Confirmed() Ranking {
 	return r.withAbsent(func(m Ranked) bool { return m.Own == nil })
 }
 
-// Stopping returns the ranking after a member has stopped. It still raises the majority.
+// Stopping returns the ranking after a member has stopped. The stopped member still counts toward
+// the size of the majority.
 func (r Ranking) Stopping(id uint64) Ranking {
 	return r.withAbsent(func(m Ranked) bool { return m.Id == id })
 }
@@ -79,7 +81,7 @@ func (r Ranking) Tally() Tally {
 
 // Successors returns the voters besides a leader that may lead, in the order in which to try them:
 // by their faults, then the fit ones by priority. Equals are in a random order, so that the groups
-// of a process do not all move to the same other one.
+// of a process do not all move to the same other process.
 //
 // This order serves all transfers that are requested. Callers only leave voters out, or move those
 // of older releases. A leader that gives way by itself uses the rank in /node/choice.go, so a new

@@ -11,8 +11,8 @@ import (
 // the next one, because any commit may become that release.
 const Release = "0.10"
 
-// ReleaseOf returns the release of the member with a status. Up to 0.4, a status does not name it.
-// Release 0.5 calls itself "0.5-dev".
+// ReleaseOf returns the release of the member whose status is s. Up to 0.4, a status does not name
+// it. Release 0.5 calls itself "0.5-dev".
 func ReleaseOf(s *raftpb.Status) string {
 	release := strings.TrimSuffix(s.Release, "-dev")
 	if LacksFitness(s) {
@@ -21,5 +21,5 @@ func ReleaseOf(s *raftpb.Status) string {
 	return cmp.Or(release, "0.4")
 }
 
-// IsBefore06 reports whether the member with a status runs release 0.5 or an earlier one.
+// IsBefore06 reports whether the member whose status is s runs release 0.5 or an earlier one.
 func IsBefore06(s *raftpb.Status) bool { return s.Release == "" || ReleaseOf(s) == "0.5" }

@@ -18,8 +18,8 @@ func IsLive(s *raftpb.Status) bool {
 	return !Has(s, raftpb.Problem_STOPPED, raftpb.Problem_STALLED)
 }
 
-// IsReady reports whether a member has no problem that keeps it from serving requests, or
-// an orchestrator from stopping the next one.
+// IsReady reports whether a member has no problem that keeps it from serving requests, or that
+// should keep an orchestrator from stopping the next member.
 func IsReady(s *raftpb.Status) bool {
 	return IsLive(s) && !slices.ContainsFunc(s.Problems, makesUnready)
 }
@@ -35,17 +35,19 @@ func makesUnready(p *raftpb.Problem) bool {
 	return isOutvoted(p)
 }
 
-// IsOutvoted reports whether a majority has another state than a member. The status may be nil.
+// IsOutvoted reports whether a member's state differs from the state of a majority. The status may
+// be nil.
 func IsOutvoted(s *raftpb.Status) bool { return slices.ContainsFunc(s.GetProblems(), isOutvoted) }
 
-// isOutvoted reports whether a majority has another state than the member with this problem. Any
-// other difference names the peer, and does not show which state is right.
+// isOutvoted reports whether p means that the member's state differs from the state of a majority.
+// Any other DIVERGED problem names a peer, and does not show which state is right.
 func isOutvoted(p *raftpb.Problem) bool {
 	return p.Kind == raftpb.Problem_DIVERGED && p.Member == 0
 }
 
-// HasFullDisk reports whether the disk of a member is full. A member also has the problem DISK_FULL
-// if those of others make its group refuse commands: that one names another member.
+// HasFullDisk reports whether the member's own disk is full. A member also has the problem
+// DISK_FULL if the disks of other members make its group refuse commands, but then the problem
+// names a different member.
 func HasFullDisk(s *raftpb.Status) bool {
 	return slices.ContainsFunc(s.GetProblems(), func(p *raftpb.Problem) bool {
 		return p.Kind == raftpb.Problem_DISK_FULL && p.Member == 0
@@ -89,11 +91,12 @@ func Voters(s *raftpb.Status) []*raftpb.MemberInfo {
 	return slices.DeleteFunc(slices.Clone(s.GetMembers()), isLearner)
 }
 
-// IsIncarnation reports whether a member of a configuration may be the storage with a status.
+// IsIncarnation reports whether m, a member in a configuration, may be the incarnation whose status
+// is own. An unknown incarnation matches any.
 func IsIncarnation(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 	return m.Incarnation == 0 || m.Incarnation == own.Incarnation
 }
 
 // LacksFitness reports whether a status, which may be nil, comes from a release that knows neither
-// fitness nor priorities. Such a member takes and keeps leaderships while its machine hangs.
+// fitness nor priorities. Such a member takes and keeps leaderships while its state machine hangs.
 func LacksFitness(s *raftpb.Status) bool { return s != nil && s.Priority == nil }

@@ -23,7 +23,7 @@ func DescribeTransfer(t *raftpb.SnapshotTransfer) string {
 		float64(t.TotalBytes)/(1<<20))
 }
 
-// AwaitsVoter reports whether a status, which may be nil, is that of a leader whose commands wait
+// AwaitsVoter reports whether a status, which may be nil, comes from a leader whose commands wait
 // for a voter that is catching up.
 func AwaitsVoter(s *raftpb.Status) bool {
 	return slices.ContainsFunc(s.GetProblems(), func(p *raftpb.Problem) bool {

@@ -2,12 +2,12 @@ package raftstatus
 
 import "example.com/raftactor/raftpb"
 
-// A Fault is the reason why a member does not work. All that count voters or choose among members
-// do so by [FaultOf], so that their results agree.
+// A Fault is the reason why a member does not work. All code that counts voters or chooses among
+// members uses [FaultOf], so that the results agree.
 type Fault int
 
 // The faults, from mild to severe. Those after MachineStalled keep a voter from storing new
-// commands. Of these, the ones that pass without a repair come first.
+// commands. Of these, the ones that end without a repair come first.
 const (
 	NoFault Fault = iota
 	// Disconnected: the voter counts for a majority, but lacks the connection to a voter that the
@@ -17,9 +17,10 @@ const (
 	// elect another.
 	Distant
 	// MachineStalled: the voter still counts for a majority, but cannot serve as the leader. Its
-	// machine hangs, is far behind, or has another state than a majority.
+	// state machine hangs, is far behind, or differs from the state of a majority.
 	MachineStalled
-	// LogBehind: it needs too long for the entries before a new one, as on a narrow link.
+	// LogBehind: the voter would take too long to receive the entries that precede a new one, for
+	// example over a slow link.
 	LogBehind
 	// NeedsSnapshot: it takes no entries until it has the leader's snapshot.
 	NeedsSnapshot
@@ -27,8 +28,8 @@ const (
 	DiskStalled
 	// ActorStalled: its raft actor gets no turn.
 	ActorStalled
-	// Absent: the voter has stopped, does not answer, or answers from another storage than the
-	// group counts on.
+	// Absent: the voter has stopped, does not answer, or answers with a different incarnation than
+	// the group expects.
 	Absent
 )
 
@@ -77,8 +78,8 @@ func OwnFault(own *raftpb.Status) Fault {
 	return FaultOf(&raftpb.Status{}, m, own)
 }
 
-// IsMachineLate reports whether a member's machine has had work for a second, and made no progress.
-// That is no fault yet, but the earliest sign of one.
+// IsMachineLate reports whether a member's state machine has had work for a second, and made no
+// progress. That is no fault yet, but the earliest sign of one.
 func IsMachineLate(own *raftpb.Status) bool { return own.MachineStalledMs >= 1000 }
 
 // isCatchingUp reports whether a member lacks committed entries, and knows that it is behind. A new
@@ -88,8 +89,9 @@ func isCatchingUp(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status)
 		max(m.MatchIndex, own.LastIndex) < view.CommitIndex
 }
 
-// HasLostStorage reports whether a member answers from another storage than the group counts on.
-// The incarnations decide if they are known: 0.2 and 0.3 report a problem after its end.
+// HasLostStorage reports whether a member answers with a different incarnation than the group
+// expects. If both incarnations are known, they decide, because releases 0.2 and 0.3 keep reporting
+// the problem after it has ended.
 func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 	if own != nil && m.Incarnation != 0 {
 		return m.Incarnation != own.Incarnation
@@ -109,8 +111,9 @@ type Tally struct {
 	Copies   int // see [IsCopy]
 }
 
-// IsCopy reports whether a member is a voter that is known to store the log of a leader. A new
-// leader has found no faults yet, but still searches for the end of each log.
+// IsCopy reports whether m is a voter that is known to store the leader's log. The lack of a fault
+// is not enough: a new leader has found no faults yet, but is still probing for the end of each
+// log.
 func IsCopy(leader *raftpb.Status, m *raftpb.MemberInfo) bool {
 	return isCopy(m, FaultOf(leader, m, nil))
 }

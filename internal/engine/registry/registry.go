@@ -1,4 +1,4 @@
-// Package registry has the one list of an actor system's members.
+// Package registry contains the single list of an actor system's members.
 //
 // Several layers have a reason to list a member, and their reasons overlap in time: the raft actor
 // has started, the member has failed and can still be deleted, or its data is being erased. So a
@@ -22,7 +22,7 @@ type Registry struct {
 	byGroup map[string][]*Member // guarded by mu
 }
 
-// A Member is an entry. Its exported fields are constant once it is listed.
+// A Member is an entry in a [Registry]. Its exported fields are constant once it is listed.
 type Member struct {
 	Group string
 	ID    node.ID
@@ -34,7 +34,7 @@ type Member struct {
 	// Guarded by the registry's mu.
 
 	states State
-	// erased is closed when erasures, the number of those in progress, returns to zero.
+	// erasures counts the erasures in progress. erased is closed when that count returns to zero.
 	erasures int
 	erased   chan struct{}
 }
@@ -47,9 +47,10 @@ const (
 	Spawned State = 1 << iota
 	// Running holds from that start until the raft actor fails or begins to stop.
 	Running
-	// Owned holds while package member looks after the member.
+	// Owned holds while package member manages the member.
 	Owned
-	// Failed holds for such a member from its failure until it is closed, deleted or opened again.
+	// Failed holds for an Owned member from its failure until it is closed, deleted or opened
+	// again.
 	Failed
 	// erasing holds while the member's data is deleted.
 	erasing
@@ -65,7 +66,7 @@ var registries = persystem.NewSlot(func(*actor.ActorSystem) *Registry {
 // Of returns the registry of an actor system.
 func Of(system *actor.ActorSystem) *Registry { return registries.Of(system) }
 
-// Set begins or ends states of a member, and reports whether that is a change.
+// Set sets or clears the states s of a member, and reports whether anything has changed.
 func (r *Registry) Set(m *Member, s State, holds bool) (hasChanged bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -89,7 +90,7 @@ func (r *Registry) BeginErasure(m *Member) (end func()) {
 	}
 }
 
-// InGroup returns the members of a group that are in any of some states.
+// InGroup returns the members of a group that have any of the states in s.
 func (r *Registry) InGroup(name string, s State) []*Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -120,8 +121,8 @@ func (r *Registry) Names() (names []string) {
 	return names
 }
 
-// IsInUse reports whether a member has the name of a group. It waits a while for those whose data
-// is being deleted.
+// IsInUse reports whether any member still uses a group name. It first waits up to erasureTimeout
+// for the members whose data is being deleted.
 func (r *Registry) IsInUse(name string) bool {
 	deadline := time.Now().Add(erasureTimeout)
 	for _, m := range r.InGroup(name, erasing) {

@@ -36,7 +36,7 @@ func Overloaded(detail string) *raftpb.Rejected {
 	return ForNow(raftpb.Code_OVERLOADED, raftpb.Outcome_NOT_APPLIED, "%s; try again later", detail)
 }
 
-// Rejections that are shared, because they may be many.
+// These rejections are shared between requests, because an overload causes many of them.
 var (
 	MailboxFull = Overloaded("Config.RequestsMax or RequestBytesMax reached")
 	PendingFull = Overloaded("Config.PendingMax or PendingBytesMax reached")
@@ -69,9 +69,9 @@ func Unreachable() *raftpb.Rejected {
 		"lost the connection to the leader, which may have received the request")
 }
 
-// Undelivered is the rejection of a request that no member has received: there is no such
-// actor, or the client's actor system could not send the request. Then the dead letter has a
-// target.
+// Undelivered returns the rejection of a request that no member has received. If target is nil,
+// there is no such actor. Otherwise the client's actor system could not send the request, and
+// target comes from the dead letter.
 func Undelivered(member, target *actor.PID) *raftpb.Rejected {
 	if target == nil {
 		group, id, _ := strings.Cut(strings.TrimPrefix(member.Id, "raft/"), "/")
@@ -83,8 +83,8 @@ func Undelivered(member, target *actor.PID) *raftpb.Rejected {
 		"the actor system at %s cannot be reached", member.Address)
 }
 
-// WithTag returns the rejection with the tag of a request. Several requests may share one
-// rejection.
+// WithTag returns the rejection with the tag of a request. It sets the tag in a copy, because
+// several requests may share one rejection.
 func WithTag(rejected *raftpb.Rejected, tag uint64) *raftpb.Rejected {
 	if tag == 0 {
 		return rejected

@@ -5,8 +5,9 @@
 // sent: the member may have answered it already, and the answer would then lack a command that was
 // acknowledged before the call.
 //
-// The next request also waits until the callers of the one before have run. Those that ask again at
-// once then share it, and do not form a second crowd that doubles the time of each call.
+// The next request also waits until the callers of the previous request have run. Callers that ask
+// again at once can then join it. Otherwise the callers would split into two alternating batches,
+// which doubles the time of each call.
 //
 // A shared request belongs to no caller. It lasts for as long as one of its callers waits, and each
 // caller leaves at the end of its own context.
@@ -31,7 +32,8 @@ import (
 const (
 	// aloneMax is the number of concurrent calls that do not share, and so wait for no other.
 	aloneMax = 4
-	// holdMax limits the wait for the request before, so a long route or a failover adds no more.
+	// holdMax limits the wait for the previous request, so that a slow route or a failover adds no
+	// more delay than that.
 	holdMax = time.Millisecond
 )
 
@@ -40,7 +42,7 @@ type Queue[Call, Reply any] struct {
 	// Send makes the request for some calls, on a goroutine of its own.
 	Send func(context.Context, []Call, *Explainer) Reply
 	// Start replaces Send in a queue whose calls get their own answers. It returns as soon as the
-	// member has the request, and await at the end of the request.
+	// member has the request. await returns when the request has ended.
 	Start func(context.Context, []Call, *Explainer) (await func())
 	// CallsMax limits the calls of a request, unless it is zero.
 	CallsMax int
@@ -49,15 +51,15 @@ type Queue[Call, Reply any] struct {
 	callers atomic.Int64
 
 	mu sync.Mutex
-	// open takes further calls, or is nil. lastLeft and lastStarted are those of the newest
-	// request. Guarded by mu.
+	// open is the request that further calls join, or nil. lastLeft and lastStarted are the
+	// channels left and started of the newest request. Guarded by mu.
 	open                  *request[Call, Reply]
 	lastLeft, lastStarted chan struct{}
 }
 
 type request[Call, Reply any] struct {
-	// These two are guarded by the queue's mu. deadline is the latest of the callers, or zero if
-	// one of them has none.
+	// These two are guarded by the queue's mu. deadline is the latest deadline of the callers, or
+	// zero if one of them has none.
 	calls    []Call
 	deadline time.Time
 
@@ -66,7 +68,8 @@ type request[Call, Reply any] struct {
 	explainer  Explainer
 	cancel     context.CancelFunc
 	done, left chan struct{}
-	// due ends the wait for the request before. started is nil unless the queue has Start.
+	// due is closed to end the wait for the previous request. started is nil unless the queue has
+	// Start.
 	due, started chan struct{}
 	// reply is set before done is closed.
 	reply Reply
@@ -77,11 +80,13 @@ type Explainer struct {
 	explain atomic.Pointer[func(cause error) error]
 }
 
-// Set lets a function make the error, which knows the request's last rejection.
+// Set sets the function that makes the error, so that the error can include the request's last
+// rejection.
 func (e *Explainer) Set(explain func(cause error) error) { e.explain.Store(&explain) }
 
-// A requestContext has the time at which a member can drop a request. It is done only when the last
-// caller has left, so that the error of that caller has the last rejection, too.
+// A requestContext is the context of a shared request. Its deadline tells a member when it can drop
+// the request. But it is done only when the last caller has left, so that this caller's error can
+// include the last rejection, too.
 type requestContext struct {
 	context.Context
 	deadline time.Time
@@ -90,12 +95,13 @@ type requestContext struct {
 func (c requestContext) Deadline() (time.Time, bool) { return c.deadline, !c.deadline.IsZero() }
 
 // Enter counts a call until Exit, and reports whether it should share a request. A traced call
-// needs its own, whose retries are the events of its span.
+// needs its own request, whose retries become the events of its span.
 func (q *Queue[Call, Reply]) Enter(ctx context.Context) bool {
 	return q.Count() > aloneMax && ctx.Err() == nil && !tracing.IsTraced(ctx)
 }
 
-// Count is Enter for a caller that decides by itself. It returns the number of calls with this one.
+// Count is Enter for a caller that decides by itself. It returns the number of concurrent calls,
+// including this one.
 func (q *Queue[Call, Reply]) Count() int64 { return q.callers.Add(1) }
 
 // Callers returns the number of calls between Enter and Exit.
@@ -135,7 +141,8 @@ func (q *Queue[Call, Reply]) ShareUntil(
 }
 
 // Flush returns when the member has the newest request, or when ctx is done. A call that does not
-// share could otherwise overtake earlier ones, which would then wait for it. The queue needs Start.
+// share could otherwise overtake earlier ones, which would then wait for it. Flush requires a queue
+// with Start.
 func (q *Queue[Call, Reply]) Flush(ctx context.Context) {
 	q.mu.Lock()
 	if r := q.open; r != nil {
@@ -216,7 +223,7 @@ func (q *Queue[Call, Reply]) begin(deadline time.Time) {
 	q.lastLeft, q.lastStarted = q.open.left, q.open.started
 }
 
-// seal lets no further call join a request. The caller holds mu.
+// seal keeps further calls from joining a request. The caller holds mu.
 func (q *Queue[Call, Reply]) seal(r *request[Call, Reply]) {
 	if q.open == r {
 		q.open = nil

@@ -2,7 +2,7 @@
 //
 // Package member and the test fixtures need settings that raft.Config does not offer, such as a
 // keeper or a scheduler. Package raft cannot export a function for them, because all its exported
-// names are public for ever. It stores that function here instead.
+// names are public forever. It stores that function here instead.
 package spawn
 
 import (

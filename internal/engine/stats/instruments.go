@@ -71,7 +71,7 @@ type statusMetric struct {
 	instrument
 	isSum bool // an up-down counter, not a gauge
 	read  func(*raftpb.Status, observer)
-	// outlastsFailure: a member that has failed has it, too.
+	// outlastsFailure is true if the metric is also reported for a member that has failed.
 	outlastsFailure bool
 }
 
@@ -182,8 +182,9 @@ func readProblems(s *raftpb.Status, o observer) {
 	}
 }
 
-// readEffects repeats the series of readProblems that stand only for effects. An attribute of those
-// series would be simpler, but would break the queries that match them with others.
+// readEffects reports those series of readProblems again whose problems are all effects of other
+// problems. An attribute of those series would be simpler, but would break the queries that match
+// them with others.
 func readEffects(s *raftpb.Status, o observer) {
 	for _, p := range s.Problems {
 		isCauseInSeries := func(other *raftpb.Problem) bool {
@@ -210,7 +211,7 @@ func readSpareVoters(s *raftpb.Status, o observer) {
 	o(int64(raftstatus.Rank(s, map[uint64]*raftpb.Status{s.Id: s}).Tally().Spare()))
 }
 
-// Unapplied returns the number of committed entries that the machine has not applied.
+// Unapplied returns the number of committed entries that the state machine has not applied.
 func Unapplied(s *raftpb.Status) uint64 {
 	return s.CommitIndex - min(s.CommitIndex, s.AppliedIndex)
 }

@@ -12,7 +12,7 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// placeholderPackage has the meters that OpenTelemetry returns until a global provider is set.
+// placeholderPackage contains the meters that OpenTelemetry returns until a global provider is set.
 const placeholderPackage = "go.opentelemetry.io/otel/internal/global"
 
 // leakingMetrics is [actor.Metrics] in the versions of Proto.Actor that register a callback for

@@ -21,7 +21,7 @@ const LeaderChanged, LeaderLost = "leader changed", "no leader is known"
 // LevelEvent is for a record that is Info among the member's events, and Debug in the log.
 const LevelEvent = slog.LevelInfo - 1
 
-// A LogRecorder is a slog.Handler that keeps the latest records from LevelEvent on, and passes
+// A LogRecorder is a slog.Handler that keeps the latest records at LevelEvent or above, and passes
 // on those that the next handler wants.
 type LogRecorder struct {
 	slog.Handler
@@ -69,7 +69,7 @@ func (e *LogRecorder) add(r slog.Record) {
 	}
 }
 
-// leaderChangeIn returns nil unless a record is that of [LeaderChanged] or [LeaderLost].
+// leaderChangeIn returns nil unless the record's message is [LeaderChanged] or [LeaderLost].
 func leaderChangeIn(r slog.Record) *raftpb.Event_LeaderChange {
 	if r.Message != LeaderChanged && r.Message != LeaderLost {
 		return nil

@@ -11,12 +11,13 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Meter creates the instruments of a member, and unregisters them. A provider holds its
-// locks while it collects, so the raft actor does not wait for this actor.
+// A Meter is an actor that creates the instruments of a member, and unregisters them. Both can
+// block, because a provider holds its locks while it collects. So the raft actor leaves this work
+// to a Meter, and does not wait for it.
 type Meter struct {
 	Provider metric.MeterProvider
 	Registry *Registry
-	// Clock is that of the member's timeouts, or nil.
+	// Clock is the clock of the member's timeouts, or nil.
 	Clock   Clock
 	Group   string
 	ID      node.ID
@@ -26,8 +27,8 @@ type Meter struct {
 	metrics *metrics
 }
 
-// Failed tells a [Meter] that its member has failed. That stays in the metrics until the context is
-// done, or the member starts again.
+// Failed tells a [Meter] that its member has failed. The metrics show the failure until the context
+// is done, or the member starts again.
 type Failed struct{ Until context.Context }
 
 // Receive starts and stops the meter with its actor.
@@ -66,7 +67,8 @@ func (m *Meter) Stop() {
 	}
 }
 
-// keepFailed leaves the metrics to the registry, without a reference to the member and its state.
+// keepFailed keeps the metrics of a failed member registered until the context is done. It drops
+// their reference to the member and its state.
 func (m *Meter) keepFailed(until context.Context) {
 	if registry, kept := m.Registry, m.metrics; kept != nil {
 		kept.status.Store(nil)

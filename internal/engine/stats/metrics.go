@@ -19,7 +19,7 @@ type metrics struct {
 	key memberKey
 	// part is the index of the scope with the gauges. Guarded by the registry's mutex.
 	part int
-	// status returns nil when the member has stopped. It is nil itself after a failure.
+	// status returns nil when the member has stopped. After a failure, the pointer itself is nil.
 	status atomic.Pointer[func() *raftpb.Status]
 	// member has the attributes of all measurements: group and member.
 	member             attribute.Set
@@ -123,14 +123,15 @@ func (m *metrics) rejected(code raftpb.Code) {
 	}
 }
 
-// applied records the duration of a proposal that was admitted at a time of [Now].
+// applied records the duration of a proposal that was admitted at the given time, as returned by
+// [Now].
 func (m *metrics) applied(admitted time.Duration) {
 	if m != nil {
 		m.durations[0].Record(context.Background(), (Now() - admitted).Seconds(), m.attributeSet)
 	}
 }
 
-// synced records the duration of a sync between two times of [Now].
+// synced records the duration of a sync from two results of [Now].
 func (m *metrics) synced(asked, done time.Duration) {
 	if m != nil {
 		m.durations[1].Record(context.Background(), (done - asked).Seconds(), m.attributeSet)

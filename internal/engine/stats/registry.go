@@ -22,8 +22,8 @@ const scopeName = "example.com/raftactor"
 // 2,000 series for each instrument of a scope, and merges all further ones into one.
 const partSize = 200
 
-// A Registry has the metrics of the members of an actor system. The zero value is ready for use,
-// and safe for concurrent use.
+// A Registry contains the metrics of the members of an actor system. The zero value is ready for
+// use, and safe for concurrent use.
 type Registry struct {
 	// mu is held during calls of the provider, which may wait.
 	mu locks.Mutex
@@ -32,7 +32,7 @@ type Registry struct {
 	members map[memberKey]*metrics
 	// parts has an element for each scope.
 	parts []partCounts
-	// counterParts has the scope with the counters of each member that this system has ever had.
+	// counterParts maps each member that this system has ever had to the scope with its counters.
 	counterParts map[memberKey]int
 	// system has the instruments for the whole actor system. It is nil without members.
 	system metric.Registration
@@ -55,7 +55,8 @@ type Clock interface {
 	Withheld() time.Duration
 }
 
-// add creates the instruments of a member. They replace those of a failed one with its name.
+// add creates the instruments of a member. They replace those of a failed member with the same
+// name.
 func (r *Registry) add(m *Meter) (*metrics, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -87,9 +88,10 @@ func (r *Registry) add(m *Meter) (*metrics, error) {
 
 // counterPart returns the scope for the counters and histograms of a member. The SDK keeps their
 // series after the member has stopped, and an exporter without labels for scopes fails the whole
-// scrape at a series that is in two. So a member returns to its former scope. The series into which
-// the SDK merges the excess must be unique, too, so only the first scope takes more than its share.
-// New scopes for that excess would let the series of deleted groups grow without a limit.
+// scrape if one series is in two scopes. So a restarted member returns to its former scope. The
+// series into which the SDK merges the excess must be unique, too, so only the first scope takes
+// more than its share. New scopes for that excess would let the series of deleted groups grow
+// without a limit.
 func (r *Registry) counterPart(key memberKey) int {
 	if part, isKnown := r.counterParts[key]; isKnown {
 		return part
@@ -104,8 +106,9 @@ func (r *Registry) counterPart(key memberKey) int {
 	return part
 }
 
-// meterOf returns the meter of a part. The scopes differ in their versions, because views select by
-// name, and older exporters for Prometheus fail at scopes that differ only in their attributes.
+// meterOf returns the meter of a part. The scopes differ in their versions. They cannot differ in
+// their names, by which views select, and older exporters for Prometheus fail at scopes that differ
+// only in their attributes.
 func meterOf(provider metric.MeterProvider, part int) metric.Meter {
 	if part == 0 {
 		return provider.Meter(scopeName)

@@ -7,13 +7,14 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// Member has the counters of a member. Any goroutine may update and read them, so that status
+// Member contains the counters of a member. Any goroutine may update and read them, so that status
 // and metrics need no turn.
 type Member struct {
-	// IsRestoring: the machine has not yet restored the snapshot from which it starts. Cleared by
-	// the applier.
+	// IsRestoring is true until the state machine has restored the snapshot from which it starts.
+	// Cleared by the applier.
 	IsRestoring atomic.Bool
-	// IsCaptureSlow: the member would not hash its state as the leader. Written by the applier.
+	// IsCaptureSlow is true if capturing the state takes so long that the member would not hash it
+	// while it leads. Written by the applier.
 	IsCaptureSlow atomic.Bool
 	// Sessions is the number of sessions. Written by the applier.
 	Sessions atomic.Int64
@@ -25,8 +26,8 @@ type Member struct {
 	NoticesDropped atomic.Uint64
 	// metrics are set soon after the start, if the actor system has metrics.
 	metrics atomic.Pointer[metrics]
-	// isSampled: a proposal of this turn is measured. One is enough, since reading the clock takes
-	// time. Owned by the raft actor.
+	// isSampled is true once a request of this turn is measured. Without metrics, one per turn is
+	// enough, since reading the clock takes time. Owned by the raft actor.
 	isSampled                bool
 	proposalTimes, syncTimes latencies
 	SavedSnapshot            atomic.Pointer[raftpb.SavedSnapshot]
@@ -57,13 +58,13 @@ func (v *Member) SyncDone(seq uint64) (at time.Duration) {
 // Count counts an event in the metrics.
 func (v *Member) Count(c Counter) { v.metrics.Load().count(c) }
 
-// RecordSync records the duration of a sync between two times of [Now].
+// RecordSync records the duration of a sync from two results of [Now].
 func (v *Member) RecordSync(start, done time.Duration) {
 	v.metrics.Load().synced(start, done)
 	v.syncTimes.add(done - start)
 }
 
-// StartTurn has the next request measured. The raft actor calls it.
+// StartTurn makes Sample select the next request. The raft actor calls it.
 func (v *Member) StartTurn() { v.isSampled = false }
 
 // Sample reports whether to measure a request. The raft actor calls it.
@@ -75,7 +76,8 @@ func (v *Member) Sample() bool {
 	return true
 }
 
-// RecordProposal records the duration of a proposal that was admitted at a time of [Now].
+// RecordProposal records the duration of a proposal that was admitted at the given time, as
+// returned by [Now].
 func (v *Member) RecordProposal(admitted time.Duration) {
 	v.metrics.Load().applied(admitted)
 	v.proposalTimes.add(Now() - admitted)
@@ -88,6 +90,6 @@ func (v *Member) Latencies() (proposals, syncs *raftpb.Latency) {
 
 var processStart = time.Now()
 
-// Now returns the time since the start of the process. Each request has one, and it is smaller than
-// a time.Time.
+// Now returns the time since the start of the process. Each request stores such a time, and a
+// Duration is smaller than a time.Time.
 func Now() time.Duration { return time.Since(processStart) }

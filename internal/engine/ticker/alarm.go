@@ -20,7 +20,8 @@ type Alarm struct {
 
 	at       int64
 	isClosed bool
-	// isChanged: the alarm is in the ticker's list of changed ones, before nextChanged.
+	// isChanged is true while the alarm is in the ticker's list of changed alarms. nextChanged is
+	// the next alarm in that list.
 	isChanged   bool
 	nextChanged *Alarm
 
@@ -31,8 +32,8 @@ type Alarm struct {
 	heapIndex int
 }
 
-// Set has the alarm wake once, when Ticks reaches at. That may be at once. It replaces an earlier
-// setting.
+// Set makes the alarm call wake once, when Ticks reaches at, which may be immediately. It replaces
+// an earlier setting.
 func (a *Alarm) Set(at int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -47,7 +48,7 @@ func (a *Alarm) Set(at int64) {
 	a.wakeIfDue()
 }
 
-// Close ends the alarm. It may be called again.
+// Close ends the alarm. It may be called more than once.
 func (a *Alarm) Close() {
 	a.mu.Lock()
 	wasClosed := a.isClosed
@@ -58,7 +59,7 @@ func (a *Alarm) Close() {
 	}
 }
 
-// expire wakes, unless the alarm has just been changed.
+// expire calls wake, unless the alarm has just been set to a later time.
 func (a *Alarm) expire() {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"example.com/raftactor/timer"
 )
 
-// A systemTimer serves all members and clients of an actor system. One for the whole process would
-// cross the bubbles of testing/synctest.
+// A systemTimer serves all members and clients of an actor system. A timer for the whole process
+// would cross the bubbles of testing/synctest.
 type systemTimer struct {
 	source timer.Source
 

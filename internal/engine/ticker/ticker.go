@@ -29,26 +29,28 @@ import (
 type Ticker struct {
 	source   timer.Source
 	interval time.Duration
-	// ticks have passed, in so many calls of the source. They are written with mu.
+	// ticks counts the ticks that have passed, and calls counts the calls of the source that have
+	// reported them. Both are written with mu held.
 	ticks, calls atomic.Int64
 	// uncounted is ticks minus calls, in one number.
 	uncounted atomic.Int64
-	// suspension is the latest one, or nil.
+	// suspension is the latest suspension, or nil.
 	suspension atomic.Pointer[Suspension]
 	// probes counts the calls of AllowProbe in the current tick.
 	probes atomic.Int64
-	// changed lists the alarms that were set in the current tick. It has no lock, because the gauge
-	// would not see the thousands of members that wait at one.
+	// changed lists the alarms that were set in the current tick. It has no lock, because thousands
+	// of members would wait at that lock, where the gauge cannot see them.
 	changed atomic.Pointer[Alarm]
 
 	mu sync.Mutex
 	// Guarded by mu.
 
 	pending alarmHeap
-	// alarms counts the open ones. subscription is nil without any.
+	// alarms counts the open alarms. subscription is nil while there are none.
 	alarms       int
 	subscription *timer.Subscription
-	// gauge is nil if all calls count. withheld are the ticks of those that it has skipped.
+	// gauge detects a shortage of CPU. If it is nil, all calls count. withheld counts the ticks of
+	// the calls that were skipped because of a shortage.
 	gauge    *lag.Gauge
 	withheld int64
 }
@@ -59,7 +61,7 @@ func New(source timer.Source, interval time.Duration) *Ticker {
 }
 
 // NewLagging returns a ticker that slows down while the process is short of CPU. It reports the
-// ticks of that time as those of a suspension.
+// ticks of that time in one call, as after a suspension.
 func NewLagging(source timer.Source, interval time.Duration) *Ticker {
 	return &Ticker{source: source, interval: interval, gauge: new(lag.Gauge)}
 }
@@ -67,8 +69,8 @@ func NewLagging(source timer.Source, interval time.Duration) *Ticker {
 // Ticks returns the number of ticks so far.
 func (t *Ticker) Ticks() int64 { return t.ticks.Load() }
 
-// Calls returns the number of ticks in which the process was running. The source reports those of a
-// suspension in one call.
+// Calls returns the number of ticks in which the process was running. The source reports all ticks
+// of a suspension in one call.
 func (t *Ticker) Calls() int64 { return t.calls.Load() }
 
 // Withheld returns the time that has not counted as a call: the process was short of CPU, or
@@ -82,7 +84,8 @@ type Suspension struct{ Ticks int64 }
 // suspensionTicksMin is the length of the shortest suspension. A busy host misses single ticks.
 const suspensionTicksMin = 4
 
-// LastSuspension returns the latest suspension, or nil. A shortage of CPU is none.
+// LastSuspension returns the latest suspension, or nil. A shortage of CPU does not count as a
+// suspension.
 func (t *Ticker) LastSuspension() *Suspension { return t.suspension.Load() }
 
 // probesMax limits the probes of all members in a tick.
@@ -134,7 +137,7 @@ func (t *Ticker) tick(elapsed int) {
 	}
 }
 
-// addChange lists an alarm that is not listed.
+// addChange adds an alarm to the list of changed alarms, which must not contain it yet.
 func (t *Ticker) addChange(a *Alarm) {
 	for a.nextChanged = t.changed.Load(); !t.changed.CompareAndSwap(a.nextChanged, a); {
 		a.nextChanged = t.changed.Load()

@@ -33,7 +33,7 @@ const (
 	LeaderChangeEvent = "raftactor.leader_change"
 )
 
-// An Outcome says whether a request has had its effect.
+// An Outcome describes whether a request has taken effect.
 type Outcome string
 
 // The outcomes.
@@ -43,7 +43,8 @@ const (
 	Unknown    Outcome = "unknown"
 )
 
-// End ends a span with its outcome. Any other than OK is an error of the type errorType.
+// End ends a span with its outcome. Any outcome other than OK marks the span as an error of the
+// type errorType.
 func End(span trace.Span, outcome Outcome, errorType string) {
 	span.SetAttributes(outcomeKey.String(string(outcome)))
 	if outcome != OK {

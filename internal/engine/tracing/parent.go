@@ -26,8 +26,9 @@ var unsetProvider = func() trace.TracerProvider {
 	return nil
 }()
 
-// WithMessage is [WithHeaders] for the present message of an actor. Without a global provider, it
-// does not use turn, which a caller that wants no result has never needed for anything else.
+// WithMessage is [WithHeaders] for the message that an actor is handling. Without a global
+// provider, it calls no method of turn, because a caller that wants no result has never had to pass
+// a working context.
 func WithMessage(ctx context.Context, turn actor.Context) context.Context {
 	if turn == nil || otel.GetTracerProvider() == unsetProvider {
 		return ctx
@@ -52,8 +53,8 @@ var _ propagation.TextMapCarrier = headerCarrier{}
 
 func (headerCarrier) Set(_, _ string) {}
 
-// Tracer returns the tracer for the spans below that of ctx. It comes from the same provider, or
-// from the global one if that span is in another process, or missing.
+// Tracer returns the tracer for the children of the span in ctx. It comes from that span's
+// provider, or from the global provider if the span is remote or missing.
 func Tracer(ctx context.Context) trace.Tracer {
 	parent := trace.SpanFromContext(ctx)
 	provider := parent.TracerProvider()

@@ -89,7 +89,7 @@ func (r *Request) RecordLeader(at time.Time, term node.Term, leader node.ID) {
 	r.span.AddEvent(LeaderChangeEvent, trace.WithTimestamp(at), trace.WithAttributes(attributes...))
 }
 
-// End ends the span. index is that of the command, or of the state that was read, or zero.
+// End ends the span. index is the index of the command or of the state that was read, or zero.
 func (r *Request) End(index node.Index, err error) {
 	if r != nil {
 		r.end(index, err)

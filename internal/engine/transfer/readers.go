@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// readersMax limits the open snapshots. Another one replaces the least recently used.
+	// readersMax limits the open snapshots. Opening one more closes the least recently used.
 	readersMax = 16
 	// readTimeout is the time for which a snapshot stays open after a request.
 	readTimeout = stream.IdleMax
@@ -92,7 +92,8 @@ func (r *Readers) Read(
 }
 
 // Close closes the snapshots without waiting for their timeouts. Later reads fail. The raft actor
-// calls it, so it leaves the work to a goroutine while a read is at the disk, which may hang.
+// calls it, and must not block. So if a read is in progress, which may hang at the disk, Close
+// leaves the work to a goroutine.
 func (r *Readers) Close() {
 	if r.mu.TryLock() {
 		r.closeAndUnlock()
@@ -113,8 +114,8 @@ func (r *Readers) closeAndUnlock() {
 	r.open, r.isClosed = nil, true
 }
 
-// parts has the memory of full parts. As garbage, they raise the peak of a backup from 1.0 to 1.55
-// times the memory at rest.
+// parts is a pool of buffers for full-size parts. Without it, their garbage raises the peak memory
+// of a backup from 1.0 to 1.55 times the memory at rest.
 var parts = sync.Pool{New: func() any { return new([stream.PartBytesMax]byte) }}
 
 func newPart(size int64) []byte {
@@ -124,7 +125,8 @@ func newPart(size int64) []byte {
 	return parts.Get().(*[stream.PartBytesMax]byte)[:]
 }
 
-// Recycle reuses the data that [Readers.Read] has returned. The caller has the only reference.
+// Recycle reuses the data that [Readers.Read] has returned. The caller must hold the only
+// reference.
 func Recycle(data []byte) {
 	if len(data) == stream.PartBytesMax {
 		parts.Put((*[stream.PartBytesMax]byte)(data))

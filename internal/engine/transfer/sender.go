@@ -29,8 +29,9 @@ type Sender struct {
 	DelayTicks   int
 	TickInterval time.Duration
 
-	// reader has the plain form, unless the receiver has asked for the compressed one, and
-	// isCompressed is set. compressedSize is zero if that form is not on offer, or not any more.
+	// reader reads the plain form, unless the receiver has asked for the compressed form, in which
+	// case isCompressed is set. compressedSize is zero if the compressed form is not offered, or no
+	// longer.
 	reader         node.SnapshotReader
 	isCompressed   bool
 	compressedSize int64
@@ -38,14 +39,14 @@ type Sender struct {
 	// checksummed, they are in checksum.
 	sent, acked, checksummed int64
 	checksum                 uint32
-	// isComplete: the last chunk was sent, and nothing was lost since.
+	// isComplete is true if the last chunk was sent, and nothing was lost since.
 	isComplete bool
 
 	inflights []inflight
 	// inflightMax is the receiver's limit. It is zero until the receiver has accepted the offer.
 	inflightMax int
 	window      stream.Window
-	// offers has the value of sent at each offer that has no reply yet, the oldest first.
+	// offers lists the value of sent at each offer that has no reply yet, the oldest first.
 	offers []int64
 
 	clock clock
@@ -139,7 +140,8 @@ func (s *Sender) onAck(ctx actor.Context, m *node.SnapshotAck) {
 	s.sendChunks(ctx)
 }
 
-// chooseForm follows the receiver's reply to the offer.
+// chooseForm selects the plain or the compressed form, according to the receiver's reply to the
+// offer.
 func (s *Sender) chooseForm(wantsCompressed bool) {
 	if !wantsCompressed || s.compressedSize == 0 {
 		s.compressedSize = 0

@@ -12,17 +12,19 @@ import (
 	"example.com/raftactor/node"
 )
 
-// blockBytes is the size in which a stream's writer passes its data on. It is also that of a part
-// for a client of release 0.4.
+// blockBytes is the size of the blocks in which a stream's writer passes its data on. It is also
+// the size of a part for a client of release 0.4.
 const blockBytes = 512 << 10
 
-// ErrStreamed is the error of a stream's writer, also after the last part: no snapshot was saved.
+// ErrStreamed is the error that a stream's writer returns, even after the last part, because no
+// snapshot was saved.
 var ErrStreamed = errors.New("the snapshot was sent to a client, and not saved")
 
 var errStreamEnded = errors.New("the snapshot has ended early: start again")
 
-// A Stream passes a snapshot from the machine to one client, without a file. It serves a backup if
-// the disk has no room for a snapshot. One goroutine writes it, and any may call its other methods.
+// A Stream passes a snapshot from the state machine to one client, without a file. It serves a
+// backup if the disk has no room for a snapshot. One goroutine writes it, and any goroutine may
+// call its other methods.
 type Stream struct {
 	// ID is the client's number for the stream.
 	ID uint64
@@ -38,7 +40,7 @@ type Stream struct {
 	// the writer.
 	meta node.SnapshotMeta
 	next stream.Part
-	// isAwaited: the client lacks parts of a snapshot that is complete.
+	// isAwaited is true if the snapshot is complete, but the client has not read all its parts.
 	isAwaited atomic.Bool
 
 	mu locks.Mutex

@@ -17,15 +17,16 @@ const (
 	// ChunkBytes limits the size of a chunk.
 	ChunkBytes = stream.PartBytesMax
 	// InflightMax limits the chunks that are not acknowledged. A receiver of release 0.4 or an
-	// earlier one drops chunks when many wait, and gets olderInflightMax.
+	// earlier one drops chunks when many wait, so its limit is olderInflightMax.
 	InflightMax, olderInflightMax = stream.WindowBytesMax / ChunkBytes, 8
 	// WaitingMax limits the messages that wait for a sender or a receiver whose storage hangs.
 	WaitingMax = 2 * InflightMax
 	// firstWindowBytes is small, because the transfers of many groups may begin on one slow link.
 	firstWindowBytes = 64 << 10
 
-	// TimeoutTicks is the time without progress after which a new transfer fails. One that has run
-	// for some time waits outageFactor times as long as that, up to outageTicksMax.
+	// TimeoutTicks is the time without progress after which a new transfer fails. A transfer that
+	// has already run for some time waits outageFactor times its running time, up to
+	// outageTicksMax.
 	TimeoutTicks                 = 100
 	outageFactor, outageTicksMax = 10, 12_000
 	// offerTicks is the silence after which a sender repeats its offer.
@@ -68,16 +69,16 @@ func openPlain(storage node.Storage, meta node.SnapshotMeta) (node.SnapshotReade
 type Transfer struct {
 	Peer node.ID
 	ID   uint64
-	// Index is that of the snapshot. IsIncoming: this member receives it.
+	// Index is the index of the snapshot. IsIncoming is true if this member receives it.
 	Index      node.Index
 	IsIncoming bool
-	// Size is that of the snapshot, and Bytes the part that the receiver has written.
+	// Size is the size of the snapshot, and Bytes is how much of it the receiver has written.
 	Size, Bytes atomic.Int64
-	// Address is that of a sender's peer, which may move during an outage.
+	// Address is the address of a sender's peer, which may move during an outage.
 	Address atomic.Pointer[string]
 	// PID is the sender or the receiver.
 	PID *actor.PID
-	// IsDone: the received snapshot is durable. Owned by the raft actor.
+	// IsDone is true once the received snapshot is durable. Owned by the raft actor.
 	IsDone  bool
 	waiting atomic.Int64
 }

@@ -1,7 +1,7 @@
 // Package stream moves large data between two processes at the speed of their connection, in
 // bounded memory: snapshots, backups and large answers.
 //
-// One request after the other would move one part in each round trip. So a [Reader] has many
+// Sending one request at a time would move only one part per round trip. So a [Reader] has many
 // requests in flight, as many as its [Window] allows. The member's link passes them on as fast as
 // its queue takes the replies, which leaves congestion to TCP. Other transports have only the
 // window. A member whose data has no file serves the requests from a [Source].

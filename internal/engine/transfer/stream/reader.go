@@ -46,7 +46,7 @@ type Config struct {
 	// a time, with the size of First.
 	IsOlder bool
 	// OutageMin is the time for which the reader waits for a member that it cannot reach. It waits
-	// at least as long as it has read, since a new start would cost that time.
+	// at least as long as it has already been reading, since starting over would cost that time.
 	OutageMin time.Duration
 
 	// Encode returns the message for a request. Decode gets each reply that is no rejection.
@@ -71,7 +71,8 @@ type Reader struct {
 	inbox  inbox
 	name   string // of the inbox
 
-	// part is the latest one, of which unread is left. err follows it.
+	// part is the latest part, and unread is what the caller has not read of it. err is the error
+	// to return after it.
 	part, unread []byte
 	err          error
 
@@ -144,7 +145,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// Close frees the resources of the stream, also those at the member.
+// Close frees the resources of the stream, including those at the member.
 func (r *Reader) Close() { r.cancel() }
 
 // nextPart waits for the next part. With the last one, it returns io.EOF.
@@ -211,7 +212,7 @@ func (r *Reader) send(id uint32, message proto.Message) {
 
 // wait handles one reply, or the end of a pause.
 func (r *Reader) wait() error {
-	if len(r.inbox) > 0 && r.ctx.Err() == nil { // a slow caller is no silence
+	if len(r.inbox) > 0 && r.ctx.Err() == nil { // a slow caller is not a silent member
 		return r.onReply(<-r.inbox)
 	}
 	until := r.probeAt
@@ -237,7 +238,8 @@ func (r *Reader) wait() error {
 	}
 }
 
-// probe sends a request that all releases answer at once. Its reply follows those on their way.
+// probe sends a request that all releases answer at once. Its reply arrives after all replies that
+// are already on their way, so any part that is still missing then is lost.
 func (r *Reader) probe() {
 	if r.lastID++; r.firstProbeID == 0 {
 		r.firstProbeID = r.lastID

@@ -32,7 +32,7 @@ type Source struct {
 	// Next returns the next block, which then belongs to the source.
 	Next func() (Part, error)
 
-	// blocks have the bytes from start up to end.
+	// blocks contain the bytes from start up to end.
 	blocks     [][]byte
 	start, end int64
 	isComplete bool

@@ -9,8 +9,8 @@ const (
 	// partsPerWindow makes parts small on a slow route, so that each stream shows progress often.
 	partsPerWindow = 8
 
-	// A part is late after lateRoundTrips of the shortest one, and some slack. That leaves TCP the
-	// time for its retransmissions.
+	// A part is late if it takes longer than lateRoundTrips times the shortest round trip, plus
+	// some slack. That leaves TCP time for its retransmissions.
 	lateRoundTrips = 4
 	// A window below smallWindowBytes costs little memory. It has more slack, so that it does not
 	// give way to all other traffic.
@@ -28,7 +28,7 @@ type Window struct {
 	hasArrived bool
 }
 
-// NewWindow returns a window that begins with a size.
+// NewWindow returns a window that begins with the given size.
 func NewWindow(bytes int64) Window { return Window{bytes: bytes} }
 
 // Bytes returns the size of the window.
