@@ -80,7 +80,7 @@ func (r *round) askAhead(member *actor.PID, headStart time.Duration) *request {
 	return r.find(member)
 }
 
-// follow asks those of the members that have not been asked yet, unless the context is done.
+// follow asks each of the members that has not been asked yet, unless the context is done.
 func (r *round) follow(members ...*actor.PID) {
 	for _, member := range members {
 		if r.find(member) == nil && r.ctx.Err() == nil {

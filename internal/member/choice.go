@@ -215,8 +215,8 @@ func (c *choice) remainingStrangers() []string {
 	return slices.Collect(maps.Keys(c.strangers))
 }
 
-// classify updates the standing of a stranger, and reports whether it has just been accepted. Its
-// status and those of the contacts may be nil.
+// classify updates the standing of a stranger, and reports whether it has just been accepted. The
+// stranger's status and the contacts' statuses may be nil.
 func (c *choice) classify(address string, status *raft.Status, contacts []*raft.Status) bool {
 	own := c.member.ownStatus()
 	chosen, isAnswered := c.choose(contacts...)

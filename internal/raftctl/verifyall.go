@@ -20,9 +20,9 @@ type backupSet struct {
 	// hasList is true if the directory contains the list of its contents, even a damaged list.
 	hasList bool
 
-	// verify sets the following fields. usable maps each group that can be restored to its file.
+	// verify sets the following fields.
 
-	// usable has the file of each group that can be restored.
+	// usable maps each group that can be restored to its file.
 	usable map[string]string
 	// problems are the reasons why the directory is not as backup --all has made it.
 	problems []error

@@ -22,7 +22,7 @@ import (
 type step struct {
 	kind  stepKind
 	reply request.Reply
-	// command and id are those of a stepApply. id is zero without a session.
+	// command and id are set only for a stepApply. id is zero without a session.
 	command machine.Command
 	id      session.CommandID
 }

@@ -166,7 +166,7 @@ func (a *applier) readCovered(m *RestoreSnapshot, from node.Index) ([]node.Entry
 	return entries, err
 }
 
-// restoreFailed returns the error of a machine that cannot use the snapshot at an index.
+// restoreFailed returns the error for a state machine that cannot use the snapshot at an index.
 func restoreFailed(index node.Index, err error, stack string) error {
 	cause := fmt.Errorf("raft: the machine failed to restore the snapshot at %d: %w", index, err)
 	return &rafterr.MachineError{Kind: raftpb.Failure_MACHINE, Cause: cause, Stack: stack}

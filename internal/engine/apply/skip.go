@@ -37,7 +37,7 @@ func (s *Skips) All() []node.Index {
 	return s.indices
 }
 
-// newMachine returns a machine in its initial state.
+// newMachine returns a new state machine in its initial state.
 func (a *applier) newMachine() *hooks.Machine { return hooks.MachineOf(a.NewMachine()) }
 
 // skip records that a command is skipped, so that subscribers do not get it, and its requests are
@@ -89,7 +89,7 @@ func (a *applier) applyOnTrial(e *node.Entry) error {
 		if err := a.try(&s); err != nil {
 			return err
 		}
-	case stepResultLost: // a durable state machine may have skipped it
+	case stepResultLost: // unknown whether a durable state machine applied it
 		a.Skips.Add(e.Index)
 	}
 	a.finish(e, &s)

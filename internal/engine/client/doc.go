@@ -107,7 +107,7 @@
 //     if attempts are lost (order.go). The comment of package dispatch explains the leader's part.
 //  6. The callbacks of admitted, ordered commands run in the order of the list, except for a
 //     command whose context has ended (callbacks.go). Package reenter orders the callbacks of an
-//     actor, including those of commands that were never admitted.
+//     actor, even for commands that were never admitted.
 //
 // # Where to start
 //

@@ -33,9 +33,9 @@ type requestList struct {
 	// isSending is true while a goroutine runs the loop of sendOrdered.
 	isSending bool
 
-	// The remaining fields concern commands. session is the ID of the open session, or zero.
+	// The remaining fields concern commands.
 
-	// session is the open one, or zero.
+	// session is the ID of the open session, or zero.
 	session uint64
 	results resultWindow
 	order   commandOrder

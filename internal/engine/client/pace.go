@@ -115,8 +115,8 @@ func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason 
 }
 
 // judgeWithGrace is like judge, but for a command that must not be refused merely because a backlog
-// had a high latency: quick commands may follow slow ones. If judge would hold the command back, it
-// is sent alone, and its grace covers the risk.
+// had a high latency: quick commands may follow slow ones. If judge would not send the command, it
+// waits until no other is in flight, and may then be sent alone. Its grace covers the risk.
 func (p *pace) judgeWithGrace(ahead int, stalled, waited, left time.Duration) waitReason {
 	switch {
 	case left <= refusalLead:

@@ -82,8 +82,7 @@ type clientRequest struct {
 	err   error
 
 	// The small fields stand together to save memory, because there is a request for each command
-	// in flight. attemptsInDoubt counts the attempts that may have had an effect, or may still have
-	// one.
+	// in flight.
 
 	// attemptsInDoubt counts the attempts that may have had an effect, or may still have one.
 	attemptsInDoubt int32

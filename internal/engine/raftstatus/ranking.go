@@ -83,10 +83,11 @@ func (r Ranking) Tally() Tally {
 // by their faults, then the fit ones by priority. Equals are in a random order, so that the groups
 // of a process do not all move to the same other process.
 //
-// This order serves all transfers that are requested. Callers only leave voters out, or move those
-// of older releases. A leader that gives way by itself uses the rank in /node/choice.go, so a new
-// preference belongs in both places. They share no code, because their inputs differ: a status has
-// faults that the node does not rank, and has only one bit of the node's four conditions.
+// All requested transfers use this order. Callers only leave voters out, or move the voters of
+// older releases. A leader that hands over on its own initiative uses the rank in /node/choice.go,
+// so a new preference belongs in both places. The two share no code, because their inputs differ: a
+// status shows faults that the node does not rank, and reduces the node's four conditions to one
+// bit.
 func (r Ranking) Successors(leader uint64) Ranking {
 	r = slices.DeleteFunc(r.Without(leader), func(m Ranked) bool {
 		return !m.Voter || m.neverLeads()

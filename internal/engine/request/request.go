@@ -77,7 +77,7 @@ type Request struct {
 	// WaitsForLeader is true if the sender is an actor, which does not try another member. The
 	// request then waits for a leader until its timeout.
 	WaitsForLeader bool
-	IsChecked      bool // the state machine's CheckCommand has passed it
+	IsChecked      bool // CheckCommand has already been called for it
 	AllowStale     bool // the query need not be linearizable
 	// isOfRemoteClient is true if the sender is a client in a different actor system.
 	isOfRemoteClient bool

@@ -131,8 +131,8 @@ func (t *Table) countedBytes() uint64 {
 	return t.bytes
 }
 
-// dropData drops the results of the least recently used sessions. It frees half of the limit, so
-// that it runs rarely.
+// dropData drops the results of the least recently used sessions. It continues until they take at
+// most half of the limit, so that it runs rarely.
 func (t *Table) dropData() {
 	for e := t.byUse.Front(); t.dataBytes > t.BytesMax()/2; e = e.Next() {
 		s := e.Value.(*session)

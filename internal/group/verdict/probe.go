@@ -28,7 +28,7 @@ import (
 // may be cut off without noticing, so the silence of another member proves nothing.
 func (g *Group) FailsReadiness(hasPeers bool) bool {
 	switch {
-	case raftstatus.IsReady(g.Own): // the trouble is not that of the group
+	case raftstatus.IsReady(g.Own): // the group is not the cause
 		return true
 	case hasPeers && g.hasLeft(g.Own): // as in a deletion; no wait brings the member back
 		return false

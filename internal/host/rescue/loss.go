@@ -44,9 +44,9 @@ func totalLoss(found *persist.Inspection, parts []string) (loss Loss) {
 	if loss.Members, err = Members(found); err != nil { // as at an unreadable sector
 		loss.Members = inspectedMembers(found)
 	}
-	// Only damage to segments can hide a group, because the end file and the snapshots name no
-	// group that the log lacks. If the log has lost its tail together with the end file, the
-	// remaining files contain no data of a group that only the tail named.
+	// Damage to the end file or to a snapshot hides no group, because these files name no group
+	// that the log lacks. If the log has lost its tail together with the end file, the remaining
+	// files contain no data of a group that only the tail named.
 	isSegment := func(d *persist.DamageError) bool {
 		hasIt := func(dir string) bool { return hasFile(dir, d.File) }
 		isElsewhere := !hasIt(found.Dir) && slices.ContainsFunc(parts, hasIt)
