@@ -109,7 +109,7 @@ func (g *Group) backupSources(ctx context.Context, wasLate bool) []BackupSource 
 	if g.hasChoice() {
 		own.Member = g.Peer(status, status.Id)
 	}
-	if !wasLate && own.hindrance() == raftstatus.NoFault {
+	if !wasLate && own.rankingFault() == raftstatus.NoFault {
 		return []BackupSource{own}
 	}
 	all, _ := g.survey(g.ask).All(ctx, status, nil) // All cannot fail if it gets a status

@@ -50,7 +50,7 @@ func TryBackup(
 ) (BackupSource, error) {
 	sources = slices.Clone(sources)
 	slices.SortStableFunc(sources, func(a, b BackupSource) int {
-		return cmp.Compare(a.hindrance(), b.hindrance())
+		return cmp.Compare(a.rankingFault(), b.rankingFault())
 	})
 	for ; ; sources = sources[1:] {
 		err := backUp(sources[0])
@@ -61,10 +61,10 @@ func TryBackup(
 	}
 }
 
-// hindrance returns the fault by which a source is ranked. A source that is not ready, or is about
-// to drop entries for lack of disk space, may never apply all commands. It ranks no better than a
-// source whose state machine hangs.
-func (s BackupSource) hindrance() raftstatus.Fault {
+// rankingFault returns the fault by which a source is ranked. A source that is not ready, or is
+// about to drop entries for lack of disk space, may never apply all commands. It ranks no better
+// than a source whose state machine hangs.
+func (s BackupSource) rankingFault() raftstatus.Fault {
 	fault := raftstatus.OwnFault(s.Status)
 	if !raftstatus.IsReady(s.Status) || raftstatus.IsMachineLate(s.Status) ||
 		raftstatus.Has(s.Status, raft.Problem_DISK_NEARLY_FULL) {
@@ -73,7 +73,7 @@ func (s BackupSource) hindrance() raftstatus.Fault {
 	return fault
 }
 
-// isFit reports whether a source has no hindrance, and has not been slow recently.
+// isFit reports whether a source has no fault, and has not been slow recently.
 func (s BackupSource) isFit() bool {
-	return s.Status.Id != 0 && s.hindrance() == raftstatus.NoFault && s.Status.UnfitReason == ""
+	return s.Status.Id != 0 && s.rankingFault() == raftstatus.NoFault && s.Status.UnfitReason == ""
 }

@@ -15,9 +15,9 @@ import (
 const (
 	// promotionPause is the pause between attempts to promote a new member.
 	promotionPause = 100 * time.Millisecond
-	// attemptsPerLook is the number of these attempts between two checks whether the member's
-	// process runs a different group. lookTimeout limits each check.
-	attemptsPerLook, lookTimeout = 10, time.Second
+	// attemptsPerCheck is the number of these attempts between two checks whether the member's
+	// process runs a different group. checkTimeout limits each check.
+	attemptsPerCheck, checkTimeout = 10, time.Second
 )
 
 // AddLearner adds a member that receives all commands, but does not vote.
@@ -39,7 +39,7 @@ func (g *Group) AddVoter(ctx context.Context, id uint64, address string) error {
 			return nil
 		}
 		if errors.Is(err, raft.ErrFailedPrecondition) {
-			if attempt%attemptsPerLook == 1 { // most members have caught up by then
+			if attempt%attemptsPerCheck == 1 { // most members have caught up by then
 				conflict = g.reviewConflict(ctx, address, conflict)
 			}
 			if async.Sleep(ctx, promotionPause) == nil {
@@ -58,7 +58,7 @@ func (g *Group) AddVoter(ctx context.Context, id uint64, address string) error {
 // the process does not answer, it returns former, the previous result. It logs a new conflict,
 // because the caller's context may never end, and the error would then never be seen.
 func (g *Group) reviewConflict(ctx context.Context, address string, former error) error {
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	own, err := g.Brief().Status(ctx)
 	if err != nil || address == "" {

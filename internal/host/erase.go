@@ -71,7 +71,7 @@ func (h *Host) TryBury(group string) error {
 	}
 	_, err := h.Tombstones(group)
 	if err = cmp.Or(h.checkDir(), err); err == nil {
-		err = h.withRoom(func() error { return tombstone.TryWrite(h.dir()) })
+		err = h.retryWrite(func() error { return tombstone.TryWrite(h.dir()) })
 	}
 	if err != nil {
 		return fmt.Errorf("the deletion could not be recorded: %w", err)
@@ -79,9 +79,9 @@ func (h *Host) TryBury(group string) error {
 	return nil
 }
 
-// withRoom performs a small write into the directory of a durable store. It retries the write if no
-// file descriptor was available, or if the disk was full and the store could free some space.
-func (h *Host) withRoom(write func() error) error {
+// retryWrite performs a small write into the directory of a durable store. It retries the write if
+// no file descriptor was available, or if the disk was full and the store could free some space.
+func (h *Host) retryWrite(write func() error) error {
 	err := descriptors.Retry(write)
 	if oserror.IsFull(err) && h.disk().MakeRoom() {
 		return descriptors.Retry(write)

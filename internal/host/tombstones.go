@@ -84,7 +84,7 @@ func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
 	}
 	list = list.With(t)
 	defer h.tombstones.addDir(dir)
-	return h.withRoom(func() error { return tombstone.Write(dir, name, list) })
+	return h.retryWrite(func() error { return tombstone.Write(dir, name, list) })
 }
 
 func (all *tombstones) addInMemory(name string, t tombstone.Tombstone) {

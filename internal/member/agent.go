@@ -158,7 +158,7 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 // failed, or be in the middle of its deletion.
 func (a *agent) find(name string, incarnation uint64) (*Member, *raftpb.Status) {
 	for _, m := range a.process.membersOf(name) {
-		s := m.presentStatus()
+		s := m.currentStatus()
 		if s == nil && m.hasHalted() && m.isBeingDeleted() {
 			s = m.last.Status
 		}

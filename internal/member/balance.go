@@ -54,15 +54,15 @@ func (b *balancer) wake() {
 	isWaiting := !b.waitingSince.IsZero()
 	switch {
 	case b.timer == nil:
-		b.timer, b.waitingSince = time.AfterFunc(calmTime(), b.run), time.Now()
+		b.timer, b.waitingSince = time.AfterFunc(jitteredDelay(), b.run), time.Now()
 	case isWaiting && time.Since(b.waitingSince) < balanceDelayMax && b.timer.Stop():
-		b.timer.Reset(calmTime())
+		b.timer.Reset(jitteredDelay())
 	}
 }
 
-// calmTime returns balanceDelay plus a random jitter, so that the processes do not all begin at the
-// same time.
-func calmTime() time.Duration { return balanceDelay + rand.N(balanceDelay/2) }
+// jitteredDelay returns balanceDelay plus a random jitter, so that the processes do not all begin
+// at the same time.
+func jitteredDelay() time.Duration { return balanceDelay + rand.N(balanceDelay/2) }
 
 // run performs one round of transfers, and schedules the next round if one is needed.
 func (b *balancer) run() {
@@ -73,7 +73,7 @@ func (b *balancer) run() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if failed > 0 {
-		b.backoff = min(max(2*b.backoff, calmTime()), balanceDelayMax)
+		b.backoff = min(max(2*b.backoff, jitteredDelay()), balanceDelayMax)
 		b.waitingSince = time.Now()
 		b.timer.Reset(b.backoff)
 		return
@@ -84,7 +84,7 @@ func (b *balancer) run() {
 		b.timer.Reset(balancePause)
 	case b.hasChanged, isDeferred: // no event shows that another process was upgraded
 		b.waitingSince = time.Now()
-		b.timer.Reset(calmTime())
+		b.timer.Reset(jitteredDelay())
 	default:
 		b.timer = nil
 	}

@@ -60,7 +60,7 @@ func (p *deletionProbe) checkAfter(factor time.Duration) {
 
 // leaderlessStatus returns the member's status if it may have missed a deletion, or nil.
 func (p *deletionProbe) leaderlessStatus() *raft.Status {
-	own := p.member.presentStatus()
+	own := p.member.currentStatus()
 	if own == nil && p.member.Running().Err() == nil { // the actor has not started yet
 		p.checkAfter(2)
 	}

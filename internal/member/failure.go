@@ -49,8 +49,8 @@ func (m *Member) failedStatus(cause error) *raft.Status {
 	return s
 }
 
-// presentStatus returns the status of a running or failed member, and otherwise nil.
-func (m *Member) presentStatus() *raft.Status {
+// currentStatus returns the status of a running or failed member, and otherwise nil.
+func (m *Member) currentStatus() *raft.Status {
 	if f := m.Failure(); f != nil {
 		return f.Last
 	}

@@ -379,7 +379,7 @@ func (l *life) take(ctx context.Context, s situation) error {
 		return nil
 	}
 	if next == move {
-		if err := l.checkNoTwin(ctx, s); err != nil {
+		if err := l.checkNotCopy(ctx, s); err != nil {
 			return err
 		}
 	}
@@ -412,8 +412,8 @@ func (l *life) take(ctx context.Context, s situation) error {
 	}
 }
 
-// checkNoTwin returns an error if the member still runs at the address that the leader knows.
-func (l *life) checkNoTwin(ctx context.Context, s situation) error {
+// checkNotCopy returns an error if the member still runs at the address that the leader knows.
+func (l *life) checkNotCopy(ctx context.Context, s situation) error {
 	ctx, cancel := context.WithTimeout(ctx, group.StatusTimeout)
 	defer cancel()
 	twin, err := l.member.StatusOf(ctx, s.own, l.member.Peer(s.leader, s.own.Id))

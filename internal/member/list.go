@@ -63,7 +63,7 @@ func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
 func (a *agent) describe(ctx context.Context, name string) *raftpb.ListedGroup {
 	listed := &raftpb.ListedGroup{}
 	for _, m := range a.process.membersOf(name) {
-		own := m.presentStatus()
+		own := m.currentStatus()
 		if mayBeDeleted(own) && ctx.Err() == nil && m.findsTombstone(ctx, own) {
 			if m.phase() != phaseStarting && m.host.CheckErase() == nil {
 				m.erase(groupDeleted)

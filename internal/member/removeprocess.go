@@ -25,7 +25,7 @@ func RemoveProcess(ctx context.Context, system *actor.ActorSystem, address strin
 	failed := processes.Of(system).inPhase(phaseFailed)
 	for _, m := range slices.SortedFunc(slices.Values(failed), byNameAndID) {
 		isThere := func(other *raft.MemberInfo) bool { return other.Address == address }
-		if slices.ContainsFunc(m.presentStatus().GetMembers(), isThere) {
+		if slices.ContainsFunc(m.currentStatus().GetMembers(), isThere) {
 			members = append(members, m) // so that the error names its group
 		}
 	}

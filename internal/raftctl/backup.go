@@ -78,7 +78,7 @@ func (c *backupCommand) Run(out *printer) error {
 		}
 		switch {
 		case c.Keep != nil:
-			return explainFullRotation(c.File, c.backUpInTurn(out, p))
+			return explainFullRotation(c.File, c.backUpAndRotate(out, p))
 		case c.All:
 			name := filepath.Clean(c.File)
 			return explainFullVolume(filepath.Dir(name), c.backUpAll(out, p, name))

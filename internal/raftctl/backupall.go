@@ -102,7 +102,7 @@ func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) er
 		}
 		return errs[k]
 	})
-	misfit := releaseMail()
+	holdErr := releaseMail()
 	for _, backup := range b.backups {
 		for _, err := range backup.passedOver {
 			out.note("%s: passed over %v", backup.name, err)
@@ -119,13 +119,13 @@ func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) er
 	if err := b.list.write(b.dir); err != nil {
 		return fmt.Errorf("writing the list of the backups in %s: %w", b.dir, err)
 	}
-	return withFullVolume(b.checkComplete(failures, misfit), errs)
+	return withFullVolume(b.checkComplete(failures, holdErr), errs)
 }
 
 // checkComplete returns an error if a group is missing, or if the backups do not fit together.
-// failures counts the groups whose backup has failed, and misfit is the error from releasing
+// failures counts the groups whose backup has failed, and holdErr is the error from releasing
 // [processes.holdMail].
-func (b *pendingBackup) checkComplete(failures int, misfit error) error {
+func (b *pendingBackup) checkComplete(failures int, holdErr error) error {
 	switch {
 	case failures > 0:
 		return fmt.Errorf("the backup has failed for %d of %s; %s has the others", failures,
@@ -137,8 +137,8 @@ func (b *pendingBackup) checkComplete(failures int, misfit error) error {
 		return fmt.Errorf("the backup lacks the groups at %s: if that process belongs to the "+
 			"cluster, add it to --at, and otherwise name a forwarded port for each member; %s has "+
 			"the others", strings.Join(b.doubtful, ", "), b.dir)
-	case misfit != nil:
-		return fmt.Errorf("%w; %s has the backups", misfit, b.dir)
+	case holdErr != nil:
+		return fmt.Errorf("%w; %s has the backups", holdErr, b.dir)
 	}
 	return nil
 }

@@ -17,10 +17,10 @@ import (
 // backupTimeLayout names the backups of --keep, so that sorting by name sorts them by time.
 const backupTimeLayout = "2006-01-02T150405Z"
 
-// backUpInTurn implements --keep. It adds a backup of all groups to a directory, and deletes the
+// backUpAndRotate implements --keep. It adds a backup of all groups to a directory, and deletes the
 // oldest backups beyond the limit, except the last backup of a replaced group. If the new backup
 // fails, only other failed backups are deleted.
-func (c *backupCommand) backUpInTurn(out *printer, p *processes) error {
+func (c *backupCommand) backUpAndRotate(out *printer, p *processes) error {
 	if err := synced.MkdirAll(c.File, 0o700); err != nil {
 		return err
 	}

@@ -87,8 +87,8 @@ func (c *removeCommand) Run(out *printer) error {
 		took := time.Since(start)
 		survey.Wait()
 		isRemoved := func(m *raft.MemberInfo) bool { return m.Id == c.ID }
-		if err == nil && (g == nil || mayNeedSickVoter(g, isRemoved, took)) {
-			warnOfSickVoters(out, []string{c.Group})
+		if err == nil && (g == nil || mayNeedUnhealthyVoter(g, isRemoved, took)) {
+			warnOfUnhealthyVoters(out, []string{c.Group})
 		}
 		return err
 	})

@@ -179,13 +179,13 @@ func (c *removeProcessCommand) Run(out *printer) error {
 		failures := forEach(out, "removing", groups, func(k int) error {
 			start := time.Now()
 			err := p.remove(groups[k], c.Address)
-			if err == nil && mayNeedSickVoter(groups[k].Group, isThere, time.Since(start)) {
+			if err == nil && mayNeedUnhealthyVoter(groups[k].Group, isThere, time.Since(start)) {
 				endangered[k] = groups[k].name
 			}
 			return err
 		})
 		endangered = slices.DeleteFunc(endangered, func(name string) bool { return name == "" })
-		warnOfSickVoters(out, endangered)
+		warnOfUnhealthyVoters(out, endangered)
 		if failures > 0 {
 			return fmt.Errorf("the removal has failed for %d of %s: repeat the command for these",
 				failures, count(len(groups), "group"))

@@ -14,10 +14,10 @@ import (
 // slow disk only during a write.
 const slowRemoval = 2 * time.Second
 
-// mayNeedSickVoter reports whether the voters that remain after a removal need one that is slow,
-// whose disk is nearly full, or that has not answered. The leader allows the removal in all these
-// cases, as long as the voter stores an entry.
-func mayNeedSickVoter(
+// mayNeedUnhealthyVoter reports whether the voters that remain after a removal need one that is
+// slow, whose disk is nearly full, or that has not answered. The leader allows the removal in all
+// these cases, as long as the voter stores an entry.
+func mayNeedUnhealthyVoter(
 	g *verdict.Group, isRemoved func(*raft.MemberInfo) bool, took time.Duration,
 ) bool {
 	ranking := raftstatus.Rank(g.Best, g.Answers).Confirmed()
@@ -27,7 +27,7 @@ func mayNeedSickVoter(
 	return !ranking.HasRoom() || took >= slowRemoval
 }
 
-func warnOfSickVoters(out *printer, groups []string) {
+func warnOfUnhealthyVoters(out *printer, groups []string) {
 	if len(groups) > 0 {
 		out.note("check the status of %s whose quorum may need a voter that is slow, reports "+
 			"DISK_NEARLY_FULL, or has not answered raftctl: %s", count(len(groups), "group"),

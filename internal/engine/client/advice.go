@@ -22,10 +22,10 @@ func isSilence(r *raftpb.Rejected) bool {
 		r.Code == raftpb.Code_DEADLINE
 }
 
-// knowsBetterThan reports whether a query with AllowStale keeps its last rejection instead of next.
-// It does if a member has explained why it cannot serve its state, and next only means that a
+// keepsLastRejection reports whether a query with AllowStale keeps its last rejection instead of
+// next. It does if a member has explained why it cannot serve its state, and next only means that a
 // remote member is silent.
-func (o *clientRequest) knowsBetterThan(next *raftpb.Rejected) bool {
+func (o *clientRequest) keepsLastRejection(next *raftpb.Rejected) bool {
 	return o.first.AllowStale && isSilence(next) && !o.attempt.to.isLocal &&
 		o.lastRejection.GetCode() == raftpb.Code_NOT_LEADER
 }

@@ -124,24 +124,24 @@ type appliedStream struct {
 	tooLargeAt node.Index
 	// failures counts the subscriptions that have failed since the last start.
 	failures int
-	// passed lists the members that have failed or stalled in this round, that is, since any member
+	// tried lists the members that have failed or stalled in this round, that is, since any member
 	// last served the stream. resume is the lowest index that one of them has offered instead of
 	// next, or zero.
-	passed []*actor.PID
+	tried  []*actor.PID
 	resume node.Index
-	// absent lists the passed members that were down, and may be back. Before the stream gives up
+	// absent lists the tried members that were down, and may be back. Before the stream gives up
 	// with a CompactedError, it asks them once more, without pauses. isLastCall is true during that
 	// last round.
 	absent     []*actor.PID
 	isLastCall bool
 
 	// group is the id of the group to which next belongs, or zero. metOtherGroup is true if a
-	// passed member belongs to a different group.
+	// tried member belongs to a different group.
 	group         uint64
 	metOtherGroup bool
 
-	// present is the latest subscription. messages receives the messages of its member.
-	present  appliedSubscription
+	// current is the latest subscription. messages receives the messages of its member.
+	current  appliedSubscription
 	messages chan any
 	// choices receives the results of the periodic checks while the stream has a member. chosen is
 	// the member to use next, or nil for the next member in turn.
@@ -194,12 +194,12 @@ func (s *appliedStream) run(ctx context.Context) error {
 // onFailure records that a subscription has failed, and pauses.
 func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume node.Index) error {
 	s.client.askForDeletion(s.group, member)
-	s.failures, s.passed = s.failures+1, append(s.passed, member)
+	s.failures, s.tried = s.failures+1, append(s.tried, member)
 	if s.next != 0 && resume > s.next && (s.resume == 0 || resume < s.resume) {
 		s.resume = resume
 		s.client.learnSources(ctx, member)
 	}
-	if resume == 0 && !s.present.hasTimedOut {
+	if resume == 0 && !s.current.hasTimedOut {
 		s.absent = append(s.absent, member)
 	}
 	pause := async.Backoff(appliedPauseMin, appliedPauseMax, s.failures-1)
@@ -214,8 +214,8 @@ func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume
 	return err
 }
 
-// nextMember returns the chosen member or the next in turn, and skips the members in s.passed. If
-// all members are in s.passed, it returns the reason why none can continue the stream, or begins
+// nextMember returns the chosen member or the next in turn, and skips the members in s.tried. If
+// all members are in s.tried, it returns the reason why none can continue the stream, or begins
 // another round.
 func (s *appliedStream) nextMember(last *actor.PID) (*actor.PID, error) {
 	members := s.client.table.streamSources()
@@ -225,14 +225,14 @@ func (s *appliedStream) nextMember(last *actor.PID) (*actor.PID, error) {
 		members = slices.Insert(members, 0, s.chosen)
 	}
 	for _, m := range members {
-		if !slices.ContainsFunc(s.passed, func(p *actor.PID) bool { return isSameMember(p, m) }) {
+		if !slices.ContainsFunc(s.tried, func(p *actor.PID) bool { return isSameMember(p, m) }) {
 			return m, nil
 		}
 	}
 	switch {
 	case s.resume != 0 && !s.isLastCall:
 		isAbsent := func(m *actor.PID) bool { return slices.Contains(s.absent, m) }
-		s.passed, s.isLastCall = slices.DeleteFunc(s.passed, isAbsent), true
+		s.tried, s.isLastCall = slices.DeleteFunc(s.tried, isAbsent), true
 		return s.nextMember(last)
 	case s.resume != 0:
 		return nil, &raftpb.CompactedError{Requested: s.next, FirstAvailable: s.resume}
@@ -244,7 +244,7 @@ func (s *appliedStream) nextMember(last *actor.PID) (*actor.PID, error) {
 }
 
 func (s *appliedStream) endRound() {
-	s.passed, s.resume, s.metOtherGroup = nil, 0, false
+	s.tried, s.resume, s.metOtherGroup = nil, 0, false
 	s.absent, s.isLastCall = nil, false
 }
 
@@ -253,11 +253,11 @@ func (s *appliedStream) staysAfter(c memberChoice, member *actor.PID, silence ti
 	if !c.isEscape {
 		s.endRound()
 	} else if silence >= memberCheckInterval/2 {
-		s.passed = append(s.passed, member)
+		s.tried = append(s.tried, member)
 	}
 	// A member that still delivers is better than one that lacks the next command.
 	stays := c.member.Equal(member) ||
-		c.firstIndex > s.next && s.next != 0 && !slices.Contains(s.passed, member)
+		c.firstIndex > s.next && s.next != 0 && !slices.Contains(s.tried, member)
 	if !stays {
 		s.chosen = c.member
 	}
@@ -275,11 +275,11 @@ func (s *appliedStream) stream(
 	defer stopChecks()
 	s.messages, s.choices = messages, make(chan memberChoice)
 	go s.client.chooseMembers(checking, member, s.choices)
-	s.present = appliedSubscription{
+	s.current = appliedSubscription{
 		member: member, subscriber: subscriber,
 		granted: creditWindow, grantedBytes: creditWindowBytes,
 	}
-	sub := &s.present
+	sub := &s.current
 	for goesOn := true; goesOn; {
 		message, waited, err := s.receive(ctx, s.timeout-sub.silence)
 		if err != nil {

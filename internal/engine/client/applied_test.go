@@ -325,11 +325,11 @@ func TestASlowLoopHoldsAWindowOfCommands(t *testing.T) {
 		if want := fmt.Sprintf("many-%d", got); string(command.Data) != want {
 			t.Errorf("got %q, want %q", command.Data, want)
 		}
-		if s.present.granted != granted {
-			granted = s.present.granted
+		if s.current.granted != granted {
+			granted = s.current.granted
 			grants++
 		}
-		if left := s.present.granted - s.present.number; left < creditWindow/2-1 {
+		if left := s.current.granted - s.current.number; left < creditWindow/2-1 {
 			t.Errorf("a credit of %d is left, want half a window", left)
 		}
 		if n := len(s.messages); n > creditWindow {

@@ -63,11 +63,11 @@ type memberChoice struct {
 
 // chooseMembers checks the members periodically, and sends its choice whenever any member is ready.
 func (c *Client) chooseMembers(
-	ctx context.Context, present *actor.PID, choices chan<- memberChoice,
+	ctx context.Context, current *actor.PID, choices chan<- memberChoice,
 ) {
 	for async.Sleep(ctx, memberCheckInterval) == nil {
 		persystem.IdleGate(c.system).Hold()
-		choice, isReady := c.chooseMember(ctx, present)
+		choice, isReady := c.chooseMember(ctx, current)
 		if !isReady {
 			c.worker.post(membersNeeded{})
 			continue
@@ -81,12 +81,12 @@ func (c *Client) chooseMembers(
 
 // chooseMember returns a member with the best grade. Among equals, it prefers a member in this
 // actor system, and then the stream's current member.
-func (c *Client) chooseMember(ctx context.Context, present *actor.PID) (memberChoice, bool) {
-	choice, own := memberChoice{member: present}, c.table.check(ctx, present).grade
+func (c *Client) chooseMember(ctx context.Context, current *actor.PID) (memberChoice, bool) {
+	choice, own := memberChoice{member: current}, c.table.check(ctx, current).grade
 	best := own
 	for _, m := range c.table.streamSources() {
 		isCloser := async.IsLocal(c.system, m) && !async.IsLocal(c.system, choice.member)
-		if isSameMember(m, present) || best == gradeFit && !isCloser {
+		if isSameMember(m, current) || best == gradeFit && !isCloser {
 			continue
 		}
 		r := c.table.check(ctx, m)

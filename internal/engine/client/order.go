@@ -77,10 +77,10 @@ func (o *clientRequest) predecessor(lowest uint64) uint64 {
 	return o.after
 }
 
-// takeBack prepares the next attempt of a command after a rejection. It reports whether the command
-// has a predecessor. If so, the command needs no pause, because it waits for its predecessor
-// anyway.
-func (l *requestList) takeBack(o *clientRequest, code raftpb.Code) (hasPredecessor bool) {
+// prepareRetry prepares the next attempt of a command after a rejection. It reports whether the
+// command has a predecessor. If so, the command needs no pause, because it waits for its
+// predecessor anyway.
+func (l *requestList) prepareRetry(o *clientRequest, code raftpb.Code) (hasPredecessor bool) {
 	if code == raftpb.Code_CHANGE_IN_PROGRESS {
 		// The command was refused for its version. Widen the result window and the pace, so that
 		// the commands behind many refused ones still get their turn.

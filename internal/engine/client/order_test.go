@@ -110,7 +110,7 @@ func TestOnlyACallOfProposeWithoutAnEffectGetsANewSequence(t *testing.T) {
 		l := newList(t, 10, 1<<20, true)
 		o := mustAdd(t, l, false)
 		o.attemptsInDoubt = int32(inDoubt)
-		if l.takeBack(o, raftpb.Code_CHANGE_IN_PROGRESS); o.id.Sequence != want {
+		if l.prepareRetry(o, raftpb.Code_CHANGE_IN_PROGRESS); o.id.Sequence != want {
 			t.Errorf("%d in doubt: got the sequence %d, want %d", inDoubt, o.id.Sequence, want)
 		}
 	}

@@ -83,7 +83,7 @@ func (w *clientWorker) retryOrFail(o *clientRequest, rejected *raftpb.Rejected) 
 	}
 	w.traceRetry(o, code)
 	switch {
-	case o.first.Kind == request.Propose && o.list.takeBack(o, code):
+	case o.first.Kind == request.Propose && o.list.prepareRetry(o, code):
 	case needsNoPause:
 		o.quickRetries++
 	default:
@@ -133,7 +133,7 @@ func (o *clientRequest) isAboutToExpire() bool {
 // recordRejection records a rejection for the request's error. The rejection for a missing member
 // does not replace a rejection that names the missing founders and the remedy.
 func (o *clientRequest) recordRejection(r *raftpb.Rejected) {
-	if o.knowsBetterThan(r) {
+	if o.keepsLastRejection(r) {
 		return
 	}
 	isMissing := r.Code == raftpb.Code_UNREACHABLE || r.Code == raftpb.Code_STOPPED
