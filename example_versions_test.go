@@ -35,7 +35,7 @@ func (b booking) MinVersion() uint32 {
 	if b.Meals != nil { // not len(b.Meals) > 0
 		return max(2, b.Activate)
 	}
-	return max(1, b.Activate)
+	return max(1, b.Activate) // the old program's Version, which is 0 if it has set none
 }
 
 func book(h *hall, b booking) (int, error) {

@@ -27,9 +27,11 @@ var rows = map[string]func(*testing.T){
 	"Add a field to the state.":                               testNewStateField,
 	"Change the effect of a command, even to fix a bug.":      testNewEffect,
 	"Add a field to a result, or to a type in it.":            testNewResultField,
-	"Change results or the texts of errors.":                  testNewResults,
 	"Change `Options.Limits`, or the time zone of the hosts.": testNewLimits,
-	"Rename or delete a field, or change its type.":           testChangedField,
+
+	"Change results, the order of their fields, or the texts of errors.": testNewResults,
+
+	"Rename or delete a field, or change the type or the encoding of a field or a result.": testChangedField,
 }
 
 // otherRows have no test in this package.

@@ -102,6 +102,11 @@ func upgradeBesideACanary(d *drill) {
 	}
 	d.expectVariant("faulty", d.Running()...)
 	d.rollBack(d.hosts())
+	d.shell("ssh db1 cmp opt/app/app.old opt/app/app") // the faulty program is not kept for reuse
+
+	d.shell("raftctl process drain --wait --at db2:7001") // as an interrupted upgrade leaves it
+	d.rollBack(d.hosts())
+	d.expectGone("DRAINED")
 }
 
 // discardCanary begins with a nightly backup, for which the canary takes a snapshot.

@@ -122,6 +122,13 @@ func skipAtOnce(d *drill) {
 	go call("db1", "/append/0", "poison") // it has no result
 	d.awaitStatus("failed to apply index ")
 	index := regexp.MustCompile(`failed to apply index (\d+)`).FindStringSubmatch(d.status())[1]
-	d.Site.Run("skip", "exits=yes", "index="+index)
+	const earlier = "bank:1" // as a run for an earlier command leaves it
+	for _, host := range d.Running() {
+		d.shell("echo RAFTACTOR_SKIP=" + earlier + " >>../" + host + "/etc/app/env")
+	}
+	out := d.Site.Run("skip", "exits=yes", "index="+index)
+	if both := "RAFTACTOR_SKIP=bank:" + index + "," + earlier; !strings.Contains(out, both) {
+		d.Errorf("got\n%s\nwant the setting %s", out, both)
+	}
 	d.expectGone("SKIPPING")
 }
