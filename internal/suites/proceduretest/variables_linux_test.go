@@ -122,12 +122,11 @@ func skipAtOnce(d *drill) {
 	go call("db1", "/append/0", "poison") // it has no result
 	d.awaitStatus("failed to apply index ")
 	index := regexp.MustCompile(`failed to apply index (\d+)`).FindStringSubmatch(d.status())[1]
-	const earlier = "bank:1" // as a run for an earlier command leaves it
-	for _, host := range d.Running() {
-		d.shell("echo RAFTACTOR_SKIP=" + earlier + " >>../" + host + "/etc/app/env")
+	for _, host := range d.Running() { // as a run with a wrong index leaves it
+		d.shell("echo RAFTACTOR_SKIP=bank:1 >>../" + host + "/etc/app/env")
 	}
-	out := d.Site.Run("skip", "exits=yes", "index="+index)
-	if both := "RAFTACTOR_SKIP=bank:" + index + "," + earlier; !strings.Contains(out, both) {
+	out := d.Site.Run("skip", "exits=yes", "index=2 "+index) // an election has the index 2
+	if both := "RAFTACTOR_SKIP=bank:2,bank:" + index + "'"; !strings.Contains(out, both) {
 		d.Errorf("got\n%s\nwant the setting %s", out, both)
 	}
 	d.expectGone("SKIPPING")
