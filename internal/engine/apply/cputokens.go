@@ -11,17 +11,23 @@ import (
 
 // When a store's log is full, all its groups take their snapshots at once. Go gives each of those
 // goroutines 10 ms in turn, so with 100 groups a heartbeat would wait for longer than an election
-// timeout. The snapshots of an actor system therefore share one token for each processor, and hold
-// it only while a state machine works between two writes.
+// timeout. The snapshots of an actor system therefore share a few tokens, and hold one
+// only while a state machine works between two writes.
 
-// tokenLease is the time after which a state machine loses its token, because it may hang.
-const tokenLease = 100 * time.Millisecond
+const (
+	// tokensPerProcessor is above one, so that a few state machines that wait for a database
+	// between their writes do not slow the others down.
+	tokensPerProcessor = 4
+	// tokenLease is the time after which a state machine loses its token, because it waits or
+	// hangs.
+	tokenLease = 20 * time.Millisecond
+)
 
 // cpuTokens is a semaphore: it contains an element for each token in use.
 type cpuTokens chan struct{}
 
 var tokensOfSystem = persystem.NewSlot(func(*actor.ActorSystem) *cpuTokens {
-	tokens := make(cpuTokens, runtime.GOMAXPROCS(0))
+	tokens := make(cpuTokens, tokensPerProcessor*runtime.GOMAXPROCS(0))
 	return &tokens
 })
 

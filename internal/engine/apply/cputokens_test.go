@@ -10,7 +10,8 @@ import (
 	"example.com/raftactor/internal/harness/bubbletest"
 )
 
-// writeSnapshot writes a snapshot whose state machine works for some pieces, with a write after each.
+// writeSnapshot writes a snapshot whose state machine works for some pieces, with a write after
+// each.
 func writeSnapshot(t *testing.T, tokens cpuTokens, disk time.Duration, pieces int, work func()) {
 	w := &errorRecordingWriter{
 		to: slowDisk{disk}, isStopping: new(atomic.Bool), token: tokenHolder{tokens: tokens},
@@ -28,7 +29,7 @@ func writeSnapshot(t *testing.T, tokens cpuTokens, disk time.Duration, pieces in
 	}
 }
 
-func TestManySnapshotsUseNoMoreProcessorsThanThereAre(t *testing.T) {
+func TestOnlySnapshotsWithATokenWork(t *testing.T) {
 	bubbletest.Run(t, func(t *testing.T) {
 		tokens := make(cpuTokens, 2)
 		var working atomic.Int64
