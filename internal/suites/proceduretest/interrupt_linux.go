@@ -12,7 +12,8 @@ import (
 // the expression, too.
 var changing = regexp.MustCompile(`scp |sed -E?i|mv |rm |mkdir |tar -x|lvextend|-X POST|> ?[a-z]|` +
 	`systemctl (start|stop|restart|enable|disable)|` +
-	`raftctl (certs|backup|snapshot|restore|recover|process|wal set-aside|grains skip)`)
+	`raftctl (certs|backup|snapshot|restore|recover|wal set-aside|grains skip)|` +
+	`raftctl process (drain|remove)`)
 
 // interruptedCode is the exit code of an interrupted block.
 const interruptedCode = 130
