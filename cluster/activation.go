@@ -14,7 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 
-	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/cluster/internal/durable/chain"
 	"example.com/raftactor/internal/engine/hooks"
 )
 
@@ -52,7 +52,7 @@ type activation struct {
 	// awaitedRequests counts the queued requests that a handover of durable grains is waiting for.
 	// The handover then also depends on all turns that run before these requests.
 	awaitedRequests atomic.Int64
-	chains          *durable.Chains
+	chains          *chain.Tracker
 
 	// started is closed when a start has succeeded, or the grain stops.
 	started chan struct{}

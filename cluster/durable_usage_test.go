@@ -14,7 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	sdk "go.opentelemetry.io/otel/sdk/metric"
 
-	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/cluster/internal/durable/memlimit"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -186,8 +186,8 @@ func TestTheStatusAndTheMetricsCountTurnsGrainsAndMessages(t *testing.T) {
 		o.Durable, o.Partitions = onePartition.Durable, 1
 		system.Config.MetricsProvider = sdk.NewMeterProvider(sdk.WithReader(reader))
 		n := configureIn(t, system, o, cluster.WithKinds(new(accountCode).kind()))
-		n.provider.durable.MemoryLimits = func() durable.MemoryLimits {
-			return durable.MemoryLimits{Soft: 4 << 30}
+		n.provider.durable.MemoryLimits = func() memlimit.Limits {
+			return memlimit.Limits{Soft: 4 << 30}
 		}
 		n.startSimulated(t, true)
 		_, _ = n.call("ann", "add 1; after 1h later add 1; after 1s due add 1; tell ann sleep 9s")

@@ -16,7 +16,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/admin"
-	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/cluster/internal/durable/memlimit"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -221,8 +221,8 @@ func (e *estate) start(machines ...*machine) {
 			kinds = append(kinds, e.account.kind())
 		}
 		n := configureIn(e.T, m.System, m.options, cluster.WithKinds(kinds...))
-		limits := durable.MemoryLimits{Hard: m.memoryLimit, Soft: m.softMemoryLimit}
-		n.provider.durable.MemoryLimits = func() durable.MemoryLimits { return limits }
+		limits := memlimit.Limits{Hard: m.memoryLimit, Soft: m.softMemoryLimit}
+		n.provider.durable.MemoryLimits = func() memlimit.Limits { return limits }
 		n.startSimulated(e.T, true)
 		e.setNode(m, n)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 
-	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/cluster/internal/durable/chain"
 )
 
 // A host runs the ordinary grains of this process, and receives their requests. It is an
@@ -23,7 +23,7 @@ type host struct {
 	logger     *slog.Logger
 	meter      *meter
 	protoMeter *protoMeter
-	chains     *durable.Chains
+	chains     *chain.Tracker
 	// changed wakes run.
 	changed chan struct{}
 	// lastRejection is the instant at which the host last rejected a message: a probe, or a request

@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/cluster/internal/durable/memlimit"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
@@ -28,8 +28,8 @@ func (p *Provider) adaptToKit() {
 	persystem.SetManaged(p.cluster.ActorSystem, p.cluster.Config.Name)
 	p.running = idle.NewContext(p.running, gate)
 	// All simulated processes share one real process, so they must not set its memory limit.
-	p.durable.MemoryLimits = func() durable.MemoryLimits {
-		return durable.MemoryLimits{Hard: p.options.MemoryBytesMax}
+	p.durable.MemoryLimits = func() memlimit.Limits {
+		return memlimit.Limits{Hard: p.options.MemoryBytesMax}
 	}
 	// Listening on a real port would stop the fake time forever. With this invalid port,
 	// StartMember panics instead.

@@ -18,6 +18,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/copies"
 	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/cluster/internal/durable/memlimit"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/protoremote"
 )
@@ -126,8 +127,8 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 		Kinds: p.options.Durable, Partitions: p.options.Partitions,
 		StrictFields: p.options.StrictFields,
 		Patience:     p.options.DrainTimeout, Logger: p.logger, IsOrdinary: p.isOrdinary,
-		MemoryLimits: func() durable.MemoryLimits {
-			return durable.LimitMemory(p.options.MemoryBytesMax)
+		MemoryLimits: func() memlimit.Limits {
+			return memlimit.Apply(p.options.MemoryBytesMax)
 		},
 		GroupName: func(partition, count int) string {
 			return copies.GroupName(c.Config.Name, partition, count)

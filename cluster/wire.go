@@ -23,7 +23,7 @@ const (
 	// than another header. Release 0.3 sends no timing.
 	timingMark = "~"
 	// awaitedHeader marks a request for which a handover of durable grains waits: see
-	// [durable.Chains]. Release 0.8 ignores it.
+	// [chain.Tracker]. Release 0.8 ignores it.
 	awaitedHeader = "raftcluster-awaited"
 	// causeHeader, in a rejection, gives the reason why the grain fails to start.
 	causeHeader = "raftcluster-cause"

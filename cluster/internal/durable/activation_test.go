@@ -19,3 +19,9 @@ func TestALongCauseKeepsItsBeginningAndItsRemedy(t *testing.T) {
 		t.Errorf("got %q, want the whole text", got)
 	}
 }
+
+func TestAGrainStaysInItsPartition(t *testing.T) {
+	if got := partitionOf("123456789", 1000); got != 0xCBF43926%1000 {
+		t.Errorf("got the partition %d", got)
+	}
+}

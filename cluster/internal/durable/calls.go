@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
@@ -16,16 +17,10 @@ import (
 // might find another state, and have an effect. So the outcome of a repeated attempt is always
 // stored, and the caller accepts an outcome that was not stored only for its latest attempt.
 
-// forgottenMax limits the rows of calls that one step removes.
-const forgottenMax = 4096
-
-// storedOutcome precedes an outcome in its row, which must not be empty.
-const storedOutcome = "="
-
 // A call waits for its turn, or has it.
 type call struct {
 	*wire.Call
-	key    string
+	key    store.CallKey
 	header map[string]string
 	// by is the latest attempt that has arrived. mustStore: one of them was a repetition.
 	by        requester
@@ -42,7 +37,7 @@ type call struct {
 
 // onCall gives a call to its grain. The caller holds mu, as for all methods of this file.
 func (h *host) onCall(c *wire.Call, header map[string]string, by requester) {
-	key := callRow + number(c.Deadline) + c.Id
+	key := store.KeyOf(c)
 	if known := h.calls[key]; known != nil {
 		if known.mustStore = true; by.attempt > known.by.attempt {
 			known.by = by
@@ -50,9 +45,7 @@ func (h *host) onCall(c *wire.Call, header map[string]string, by requester) {
 		known.origin = cmp.Or(known.origin, c.Origin)
 		return
 	}
-	if stored := h.draft.get(key); stored != "" {
-		outcome := &wire.Outcome{}
-		mustDecode(stored[len(storedOutcome):], outcome)
+	if outcome := h.pending.Outcome(key); outcome != nil {
 		h.reply(by, outcome, true)
 		return
 	}
@@ -64,7 +57,7 @@ func (h *host) onCall(c *wire.Call, header map[string]string, by requester) {
 		return
 	}
 	h.calls[key] = waiting
-	g := h.grain(name{c.Letter.GetKind(), c.Letter.GetIdentity()})
+	g := h.grain(receiverOf(c.Letter))
 	g.calls = append(g.calls, waiting)
 	g.mayHaveMarkedCall = g.mayHaveMarkedCall || waiting.isMarked()
 	h.schedule(g)
@@ -84,40 +77,9 @@ func (h *host) finishCall(c *call, outcome *wire.Outcome, hasEffect bool) {
 	delete(h.calls, c.key)
 	isStored := hasEffect || c.mustStore
 	if isStored {
-		h.draft.put(c.key, storedOutcome+mustEncode(outcome))
+		h.pending.PutOutcome(c.key, outcome)
 	}
 	h.reply(c.by, outcome, isStored)
-}
-
-// forgetCalls removes the outcomes of calls that every later host would refuse. It only adds to
-// other writes, so an idle partition writes nothing.
-func (h *host) forgetCalls() {
-	if len(h.draft.last().rows) == 0 {
-		return
-	}
-	var expired []string
-	end := callRow + number(h.clock.lastReading())
-	h.draft.scan(callRow, "", func(key, _ string) bool {
-		if key < end {
-			expired = append(expired, key)
-		}
-		return key < end && len(expired) < forgottenMax
-	})
-	if len(expired) > 0 {
-		h.draft.beginWrites()
-	}
-	for _, key := range expired {
-		h.draft.put(key, "")
-	}
-}
-
-// mustEncode is for messages whose texts are valid UTF-8.
-func mustEncode(m proto.Message) string {
-	data, err := proto.Marshal(m)
-	if err != nil {
-		panic(err)
-	}
-	return string(data)
 }
 
 // outcomeOf returns the outcome that has a message of this package as its response.
@@ -127,11 +89,4 @@ func outcomeOf(m proto.Message) *wire.Outcome {
 		panic(err)
 	}
 	return &wire.Outcome{Response: response}
-}
-
-// mustDecode is for rows that a host has encoded.
-func mustDecode(row string, m proto.Message) {
-	if err := proto.Unmarshal([]byte(row), m); err != nil {
-		panic(err)
-	}
 }

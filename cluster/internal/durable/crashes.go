@@ -2,9 +2,9 @@ package durable
 
 import (
 	"context"
-	"strings"
 	"time"
 
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/platform/async"
 )
@@ -32,11 +32,6 @@ const (
 		"overflow, a lack of memory or an exit in the logs"
 )
 
-// The values of a watchRow. The first two are in upper case while the turn runs alone, which
-// releases up to 0.6 take for a pause that is over. A time follows pauseMark: until then, no letter
-// starts the grain.
-const turnMark, startMark, pauseMark = "t", "s", "p"
-
 // A suspicion selects the letters of the second step. It does not change while the host serves.
 type suspicion struct {
 	dueBy uint64
@@ -46,18 +41,17 @@ type suspicion struct {
 // reviewCrashes commits what a new host concludes from the end of its predecessor.
 func (h *host) reviewCrashes(ctx context.Context) error {
 	h.mu.Lock()
-	h.suspicion = suspicion{numberIn(h.draft.get(beganRow)), time.Now().Add(watchTime)}
-	h.table.copy().scan(watchRow, "", func(row, mark string) bool {
-		h.reviewMark(row[len(watchRow):], mark)
-		return true
-	})
-	if key, _ := h.draft.first(queueRow, ""); key != "" && dueTimeIn(key) <= h.clock.latest() {
-		h.draft.put(beganRow, number(h.clock.latest()))
+	h.suspicion = suspicion{h.pending.Began(), time.Now().Add(watchTime)}
+	for key, mark := range h.table.Marks() {
+		h.reviewMark(key, mark)
+	}
+	if key := h.pending.FirstLetter(); key != "" && key.Due() <= h.clock.latest() {
+		h.pending.SetBegan(h.clock.latest())
 	}
 	h.mu.Unlock()
 	for {
 		h.mu.Lock()
-		b := h.draft.next()
+		b := h.pending.Next()
 		h.mu.Unlock()
 		if b == nil {
 			return nil
@@ -69,38 +63,34 @@ func (h *host) reviewCrashes(ctx context.Context) error {
 }
 
 // reviewMark is called with mu held, as all further methods but the last are.
-func (h *host) reviewMark(key, mark string) {
-	h.draft.beginWrites()
-	h.draft.put(watchRow+key, "")
-	letter := h.letterAt(key)
+func (h *host) reviewMark(key store.LetterKey, mark store.Mark) {
+	h.pending.BeginWrites()
+	h.pending.PutMark(key, store.Mark{})
+	letter := h.pending.Letter(key)
 	if letter == nil {
 		return
 	}
-	if until, isPause := strings.CutPrefix(mark, pauseMark); isPause {
-		h.pauseStarts(key, numberIn(until))
+	if mark.Step == store.Pause {
+		h.pauseStarts(key, mark.Until)
 		return
 	}
 	letter.LostTurns++
 	pause := crashPauseMin
 	if isBlamed(letter) {
 		pause = async.Backoff(crashPauseMin, crashPauseMax, int(letter.Failure.Count))
-	} else if !hasRunAlone(mark) {
-		h.putLetter(key, letter)
+	} else if !mark.IsAlone {
+		h.pending.PutLetter(key, letter)
 		return
 	}
 	due := h.timeAfter(pause)
 	h.countFailure(letter, crashCause)
-	if strings.EqualFold(mark, startMark) {
-		h.putLetter(key, letter)
+	if mark.Step == store.Start {
+		h.pending.PutLetter(key, letter)
 		h.pauseStarts(key, due)
 	} else {
-		h.dequeue(key)
+		h.pending.Dequeue(key)
 		h.enqueue(letter, due)
 	}
-}
-
-func hasRunAlone(mark string) bool {
-	return mark == strings.ToUpper(turnMark) || mark == strings.ToUpper(startMark)
 }
 
 // isBlamed reports whether a letter is known to end its process.
@@ -118,24 +108,16 @@ func causeOf(letter *wire.Letter) string {
 }
 
 // pauseStarts pauses the grain of a letter until a time, also in later hosts.
-func (h *host) pauseStarts(key string, until uint64) {
+func (h *host) pauseStarts(key store.LetterKey, until uint64) {
 	if now := h.clock.now(); now < until {
-		to, _ := addressIn(key)
-		h.pauseLetters(h.grain(to), time.Duration(until-now))
-		h.draft.put(watchRow+key, pauseMark+number(until))
-	}
-}
-
-// clearSuspicion keeps a planned handover from counting as a crash.
-func (h *host) clearSuspicion() {
-	if h.draft.get(beganRow) != "" {
-		h.draft.put(beganRow, "")
+		h.pauseLetters(h.grain(key.Grain()), time.Duration(until-now))
+		h.pending.PutMark(key, store.Mark{Step: store.Pause, Until: until})
 	}
 }
 
 // watchFor returns the key of a letter whose turn needs a mark, or "". The letter may be nil.
-func (h *host) watchFor(key string, letter *wire.Letter) string {
-	isWatched := dueTimeIn(key) <= h.suspicion.dueBy && time.Now().Before(h.suspicion.until)
+func (h *host) watchFor(key store.LetterKey, letter *wire.Letter) store.LetterKey {
+	isWatched := key.Due() <= h.suspicion.dueBy && time.Now().Before(h.suspicion.until)
 	if letter == nil || letter.LostTurns == 0 && !isWatched {
 		return ""
 	}
@@ -145,32 +127,28 @@ func (h *host) watchFor(key string, letter *wire.Letter) string {
 // endWatch follows the other writes of a turn.
 func (h *host) endWatch(t *turn) {
 	if t.watched != "" {
-		h.draft.put(watchRow+t.watched, "")
+		h.pending.PutMark(t.watched, store.Mark{})
 	}
 }
 
 // markAsShared records that the turn of a grain no longer runs alone.
 func (h *host) markAsShared(g *grain) {
 	for _, t := range h.turns {
-		row := watchRow + t.watched
-		if mark := h.draft.get(row); t.grain == g && hasRunAlone(mark) {
-			h.draft.put(row, strings.ToLower(mark))
+		if mark := h.pending.Mark(t.watched); t.grain == g && mark.IsAlone {
+			h.pending.PutMark(t.watched, store.Mark{Step: mark.Step})
 		}
 	}
 }
 
 // beginWatch commits the mark of a watched turn. It returns an error if the host ends first.
-func (a *activation) beginWatch(mark string) error {
+func (a *activation) beginWatch(step store.Step) error {
 	h, key := a.host, a.turn.watched
 	if key == "" {
 		return nil
 	}
 	h.mu.Lock()
-	if a.grain.aloneUntil != nil {
-		mark = strings.ToUpper(mark)
-	}
-	h.draft.beginWrites()
-	h.draft.put(watchRow+key, mark)
+	h.pending.BeginWrites()
+	h.pending.PutMark(key, store.Mark{Step: step, IsAlone: a.grain.aloneUntil != nil})
 	h.mu.Unlock()
 	return a.awaitCommit()
 }

@@ -1,14 +1,18 @@
 package durable
 
-import "github.com/asynkron/protoactor-go/actor"
+import (
+	"maps"
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/cluster/internal/durable/store"
+)
 
 // A grain may have more reminders than one command can remove. So the batch of a turn that calls
 // Delete has only a mark, and the next batches remove the reminders and then the mark. They come
 // before those of all later turns. A host that finds a mark finishes this work before its first
 // turn.
-
-// deletionMark precedes the names in a deletedRow, which must not be empty.
-const deletionMark = "="
 
 // Delete adds the removal of the state and of all reminders to the turn.
 func Delete(ctx actor.Context) {
@@ -22,38 +26,28 @@ func Delete(ctx actor.Context) {
 
 // beginDeletion follows the other writes of a turn. The caller holds mu.
 func (h *host) beginDeletion(t *turn) {
-	spared := []byte(deletionMark)
-	for name := range t.reminders {
-		spared = appendText(spared, name)
-	}
-	h.draft.put(deletedRow+t.grain.key(), string(spared))
-	h.finishDeletion(t.grain.name, string(spared))
+	d := store.Deletion{Grain: t.grain.Name, Spared: slices.Collect(maps.Keys(t.reminders))}
+	h.pending.BeginDeletion(d)
+	h.finishDeletion(d)
 }
 
-// finishDeletion removes the reminders that a mark does not spare. The caller holds mu.
-func (h *host) finishDeletion(of name, mark string) {
-	isSpared := map[string]bool{}
-	for name, rest, ok := cutText(mark[len(deletionMark):]); ok; name, rest, ok = cutText(rest) {
-		isSpared[name] = true
-	}
-	for _, name := range h.remindersOf(of) {
-		if !isSpared[name] {
-			h.draft.beginWrites()
-			h.cancelReminder(of, name)
+// finishDeletion removes the reminders that a deletion does not spare. The caller holds mu.
+func (h *host) finishDeletion(d store.Deletion) {
+	slices.Sort(d.Spared)
+	for _, name := range h.pending.Reminders(d.Grain) {
+		if _, isSpared := slices.BinarySearch(d.Spared, name); !isSpared {
+			h.pending.BeginWrites()
+			h.cancelReminder(d.Grain, name)
 		}
 	}
-	h.draft.put(deletedRow+of.key(), "")
+	h.pending.EndDeletion(d.Grain)
 }
 
 // finishDeletions finishes the work of an earlier host.
 func (h *host) finishDeletions() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for {
-		key, mark := h.draft.first(deletedRow, "")
-		if key == "" {
-			return
-		}
-		h.finishDeletion(nameIn(key[len(deletedRow):]), mark)
+	for d, ok := h.pending.FirstDeletion(); ok; d, ok = h.pending.FirstDeletion() {
+		h.finishDeletion(d)
 	}
 }

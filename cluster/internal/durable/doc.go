@@ -1,8 +1,8 @@
 // Package durable runs grains whose state, replies, reminders and messages are committed together.
 //
-// Each grain belongs to a partition, which is a raft group. The group's machine is a [table] of
-// rows that knows nothing of grains, so a change of their code changes no command in the log. The
-// grains run in the group's leader, in its [host]:
+// Each grain belongs to a partition, which is a raft group. The group's state machine is a
+// [store.Table], which runs no code of grains, so a change of that code changes no command in the
+// log. The grains run in the group's leader, in its [host]:
 //
 //	caller ──call──▶ host ──turn──▶ grain
 //	   ▲              │ ◀──────────────┘ state, response, Tell, Remind

@@ -8,6 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/cluster/internal/durable/store"
 )
 
 // A State is the variable that a grain keeps. The encoding of its zero value is empty.
@@ -66,13 +68,13 @@ func Keep(ctx actor.Context, state State) {
 		a.must("Keep", errors.New("the grain keeps a state already: put all data into one struct"))
 	}
 	a.host.mu.Lock()
-	saved := a.host.draft.get(a.grain.stateKey)
+	saved := a.host.pending.State(a.grain.stateKey)
 	a.host.mu.Unlock()
 	if a.turn.hasDeleted {
 		saved = ""
 	}
 	if err := state.Check(); err != nil {
-		if k := a.host.service.kinds[a.grain.kind]; k != nil {
+		if k := a.host.service.kinds[a.grain.Kind]; k != nil {
 			k.unfitState.Store(&err)
 		}
 		a.must("Keep", err)
@@ -89,9 +91,9 @@ func Keep(ctx actor.Context, state State) {
 // warnOfRisks logs the risks of a kind's state, at its first activation in this process.
 func (a *activation) warnOfRisks(state State) {
 	s := a.host.service
-	if k := s.kinds[a.grain.kind]; k != nil && !k.areRisksLogged.Swap(true) {
+	if k := s.kinds[a.grain.Kind]; k != nil && !k.areRisksLogged.Swap(true) {
 		for _, risk := range state.Risks() {
-			s.Logger.Warn("a type has a risk", "kind", a.grain.kind, "risk", risk)
+			s.Logger.Warn("a type has a risk", "kind", a.grain.Kind, "risk", risk)
 		}
 	}
 }
@@ -106,13 +108,13 @@ func (a *activation) weigh(misplaced, moved error) error {
 	if doubt == nil {
 		return nil
 	}
-	if k := s.kinds[a.grain.kind]; k != nil {
+	if k := s.kinds[a.grain.Kind]; k != nil {
 		k.doubts.Add(1)
 	}
 	if doubt.Error() != a.lastDoubt {
 		a.lastDoubt = doubt.Error()
 		s.Logger.Warn("a durable grain may lose or misplace a field of another program",
-			"kind", a.grain.kind, "identity", a.grain.identity, "error", doubt)
+			"kind", a.grain.Kind, "identity", a.grain.Identity, "error", doubt)
 	}
 	return nil
 }
@@ -128,8 +130,8 @@ func (a *activation) save() error {
 	}
 	// This program may encode the stored state differently. That is written, because its decoding
 	// may have migrated something, but a new field must not make a large grain unreadable.
-	if t := a.turn; err == nil && t.bytes+a.rowBytes(len(data)) > turnBytesMax &&
-		t.loaded != nil && bytes.Equal(data, t.loaded) {
+	isTooLarge := a.turn.bytes+a.grain.stateKey.WriteBytes(len(data)) > store.TurnBytesMax
+	if err == nil && isTooLarge && a.turn.loaded != nil && bytes.Equal(data, a.turn.loaded) {
 		a.saved = string(data)
 		return nil
 	}
@@ -139,7 +141,7 @@ func (a *activation) save() error {
 		a.saved = string(data)
 		return nil
 	}
-	if err == nil && len(data) <= turnBytesMax { // otherwise the turn is too large
+	if err == nil && len(data) <= store.TurnBytesMax { // otherwise the turn is too large
 		err = a.state.Verify(data)
 	}
 	if err == nil {
@@ -156,12 +158,12 @@ func (a *activation) save() error {
 // program still answers its calls, unless the answer would ignore a stored state.
 func (a *activation) checkStateless() error {
 	h := a.host
-	err := h.service.checkDurable(a.grain.kind)
-	if err != nil && h.table.get(a.grain.stateKey) != "" {
+	err := h.service.checkDurable(a.grain.Kind)
+	if err != nil && h.table.HasState(a.grain.stateKey) {
 		return err
 	}
 	if a.turn.letter != nil {
-		h.service.warnOfNoState(a.grain.kind)
+		h.service.warnOfNoState(a.grain.Kind)
 	}
 	return nil
 }
@@ -170,11 +172,7 @@ func (a *activation) write(state string) {
 	key := a.grain.stateKey
 	a.turn.growth += len(state) - a.storedBytes
 	a.saved, a.storedBytes = state, len(state)
-	a.turn.add(a.rowBytes(len(state)), func() { a.host.draft.put(key, state) })
-}
-
-func (a *activation) rowBytes(stateBytes int) int {
-	return len(a.grain.stateKey) + stateBytes + rowOverheadBytes
+	a.turn.add(key.WriteBytes(len(state)), func() { a.host.pending.PutState(key, state) })
 }
 
 // Tell adds a message for another grain to the turn.
@@ -185,15 +183,16 @@ func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 		a.must("Tell",
 			fmt.Errorf("no member has the durable kind %q: add it to Options.Durable", kind))
 	}
-	letter, err := newLetter(name{kind, identity}, message)
+	letter, err := newLetter(store.Name{Kind: kind, Identity: identity}, message)
 	a.must("Tell", err)
 	letter.Trace = encodeSpan(a.turn.span)
 	h.mu.Lock()
 	err = h.checkOutbox(letter)
 	h.mu.Unlock()
 	a.must("Tell", err)
-	a.turn.growth += sizeOf(letter)
-	a.turn.add(rowsBytesOf(letter), func() { h.post(letter) })
+	bytes := store.LetterBytes(letter)
+	a.turn.growth += bytes
+	a.turn.add(bytes, func() { h.post(letter) })
 }
 
 // Delivery returns the name of the reminder that the turn handles, or "", and the number of its

@@ -146,7 +146,7 @@ func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 			if len(e.doubts) > 0 {
 				resends++
 				resendPause = async.Backoff(resendPauseMin, resendPauseMax, resends)
-			} else if c, isCall := e.subject.(*Call); isCall && e.service.IsOrdinary(c.to.kind) {
+			} else if c, isCall := e.subject.(*Call); isCall && e.service.IsOrdinary(c.to.Kind) {
 				return nil, ErrOrdinary
 			}
 			e.send()

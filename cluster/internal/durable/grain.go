@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
@@ -11,12 +12,12 @@ import (
 // outlasts an activation that stops. The host's lock guards it, and is held in all methods of this
 // file.
 type grain struct {
-	name
-	// stateKey is that of its stateRow. Like the name, it never changes.
-	stateKey string
+	store.Name
+	// stateKey never changes, like the name.
+	stateKey store.StateKey
 	calls    []*call
 	// letters are keys of the queue. The first may have its turn.
-	letters []string
+	letters []store.LetterKey
 	// activation is nil if the next work has to start one.
 	activation *activation
 	admission  admission
@@ -32,15 +33,15 @@ type grain struct {
 	isOverloaded bool
 	// mayHaveMarkedCall saves each turn the search in calls, except during a handover.
 	mayHaveMarkedCall bool
-	// marksCallsUntil is zero unless the grain has blocked a handover (chain.go).
+	// marksCallsUntil is zero unless the grain has blocked a handover (package chain).
 	marksCallsUntil time.Time
 }
 
 // grain returns the grain with a name. The caller gives it work, and schedules it.
-func (h *host) grain(n name) *grain {
+func (h *host) grain(n store.Name) *grain {
 	g := h.grains[n]
 	if g == nil {
-		g = &grain{name: n, stateKey: stateRow + n.key()}
+		g = &grain{Name: n, stateKey: n.StateKey()}
 		h.grains[n] = g
 	}
 	return g
@@ -62,8 +63,8 @@ func (h *host) schedule(g *grain) {
 		}
 		g.activation = newActivation(h, g, start)
 		go g.activation.spawn()
-	case a == nil && len(g.calls)+len(g.letters) == 0 && h.grains[g.name] == g:
-		delete(h.grains, g.name)
+	case a == nil && len(g.calls)+len(g.letters) == 0 && h.grains[g.Name] == g:
+		delete(h.grains, g.Name)
 	case hasWork && a.hasStarted && !a.isSignaled:
 		a.isSignaled = true
 		a.mailbox.PostUserMessage(workSignal{})
@@ -141,14 +142,14 @@ func (h *host) beginLetter(g *grain) *turn {
 
 // commitTurn writes all effects of a turn into one batch.
 func (h *host) commitTurn(t *turn) {
-	h.draft.beginWrites()
+	h.pending.BeginWrites()
 	switch {
 	case t.call != nil:
 		h.finishCall(t.call, &wire.Outcome{Response: t.response}, len(t.writes) > 0)
 		h.measureCall(t)
 		h.extendFollowUps(t.grain)
 	case t.key != "": // first, because the turn may set this reminder again
-		h.dequeue(t.key)
+		h.pending.Dequeue(t.key)
 		h.repeat(t)
 		h.finishLetter(t.grain)
 	}
@@ -165,7 +166,7 @@ func (h *host) commitTurn(t *turn) {
 
 // discardTurn ends a turn without its effects.
 func (h *host) discardTurn(t *turn, cause string) {
-	h.draft.beginWrites()
+	h.pending.BeginWrites()
 	switch {
 	case t.call != nil:
 		h.finishCall(t.call, &wire.Outcome{Failure: cause}, false)

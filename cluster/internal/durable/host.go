@@ -10,6 +10,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
@@ -20,7 +21,7 @@ type host struct {
 	service    *Service
 	partition  int
 	epoch      uint64
-	table      *table
+	table      *store.Table
 	leadership *leadership
 	client     *raft.Client
 	clock      clock
@@ -30,17 +31,17 @@ type host struct {
 	caller    *actor.PID
 	suspicion suspicion
 
-	mu    sync.Mutex // guards the fields below, and the grains
-	draft draft
+	mu      sync.Mutex // guards the fields below, and the grains
+	pending *store.Pending
 	// grains have an activation, or work.
-	grains map[name]*grain
+	grains map[store.Name]*grain
 	// turns are those that run, by their numbers.
 	turns    map[uint32]*turn
 	lastTurn uint32
 	// callbacks counts the pending callbacks of values, by the turns that have asked for them.
 	callbacks map[*turn]int
 	// calls wait for their turn, or have it, by their keys.
-	calls    map[string]*call
+	calls    map[store.CallKey]*call
 	queue    queue
 	outboxes []outbox
 	lanes    lanes
@@ -48,29 +49,31 @@ type host struct {
 	yielding *yielding
 	// memories are the last reports of the processes with little room, by their addresses.
 	memories     map[string]memory
-	failedStarts map[name]failedStart
+	failedStarts map[store.Name]failedStart
 	commitTime   estimate
 	// turnCount includes discardedCount.
 	turnCount, discardedCount int64
 }
 
 // lead runs a host of a partition, and returns the reason for its end.
-func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadership) error {
+func (s *Service) lead(partition int, t *store.Table, client *raft.Client, l *leadership) error {
 	slot, sent := &s.slots[partition], time.Now()
 	slot.isYielding.Store(false) // during a transfer, the leader accepts no command
-	begun, err := l.Propose(l.Context(), []byte(beginCommand))
+	begun, err := l.Propose(l.Context(), store.BeginCommand())
 	if err != nil {
 		return err
 	}
+	epoch, now := store.ParseResult(begun.Data)
 	ctx, stop := context.WithCancel(l.Context())
 	h := &host{
-		service: s, partition: partition, epoch: numberIn(string(begun.Data)), table: t,
-		leadership: l, client: client, running: ctx, draft: newDraft(t),
-		grains: map[name]*grain{}, turns: map[uint32]*turn{}, calls: map[string]*call{},
+		service: s, partition: partition, epoch: epoch, table: t,
+		leadership: l, client: client, running: ctx, pending: store.NewPending(t),
+		grains: map[store.Name]*grain{}, turns: map[uint32]*turn{},
+		calls: map[store.CallKey]*call{},
 		lanes: lanes{byKind: map[string]*lane{}}, memories: map[string]memory{},
-		failedStarts: map[name]failedStart{}, callbacks: map[*turn]int{},
+		failedStarts: map[store.Name]failedStart{}, callbacks: map[*turn]int{},
 	}
-	h.clock.setAfter(numberIn(string(begun.Data[numberBytes:])), sent)
+	h.clock.setAfter(now, sent)
 	registry := s.system.ProcessRegistry
 	h.caller, _ = registry.Add(receiver(h.onResponse), s.newID())
 	defer registry.Remove(h.caller)
@@ -139,7 +142,7 @@ func (h *host) handle(request *wire.Request, from *actor.MessageEnvelope) {
 
 // reply answers after the commit of all writes so far. The caller holds mu.
 func (h *host) reply(to requester, outcome *wire.Outcome, isFinal bool) {
-	h.draft.afterCommit(func() {
+	h.pending.AfterCommit(func() {
 		h.service.root.Send(to.pid, &wire.Reply{
 			Attempt: to.attempt, Time: h.clock.now(), Outcome: outcome, IsFinal: isFinal,
 		})

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/encoding/prototext"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
@@ -50,7 +51,7 @@ func (s *Service) operate(
 	committed := make(chan struct{})
 	h.mu.Lock()
 	report, err := f(h)
-	h.draft.afterCommit(func() { close(committed) })
+	h.pending.AfterCommit(func() { close(committed) })
 	h.mu.Unlock()
 	select {
 	case <-committed:
@@ -63,9 +64,9 @@ func (s *Service) operate(
 var errUnknownRequest = errors.New("the leader does not know this request: upgrade its program")
 
 func (h *host) inspect(i grainadmin.Inspection) (grainadmin.Report, error) {
-	grain := name{i.Kind, *cmp.Or(i.Identity, new(string))}
-	if err := errors.Join(checkName("kind", grain.kind),
-		checkName("identity", grain.identity)); err != nil {
+	grain := store.Name{Kind: i.Kind, Identity: *cmp.Or(i.Identity, new(string))}
+	if err := errors.Join(checkName("kind", grain.Kind),
+		checkName("identity", grain.Identity)); err != nil {
 		return grainadmin.Report{}, err
 	}
 	switch i.Subject {
@@ -87,7 +88,8 @@ func (h *host) inspect(i grainadmin.Inspection) (grainadmin.Report, error) {
 func (h *host) inspectKind(i grainadmin.Inspection) (r grainadmin.Report) {
 	page := h.page(&wire.List{Kind: i.Kind, From: i.From}, i.Limit)
 	for _, identity := range page.Identities {
-		r.Grains = append(r.Grains, h.describeGrain(name{i.Kind, identity}, ""))
+		n := store.Name{Kind: i.Kind, Identity: identity}
+		r.Grains = append(r.Grains, h.describeGrain(n, ""))
 	}
 	r.Next = page.Next
 	return r
@@ -95,96 +97,98 @@ func (h *host) inspectKind(i grainadmin.Inspection) (r grainadmin.Report) {
 
 func (h *host) inspectBroken(i grainadmin.Inspection) (r grainadmin.Report) {
 	problems := h.grainProblems()
-	for _, key := range slices.Sorted(maps.Keys(problems)) {
+	byKey := func(a, b store.Name) int { return strings.Compare(a.Key(), b.Key()) }
+	for _, n := range slices.SortedFunc(maps.Keys(problems), byKey) {
+		key := n.Key()
 		if len(r.Grains) == i.Limit {
 			r.Next = []byte(key)
 			break
 		}
 		if key >= string(i.From) {
-			r.Grains = append(r.Grains, h.describeGrain(nameIn(key), problems[key]))
+			r.Grains = append(r.Grains, h.describeGrain(n, problems[n]))
 		}
 	}
 	return r
 }
 
-// grainProblems returns the problem of each broken grain, by the key of its name.
-func (h *host) grainProblems() map[string]string {
-	problems := map[string]string{}
+// grainProblems returns the problem of each broken grain.
+func (h *host) grainProblems() map[store.Name]string {
+	problems := map[store.Name]string{}
 	for n, start := range h.failedStarts {
-		problems[n.key()] = "it fails to start: " + start.cause
+		problems[n] = "it fails to start: " + start.cause
 	}
 	for _, t := range h.turns {
 		if age := time.Since(t.began); age > h.service.Patience {
-			problems[t.grain.key()] = fmt.Sprint("its turn has run for ", age.Round(time.Second))
+			problems[t.grain.Name] = fmt.Sprint("its turn has run for ", age.Round(time.Second))
 		}
 	}
 	return problems
 }
 
-func (h *host) inspectGrain(n name) (grainadmin.Report, error) {
-	g := h.describeGrain(n, h.grainProblems()[n.key()])
-	g.Stored = []byte(h.draft.get(stateRow + n.key()))
-	reminder, _ := h.draft.first(reminderRow+n.key(), "")
-	if g.StateBytes == 0 && g.Problem == "" && reminder == "" && h.grains[n] == nil &&
+func (h *host) inspectGrain(n store.Name) (grainadmin.Report, error) {
+	g := h.describeGrain(n, h.grainProblems()[n])
+	g.Stored = []byte(h.pending.State(n.StateKey()))
+	if g.StateBytes == 0 && g.Problem == "" && !h.pending.HasReminders(n) && h.grains[n] == nil &&
 		!h.hasFailingLetter(n) {
 		return grainadmin.Report{}, fmt.Errorf("the grain %q of kind %q has no state, reminder "+
-			"or message: see raftctl grains list", shorten(n.identity), shorten(n.kind))
+			"or message: see raftctl grains list", shorten(n.Identity), shorten(n.Kind))
 	}
 	return grainadmin.Report{Grains: []grainadmin.Grain{g}}, nil
 }
 
-func (h *host) hasFailingLetter(n name) (isFound bool) {
-	h.draft.scan(failureRow, "", func(_, key string) bool {
-		to, _ := addressIn(key)
-		isFound = to == n
-		return !isFound
-	})
-	return isFound
+func (h *host) hasFailingLetter(n store.Name) bool {
+	for _, key := range h.pending.Failures() {
+		if key.Grain() == n {
+			return true
+		}
+	}
+	return false
 }
 
-func (h *host) describeGrain(n name, problem string) grainadmin.Grain {
+func (h *host) describeGrain(n store.Name, problem string) grainadmin.Grain {
 	return grainadmin.Grain{
-		Kind: n.kind, Identity: n.identity, StateBytes: len(h.draft.get(stateRow + n.key())),
+		Kind: n.Kind, Identity: n.Identity, StateBytes: len(h.pending.State(n.StateKey())),
 		Problem: problem,
 	}
 }
 
 func (h *host) inspectQueue(i grainadmin.Inspection) (r grainadmin.Report) {
 	now, ages, searched, decodedBytes := h.clock.now(), h.turnAges(), 0, 0
-	h.draft.scan(queueRow, string(i.From), func(key, row string) bool {
+	for key, bytes := range h.pending.Letters(store.LetterKey(i.From)) {
 		if len(r.Messages) == i.Limit || searched == searchedRows || decodedBytes >= pageBytes {
 			r.Next = []byte(key)
-			return false
+			break
 		}
 		searched++
-		to, _ := addressIn(key)
-		if i.Kind != "" && to.kind != i.Kind || i.Identity != nil && to.identity != *i.Identity {
-			return true
+		to := key.Grain()
+		if i.Kind != "" && to.Kind != i.Kind || i.Identity != nil && to.Identity != *i.Identity {
+			continue
 		}
-		decodedBytes += len(row)
-		letter := h.letterAt(key)
+		decodedBytes += bytes
+		letter := h.pending.Letter(key)
 		isFailing := letter.Failure != nil || ages[key] > h.service.Patience
-		if isFailing || !i.OnlyFailing && (dueTimeIn(key) <= now || i.Identity != nil) {
+		if isFailing || !i.OnlyFailing && (key.Due() <= now || i.Identity != nil) {
 			r.Messages = append(r.Messages, h.describeLetter(key, letter, ages[key]))
 		}
-		return true
-	})
+	}
 	return r
 }
 
 // turnAges returns the ages of the running turns, by the keys of their letters.
-func (h *host) turnAges() map[string]time.Duration {
-	ages := map[string]time.Duration{}
+func (h *host) turnAges() map[store.LetterKey]time.Duration {
+	ages := map[store.LetterKey]time.Duration{}
 	for _, t := range h.turns {
 		ages[t.key] = time.Since(t.began)
 	}
 	return ages
 }
 
-func (h *host) describeLetter(key string, l *wire.Letter, age time.Duration) grainadmin.Message {
+func (h *host) describeLetter(
+	key store.LetterKey, l *wire.Letter, age time.Duration,
+) grainadmin.Message {
 	m := grainadmin.Message{
 		ID: h.placeID(key), Kind: l.Kind, Identity: l.Identity, Reminder: l.Reminder,
-		Type: string(messageIn(l).MessageName()), Due: time.Unix(0, int64(dueTimeIn(key))).UTC(),
+		Type: string(messageIn(l).MessageName()), Due: time.Unix(0, int64(key.Due())).UTC(),
 		PeriodMs: time.Duration(periodicIn(l).GetPeriod()).Milliseconds(),
 		Failures: l.Failure.GetCount(), Cause: causeOf(l), RunningMs: age.Milliseconds(),
 	}
@@ -198,31 +202,30 @@ func (h *host) describeLetter(key string, l *wire.Letter, age time.Duration) gra
 }
 
 // placeID identifies a letter by its place in the queue, because only a failing one has a number.
-func (h *host) placeID(key string) string {
-	return fmt.Sprintf("%s-%08x", failureID(h.partition, dueTimeIn(key)),
+func (h *host) placeID(key store.LetterKey) string {
+	return fmt.Sprintf("%s-%08x", failureID(h.partition, key.Due()),
 		crc32.ChecksumIEEE([]byte(key)))
 }
 
 // findLetter returns the key of the letter with a placeID or a failureID, and its description.
-func (h *host) findLetter(id string) (key string, r grainadmin.Report, err error) {
+func (h *host) findLetter(id string) (key store.LetterKey, r grainadmin.Report, err error) {
 	_, rest, _ := strings.Cut(id, "-")
 	digits, _, _ := strings.Cut(rest, "-")
 	n, _ := strconv.ParseUint(digits, 36, 64) // a wrong ID equals none below
-	var keys []string
+	var keys []store.LetterKey
 	if id == failureID(h.partition, n) {
-		keys = append(keys, h.draft.get(failureRow+number(n)))
+		keys = append(keys, h.pending.Failure(n))
 	}
-	h.draft.scan(queueRow+number(n), "", func(key, _ string) bool {
+	for key := range h.pending.LettersDueAt(n) {
 		if h.placeID(key) == id {
 			keys = append(keys, key)
 		}
-		return true
-	})
+	}
 	if len(keys) != 1 || keys[0] == "" {
 		return "", r, fmt.Errorf("the ID %.80q identifies no message: it may have run, failed or "+
 			"been dropped since, so list the messages again", id)
 	}
 	key = keys[0]
-	r.Messages = append(r.Messages, h.describeLetter(key, h.letterAt(key), h.turnAges()[key]))
+	r.Messages = append(r.Messages, h.describeLetter(key, h.pending.Letter(key), h.turnAges()[key]))
 	return key, r, nil
 }

@@ -179,6 +179,6 @@ func (h *host) endIsolation(g *grain) {
 		g.aloneUntil.Stop()
 		g.aloneUntil = nil
 		h.markAsShared(g)
-		h.draft.afterCommit(func() { h.service.isolation.open(h) })
+		h.pending.AfterCommit(func() { h.service.isolation.open(h) })
 	}
 }

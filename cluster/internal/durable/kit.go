@@ -13,7 +13,7 @@ func (a *activation) intercept(err error) error {
 		return err
 	}
 	return kit.OnTurn(hooks.Turn{
-		Kind: a.grain.kind, Identity: a.grain.identity, Message: messageIn(t.letter),
+		Kind: a.grain.Kind, Identity: a.grain.Identity, Message: messageIn(t.letter),
 		IsCall: t.call != nil, Err: err,
 	})
 }

@@ -50,10 +50,10 @@ func (h *host) lineUp(g *grain) {
 	if g.admission != absent || g.pause != nil {
 		return
 	}
-	l := h.lanes.byKind[g.kind]
+	l := h.lanes.byKind[g.Kind]
 	if l == nil {
 		l = &lane{}
-		h.lanes.byKind[g.kind] = l
+		h.lanes.byKind[g.Kind] = l
 	}
 	g.admission, l.line = inLine, append(l.line, g)
 }
@@ -63,7 +63,7 @@ func (h *host) release(g *grain) {
 	if g.admission < admitted {
 		return
 	}
-	l := h.lanes.byKind[g.kind]
+	l := h.lanes.byKind[g.Kind]
 	l.admitted--
 	if g.admission == admittedAndSlow {
 		l.slow--
@@ -80,7 +80,7 @@ func (h *host) release(g *grain) {
 // admit admits no grain while the writes outrun the commits.
 func (h *host) admit(l *lane) {
 	limit := min(runningMax+l.slow, max(admittedMax/len(h.service.slots), runningMax))
-	for l.admitted < limit && !h.draft.isBacklogged() && h.yielding == nil {
+	for l.admitted < limit && !h.pending.IsBacklogged() && h.yielding == nil {
 		if !h.advance(l, &l.suspects) && !h.advance(l, &l.line) {
 			return
 		}
@@ -93,7 +93,7 @@ func (h *host) advance(l *lane, line *[]*grain) bool {
 		return false
 	}
 	g := (*line)[0]
-	if err := h.service.checkDurable(g.kind); err != nil { // its code would use the letter up
+	if err := h.service.checkDurable(g.Kind); err != nil { // its code would use the letter up
 		h.failFirstLetter(g, textOf(err))
 	}
 	switch _, letter := h.firstLetter(g); {
@@ -138,7 +138,7 @@ func (h *host) markSlowGrains() {
 	for _, t := range h.turns {
 		if g := t.grain; g.admission == admitted && !t.isPending && now.Sub(t.began) >= slowTurn {
 			g.admission = admittedAndSlow
-			h.lanes.byKind[g.kind].slow++
+			h.lanes.byKind[g.Kind].slow++
 		}
 	}
 }

@@ -14,41 +14,20 @@ import (
 // only briefly, and fits into a frame of remoting.
 const pageGrains, pageBytes = 2048, 256 << 10
 
-// afterName follows the key of a name in the key from which the next grain is searched. The name of
-// a reminder is UTF-8, so it cannot begin with this byte.
-const afterName = "\xff"
-
 // page returns the next grains of a kind that have a state or a reminder. The caller holds mu.
 func (h *host) page(list *wire.List, grainsMax int) *wire.Page {
-	kind := string(appendText(nil, list.Kind))
-	page := &wire.Page{Partitions: uint32(len(h.service.slots))}
-	from, bytes := string(list.From), 0
-	// nextIn returns the key of the next name in the rows of a kind, or one after all names.
-	nextIn := func(row string) (nameKey, value string) {
-		key, value := h.draft.first(row+kind, row+from)
-		if key == "" {
-			return kind + endOfKind, ""
-		}
-		return nameIn(key[len(row):]).key(), value
-	}
-	for len(page.Identities) < grainsMax && bytes < pageBytes {
-		next, state := nextIn(stateRow)
-		if reminded, _ := nextIn(reminderRow); reminded < next {
-			next, state = reminded, ""
-		}
-		if next == kind+endOfKind {
-			return page
-		}
-		page.Identities = append(page.Identities, nameIn(next).identity)
+	page, bytes := &wire.Page{Partitions: uint32(len(h.service.slots))}, 0
+	for n := range h.pending.Grains(list.Kind, list.From) {
+		state := h.pending.State(n.StateKey())
+		page.Identities = append(page.Identities, n.Identity)
 		page.States = append(page.States, []byte(state))
-		from, bytes = next+afterName, bytes+len(next)+len(state)
+		if bytes += len(n.Key()) + len(state); bytes >= pageBytes || len(page.States) == grainsMax {
+			page.Next = n.Cursor()
+			break
+		}
 	}
-	page.Next = []byte(from)
 	return page
 }
-
-// endOfKind is after the encoded length of each identity.
-const endOfKind = "\xff\xff"
 
 // A Listed is a grain in a list. Its State is empty if it has only reminders.
 type Listed struct {

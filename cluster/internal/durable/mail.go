@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // A message for a grain of another partition is committed to an outbox, with a number that grows.
@@ -36,13 +37,13 @@ func (h *host) openOutboxes() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.outboxes = make([]outbox, len(h.service.slots))
-	h.draft.scan(outboxRow, "", func(key, letter string) bool {
-		to := int(numberIn(key[len(outboxRow):]))
-		h.outboxes[to].bytes += len(letter)
+	for to, bytes := range h.pending.MailSizes() {
+		h.outboxes[to].bytes += bytes
 		h.startPosting(to)
-		return true
-	})
+	}
 }
+
+func partitionOf(identity string, count int) int { return grainadmin.PartitionOf(identity, count) }
 
 func (h *host) partitionOf(letter *wire.Letter) int {
 	return partitionOf(letter.Identity, len(h.outboxes))
@@ -64,10 +65,8 @@ func (h *host) post(letter *wire.Letter) {
 		h.enqueue(letter, 0)
 		return
 	}
-	row := mustEncode(letter)
-	h.outboxes[to].bytes += len(row)
-	h.draft.put(outboxRow+number(to)+number(h.stamp()), row)
-	h.draft.afterCommit(func() {
+	h.outboxes[to].bytes += h.pending.AddMail(to, h.stamp(), letter)
+	h.pending.AfterCommit(func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.startPosting(to)
@@ -94,19 +93,14 @@ func (h *host) startPosting(to int) {
 func (h *host) nextMail(to int, confirmed *wire.Mail) *wire.Mail {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	box, prefix := &h.outboxes[to], outboxRow+number(to)
+	box := &h.outboxes[to]
 	for k, n := range confirmed.GetNumbers() {
-		h.draft.beginWrites()
-		h.draft.put(prefix+number(n), "")
+		h.pending.BeginWrites()
+		h.pending.RemoveMail(to, n)
 		box.confirmed, box.bytes = n, box.bytes-len(confirmed.Letters[k])
 	}
-	mail, bytes := &wire.Mail{From: uint32(h.partition)}, 0
-	h.table.scan(prefix, prefix+number(box.confirmed+1), func(key, letter string) bool {
-		mail.Numbers = append(mail.Numbers, numberIn(key[len(prefix):]))
-		mail.Letters = append(mail.Letters, []byte(letter))
-		bytes += len(letter)
-		return bytes < mailBytes
-	})
+	mail := h.table.Mail(to, box.confirmed, mailBytes)
+	mail.From = uint32(h.partition)
 	if box.isPosting = len(mail.Letters) > 0; !box.isPosting {
 		return nil
 	}
@@ -115,20 +109,19 @@ func (h *host) nextMail(to int, confirmed *wire.Mail) *wire.Mail {
 
 // onMail puts the new letters into the queue. The caller holds mu.
 func (h *host) onMail(mail *wire.Mail, by requester) {
-	if numberIn(h.table.get(holdRow)) > h.clock.now() || !h.hasRoomForMail() {
+	if h.table.HeldUntil() > h.clock.now() || !h.hasRoomForMail() {
 		h.refuse(by, wire.Reply_HELD)
 		return
 	}
-	received := receivedRow + number(mail.From)
 	for k, n := range mail.Numbers {
 		letter := &wire.Letter{}
 		if k >= len(mail.Letters) || proto.Unmarshal(mail.Letters[k], letter) != nil {
 			h.reply(by, &wire.Outcome{Failure: "invalid letter"}, false)
 			return
 		}
-		if n > numberIn(h.draft.get(received)) {
-			h.draft.beginWrites()
-			h.draft.put(received, number(n))
+		if n > h.pending.Received(mail.From) {
+			h.pending.BeginWrites()
+			h.pending.SetReceived(mail.From, n)
 			h.enqueue(letter, 0)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/cluster/internal/durable/memlimit"
 	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/platform/idle"
 )
@@ -36,16 +37,16 @@ const (
 
 // memory compares the copies of a process with its limits.
 type memory struct {
-	MemoryLimits
+	memlimit.Limits
 	stored     int64
 	reportedAt time.Time
 }
 
-func (m memory) room() int64 { return m.lowest() / roomDivisor }
+func (m memory) room() int64 { return m.Lowest() / roomDivisor }
 
 func (m memory) isFull() bool { return m.Hard > 0 && m.stored >= m.Hard/roomDivisor }
 
-func (m memory) isShort() bool { return m.lowest() > 0 && m.stored >= m.room()/100*warningPercent }
+func (m memory) isShort() bool { return m.Lowest() > 0 && m.stored >= m.room()/100*warningPercent }
 
 // problem returns the same text while the situation stays the same, or "" if there is room.
 func (m memory) problem(process string) string {
@@ -63,10 +64,10 @@ func (m memory) problem(process string) string {
 }
 
 func (s *Service) memory() memory {
-	m := memory{MemoryLimits: MemoryLimits{Hard: s.hardLimit.Load(), Soft: s.softLimit.Load()}}
+	m := memory{Limits: memlimit.Limits{Hard: s.hardLimit.Load(), Soft: s.softLimit.Load()}}
 	for k := range s.slots {
 		if t := s.slots[k].table.Load(); t != nil {
-			m.stored += t.count().bytes
+			m.stored += t.Counts().Bytes
 		}
 	}
 	return m
@@ -136,11 +137,10 @@ func (s *Service) reportMemory(m memory) {
 
 // onMemory is called with mu held, as the other methods of the host in this file are.
 func (h *host) onMemory(report *wire.Memory) {
-	limits := MemoryLimits{Hard: report.Limit, Soft: report.SoftLimit}
+	limits := memlimit.Limits{Hard: report.Limit, Soft: report.SoftLimit}
 	h.memories[report.Address] = memory{limits, report.Stored, time.Now()}
 	// The outcomes of old calls leave only with other writes, and there may be none any more.
-	key, _ := h.draft.first(callRow, "")
-	if key != "" && numberIn(key[len(callRow):]) < h.clock.now() {
+	if h.pending.HasExpiredOutcomes(h.clock.now()) {
 		h.stamp()
 	}
 }
@@ -154,7 +154,7 @@ func (h *host) forgetOldMemories() {
 // checkRoom returns an error if a turn would make the partition grow, and a copy has no room. A
 // grain with a state may always start, so that it can be read and deleted.
 func (h *host) checkRoom(t *turn) error {
-	if t.growth <= 0 || t.hasDeleted || t.isStart && h.draft.get(t.grain.stateKey) != "" {
+	if t.growth <= 0 || t.hasDeleted || t.isStart && h.pending.State(t.grain.stateKey) != "" {
 		return nil
 	}
 	return h.checkCopies()
@@ -171,7 +171,7 @@ func (h *host) checkCopies() error {
 }
 
 func (h *host) hasRoomForMail() bool {
-	return h.table.count().queuedBytes < queuedBytesWhenFull || h.checkCopies() == nil
+	return h.table.Counts().QueuedBytes < queuedBytesWhenFull || h.checkCopies() == nil
 }
 
 // shortages returns the problems of the processes with little room.

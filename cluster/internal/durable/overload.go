@@ -35,7 +35,7 @@ func (h *host) sheds(g *grain, c *call) bool {
 	if !c.seemsLate || !g.isOverloaded {
 		return false
 	}
-	h.draft.beginWrites()
+	h.pending.BeginWrites()
 	h.finishCall(c, &wire.Outcome{Failure: "the grain is overloaded, and would answer after the " +
 		"timeout: send fewer calls, or divide the work among more grains"}, false)
 	return true

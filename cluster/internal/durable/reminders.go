@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
@@ -84,7 +85,7 @@ func planTicks(p *wire.Periodic, former reminder, now uint64, isStart bool) (sta
 func Reminders(ctx actor.Context) (all []Reminder) {
 	a := activationOf("Reminders", ctx)
 	a.host.mu.Lock()
-	names := a.host.remindersOf(a.grain.name)
+	names := a.host.pending.Reminders(a.grain.Name)
 	a.host.mu.Unlock()
 	names = slices.AppendSeq(names, maps.Keys(a.turn.reminders))
 	slices.Sort(names)
@@ -115,7 +116,7 @@ func (a *activation) newReminder(operation, name string, message proto.Message) 
 	if message == nil || !message.ProtoReflect().IsValid() {
 		return nil
 	}
-	letter, err := newLetter(a.grain.name, message)
+	letter, err := newLetter(a.grain.Name, message)
 	a.must(operation, err)
 	letter.Reminder, letter.Trace = name, encodeSpan(a.turn.span)
 	return letter
@@ -129,9 +130,9 @@ func (a *activation) reminder(name string) reminder {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	switch key := h.draft.get(reminderRow + a.grain.key() + name); {
+	switch key := h.pending.Reminder(a.grain.Name, name); {
 	case key != t.key:
-		return reminder{h.letterAt(key), dueTimeIn(key)}
+		return reminder{h.pending.Letter(key), key.Due()}
 	case t.periodic != nil:
 		return h.successorOf(t)
 	}
@@ -153,10 +154,9 @@ func (a *activation) replaceReminder(name string, r reminder, due func() uint64)
 		t.reminders = map[string]reminder{}
 	}
 	t.reminders[name] = r
-	t.growth += sizeOf(r.letter) - sizeOf(former.letter)
-	keyBytes := len(a.grain.kind) + len(a.grain.identity) + len(name)
-	t.add(2*keyBytes+letterRowsBytes+sizeOf(r.letter), func() {
-		h.cancelReminder(a.grain.name, name)
+	t.growth += store.LetterBytes(r.letter) - store.LetterBytes(former.letter)
+	t.add(store.CancelBytes(a.grain.Name, name)+store.LetterBytes(r.letter), func() {
+		h.cancelReminder(a.grain.Name, name)
 		if r.letter != nil {
 			h.enqueue(r.letter, due())
 		}
@@ -175,18 +175,9 @@ func (h *host) isDue(r reminder) bool {
 	return r.letter != nil && (r.letter.Failure != nil || r.due <= h.clock.latest())
 }
 
-// cancelReminder is called with mu held, as the next three methods are.
-func (h *host) cancelReminder(of name, reminder string) {
-	h.dequeue(h.draft.get(reminderRow + of.key() + reminder))
-}
-
-func (h *host) remindersOf(of name) (reminders []string) {
-	prefix := reminderRow + of.key()
-	h.draft.scan(prefix, "", func(key, _ string) bool {
-		reminders = append(reminders, key[len(prefix):])
-		return true
-	})
-	return reminders
+// cancelReminder is called with mu held, as the next two methods are.
+func (h *host) cancelReminder(of store.Name, reminder string) {
+	h.pending.Dequeue(h.pending.Reminder(of, reminder))
 }
 
 // repeat sets the next tick of a turn's reminder, if that has a period.
@@ -199,7 +190,7 @@ func (h *host) repeat(t *turn) {
 
 // successorOf returns the next tick of a turn's periodic reminder. Missed ticks are skipped.
 func (h *host) successorOf(t *turn) reminder {
-	due := nextTick(t.periodic, max(h.clock.now(), dueTimeIn(t.key)))
+	due := nextTick(t.periodic, max(h.clock.now(), t.key.Due()))
 	return reminder{withoutFailures(t.letter), due}
 }
 

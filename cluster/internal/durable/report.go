@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"example.com/raftactor/cluster/internal/durable/store"
 )
 
 // Limits of a report, which every process of the cluster gets.
@@ -40,19 +42,19 @@ func (s *Service) Report(partition int) (r Report, isHosted bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	r.Route = Route{s.system.Address(), h.epoch}
-	h.draft.scan(failureRow, "", func(_, key string) bool {
-		if r.HasMoreFailures = len(r.Failures) == failuresMax; !r.HasMoreFailures {
-			r.Failures = append(r.Failures, h.failureAt(key))
+	for _, key := range h.pending.Failures() {
+		if r.HasMoreFailures = len(r.Failures) == failuresMax; r.HasMoreFailures {
+			break
 		}
-		return !r.HasMoreFailures
-	})
+		r.Failures = append(r.Failures, h.failureAt(key))
+	}
 	r.Problems = slices.Concat(s.unfitKinds(), h.startProblems(), h.stuckGrains(), h.fullOutboxes(),
 		h.backlogs(), h.shortages())
 	return r, true
 }
 
-func (h *host) failureAt(key string) Failure {
-	l := h.letterAt(key)
+func (h *host) failureAt(key store.LetterKey) Failure {
+	l := h.pending.Letter(key)
 	return Failure{
 		ID:       failureID(h.partition, l.Failure.Number),
 		Kind:     l.Kind,
@@ -81,7 +83,7 @@ func (h *host) stuckGrains() (problems []string) {
 		if time.Since(t.began) > patience {
 			problems = append(problems, fmt.Sprintf(
 				"the durable grain %q of kind %q has been in one message for more than %v",
-				shorten(t.grain.identity), t.grain.kind, patience))
+				shorten(t.grain.Identity), t.grain.Kind, patience))
 		}
 	}
 	slices.Sort(problems)
@@ -100,22 +102,21 @@ func (h *host) fullOutboxes() (problems []string) {
 
 // backlogs reports messages and reminders that come faster than their grains work.
 func (h *host) backlogs() []string {
-	key, _ := h.draft.first(queueRow, "")
-	oldest, _ := addressIn(key)
+	key := h.pending.FirstLetter()
 	var excess string
 	switch {
-	case h.table.count().queuedBytes >= backlogBytes:
+	case h.table.Counts().QueuedBytes >= backlogBytes:
 		excess = fmt.Sprintf("more than %d MiB of messages wait", backlogBytes>>20)
-	case key != "" && h.ageOf(dueTimeIn(key)) >= backlogAge && h.letterAt(key).Failure == nil:
+	case key != "" && h.ageOf(key.Due()) >= backlogAge && h.pending.Letter(key).Failure == nil:
 		excess = "messages or reminders have waited for more than a minute"
 	default:
 		return nil
 	}
 	advice := "send fewer, or divide the work among more grains"
-	if h.service.isolation.isActive() || isSuspect(h.letterAt(key)) {
+	if h.service.isolation.isActive() || isSuspect(h.pending.Letter(key)) {
 		advice = "after a crash, the messages that it has interrupted run one at a time, to find " +
 			"out whether one has caused it; this ends by itself"
 	}
 	return []string{fmt.Sprintf("%s in partition %d, the oldest for a grain of kind %q: %s",
-		excess, h.partition, oldest.kind, advice)}
+		excess, h.partition, key.Grain().Kind, advice)}
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/cluster/internal/durable/chain"
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
@@ -24,7 +26,7 @@ type Call struct {
 	exchange exchange
 	// pid is the call's own. Its ID identifies the call at the host.
 	pid *actor.PID
-	to  name
+	to  store.Name
 	// One of letter and answer is set when the message has passed the caller's middleware.
 	letter *wire.Letter
 	answer *middlewareReply
@@ -48,7 +50,10 @@ func (s *Service) Begin(
 	parent context.Context, from actor.SenderContext, kind, identity string, message any,
 	timeout time.Duration,
 ) (*Call, error) {
-	c := &Call{to: name{kind, identity}, origin: s.Chains.originOfCall(), parent: parent}
+	c := &Call{
+		to: store.Name{Kind: kind, Identity: identity}, origin: s.Chains.OriginOfCall(),
+		parent: parent,
+	}
 	e := &c.exchange
 	e.open(s, c)
 	e.end = time.Now().Add(timeout)
@@ -96,7 +101,7 @@ func (c *Call) onMiddleware(output any) (err error) {
 	return err
 }
 
-func (c *Call) partitionIn(count int) int { return partitionOf(c.to.identity, count) }
+func (c *Call) partitionIn(count int) int { return partitionOf(c.to.Identity, count) }
 
 // fill gives the call a new deadline while no attempt can run. Before the first reply of a
 // partition, its time is unknown. The host then refuses the attempt, with the time.
@@ -110,7 +115,7 @@ func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 		}
 	}
 	if isRepeated && c.origin == wire.Call_ORIGIN_UNSPECIFIED { // a handover may be holding it
-		c.origin = turnOnStack()
+		c.origin = chain.TurnOnStack()
 	}
 	request.Body = &wire.Request_Call{Call: &wire.Call{
 		Letter: c.letter, Id: c.pid.Id, Deadline: c.deadline, IsRepeated: isRepeated,

@@ -15,6 +15,9 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/durable/chain"
+	"example.com/raftactor/cluster/internal/durable/memlimit"
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/idle"
@@ -36,7 +39,7 @@ type Config struct {
 	// StrictFields discards a turn that may misplace a field which the program does not know.
 	StrictFields bool
 	// MemoryLimits returns the present limits of the process.
-	MemoryLimits func() MemoryLimits
+	MemoryLimits func() memlimit.Limits
 	// IsOrdinary reports whether the grains of a kind run outside of the partitions at present.
 	IsOrdinary func(kind string) bool
 	// GroupName returns the name of the raft group of a partition, one of count.
@@ -47,7 +50,7 @@ type Config struct {
 type Service struct {
 	Config
 	// Chains also serves the ordinary grains of the process.
-	Chains Chains
+	Chains chain.Tracker
 
 	cluster *cluster.Cluster
 	system  *actor.ActorSystem
@@ -89,7 +92,7 @@ type slot struct {
 	host    atomic.Pointer[host]
 	changed chan struct{}
 	// table is nil unless the process has a copy.
-	table atomic.Pointer[table]
+	table atomic.Pointer[store.Table]
 	// isStopping: the process stops in order, so a host begins no more turns.
 	isStopping atomic.Bool
 	// isYielding: the leader prepares a transfer, or makes it. A host that starts now begins no
@@ -187,11 +190,11 @@ func (s *Service) checkDurable(kind string) error {
 func (s *Service) Open(
 	partition int, group string, o raftactor.Options,
 ) (*raftactor.Member, error) {
-	var current atomic.Pointer[table]
+	var current atomic.Pointer[store.Table]
 	slot := &s.slots[partition]
 	persystem.SetManaged(s.system, group)
 	m, err := raftactor.OpenMachine(s.system, group, o, func() raft.Machine {
-		t := &table{rows: newRows()}
+		t := store.NewTable()
 		current.Store(t)
 		slot.table.Store(t)
 		return machine{t, slot}

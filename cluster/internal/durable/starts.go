@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
@@ -26,11 +27,11 @@ type failedStart struct {
 // the grain again at once.
 func (h *host) onFailedStart(g *grain, cause string) {
 	if len(g.calls) > 0 {
-		h.recordFailedStart(g.name, cause)
+		h.recordFailedStart(g.Name, cause)
 	}
 	cause = "the grain fails to start: " + cause
 	for _, c := range g.calls {
-		h.draft.beginWrites()
+		h.pending.BeginWrites()
 		h.finishCall(c, &wire.Outcome{Failure: cause}, false)
 	}
 	g.calls = nil
@@ -40,16 +41,16 @@ func (h *host) onFailedStart(g *grain, cause string) {
 
 // onStarted follows a start after which the grain can work.
 func (h *host) onStarted(g *grain) {
-	delete(h.failedStarts, g.name)
+	delete(h.failedStarts, g.Name)
 	h.resumeLetters(g)
 }
 
 // failFirstLetter pauses the letters of a grain, unless they pause already.
 func (h *host) failFirstLetter(g *grain, cause string) {
 	if key, letter := h.firstLetter(g); letter != nil && g.pause == nil {
-		h.draft.beginWrites()
+		h.pending.BeginWrites()
 		h.pauseLetters(g, h.countFailure(letter, cause))
-		h.putLetter(key, letter)
+		h.pending.PutLetter(key, letter)
 	}
 }
 
@@ -67,12 +68,12 @@ func (h *host) resumeLetters(g *grain) {
 		g.pause.Stop()
 		g.pause = nil
 		h.lineUp(g)
-		h.draft.wake()
+		h.pending.Wake()
 	}
 }
 
 // recordFailedStart keeps the first cause, because each change of a report costs a command.
-func (h *host) recordFailedStart(of name, cause string) {
+func (h *host) recordFailedStart(of store.Name, cause string) {
 	if known, ok := h.failedStarts[of]; ok {
 		h.failedStarts[of] = failedStart{known.cause, time.Now()}
 	} else if len(h.failedStarts) < failedStartsMax {
@@ -81,13 +82,13 @@ func (h *host) recordFailedStart(of name, cause string) {
 }
 
 func (h *host) startProblems() (problems []string) {
-	maps.DeleteFunc(h.failedStarts, func(_ name, f failedStart) bool {
+	maps.DeleteFunc(h.failedStarts, func(_ store.Name, f failedStart) bool {
 		return time.Since(f.lastAt) > failedStartAge
 	})
 	for n, f := range h.failedStarts {
 		problems = append(problems, fmt.Sprintf(
 			"the durable grain %q of kind %q fails to start: %s",
-			shorten(n.identity), n.kind, f.cause))
+			shorten(n.Identity), n.Kind, f.cause))
 	}
 	slices.Sort(problems)
 	return problems

@@ -168,7 +168,7 @@ func (h *host) endSpanAtCommit(t *turn) {
 	stop := context.AfterFunc(h.running, func() {
 		tracing.End(span, tracing.Unknown, leaderChangeType)
 	})
-	h.draft.afterCommit(func() {
+	h.pending.AfterCommit(func() {
 		if stop() {
 			tracing.End(span, tracing.OK, "")
 		}

@@ -2,47 +2,15 @@ package durable
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// rowMemoryBytes is about the memory that a row needs besides its key and its value.
-const rowMemoryBytes = 64
-
-// counts describe the rows of a table.
-type counts struct {
-	// bytes is about the memory of all rows.
-	bytes  int64
-	grains int64
-	// messages are those of Tell in the queue and in the outboxes. queuedBytes is the size of those
-	// in the queue.
-	messages, queuedBytes int64
-}
-
-// add counts a row with the sign 1, and no longer with -1. An empty value is no row.
-func (c *counts) add(key, value string, sign int64) {
-	if value == "" {
-		return
-	}
-	bytes := sign * int64(len(key)+len(value)+rowMemoryBytes)
-	c.bytes += bytes
-	switch {
-	case strings.HasPrefix(key, stateRow):
-		c.grains += sign
-	case strings.HasPrefix(key, outboxRow):
-		c.messages += sign
-	case strings.HasPrefix(key, queueRow) && !isReminder(key):
-		c.messages += sign
-		c.queuedBytes += bytes
-	}
-}
-
 // countTurn counts a turn that has ended. A start counts only if it fails. The caller holds mu, as
 // for the next two methods.
 func (h *host) countTurn(t *turn, isCommitted bool) {
-	k := h.service.kinds[t.grain.kind]
+	k := h.service.kinds[t.grain.Kind]
 	if k == nil || t.isStart && isCommitted {
 		return
 	}
@@ -55,26 +23,27 @@ func (h *host) countTurn(t *turn, isCommitted bool) {
 }
 
 func (h *host) usage() *wire.Usage {
-	c := h.table.count()
+	c := h.table.Counts()
 	return &wire.Usage{
-		Grains: c.grains, Bytes: c.bytes,
-		Waiting: c.messages + h.queue.dueReminders, WaitingAge: int64(h.waitingAge()),
+		Grains: c.Grains, Bytes: c.Bytes,
+		Waiting: c.Messages + h.queue.dueReminders, WaitingAge: int64(h.waitingAge()),
 		Turns: h.turnCount, DiscardedTurns: h.discardedCount,
 	}
 }
 
 // waitingAge returns the age of the oldest letter that is due, has failed, or is in an outbox. The
-// key of each has a time after its prefix.
+// numbers of failures and of mail are times.
 func (h *host) waitingAge() (age time.Duration) {
-	prefixes := []string{queueRow, failureRow}
-	for to, box := range h.outboxes {
-		if box.bytes > 0 {
-			prefixes = append(prefixes, outboxRow+number(to))
-		}
+	if key := h.pending.FirstLetter(); key != "" {
+		age = h.ageOf(key.Due())
 	}
-	for _, prefix := range prefixes {
-		if key, _ := h.draft.first(prefix, ""); key != "" {
-			age = max(age, h.ageOf(numberIn(key[len(prefix):])))
+	for since := range h.pending.Failures() {
+		age = max(age, h.ageOf(since))
+		break
+	}
+	for to := range h.outboxes {
+		if since, ok := h.pending.FirstMail(to); ok {
+			age = max(age, h.ageOf(since))
 		}
 	}
 	return age

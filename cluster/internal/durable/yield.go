@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/engine/hooks"
 )
@@ -21,8 +22,8 @@ import (
 // The callers repeat the held calls at the next host. A turn that has begun Config.Patience ago is
 // not waited for, and neither are its callbacks.
 //
-// A running turn may itself wait for a call. That call is marked (chain.go), and is not held. But
-// the mark is missing in two cases, so the host now and then releases held calls:
+// A running turn may itself wait for a call. That call is marked (package chain), and is not held.
+// But the mark is missing in two cases, so the host now and then releases held calls:
 //
 //   - The turn uses a pool of goroutines. The host releases the calls of the processes that prepare
 //     a handover.
@@ -94,7 +95,7 @@ func (h *host) extendFollowUps(g *grain) {
 
 // A machine is the table of a partition, and a [hooks.Yielder] for its host.
 type machine struct {
-	*table
+	*store.Table
 	slot *slot
 }
 
@@ -126,7 +127,7 @@ func (m machine) Resume() {
 	for _, g := range h.grains {
 		h.schedule(g)
 	}
-	h.draft.wake()
+	h.pending.Wake()
 }
 
 // Stop lets the running turns of a partition commit, and has no later one begin in this process.
@@ -167,9 +168,9 @@ func (h *host) continueYielding() bool {
 			lasting: lasting, end: end, lastTurn: h.lastTurn, since: time.Now(),
 			extensions: map[*grain]time.Time{},
 		}
-		h.service.Chains.yieldingHosts.Add(1)
-		h.service.Chains.hostsInFirstStep.Add(1)
-		h.clearSuspicion()
+		h.service.Chains.Handovers.Add(1)
+		h.service.Chains.InFirstStep.Add(1)
+		h.pending.ClearBegan() // a planned handover must not count as a crash
 	}
 	y := h.yielding
 	if y.heldSince.IsZero() {
@@ -177,7 +178,7 @@ func (h *host) continueYielding() bool {
 			return false
 		}
 		y.heldSince, y.lastTurn = time.Now(), h.lastTurn
-		h.service.Chains.hostsInFirstStep.Add(-1)
+		h.service.Chains.InFirstStep.Add(-1)
 	}
 	if y.quietSince.IsZero() {
 		if y.followUpsUntil.IsZero() || h.hasCallThrough(y.lastTurn) {
@@ -188,9 +189,9 @@ func (h *host) continueYielding() bool {
 			h.releaseCalls()
 			return false
 		}
-		y.quietSince, y.isCommitted = time.Now(), h.draft.isCommitted()
+		y.quietSince, y.isCommitted = time.Now(), h.pending.IsEmpty()
 		if !y.isCommitted {
-			h.draft.afterCommit(func() {
+			h.pending.AfterCommit(func() {
 				h.mu.Lock()
 				defer h.mu.Unlock()
 				y.isCommitted = true
@@ -217,7 +218,7 @@ func (h *host) releaseCalls() {
 			c.origin == wire.Call_OTHER_TURN && isOverdue
 		if mayBeAwaited && !c.isReleased {
 			c.isReleased = true
-			h.schedule(h.grain(name{c.Letter.GetKind(), c.Letter.GetIdentity()}))
+			h.schedule(h.grain(receiverOf(c.Letter)))
 		}
 	}
 }
@@ -258,9 +259,9 @@ func (h *host) endYielding() {
 		return
 	}
 	if !h.yielding.holdsCalls() {
-		h.service.Chains.hostsInFirstStep.Add(-1)
+		h.service.Chains.InFirstStep.Add(-1)
 	}
-	h.service.Chains.yieldingHosts.Add(-1)
+	h.service.Chains.Handovers.Add(-1)
 	h.yielding.end()
 	h.yielding = nil
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
@@ -17,7 +18,7 @@ func (s *Service) Change(group string, c grainadmin.Change) (grainadmin.Report, 
 	report, err := s.operate(group, func(h *host) (grainadmin.Report, error) {
 		switch c.Action {
 		case grainadmin.Restart, grainadmin.Delete:
-			return h.changeGrain(c.Action, name{c.Kind, c.Identity})
+			return h.changeGrain(c.Action, store.Name{Kind: c.Kind, Identity: c.Identity})
 		case grainadmin.Retry, grainadmin.Skip, grainadmin.Drop:
 			return h.changeLetter(c.Action, c.ID)
 		}
@@ -33,15 +34,15 @@ func (s *Service) Change(group string, c grainadmin.Change) (grainadmin.Report, 
 	return report, err
 }
 
-func (h *host) changeGrain(action grainadmin.Action, n name) (grainadmin.Report, error) {
+func (h *host) changeGrain(action grainadmin.Action, n store.Name) (grainadmin.Report, error) {
 	report, err := h.inspectGrain(n)
 	if err != nil {
 		return report, err
 	}
 	g := h.grain(n)
-	h.draft.beginWrites()
+	h.pending.BeginWrites()
 	if action == grainadmin.Delete {
-		h.draft.put(g.stateKey, "")
+		h.pending.PutState(g.stateKey, "")
 		h.beginDeletion(&turn{grain: g})
 		delete(h.failedStarts, n)
 	}
@@ -57,21 +58,21 @@ func (h *host) changeLetter(action grainadmin.Action, id string) (grainadmin.Rep
 		return report, err
 	}
 	_, isRunning := h.turnAges()[key]
-	letter, now := h.letterAt(key), h.clock.now()
-	h.draft.beginWrites()
+	letter, now := h.pending.Letter(key), h.clock.now()
+	h.pending.BeginWrites()
 	switch {
 	case action != grainadmin.Retry:
-		h.dequeue(key)
+		h.pending.Dequeue(key)
 		if p := periodicIn(letter); p != nil && action == grainadmin.Skip {
-			h.enqueue(withoutFailures(letter), nextTick(p, max(now, dueTimeIn(key))))
+			h.enqueue(withoutFailures(letter), nextTick(p, max(now, key.Due())))
 		}
 	case letter.Failure == nil && !isRunning:
 		return report, errors.New("the message has not failed, and waits for its time or its " +
 			"turn: if its grain hangs, use raftctl grains restart")
-	case dueTimeIn(key) > now: // otherwise it keeps its place before the grain's other letters
-		h.enqueue(h.dequeue(key), now)
+	case key.Due() > now: // otherwise it keeps its place before the grain's other letters
+		h.enqueue(h.pending.Dequeue(key), now)
 	}
-	g := h.grain(name{letter.Kind, letter.Identity})
+	g := h.grain(receiverOf(letter))
 	if isRunning {
 		h.abandon(g)
 	}

@@ -1,4 +1,4 @@
-package durable
+package memlimit
 
 import (
 	"math"
@@ -13,15 +13,15 @@ const unlimited = math.MaxInt64
 func TestOnlyTheSystemAndTheOptionGiveAHardLimit(t *testing.T) {
 	for name, c := range map[string]struct {
 		system, runtime, option int64
-		want                    MemoryLimits
+		want                    Limits
 	}{
-		"none":               {unlimited, unlimited, 0, MemoryLimits{}},
-		"soft":               {unlimited, 500, 0, MemoryLimits{Soft: 500}},
-		"option":             {unlimited, 500, 600, MemoryLimits{Hard: 600, Soft: 500}},
-		"system":             {1000, unlimited, 0, MemoryLimits{Hard: 800}},
-		"low soft":           {1000, 100, 0, MemoryLimits{Hard: 800, Soft: 100}},
-		"high soft":          {1000, 900, 0, MemoryLimits{Hard: 900, Soft: 900}},
-		"both beyond system": {1000, 2000, 3000, MemoryLimits{Hard: 1000, Soft: 2000}},
+		"none":               {unlimited, unlimited, 0, Limits{}},
+		"soft":               {unlimited, 500, 0, Limits{Soft: 500}},
+		"option":             {unlimited, 500, 600, Limits{Hard: 600, Soft: 500}},
+		"system":             {1000, unlimited, 0, Limits{Hard: 800}},
+		"low soft":           {1000, 100, 0, Limits{Hard: 800, Soft: 100}},
+		"high soft":          {1000, 900, 0, Limits{Hard: 900, Soft: 900}},
+		"both beyond system": {1000, 2000, 3000, Limits{Hard: 1000, Soft: 2000}},
 	} {
 		if got := limitsOf(c.system, c.runtime, c.option); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
@@ -44,16 +44,16 @@ func TestTheRuntimeKeepsTheLimitOfTheProgram(t *testing.T) {
 		return
 	}
 	systemMemoryLimit = func() int64 { return 10_000_000_000 }
-	if got, want := LimitMemory(0).Soft, wants[os.Getenv("GOMEMLIMIT")]; got != want {
+	if got, want := Apply(0).Soft, wants[os.Getenv("GOMEMLIMIT")]; got != want {
 		t.Errorf("got the limit %d, want %d", got, want)
 	}
 	systemMemoryLimit = func() int64 { return 20_000_000_000 }
 	wants[""] *= 2
-	if got, want := LimitMemory(0).Soft, wants[os.Getenv("GOMEMLIMIT")]; got != want {
+	if got, want := Apply(0).Soft, wants[os.Getenv("GOMEMLIMIT")]; got != want {
 		t.Errorf("got the limit %d in a resized container, want %d", got, want)
 	}
 	debug.SetMemoryLimit(unlimited)
-	if got := LimitMemory(0).Soft; got != 0 {
+	if got := Apply(0).Soft; got != 0 {
 		t.Errorf("got the limit %d after the program has removed it", got)
 	}
 }

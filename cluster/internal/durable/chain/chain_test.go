@@ -1,9 +1,9 @@
-package durable
+package chain
 
 import "testing"
 
 func TestOnlyAnAwaitedTurnAndItsGoroutinesMarkTheirCalls(t *testing.T) {
-	var c Chains
+	var c Tracker
 	pool := make(chan func())
 	defer close(pool)
 	go func() {
@@ -34,12 +34,25 @@ func TestOnlyAnAwaitedTurnAndItsGoroutinesMarkTheirCalls(t *testing.T) {
 	}
 }
 
-// BenchmarkChains measures what the mark adds to a turn with one call. Compare it with the time of
+// A durable turn may have begun before the handover that waits for it, and so without a mark.
+func TestTheFirstStepOfAHandoverMarksTheCallsOfDurableTurns(t *testing.T) {
+	var c Tracker
+	c.Handovers.Add(1)
+	c.InFirstStep.Add(1)
+	var durable, ordinary bool
+	c.RunDurableTurn(false, func() { durable = c.IsAwaited() })
+	c.RunTurn(false, func() { ordinary = c.IsAwaited() })
+	if !durable || ordinary {
+		t.Errorf("got %t for a durable turn and %t for an ordinary one", durable, ordinary)
+	}
+}
+
+// BenchmarkTracker measures what the mark adds to a turn with one call. Compare it with the time of
 // a whole call in the cluster's BenchmarkDurable.
-func BenchmarkChains(b *testing.B) {
+func BenchmarkTracker(b *testing.B) {
 	for name, isAwaited := range map[string]bool{"usually": false, "in a handover": true} {
 		b.Run(name, func(b *testing.B) {
-			var c Chains
+			var c Tracker
 			for b.Loop() {
 				c.RunTurn(isAwaited, func() { c.IsAwaited() })
 			}

@@ -1,10 +1,10 @@
-package durable
+package memlimit
 
 import (
 	"math"
 	"syscall"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
+	auto "github.com/KimMachineGun/automemlimit/memlimit"
 )
 
 // unusedDataBytes is about the memory that counts for RLIMIT_DATA without being used, such as the
@@ -15,7 +15,7 @@ const unusedDataBytes = 256 << 20
 // math.MaxInt64. Tests replace it.
 var systemMemoryLimit = func() int64 {
 	lowest := uint64(math.MaxInt64)
-	if limit, err := memlimit.FromCgroup(); err == nil && limit > 0 {
+	if limit, err := auto.FromCgroup(); err == nil && limit > 0 {
 		lowest = min(lowest, limit)
 	}
 	var data syscall.Rlimit

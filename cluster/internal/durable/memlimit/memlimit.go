@@ -1,0 +1,69 @@
+// Package memlimit finds the memory limits of the process, and tells Go's runtime about them.
+package memlimit
+
+import (
+	"cmp"
+	"math"
+	"os"
+	"runtime/debug"
+	"sync"
+)
+
+// softLimitPercent is the share of the system's limit at which the garbage collector aims. The rest
+// is for the memory that Go does not count.
+const softLimitPercent = 80
+
+// Limits are the memory limits of a process in bytes. Zero means none.
+type Limits struct {
+	// Hard is the memory that the process can use without being killed.
+	Hard int64
+	// Soft is the goal of the garbage collector, above which the process only gets slower.
+	Soft int64
+}
+
+// Apply returns the limits of this process, after it has passed the system's limit to Go's runtime.
+// option is a hard limit that the program has chosen, or zero.
+func Apply(option int64) Limits {
+	system := systemMemoryLimit()
+	setRuntimeLimit(system)
+	return limitsOf(system, debug.SetMemoryLimit(-1), option)
+}
+
+// ownLimit is the runtime's limit as this package has left it, or zero once the program has chosen.
+var ownLimit = struct {
+	sync.Mutex
+	bytes int64
+}{bytes: math.MaxInt64}
+
+// setRuntimeLimit passes the limit of the operating system to Go's runtime, which knows nothing of
+// it, also after a container was resized. A choice of the program stays, whether it comes earlier
+// or later, and even if it is "off".
+func setRuntimeLimit(system int64) {
+	ownLimit.Lock()
+	defer ownLimit.Unlock()
+	if os.Getenv("GOMEMLIMIT") != "" || debug.SetMemoryLimit(-1) != ownLimit.bytes {
+		ownLimit.bytes = 0
+	}
+	if ownLimit.bytes != 0 && system < math.MaxInt64 {
+		ownLimit.bytes = system / 100 * softLimitPercent
+		debug.SetMemoryLimit(ownLimit.bytes)
+	}
+}
+
+// limitsOf combines an option with the limits of the system and the runtime, for which
+// math.MaxInt64 means none.
+func limitsOf(system, runtime, option int64) (l Limits) {
+	if runtime < math.MaxInt64 {
+		l.Soft = runtime
+	}
+	if system < math.MaxInt64 { // a higher soft limit states that Go may use more of it
+		l.Hard = min(max(system/100*softLimitPercent, l.Soft), system)
+	}
+	l.Hard = lowerLimit(l.Hard, option)
+	return l
+}
+
+// Lowest returns the lower of the two limits, or zero if there is none.
+func (l Limits) Lowest() int64 { return lowerLimit(l.Hard, l.Soft) }
+
+func lowerLimit(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }

@@ -1,0 +1,35 @@
+package store
+
+import "strings"
+
+// rowMemoryBytes is about the memory that a row needs besides its key and its value.
+const rowMemoryBytes = 64
+
+// Counts summarizes the rows of a table.
+type Counts struct {
+	// Bytes is about the memory of all rows.
+	Bytes int64
+	// Grains is the number of grains that have a state.
+	Grains int64
+	// Messages is the number of messages of Tell in the queue and in the outboxes. QueuedBytes is
+	// the size of the messages in the queue. Neither includes reminders.
+	Messages, QueuedBytes int64
+}
+
+// add counts a row if sign is 1, and uncounts it if sign is -1. It ignores an empty value.
+func (c *Counts) add(key, value string, sign int64) {
+	if value == "" {
+		return
+	}
+	bytes := sign * int64(len(key)+len(value)+rowMemoryBytes)
+	c.Bytes += bytes
+	switch {
+	case strings.HasPrefix(key, stateRow):
+		c.Grains += sign
+	case strings.HasPrefix(key, outboxRow):
+		c.Messages += sign
+	case strings.HasPrefix(key, queueRow) && !LetterKey(key).IsReminder():
+		c.Messages += sign
+		c.QueuedBytes += bytes
+	}
+}
