@@ -190,9 +190,12 @@ func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 	err = h.checkOutbox(letter)
 	h.mu.Unlock()
 	a.must("Tell", err)
-	bytes := store.LetterBytes(letter)
-	a.turn.growth += bytes
-	a.turn.add(bytes, func() { h.post(letter) })
+	t, bytes := a.turn, store.LetterBytes(letter)
+	t.growth, t.sentBytes = t.growth+bytes, t.sentBytes+bytes
+	t.add(bytes, func() {
+		letter.OverdraftLevel = t.overdraftLevel
+		h.post(letter)
+	})
 }
 
 // Delivery returns the name of the reminder that the turn handles, or "", and the number of its

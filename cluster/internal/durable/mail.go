@@ -29,6 +29,8 @@ type outbox struct {
 	bytes int
 	// confirmed is the highest number that the receiver has confirmed to this host.
 	confirmed uint64
+	// overdraftLevel is the highest level of the letters since the outbox was last empty.
+	overdraftLevel uint32
 	// isPosting: a goroutine sends the letters.
 	isPosting bool
 }
@@ -37,10 +39,17 @@ func (h *host) openOutboxes() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.outboxes = make([]outbox, len(h.service.slots))
-	for to, bytes := range h.pending.MailSizes() {
-		h.outboxes[to].bytes += bytes
-		h.startPosting(to)
+	for letter := range h.pending.Outboxes() {
+		h.outboxes[letter.To].add(letter.Bytes, letter.OverdraftLevel)
+		h.startPosting(letter.To)
 	}
+}
+
+func (o *outbox) add(bytes int, overdraftLevel uint32) {
+	if o.bytes == 0 {
+		o.overdraftLevel = 0
+	}
+	o.bytes, o.overdraftLevel = o.bytes+bytes, max(o.overdraftLevel, overdraftLevel)
 }
 
 func partitionOf(identity string, count int) int { return grainadmin.PartitionOf(identity, count) }
@@ -65,7 +74,7 @@ func (h *host) post(letter *wire.Letter) {
 		h.enqueue(letter, 0)
 		return
 	}
-	h.outboxes[to].bytes += h.pending.AddMail(to, h.stamp(), letter)
+	h.outboxes[to].add(h.pending.AddMail(to, h.stamp(), letter), letter.OverdraftLevel)
 	h.pending.AfterCommit(func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -81,11 +90,31 @@ func (h *host) startPosting(to int) {
 	h.outboxes[to].isPosting = true
 	go func() {
 		for mail := h.nextMail(to, nil); mail != nil; mail = h.nextMail(to, mail) {
-			if !h.service.sendMail(h.running, to, mail) {
+			if !h.service.sendMail(h.running, outgoingMail{h, to, mail}) {
 				return
 			}
 		}
 	}()
+}
+
+// An outgoingMail is the [subject] of a request that sends letters.
+type outgoingMail struct {
+	from *host
+	to   int
+	*wire.Mail
+}
+
+func (m outgoingMail) partitionIn(int) int { return m.to }
+
+// fill reads the outbox's level for each attempt, because it may rise while the receiver refuses.
+func (m outgoingMail) fill(request *wire.Request, _ *clock) (mayRun bool) {
+	m.from.mu.Lock()
+	defer m.from.mu.Unlock()
+	request.Body = &wire.Request_Mail{Mail: &wire.Mail{
+		From: uint32(m.from.partition), Letters: m.Letters, Numbers: m.Numbers,
+		OverdraftLevel: m.from.outboxes[m.to].overdraftLevel,
+	}}
+	return true
 }
 
 // nextMail removes the letters of a confirmed Mail, which may be nil. It returns the next committed
@@ -100,7 +129,6 @@ func (h *host) nextMail(to int, confirmed *wire.Mail) *wire.Mail {
 		box.confirmed, box.bytes = n, box.bytes-len(confirmed.Letters[k])
 	}
 	mail := h.table.Mail(to, box.confirmed, mailBytes)
-	mail.From = uint32(h.partition)
 	if box.isPosting = len(mail.Letters) > 0; !box.isPosting {
 		return nil
 	}
@@ -109,7 +137,7 @@ func (h *host) nextMail(to int, confirmed *wire.Mail) *wire.Mail {
 
 // onMail puts the new letters into the queue. The caller holds mu.
 func (h *host) onMail(mail *wire.Mail, by requester) {
-	if h.table.HeldUntil() > h.clock.now() || !h.hasRoomForMail() {
+	if h.table.HeldUntil() > h.clock.now() || !h.hasRoomForMail(mail) {
 		h.refuse(by, wire.Reply_HELD)
 		return
 	}

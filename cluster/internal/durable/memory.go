@@ -38,8 +38,9 @@ const (
 // memory compares the copies of a process with its limits.
 type memory struct {
 	memlimit.Limits
-	stored     int64
-	reportedAt time.Time
+	// stored is the size of the replicas. Waiting messages take the part messages.
+	stored, messages int64
+	reportedAt       time.Time
 }
 
 func (m memory) room() int64 { return m.Lowest() / roomDivisor }
@@ -51,7 +52,10 @@ func (m memory) isShort() bool { return m.Lowest() > 0 && m.stored >= m.room()/1
 // problem returns the same text while the situation stays the same, or "" if there is room.
 func (m memory) problem(process string) string {
 	const room = "%d MiB of space, a quarter of its limit on memory"
-	const remedy = ": raise that limit, add processes, or delete grains"
+	remedy := ": raise that limit, add processes, or delete grains"
+	if m.messages > m.stored/2 {
+		remedy = ": most of it is messages that wait, so send fewer until the grains have caught up"
+	}
 	switch {
 	case m.isFull():
 		return fmt.Sprintf("the durable grains in %s have filled its "+room+
@@ -67,7 +71,8 @@ func (s *Service) memory() memory {
 	m := memory{Limits: memlimit.Limits{Hard: s.hardLimit.Load(), Soft: s.softLimit.Load()}}
 	for k := range s.slots {
 		if t := s.slots[k].table.Load(); t != nil {
-			m.stored += t.Counts().Bytes
+			c := t.Counts()
+			m.stored, m.messages = m.stored+c.Bytes, m.messages+c.QueuedBytes+c.OutboxBytes
 		}
 	}
 	return m
@@ -125,6 +130,7 @@ func (s *Service) reportMemory(m memory) {
 	report := &wire.Request_Memory{
 		Memory: &wire.Memory{
 			Address: own.Address, Stored: m.stored, Limit: m.Hard, SoftLimit: m.Soft,
+			Messages: m.messages,
 		},
 	}
 	for k, route := range s.routes.Load().hosts {
@@ -138,7 +144,7 @@ func (s *Service) reportMemory(m memory) {
 // onMemory is called with mu held, as the other methods of the host in this file are.
 func (h *host) onMemory(report *wire.Memory) {
 	limits := memlimit.Limits{Hard: report.Limit, Soft: report.SoftLimit}
-	h.memories[report.Address] = memory{limits, report.Stored, time.Now()}
+	h.memories[report.Address] = memory{limits, report.Stored, report.Messages, time.Now()}
 	// The outcomes of old calls leave only with other writes, and there may be none any more.
 	if h.pending.HasExpiredOutcomes(h.clock.now()) {
 		h.stamp()
@@ -157,7 +163,10 @@ func (h *host) checkRoom(t *turn) error {
 	if t.growth <= 0 || t.hasDeleted || t.isStart && h.pending.State(t.grain.stateKey) != "" {
 		return nil
 	}
-	return h.checkCopies()
+	if err := h.checkCopies(); err != nil && !h.mayOverdraw(t) {
+		return err
+	}
+	return nil
 }
 
 func (h *host) checkCopies() error {
@@ -170,8 +179,9 @@ func (h *host) checkCopies() error {
 	return h.service.CheckRoom()
 }
 
-func (h *host) hasRoomForMail() bool {
-	return h.table.Counts().QueuedBytes < queuedBytesWhenFull || h.checkCopies() == nil
+func (h *host) hasRoomForMail(mail *wire.Mail) bool {
+	return h.table.Counts().QueuedBytes < queuedBytesWhenFull || h.acceptsOverdraft(mail) ||
+		h.checkCopies() == nil
 }
 
 // shortages returns the problems of the processes with little room.

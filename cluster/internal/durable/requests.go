@@ -181,21 +181,25 @@ func (r repeatable) fill(request *wire.Request, _ *clock) (mayRun bool) {
 func (s *Service) request(
 	ctx context.Context, partition int, body *wire.Request,
 ) (*wire.Outcome, error) {
+	return s.exchange(ctx, repeatable{partition, body})
+}
+
+func (s *Service) exchange(ctx context.Context, about subject) (*wire.Outcome, error) {
 	var e exchange
-	e.open(s, repeatable{partition, body})
+	e.open(s, about)
 	defer e.close()
 	e.send()
 	return e.await(ctx)
 }
 
 // sendMail reports whether a partition has committed a Mail before the end of ctx.
-func (s *Service) sendMail(ctx context.Context, to int, mail *wire.Mail) bool {
+func (s *Service) sendMail(ctx context.Context, mail outgoingMail) bool {
 	for {
-		_, err := s.request(ctx, to, &wire.Request{Body: &wire.Request_Mail{Mail: mail}})
+		_, err := s.exchange(ctx, mail)
 		if err == nil || ctx.Err() != nil {
 			return err == nil
 		}
-		s.Logger.Error("a partition does not accept mail", "partition", to, "error", err)
+		s.Logger.Error("a partition does not accept mail", "partition", mail.to, "error", err)
 		select {
 		case <-time.After(retryPauseMax):
 		case <-ctx.Done():

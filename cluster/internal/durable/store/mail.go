@@ -17,11 +17,19 @@ func (p *Pending) AddMail(to int, n uint64, letter *wire.Letter) (bytes int) {
 // RemoveMail removes a letter from the outbox for a partition.
 func (p *Pending) RemoveMail(to int, n uint64) { p.put(outboxRow+number(to)+number(n), "") }
 
-// MailSizes yields the receiving partition and the encoded size of each letter in the outboxes.
-func (p *Pending) MailSizes() iter.Seq2[int, int] {
-	return func(yield func(to, bytes int) bool) {
-		for key, value := range p.rows.scan(outboxRow, "") {
-			if !yield(int(numberIn(key[len(outboxRow):])), len(value)) {
+// An OutboxEntry describes a letter for another partition.
+type OutboxEntry struct {
+	// To is that partition, and Bytes is the encoded size of the letter.
+	To, Bytes      int
+	OverdraftLevel uint32
+}
+
+// Outboxes yields the letters in all outboxes.
+func (p *Pending) Outboxes() iter.Seq[OutboxEntry] {
+	return func(yield func(OutboxEntry) bool) {
+		for key, letter := range p.rows.scan(outboxRow, "") {
+			to := int(numberIn(key[len(outboxRow):]))
+			if !yield(OutboxEntry{to, len(letter), overdraftLevelIn(letter)}) {
 				return
 			}
 		}

@@ -45,8 +45,9 @@ func (b *Batch) Notify() {
 // A Pending is a table together with the leader's writes that are not committed yet. It is not safe
 // for concurrent use.
 type Pending struct {
-	table *Table
-	rows  rows
+	table      *Table
+	rows       rows
+	overdrafts overdrafts
 	// batches wait for their commit. The first may be in flight, and the last takes the writes.
 	batches       []*Batch
 	unsharedBytes int
@@ -55,7 +56,10 @@ type Pending struct {
 
 // NewPending returns a Pending without writes.
 func NewPending(t *Table) *Pending {
-	return &Pending{table: t, rows: t.copy(), batches: []*Batch{{}}, woken: make(chan struct{}, 1)}
+	return &Pending{
+		table: t, rows: t.copy(), overdrafts: t.Counts().overdrafts,
+		batches: []*Batch{{}}, woken: make(chan struct{}, 1),
+	}
 }
 
 // BeginWrites starts a series of writes that must be committed together.
@@ -84,7 +88,8 @@ func (p *Pending) put(key, value string) {
 	}
 	b.rows[key] = value
 	b.bytes += len(key) + len(value) + rowOverheadBytes
-	p.rows.set(key, value)
+	p.overdrafts.add(key, p.rows.set(key, value), -1)
+	p.overdrafts.add(key, value, 1)
 	p.Wake()
 }
 

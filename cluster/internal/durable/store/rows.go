@@ -100,6 +100,15 @@ func cutText[T string | []byte](data T) (text, rest T, ok bool) {
 	return data[size : size+int(length)], data[size+int(length):], true
 }
 
+// cutVarint returns zero and an empty rest if the text begins with no varint.
+func cutVarint(text string) (n uint64, rest string) {
+	n, size := binary.Uvarint([]byte(text[:min(len(text), binary.MaxVarintLen64)]))
+	if size <= 0 {
+		return 0, ""
+	}
+	return n, text[size:]
+}
+
 // mustEncode requires that the strings of the message are valid UTF-8.
 func mustEncode(m proto.Message) string {
 	data, err := proto.Marshal(m)

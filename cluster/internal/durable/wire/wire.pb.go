@@ -152,9 +152,12 @@ type Letter struct {
 	// Context. It is empty outside of a trace. Release 0.4 ignores it.
 	Trace map[string]string `protobuf:"bytes,6,rep,name=trace,proto3" json:"trace,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The watched turns with this letter in which their host has ended. Release 0.5 ignores it.
-	LostTurns     uint32 `protobuf:"varint,7,opt,name=lost_turns,json=lostTurns,proto3" json:"lost_turns,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LostTurns uint32 `protobuf:"varint,7,opt,name=lost_turns,json=lostTurns,proto3" json:"lost_turns,omitempty"`
+	// The number of consecutive turns before this letter that have sent messages although the memory
+	// budget was full. Release 0.9 ignores it.
+	OverdraftLevel uint32 `protobuf:"varint,8,opt,name=overdraft_level,json=overdraftLevel,proto3" json:"overdraft_level,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Letter) Reset() {
@@ -232,6 +235,13 @@ func (x *Letter) GetTrace() map[string]string {
 func (x *Letter) GetLostTurns() uint32 {
 	if x != nil {
 		return x.LostTurns
+	}
+	return 0
+}
+
+func (x *Letter) GetOverdraftLevel() uint32 {
+	if x != nil {
+		return x.OverdraftLevel
 	}
 	return 0
 }
@@ -626,10 +636,12 @@ type Mail struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	From  uint32                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
 	// The encoded letters, and a growing number for each.
-	Letters       [][]byte `protobuf:"bytes,2,rep,name=letters,proto3" json:"letters,omitempty"`
-	Numbers       []uint64 `protobuf:"varint,3,rep,packed,name=numbers,proto3" json:"numbers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Letters [][]byte `protobuf:"bytes,2,rep,name=letters,proto3" json:"letters,omitempty"`
+	Numbers []uint64 `protobuf:"varint,3,rep,packed,name=numbers,proto3" json:"numbers,omitempty"`
+	// The highest overdraft_level in the sender's outbox, including the letters behind these.
+	OverdraftLevel uint32 `protobuf:"varint,4,opt,name=overdraft_level,json=overdraftLevel,proto3" json:"overdraft_level,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Mail) Reset() {
@@ -681,6 +693,13 @@ func (x *Mail) GetNumbers() []uint64 {
 		return x.Numbers
 	}
 	return nil
+}
+
+func (x *Mail) GetOverdraftLevel() uint32 {
+	if x != nil {
+		return x.OverdraftLevel
+	}
+	return 0
 }
 
 // Drop removes the letter that has a Failure with this number.
@@ -981,9 +1000,11 @@ type Memory struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Address string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
 	// The size of all copies in the process, and its hard and soft limits on memory, or 0.
-	Stored        int64 `protobuf:"varint,2,opt,name=stored,proto3" json:"stored,omitempty"`
-	Limit         int64 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
-	SoftLimit     int64 `protobuf:"varint,4,opt,name=soft_limit,json=softLimit,proto3" json:"soft_limit,omitempty"`
+	Stored    int64 `protobuf:"varint,2,opt,name=stored,proto3" json:"stored,omitempty"`
+	Limit     int64 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	SoftLimit int64 `protobuf:"varint,4,opt,name=soft_limit,json=softLimit,proto3" json:"soft_limit,omitempty"`
+	// The part of stored that waiting messages take.
+	Messages      int64 `protobuf:"varint,5,opt,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1042,6 +1063,13 @@ func (x *Memory) GetLimit() int64 {
 func (x *Memory) GetSoftLimit() int64 {
 	if x != nil {
 		return x.SoftLimit
+	}
+	return 0
+}
+
+func (x *Memory) GetMessages() int64 {
+	if x != nil {
+		return x.Messages
 	}
 	return 0
 }
@@ -1181,7 +1209,7 @@ var File_cluster_internal_durable_wire_wire_proto protoreflect.FileDescriptor
 
 const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\n" +
-	"(cluster/internal/durable/wire/wire.proto\x12\x11raftactor.durable\x1a\x19google/protobuf/any.proto\"\xcf\x02\n" +
+	"(cluster/internal/durable/wire/wire.proto\x12\x11raftactor.durable\x1a\x19google/protobuf/any.proto\"\xf8\x02\n" +
 	"\x06Letter\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12.\n" +
@@ -1190,7 +1218,8 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\afailure\x18\x05 \x01(\v2\x1a.raftactor.durable.FailureR\afailure\x12:\n" +
 	"\x05trace\x18\x06 \x03(\v2$.raftactor.durable.Letter.TraceEntryR\x05trace\x12\x1d\n" +
 	"\n" +
-	"lost_turns\x18\a \x01(\rR\tlostTurns\x1a8\n" +
+	"lost_turns\x18\a \x01(\rR\tlostTurns\x12'\n" +
+	"\x0foverdraft_level\x18\b \x01(\rR\x0eoverdraftLevel\x1a8\n" +
 	"\n" +
 	"TraceEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -1226,11 +1255,12 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\x10YIELDING_PROCESS\x10\x01\x12\b\n" +
 	"\x04TURN\x10\x02\x12\x0e\n" +
 	"\n" +
-	"OTHER_TURN\x10\x03\"N\n" +
+	"OTHER_TURN\x10\x03\"w\n" +
 	"\x04Mail\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\rR\x04from\x12\x18\n" +
 	"\aletters\x18\x02 \x03(\fR\aletters\x12\x18\n" +
-	"\anumbers\x18\x03 \x03(\x04R\anumbers\"\x1e\n" +
+	"\anumbers\x18\x03 \x03(\x04R\anumbers\x12'\n" +
+	"\x0foverdraft_level\x18\x04 \x01(\rR\x0eoverdraftLevel\"\x1e\n" +
 	"\x04Drop\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\".\n" +
 	"\x04List\x12\x12\n" +
@@ -1254,13 +1284,14 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\vwaiting_age\x18\x04 \x01(\x03R\n" +
 	"waitingAge\x12\x14\n" +
 	"\x05turns\x18\x05 \x01(\x03R\x05turns\x12'\n" +
-	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"o\n" +
+	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"\x8b\x01\n" +
 	"\x06Memory\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x16\n" +
 	"\x06stored\x18\x02 \x01(\x03R\x06stored\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\x03R\x05limit\x12\x1d\n" +
 	"\n" +
-	"soft_limit\x18\x04 \x01(\x03R\tsoftLimit\"\x8d\x02\n" +
+	"soft_limit\x18\x04 \x01(\x03R\tsoftLimit\x12\x1a\n" +
+	"\bmessages\x18\x05 \x01(\x03R\bmessages\"\x8d\x02\n" +
 	"\x05Reply\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\x04R\aattempt\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x04R\x04time\x12:\n" +

@@ -1,0 +1,101 @@
+package raftcluster
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+)
+
+// A pipeline passes a large order from the account "0" through stages, each of which sends it on to
+// several accounts. The last stage only counts. The first one is slow, so a backlog builds up.
+type pipeline struct {
+	// fanOut has the number of receivers of each stage.
+	fanOut []int
+	// isDelayed makes the orders wait as reminders instead of messages.
+	isDelayed bool
+	// hasNewReceivers sends each order to new accounts, whose start sets a reminder.
+	hasNewReceivers bool
+}
+
+const orderBytes = 16 << 10
+
+func (p pipeline) receive(ctx actor.Context) (isPassedOn bool) {
+	self := cluster.GetClusterIdentity(ctx).Identity
+	order, isOrder := ctx.Message().(*wrapperspb.BytesValue)
+	if _, isStart := ctx.Message().(*actor.Started); isStart && strings.Contains(self, "new") {
+		Remind(ctx, "expiry", time.Hour, wrapperspb.String("delete"))
+	}
+	if !isOrder {
+		return true
+	}
+	stage, _ := strconv.Atoi(self[:1])
+	switch name := strings.TrimRight(string(order.Value), "\x00"); {
+	case ctx.Sender() != nil && p.isDelayed:
+		Remind(ctx, name, time.Minute, order)
+		ctx.Respond(wrapperspb.String("{}"))
+	case ctx.Sender() != nil:
+		Tell(ctx, "account", "0", order)
+		ctx.Respond(wrapperspb.String("{}"))
+	case stage == len(p.fanOut):
+		Tell(ctx, "account", "total", wrapperspb.String("add 1"))
+	default:
+		if stage == 0 {
+			time.Sleep(100 * time.Millisecond)
+		}
+		for k := range p.fanOut[stage] {
+			to := fmt.Sprint(stage+1, "-", k)
+			if p.hasNewReceivers {
+				to += "-new-" + name
+			}
+			Tell(ctx, "account", to, order)
+		}
+	}
+	return false
+}
+
+func TestABacklogThatFillsTheBudgetDrains(t *testing.T) {
+	for name, p := range map[string]pipeline{
+		"two receivers":   {fanOut: []int{2}},
+		"three stages":    {fanOut: []int{4, 3, 2}},
+		"reminders":       {fanOut: []int{3}, isDelayed: true},
+		"starts add data": {fanOut: []int{1}, hasNewReceivers: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateWith(t, 1, durableOptions, func(e *estate) {
+				e.account.set(p.receive)
+				e.limitMemory(e.machines[0], 4<<20)
+				want := sendOrdersUntilRefused(e, e.machines[0].node, p.isDelayed)
+				for _, receivers := range p.fanOut {
+					want *= receivers
+				}
+				time.Sleep(5 * time.Minute)
+				e.expectAccount("total", want)
+				e.awaitHealth()
+			})
+		})
+	}
+}
+
+// sendOrdersUntilRefused returns the number of accepted orders.
+func sendOrdersUntilRefused(e *estate, n *node, areReminders bool) (accepted int) {
+	for ; ; accepted++ {
+		order := make([]byte, orderBytes)
+		copy(order, fmt.Sprint(accepted))
+		_, err := n.Request("0-entrance", "account", wrapperspb.Bytes(order))
+		if err == nil {
+			continue
+		}
+		if !errors.Is(err, ErrDiscarded) ||
+			!areReminders && !strings.Contains(err.Error(), "messages that wait") {
+			e.Errorf("got %v, want a refusal that blames the messages", err)
+		}
+		return accepted
+	}
+}

@@ -1,0 +1,48 @@
+package store
+
+import (
+	"strings"
+
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// OverdraftLevelMax is the highest value of a letter's OverdraftLevel that is counted separately.
+const OverdraftLevelMax = 8
+
+// overdraftLevelField is the number of that field in a wire.Letter.
+const overdraftLevelField = 8
+
+// overdrafts has the size of the letters in the queue and in the outboxes, by their levels.
+type overdrafts [OverdraftLevelMax + 1]int64
+
+// add counts a row if sign is 1, and uncounts it if sign is -1.
+func (o *overdrafts) add(key, value string, sign int64) {
+	if strings.HasPrefix(key, queueRow) || strings.HasPrefix(key, outboxRow) {
+		o[overdraftLevelIn(value)] += sign * int64(len(value))
+	}
+}
+
+// overdraftLevelIn reads one field of an encoded letter. Each replica does that for each letter, so
+// it skips the other fields without decoding or copying them.
+func overdraftLevelIn(letter string) uint32 {
+	for letter != "" {
+		tag, rest := cutVarint(letter)
+		value, rest := cutVarint(rest)
+		switch field, kind := protowire.DecodeTag(tag); {
+		case kind == protowire.VarintType && field == overdraftLevelField:
+			return uint32(min(value, OverdraftLevelMax))
+		case kind == protowire.VarintType:
+			letter = rest
+		case kind == protowire.BytesType && value <= uint64(len(rest)):
+			letter = rest[value:]
+		default:
+			return 0
+		}
+	}
+	return 0
+}
+
+// OverdraftBytes returns the size of the letters of a level, in the queue and in the outboxes.
+func (p *Pending) OverdraftBytes(level uint32) int64 {
+	return p.overdrafts[min(level, OverdraftLevelMax)]
+}
