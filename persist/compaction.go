@@ -46,13 +46,22 @@ func (s *Store) oldestNeededSegment() uint64 {
 	return oldest
 }
 
-// segmentsWithinShare returns how many segments the log should keep: SegmentsMax, or fewer if they
+// segmentsMax returns SegmentsMax. With scratch files, the states may be much larger than that log,
+// and all are written again whenever it is full. The default then grows to the snapshots' size.
+func (s *Store) segmentsMax(room *room) int {
+	if !s.opts.hasDefaultSegmentsMax || !s.scratch.isUsed.Load() {
+		return s.opts.SegmentsMax
+	}
+	return max(s.opts.SegmentsMax, int(room.snapshots.bytes/s.opts.SegmentBytes))
+}
+
+// segmentsWithinShare returns how many segments the log should keep: segmentsMax, or fewer if they
 // would take more than a third of the space available to the log. A repair or a recovery copies the
 // log within its volume, so the log must stay below half of that space, even while it grows during
 // a snapshot.
 func (s *Store) segmentsWithinShare(room *room) int {
 	if room.TotalBytes == 0 {
-		return s.opts.SegmentsMax
+		return s.segmentsMax(room)
 	}
 	var logBytes int64
 	for _, g := range s.wal.segments {
@@ -61,11 +70,11 @@ func (s *Store) segmentsWithinShare(room *room) int {
 	share, count := (room.usable()+logBytes)/3, 0
 	for _, g := range slices.Backward(s.wal.segments) {
 		if share -= g.size; share < 0 {
-			return min(max(count, 1), s.opts.SegmentsMax)
+			return min(max(count, 1), s.segmentsMax(room))
 		}
 		count++
 	}
-	return s.opts.SegmentsMax
+	return s.segmentsMax(room)
 }
 
 // requestCompaction asks members to release their entries in segments that are too old. When space
@@ -80,7 +89,7 @@ func (s *Store) requestCompaction() {
 		return
 	}
 	for _, m := range s.sortedMembers() {
-		oldest := segments[max(0, len(segments)-s.opts.SegmentsMax)].number
+		oldest := segments[max(0, len(segments)-s.segmentsMax(room))].number
 		snapshot, _ := m.state.snapshot.Handle.(string)
 		switch fits := room.fits(room.snapshots.sizes[snapshot]); {
 		case lacksRoom || room.isShort() && fits:

@@ -52,7 +52,7 @@ func spaceForCopy(fs vfs.FS, dir string, moved []string) (CopySpace, error) {
 	}
 	if measured, _ := volume.Space(dir); measured.TotalBytes > 0 { // zero means unknown
 		space.FreeBytes = min(measured.FreeBytes, freeBytesMax)
-		for _, path := range scratchFiles(fs, dir) {
+		for _, path := range disposableFiles(fs, dir) {
 			space.FreeBytes += fileBytes(fs, path)
 		}
 	}
@@ -68,17 +68,17 @@ func makeSpaceForCopy(fs vfs.FS, dir string, moved []string) error {
 	if err := space.Check(); err != nil {
 		return err
 	}
-	for _, path := range scratchFiles(fs, dir) {
+	for _, path := range disposableFiles(fs, dir) {
 		_ = fs.Remove(path) // the copy may fit all the same
 	}
 	return nil
 }
 
-// scratchFiles returns the paths of the files whose content does not matter.
-func scratchFiles(fs vfs.FS, dir string) (paths []string) {
+// disposableFiles returns the paths of the files whose content does not matter.
+func disposableFiles(fs vfs.FS, dir string) (paths []string) {
 	names, _ := fs.ReadDir(dir) // storeFiles reports an error
 	for _, name := range names {
-		if isScratchName(name) {
+		if isDisposableName(name) {
 			paths = append(paths, filepath.Join(dir, name))
 		}
 	}

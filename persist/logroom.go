@@ -73,7 +73,8 @@ func (s *Store) usableBytes() int64 {
 	if r.TotalBytes == 0 {
 		return math.MaxInt64 / 2
 	}
-	return r.usable() - (s.logRoom.snapshotBytes.Load() - r.snapshotBytes)
+	written := s.logRoom.snapshotBytes.Load() - r.snapshotBytes + s.scratch.Size() - r.scratchBytes
+	return r.usable() - written
 }
 
 // roomAbove returns the size of the records that fit without using the given reserve. That is half

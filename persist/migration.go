@@ -117,7 +117,7 @@ func (m *migration) run() error {
 func (m *migration) removeSpares() error {
 	names, err := m.fs.ReadDir(m.dir)
 	for _, name := range names {
-		if isScratchName(name) {
+		if isDisposableName(name) {
 			err = errors.Join(err, m.fs.Remove(m.path(name)))
 		}
 	}

@@ -197,13 +197,14 @@ func (m *monitor) measureRoom() *room {
 	r := &room{
 		segmentBytes: m.store.opts.SegmentBytes, snapshots: *m.snapshots.Load(),
 		snapshotBytes: m.store.logRoom.snapshotBytes.Load(),
+		scratchBytes:  m.store.scratch.Size(), claimedBytes: m.store.scratch.claimedBytes.Load(),
 	}
 	names, err := m.volume.ReadDir(m.dir) // if spares are missed, the estimate is on the safe side
 	if descriptors.AreLacking(err) {
 		r.spareBytes = m.store.room.Load().spareBytes
 	}
 	for _, name := range names {
-		if isScratchName(name) {
+		if isDisposableName(name) && !isScratchName(name) {
 			r.spareBytes += m.size(filepath.Join(m.dir, name))
 		}
 	}

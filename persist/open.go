@@ -78,6 +78,7 @@ func open(dir string, opts Options) (*Store, error) {
 		reads: iobudget.New(), wake: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	s.wal.pool, s.background.synchronous = s.pool, opts.synchronous
+	s.scratch = newScratch(s)
 	s.closeOnce = sync.OnceValue(s.close)
 	s.room.Store(&room{})
 	s.writeTimer.origin = time.Now()

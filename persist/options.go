@@ -37,9 +37,12 @@ type Options struct {
 	// SegmentsMax is the number of segments beyond which members are asked to take a snapshot and
 	// release their entries in older segments. If a member does not, or is not open, its entries
 	// are copied to the newest segment. Compaction starts earlier if the log takes a third of the
-	// space available to it, and at once when space is short. Default 16.
+	// space available to it, and at once when space is short. Default 16. If durable grains keep
+	// their states on disk, the default grows with the size of the snapshots.
 	SegmentsMax int
 
+	// hasDefaultSegmentsMax: the caller has left SegmentsMax zero.
+	hasDefaultSegmentsMax bool
 	// copyBytes limits how much is copied at once, between two writes of members.
 	copyBytes int
 	// directAfter is the number of small batches after which a segment is written directly.
@@ -91,6 +94,7 @@ func (o Options) withDefaults() Options {
 	o.BatchBytesMax = cmp.Or(o.BatchBytesMax, batchBytesMaxDefault)
 	o.RecentBytesMax = cmp.Or(o.RecentBytesMax,
 		int(min(recentBytesMaxDefault, debug.SetMemoryLimit(-1)/8)))
+	o.hasDefaultSegmentsMax = o.hasDefaultSegmentsMax || o.SegmentsMax == 0
 	o.SegmentsMax = cmp.Or(o.SegmentsMax, segmentsMaxDefault)
 	o.copyBytes = cmp.Or(o.copyBytes, 1<<20)
 	o.directAfter = cmp.Or(o.directAfter, directAfterDefault)

@@ -25,16 +25,21 @@ type room struct {
 	snapshots    snapshotListing
 	// snapshotBytes is the value of logRoom.snapshotBytes before the measurement.
 	snapshotBytes int64
+	// scratchBytes is the size of the scratch files, and claimedBytes their expected growth.
+	scratchBytes, claimedBytes int64
 }
 
 // usable returns the space for new segments and snapshots.
 func (r *room) usable() int64 { return min(r.FreeBytes, freeBytesMax) + r.spareBytes }
 
-// reserve returns the space that the store should always have: for two more segments, and for the
+// reserve returns the space that the store should always have.
+func (r *room) reserve() int64 { return r.ownReserve() + r.claimedBytes }
+
+// ownReserve returns the space for two more segments, and for the
 // next snapshots, which are written before the old ones are deleted. On a large volume, so small a
 // reserve would leave an operator no time to react, so it is at least a twentieth of the volume, up
 // to 1 GiB.
-func (r *room) reserve() int64 {
+func (r *room) ownReserve() int64 {
 	snapshots := max(0, r.snapshots.bytes-r.snapshots.transientBytes)
 	return max(2*r.segmentBytes+snapshots, min(r.TotalBytes/20, 1<<30))
 }
@@ -99,7 +104,7 @@ func hasRoomForSegments(fs vfs.FS, dir string, size int64) bool {
 	names, _ := volume.ReadDir(dir) // the recovery reports an error
 	for _, name := range names {
 		_, isSegment := format.ParseSegmentName(name)
-		if isSegment || isScratchName(name) || name == format.EndName {
+		if isSegment || isDisposableName(name) || name == format.EndName {
 			bytes += fileBytes(fs, filepath.Join(dir, name))
 		}
 	}

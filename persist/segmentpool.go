@@ -22,9 +22,9 @@ const (
 	spareTemporarySuffix = ".tmp"
 )
 
-// isScratchName reports whether a store gives this name to a file whose content does not matter.
+// isDisposableName reports whether a store gives this name to a file that no later store needs.
 // The suffix alone is not enough, because the directory may also contain files of the application.
-var isScratchName = regexp.MustCompile(
+var isDisposableName = regexp.MustCompile(
 	`^(new-\d+\.(tmp|spare)|[0-9a-f]{16}\.spare|migration\.tmp)$`).MatchString
 
 // sparesMax is the maximum number of spares. A group that takes a snapshot releases several
@@ -71,7 +71,7 @@ func (p *segmentPool) init(next uint64) error {
 		return err
 	}
 	for _, name := range names {
-		if !isScratchName(name) {
+		if !isDisposableName(name) {
 			continue
 		}
 		if size := p.usableBytes(name, names, next); size > 0 && len(p.ready) < sparesMax {

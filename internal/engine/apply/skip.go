@@ -38,7 +38,13 @@ func (s *Skips) All() []node.Index {
 }
 
 // newMachine returns a new state machine in its initial state.
-func (a *applier) newMachine() *hooks.Machine { return hooks.MachineOf(a.NewMachine()) }
+func (a *applier) newMachine() *hooks.Machine {
+	m := hooks.MachineOf(a.NewMachine())
+	if storage, ok := hooks.As[hooks.ScratchStorage](a.Storage); ok && m.SetScratch != nil {
+		m.SetScratch(storage.UseScratch())
+	}
+	return m
+}
 
 // skip records that a command is skipped, so that subscribers do not get it, and its requests are
 // rejected.

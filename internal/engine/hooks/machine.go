@@ -27,6 +27,9 @@ type Machine struct {
 	LocalReader LocalReader
 	History     HistoryReader
 	Yielder     Yielder
+	// SetScratch gets the scratch space of the member's store, if that has any. It is called before
+	// the first Restore or Apply.
+	SetScratch func(Scratch)
 	// SplitResult splits a result of Apply into the plain result and its detail, an optional suffix
 	// of at most 255 bytes. Members and clients of earlier releases do not know the detail. So it
 	// has its own field in replies, and checksums leave it out.

@@ -27,6 +27,13 @@ type SharedStorage interface {
 	WritesAlone() bool
 }
 
+// A ScratchStorage has space for scratch files on its volume.
+type ScratchStorage interface {
+	// UseScratch returns the scratch space of the whole store. From then on, the store expects
+	// states that are larger than memory, and lets its log grow with the snapshots.
+	UseScratch() Scratch
+}
+
 // A MemoryStorage is a storage whose data is lost when its process ends.
 type MemoryStorage interface {
 	// InMemory has no effect.

@@ -40,10 +40,11 @@ type Dir struct {
 	// Reads is the I/O budget for reading complete snapshots. The store also uses it for reads of
 	// the log.
 	Reads *iobudget.Budget
+	// Writes is the I/O budget for syncing and verifying new snapshots. The store also uses it for
+	// the syncs of its scratch files.
+	Writes *iobudget.Budget
 	// syncBytes is iobudget.BytesMax, or less in a test.
 	syncBytes int64
-	// writes is the I/O budget for syncing and verifying new snapshots.
-	writes *iobudget.Budget
 }
 
 // Owner identifies the member of a snapshot. Key is its first incarnation.
@@ -57,7 +58,7 @@ type Owner struct {
 func NewDir(fs vfs.FS, dir string, storeID uint64, onFailure func(error)) *Dir {
 	return &Dir{
 		fs: fs, dir: dir, storeID: storeID, onFailure: onFailure, Random: rand.Uint64,
-		syncBytes: iobudget.BytesMax, writes: iobudget.New(), Reads: iobudget.New(),
+		syncBytes: iobudget.BytesMax, Writes: iobudget.New(), Reads: iobudget.New(),
 	}
 }
 

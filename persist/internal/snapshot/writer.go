@@ -113,7 +113,7 @@ func (w *writer) flush() {
 }
 
 func (w *writer) sync() {
-	w.do("syncing", func() error { return w.dir.writes.Run(w.offset-w.synced, w.file.Sync) })
+	w.do("syncing", func() error { return w.dir.Writes.Run(w.offset-w.synced, w.file.Sync) })
 	w.synced = w.offset
 }
 
@@ -170,13 +170,13 @@ func (w *writer) Commit() (any, error) {
 func (d *Dir) readBack(file vfs.File) error {
 	vfs.DropCache(file)
 	var r *reader
-	err := d.writes.Run(0, func() (err error) {
+	err := d.Writes.Run(0, func() (err error) {
 		r, err = newReader(file)
 		return err
 	})
 	for from := int64(0); err == nil && from < r.size; from += iobudget.BytesMax {
 		to := min(from+iobudget.BytesMax, r.size)
-		err = d.writes.Run(to-from, func() error { return r.verifyChunks(from, to) })
+		err = d.Writes.Run(to-from, func() error { return r.verifyChunks(from, to) })
 	}
 	if err == nil {
 		err = r.verifyCompression() // from the cache
