@@ -56,7 +56,8 @@ import (
 // grains stop. They can call other grains for a quarter of DrainTimeout, unless all other members
 // are stopping, too. Then their calls fail, and they have DrainTimeout to finish.
 //
-// Close also moves the replicas of this process to other processes. If no replica moves for
+// Close also moves the replicas of this process to other processes. It waits while their data is
+// being transferred, which takes as long as their size requires. If nothing advances for
 // DrainTimeout, the process stops with its replicas, and logs a warning. With too few other
 // processes, it keeps them at once, and logs that at Info. Wait until the status shows three
 // replicas before you stop the next process. If stopping would cost a partition its quorum, and the

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
@@ -26,6 +27,9 @@ import (
 )
 
 const auditedAccounts = 8
+
+var states = flag.String("states", "",
+	"where the audit keeps the states: memory, disk or mixed; by default, the seed decides")
 
 // An audit makes transfers, and then looks for each of them in the notes of the accounts. A
 // transfer notes "paid ID" and later "reminded ID" at its sender, and "got ID" at its receiver.
@@ -88,7 +92,12 @@ func TestTheAuditFindsRepetitions(t *testing.T) {
 func runAudit(t *testing.T, seed uint64, faults int, tamper func(*wire.Request)) (violations []string) {
 	o := durableOptions
 	o.ReplaceAfter, o.Raft.TLS = 20*time.Second, "issued by the estate"
+	place := cmp.Or(*states, []string{"mixed", "memory", "disk"}[seed%3])
+	o.StatesOnDisk = place != "memory"
 	simulateWith(t, 3, o, func(e *estate) {
+		if choice := rand.New(rand.NewPCG(seed, 1)); place == "mixed" {
+			e.beforeStart = func(m *machine) { m.options.StatesOnDisk = choice.IntN(2) == 0 }
+		}
 		a := &audit{
 			estate: e, random: rand.New(rand.NewPCG(seed, 0)), tamper: tamper,
 			outcomes: map[string]error{},

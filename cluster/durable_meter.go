@@ -14,8 +14,8 @@ type durableMeter struct {
 	meter                                *meter
 	turns, discardedTurns, doubtfulTurns metric.Int64ObservableCounter
 
-	stored, room, copies, grains, size, waiting metric.Int64ObservableGauge
-	waitingAge                                  metric.Float64ObservableGauge
+	stored, room, scratch, copies, grains, size, waiting metric.Int64ObservableGauge
+	waitingAge                                           metric.Float64ObservableGauge
 }
 
 func newDurableMeter(of *meter) (*durableMeter, error) {
@@ -40,6 +40,7 @@ func newDurableMeter(of *meter) (*durableMeter, error) {
 		doubtfulTurns:  counter("turns.doubtful", "Its turns that may have misplaced a field."),
 		stored:         gauge("stored", "By", "The memory of this process's replicas."),
 		room:           gauge("stored.limit", "By", "The size at which its replicas cannot grow."),
+		scratch:        gauge("scratch", "By", "The size of its files for states on disk."),
 		copies:         gauge("copies", "{copy}", "The running replicas of a partition."),
 		grains:         gauge("grains", "{grain}", "Its grains that have a state."),
 		size:           gauge("size", "By", "The memory of one of its replicas."),
@@ -54,7 +55,7 @@ func newDurableMeter(of *meter) (*durableMeter, error) {
 func (m *durableMeter) instruments() []metric.Observable {
 	return []metric.Observable{
 		m.turns, m.discardedTurns, m.doubtfulTurns, m.stored, m.room, m.copies, m.grains, m.size,
-		m.waiting, m.waitingAge,
+		m.waiting, m.waitingAge, m.scratch,
 	}
 }
 
@@ -67,6 +68,9 @@ func (m *durableMeter) collect(o metric.Observer, status Status) {
 	o.ObserveInt64(m.stored, status.StoredBytes, process)
 	if status.StoredBytesMax > 0 {
 		o.ObserveInt64(m.room, status.StoredBytesMax, process)
+	}
+	if p.options.StatesOnDisk {
+		o.ObserveInt64(m.scratch, status.ScratchBytes, process)
 	}
 	for _, name := range p.options.Durable {
 		kind := metric.WithAttributes(m.meter.name, attribute.String("kind", name))

@@ -37,6 +37,8 @@ type estate struct {
 	authority *simtest.Authority
 	// account is the code of the durable kind, if the template has that.
 	account accountCode
+	// beforeStart, unless it is nil, may change the options of a machine.
+	beforeStart func(*machine)
 	// afterShutdown, unless it is nil, follows the graceful stop of a machine's cluster.
 	afterShutdown func(*machine)
 
@@ -215,6 +217,9 @@ func (e *estate) growTo(count int) {
 
 func (e *estate) start(machines ...*machine) {
 	for _, m := range machines {
+		if e.beforeStart != nil {
+			e.beforeStart(m)
+		}
 		m.Restart(e.systemOptions...)
 		kinds := append([]*cluster.Kind{newKind(nil)}, m.kinds...)
 		if len(m.options.Durable) > 0 && m.kinds == nil {

@@ -34,11 +34,16 @@ const (
 	newcomerNote note = "new"
 )
 
-func (p *Provider) notes() notes {
-	dir := p.options.Raft.Dir
+// dir returns the directory of the store, or "".
+func (p *Provider) dir() string {
 	if store, ok := hooks.As[interface{ Dir() string }](p.options.Raft.Store); ok {
-		dir = store.Dir()
+		return store.Dir()
 	}
+	return p.options.Raft.Dir
+}
+
+func (p *Provider) notes() notes {
+	dir := p.dir()
 	if dir == "" {
 		return notes{}
 	}

@@ -80,6 +80,14 @@ type Options struct {
 	// durable kinds sets it to the system's limit. GOMEMLIMIT=off stays off. Without any limit, the
 	// size of the replicas is only reported.
 	MemoryBytesMax int64
+	// StatesOnDisk keeps the states of this process's replicas in scratch files in Raft.Dir, so
+	// that they can be larger than its memory. States below 512 bytes, identities, reminders and
+	// messages stay in memory. Active grains then get at most a quarter of the memory limit, or 1
+	// GiB without one: idle grains are stopped, and further ones wait for their start.
+	//
+	// The volume needs six times the size of the states. Each start writes the files anew, so
+	// members may differ in this option. Turn it off only if the states fit into the memory again.
+	StatesOnDisk bool
 }
 
 const (

@@ -18,6 +18,9 @@ type Status struct {
 	// StoredBytes is the memory of this process's replicas of durable grains. StoredBytesMax is the
 	// size at which they stop growing, or zero if the process has no memory limit.
 	StoredBytes, StoredBytesMax int64
+	// ScratchBytes is the size of the files in which Options.StatesOnDisk keeps this process's
+	// states.
+	ScratchBytes int64
 	// Problems lists the faults that keep grains from working, including the problems of the Raft
 	// group. It names up to three durable grains of each partition that cannot start, until they
 	// start or have had no call for a minute.
@@ -79,6 +82,7 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 	held := p.host.newestLease()
 	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.copies)}
 	s.StoredBytes, s.StoredBytesMax = p.durable.Stored()
+	s.ScratchBytes = p.durable.ScratchBytes()
 	owned := map[epoch]int{}
 	for _, name := range slices.Sorted(maps.Keys(v.Shards)) {
 		kind := KindStatus{Name: name, Shards: shardCount}

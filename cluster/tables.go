@@ -40,6 +40,15 @@ func (p *Provider) Tables(ctx context.Context) []admin.Table {
 		})
 	}
 	tables := append([]admin.Table{processes, shards}, partitionTables(status.Partitions)...)
+	if p.options.StatesOnDisk {
+		tables = append(tables, admin.Table{
+			Title:   "Replicas in this process",
+			Columns: []string{"Bytes in memory", "Bytes in files"},
+			Rows: []admin.Row{
+				{Cells: []string{fmt.Sprint(status.StoredBytes), fmt.Sprint(status.ScratchBytes)}},
+			},
+		})
+	}
 	if len(status.Notes) > 0 {
 		notes := admin.Table{Title: "Notes on the cluster", Columns: []string{"Note"}}
 		for _, note := range status.Notes {

@@ -32,7 +32,8 @@ type scratch struct {
 	reads *iobudget.Budget
 
 	mu sync.Mutex
-	// files are those that have not been deleted. It is nil once the store is closed. Guarded by mu.
+	// files are those that have not been deleted. It is nil once the store is closed. Guarded by
+	// mu.
 	files map[*scratchFile]bool
 }
 
@@ -102,7 +103,7 @@ func (s *scratch) checkRoom(bytes int64, isUrgent bool) error {
 		kept = 2 * s.store.opts.SegmentBytes
 	}
 	if s.store.usableBytes()-bytes < kept {
-		return fmt.Errorf("%w: the log and the snapshots need the rest of the volume", syscall.ENOSPC)
+		return fmt.Errorf("%w, except for the reserve of the store", syscall.ENOSPC)
 	}
 	return nil
 }

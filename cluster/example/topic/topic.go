@@ -71,7 +71,8 @@ func (t *topic) Receive(ctx actor.Context) {
 				"to its data", size, BodyBytesMax))
 		}
 		t.Last++
-		event := &Event{Body: m.Body, Topic: cluster.GetClusterIdentity(ctx).Identity, Number: t.Last}
+		name := cluster.GetClusterIdentity(ctx).Identity
+		event := &Event{Body: m.Body, Topic: name, Number: t.Last}
 		for _, to := range t.Relays {
 			raftcluster.Tell(ctx, "Relay", to, event)
 		}
@@ -110,8 +111,8 @@ func (r *relay) change(ctx actor.Context, m *Subscription) {
 		r.Subscribers = slices.DeleteFunc(r.Subscribers, isSame)
 	case slices.ContainsFunc(r.Subscribers, isSame):
 	case len(r.Subscribers) == relaySubscribersMax:
-		raftcluster.Tell(ctx, m.Kind, m.Identity,
-			&Ended{Topic: m.Topic, Reason: "the topic has too many subscribers: use several topics"})
+		const reason = "the topic has too many subscribers: use several topics"
+		raftcluster.Tell(ctx, m.Kind, m.Identity, &Ended{Topic: m.Topic, Reason: reason})
 	default:
 		r.Subscribers = append(r.Subscribers, subscriber{m.Kind, m.Identity, m.First})
 	}

@@ -126,7 +126,7 @@ func (p *Process) Run(ctx context.Context) error {
 	var loops sync.WaitGroup
 	var failure error
 	loops.Go(func() { failure = p.runKeepers(ctx) })
-	loops.Go(func() { p.Service.WatchMemory(ctx) })
+	loops.Go(func() { p.Service.Run(ctx) })
 	if p.IsNew {
 		loops.Go(func() { p.arrive(ctx) })
 	}

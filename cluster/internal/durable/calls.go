@@ -43,6 +43,9 @@ func (h *host) onCall(c *wire.Call, header map[string]string, by requester) {
 			known.by = by
 		}
 		known.origin = cmp.Or(known.origin, c.Origin)
+		if g := h.grains[receiverOf(c.Letter)]; g != nil && g.awaitedStart != 0 {
+			h.schedule(g) // the origin may raise its priority
+		}
 		return
 	}
 	if outcome := h.pending.Outcome(key); outcome != nil {

@@ -51,6 +51,7 @@ func (h *host) commit(ctx context.Context, b *store.Batch) error {
 		h.clock.setAfter(now, sent)
 	}
 	h.pending.OnCommitted()
+	h.wakeForWaiting()
 	h.commitTime.add(time.Since(sent))
 	h.mu.Unlock()
 	b.Notify()

@@ -67,12 +67,7 @@ func Keep(ctx actor.Context, state State) {
 	if a.state != nil {
 		a.must("Keep", errors.New("the grain keeps a state already: put all data into one struct"))
 	}
-	a.host.mu.Lock()
-	saved := a.host.pending.State(a.grain.stateKey)
-	a.host.mu.Unlock()
-	if a.turn.hasDeleted {
-		saved = ""
-	}
+	saved := a.load()
 	if err := state.Check(); err != nil {
 		if k := a.host.service.kinds[a.grain.Kind]; k != nil {
 			k.unfitState.Store(&err)
@@ -86,6 +81,23 @@ func Keep(ctx actor.Context, state State) {
 	if saved != "" {
 		a.turn.loaded, _ = state.Encode() // save reports an error
 	}
+}
+
+// load returns the stored state. If that cannot be read, the host ends and the replica reloads
+// itself. The grain is not to blame, so its turn waits for that end, and the next host repeats it.
+func (a *activation) load() string {
+	if a.turn.hasDeleted {
+		return ""
+	}
+	a.host.mu.Lock()
+	stored := a.host.pending.State(a.grain.stateKey)
+	a.host.mu.Unlock()
+	state, err := stored.Read()
+	if err != nil {
+		<-a.host.running.Done()
+		a.must("Keep", err)
+	}
+	return state
 }
 
 // warnOfRisks logs the risks of a kind's state, at its first activation in this process.
@@ -171,6 +183,7 @@ func (a *activation) checkStateless() error {
 func (a *activation) write(state string) {
 	key := a.grain.stateKey
 	a.turn.growth += len(state) - a.storedBytes
+	a.turn.writesState = true
 	a.saved, a.storedBytes = state, len(state)
 	a.turn.add(key.WriteBytes(len(state)), func() { a.host.pending.PutState(key, state) })
 }

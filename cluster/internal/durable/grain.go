@@ -21,6 +21,9 @@ type grain struct {
 	// activation is nil if the next work has to start one.
 	activation *activation
 	admission  admission
+	// awaitedStart is zero unless the grain waits for memory. mayStart is set as that wait ends.
+	awaitedStart priority
+	mayStart     bool
 	// aloneUntil is nil unless the grain is the only one in its process that is admitted.
 	aloneUntil *time.Timer
 	// prefersLetter makes calls and letters take turns.
@@ -55,6 +58,7 @@ func (h *host) schedule(g *grain) {
 	}
 	switch hasWork := h.nextCall(g) >= 0 || h.mayTakeLetter(g); {
 	case h.running.Err() != nil:
+	case a == nil && hasWork && h.mustWaitToStart(g):
 	case a == nil && hasWork:
 		start := h.beginTurn(g)
 		start.isStart, start.isPending = true, true
@@ -62,6 +66,7 @@ func (h *host) schedule(g *grain) {
 			start.watched = h.watchFor(h.firstLetter(g))
 		}
 		g.activation = newActivation(h, g, start)
+		h.chargeStart(g.activation)
 		go g.activation.spawn()
 	case a == nil && len(g.calls)+len(g.letters) == 0 && h.grains[g.Name] == g:
 		delete(h.grains, g.Name)
@@ -87,6 +92,7 @@ func (h *host) mayTakeLetter(g *grain) bool { return g.admission >= admitted && 
 
 // beginTurn returns a turn without a call or a letter.
 func (h *host) beginTurn(g *grain) *turn {
+	h.markBusy(g.activation)
 	h.lastTurn++
 	t := &turn{number: h.lastTurn, grain: g, began: time.Now()}
 	t.marksCalls = h.yielding != nil || g.delaysMarkedCalls(t.began)

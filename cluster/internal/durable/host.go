@@ -41,10 +41,11 @@ type host struct {
 	// callbacks counts the pending callbacks of values, by the turns that have asked for them.
 	callbacks map[*turn]int
 	// calls wait for their turn, or have it, by their keys.
-	calls    map[store.CallKey]*call
-	queue    queue
-	outboxes []outbox
-	lanes    lanes
+	calls     map[store.CallKey]*call
+	queue     queue
+	outboxes  []outbox
+	lanes     lanes
+	residents residents
 	// yielding is nil unless the host prepares a handover.
 	yielding *yielding
 	// memories are the last reports of the processes with little room, by their addresses.
@@ -80,6 +81,7 @@ func (s *Service) lead(partition int, t *store.Table, client *raft.Client, l *le
 	defer s.isolation.forget(h)
 	defer h.stopGrains()
 	defer stop()
+	defer context.AfterFunc(t.Intact(), stop)()
 	if err := h.reviewCrashes(ctx); err != nil {
 		return err
 	}
@@ -101,6 +103,9 @@ func (h *host) stopGrains() {
 	for _, g := range h.grains {
 		if g.pause != nil {
 			g.pause.Stop()
+		}
+		if g.activation != nil {
+			h.discharge(g.activation)
 		}
 		if g.activation != nil && g.activation.hasStarted {
 			g.activation.mailbox.PostSystemMessage(&actor.Stop{})
@@ -128,7 +133,7 @@ func (h *host) handle(request *wire.Request, from *actor.MessageEnvelope) {
 	case *wire.Request_Skip:
 		h.onSkip(body.Skip, by)
 	case *wire.Request_List:
-		h.reply(by, outcomeOf(h.page(body.List, pageGrains)), true)
+		h.onList(body.List, by)
 	case *wire.Request_GetUsage: // it answers also while no commit succeeds
 		h.service.root.Send(by.pid,
 			&wire.Reply{Attempt: by.attempt, Outcome: outcomeOf(h.usage()), IsFinal: true})

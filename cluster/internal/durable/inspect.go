@@ -31,13 +31,16 @@ func (s *Service) Inspect(group string, i grainadmin.Inspection) (grainadmin.Rep
 	if i.Limit <= 0 || i.Limit > reportRows {
 		i.Limit = reportRows
 	}
-	return s.operate(group, func(h *host) (grainadmin.Report, error) { return h.inspect(i) })
+	return s.operate(group, func(h *host, state *store.State) (grainadmin.Report, error) {
+		return h.inspect(i, state)
+	})
 }
 
 // operate calls a function with the lock of a group's host, and waits until all that the function
-// has seen or written is committed.
+// has seen or written is committed. The function may select the state of the one grain in its
+// report, which is then read without the lock.
 func (s *Service) operate(
-	group string, f func(*host) (grainadmin.Report, error),
+	group string, f func(*host, *store.State) (grainadmin.Report, error),
 ) (grainadmin.Report, error) {
 	var h *host
 	for k := range s.slots {
@@ -49,10 +52,15 @@ func (s *Service) operate(
 		return grainadmin.Report{}, raft.ErrNotLeader
 	}
 	committed := make(chan struct{})
+	var selected store.State
 	h.mu.Lock()
-	report, err := f(h)
+	report, err := f(h, &selected)
 	h.pending.AfterCommit(func() { close(committed) })
 	h.mu.Unlock()
+	state, readErr := selected.Read()
+	if err = cmp.Or(err, readErr); state != "" && err == nil {
+		report.Grains[0].Stored = []byte(state)
+	}
 	select {
 	case <-committed:
 		return report, err
@@ -63,7 +71,7 @@ func (s *Service) operate(
 
 var errUnknownRequest = errors.New("the leader does not know this request: upgrade its program")
 
-func (h *host) inspect(i grainadmin.Inspection) (grainadmin.Report, error) {
+func (h *host) inspect(i grainadmin.Inspection, state *store.State) (grainadmin.Report, error) {
 	grain := store.Name{Kind: i.Kind, Identity: *cmp.Or(i.Identity, new(string))}
 	if err := errors.Join(checkName("kind", grain.Kind),
 		checkName("identity", grain.Identity)); err != nil {
@@ -75,6 +83,7 @@ func (h *host) inspect(i grainadmin.Inspection) (grainadmin.Report, error) {
 	case grainadmin.BrokenGrains:
 		return h.inspectBroken(i), nil
 	case grainadmin.State:
+		*state = h.pending.State(grain.StateKey())
 		return h.inspectGrain(grain)
 	case grainadmin.Messages:
 		return h.inspectQueue(i), nil
@@ -127,7 +136,6 @@ func (h *host) grainProblems() map[store.Name]string {
 
 func (h *host) inspectGrain(n store.Name) (grainadmin.Report, error) {
 	g := h.describeGrain(n, h.grainProblems()[n])
-	g.Stored = []byte(h.pending.State(n.StateKey()))
 	if g.StateBytes == 0 && g.Problem == "" && !h.pending.HasReminders(n) && h.grains[n] == nil &&
 		!h.hasFailingLetter(n) {
 		return grainadmin.Report{}, fmt.Errorf("the grain %q of kind %q has no state, reminder "+
@@ -147,7 +155,7 @@ func (h *host) hasFailingLetter(n store.Name) bool {
 
 func (h *host) describeGrain(n store.Name, problem string) grainadmin.Grain {
 	return grainadmin.Grain{
-		Kind: n.Kind, Identity: n.Identity, StateBytes: len(h.pending.State(n.StateKey())),
+		Kind: n.Kind, Identity: n.Identity, StateBytes: h.pending.StateBytes(n.StateKey()),
 		Problem: problem,
 	}
 }

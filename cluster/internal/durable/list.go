@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
@@ -14,14 +15,37 @@ import (
 // only briefly, and fits into a frame of remoting.
 const pageGrains, pageBytes = 2048, 256 << 10
 
-// page returns the next grains of a kind that have a state or a reminder. The caller holds mu.
+// onList reads the states of a page without mu, which the caller holds.
+func (h *host) onList(list *wire.List, by requester) {
+	page := h.page(list, pageGrains)
+	states := make([]store.State, len(page.Identities))
+	for k, identity := range page.Identities {
+		states[k] = h.pending.State(store.Name{Kind: list.Kind, Identity: identity}.StateKey())
+	}
+	go func() {
+		isComplete := true
+		for _, stored := range states {
+			state, err := stored.Read()
+			page.States, isComplete = append(page.States, []byte(state)), isComplete && err == nil
+		}
+		if !isComplete {
+			return // the caller asks the next host
+		}
+		outcome := outcomeOf(page)
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.reply(by, outcome, true)
+	}()
+}
+
+// page returns the next grains of a kind that have a state or a reminder, without their states. The
+// caller holds mu.
 func (h *host) page(list *wire.List, grainsMax int) *wire.Page {
 	page, bytes := &wire.Page{Partitions: uint32(len(h.service.slots))}, 0
 	for n := range h.pending.Grains(list.Kind, list.From) {
-		state := h.pending.State(n.StateKey())
 		page.Identities = append(page.Identities, n.Identity)
-		page.States = append(page.States, []byte(state))
-		if bytes += len(n.Key()) + len(state); bytes >= pageBytes || len(page.States) == grainsMax {
+		bytes += len(n.Key()) + h.pending.StateBytes(n.StateKey())
+		if bytes >= pageBytes || len(page.Identities) == grainsMax {
 			page.Next = n.Cursor()
 			break
 		}

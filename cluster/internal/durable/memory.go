@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -40,12 +41,21 @@ type memory struct {
 	memlimit.Limits
 	// stored is the size of the replicas. Waiting messages take the part messages.
 	stored, messages int64
-	reportedAt       time.Time
+	// isVolumeShort: the process keeps states on disk, and has no space for more.
+	isVolumeShort bool
+	reportedAt    time.Time
 }
 
 func (m memory) room() int64 { return m.Lowest() / roomDivisor }
 
 func (m memory) isFull() bool { return m.Hard > 0 && m.stored >= m.Hard/roomDivisor }
+
+// refusesGrowth reports whether the process has no place for further data.
+func (m memory) refusesGrowth() bool { return m.isFull() || m.isVolumeShort }
+
+// refusesStates reports whether the process cannot even replace a state. On a short volume, the new
+// state may have to stay in memory.
+func (m memory) refusesStates() bool { return m.isFull() && m.isVolumeShort }
 
 func (m memory) isShort() bool { return m.Lowest() > 0 && m.stored >= m.room()/100*warningPercent }
 
@@ -57,6 +67,9 @@ func (m memory) problem(process string) string {
 		remedy = ": most of it is messages that wait, so send fewer until the grains have caught up"
 	}
 	switch {
+	case m.isVolumeShort:
+		return fmt.Sprintf("the volume of %s has no space for further states of durable grains, "+
+			"so they cannot grow: enlarge the volume, add processes, or delete grains", process)
 	case m.isFull():
 		return fmt.Sprintf("the durable grains in %s have filled its "+room+
 			", so they cannot grow"+remedy, process, m.Hard/roomDivisor>>20)
@@ -69,10 +82,11 @@ func (m memory) problem(process string) string {
 
 func (s *Service) memory() memory {
 	m := memory{Limits: memlimit.Limits{Hard: s.hardLimit.Load(), Soft: s.softLimit.Load()}}
+	m.isVolumeShort = s.isVolumeShort()
 	for k := range s.slots {
 		if t := s.slots[k].table.Load(); t != nil {
 			c := t.Counts()
-			m.stored, m.messages = m.stored+c.Bytes, m.messages+c.QueuedBytes+c.OutboxBytes
+			m.stored, m.messages = m.stored+c.MemoryBytes, m.messages+c.QueuedBytes+c.OutboxBytes
 		}
 	}
 	return m
@@ -85,26 +99,40 @@ func (s *Service) Stored() (bytes, room int64) {
 	return m.stored, m.room()
 }
 
-// CheckRoom returns an error if the room of this process is full.
-func (s *Service) CheckRoom() error {
-	if s.hardLimit.Load() == 0 {
+// CheckRoom returns an error if this process has no place for further data.
+func (s *Service) CheckRoom() error { return s.check(memory.refusesGrowth) }
+
+func (s *Service) check(refuses func(memory) bool) error {
+	if s.hardLimit.Load() == 0 && !s.isVolumeShort() {
 		return nil
 	}
-	if m := s.memory(); m.isFull() {
+	if m := s.memory(); refuses(m) {
 		return errors.New(m.problem("the process at " + s.system.Address()))
 	}
 	return nil
 }
 
-// WatchMemory reports a shortage to the hosts of this process's copies, and stops idle grains
+// Run does the background work of a process that has replicas, until ctx ends.
+func (s *Service) Run(ctx context.Context) {
+	var loops sync.WaitGroup
+	if s.StatesOnDisk {
+		loops.Go(func() { s.limitActivations(ctx) })
+		loops.Go(func() { s.compact(ctx) })
+	}
+	s.watchMemory(ctx)
+	loops.Wait()
+}
+
+// watchMemory reports a shortage to the hosts of this process's copies, and stops idle grains
 // that fill the heap, until ctx ends.
-func (s *Service) WatchMemory(ctx context.Context) {
+func (s *Service) watchMemory(ctx context.Context) {
 	ticker := time.NewTicker(memoryPause)
 	defer ticker.Stop()
 	for former := ""; ctx.Err() == nil; {
 		limits := s.MemoryLimits()
 		s.hardLimit.Store(limits.Hard)
 		s.softLimit.Store(limits.Soft)
+		s.active.setLimit(limits.Lowest())
 		m := s.memory()
 		problem := m.problem("this process")
 		if problem != "" && problem != former {
@@ -130,7 +158,7 @@ func (s *Service) reportMemory(m memory) {
 	report := &wire.Request_Memory{
 		Memory: &wire.Memory{
 			Address: own.Address, Stored: m.stored, Limit: m.Hard, SoftLimit: m.Soft,
-			Messages: m.messages,
+			Messages: m.messages, IsVolumeShort: m.isVolumeShort,
 		},
 	}
 	for k, route := range s.routes.Load().hosts {
@@ -144,7 +172,9 @@ func (s *Service) reportMemory(m memory) {
 // onMemory is called with mu held, as the other methods of the host in this file are.
 func (h *host) onMemory(report *wire.Memory) {
 	limits := memlimit.Limits{Hard: report.Limit, Soft: report.SoftLimit}
-	h.memories[report.Address] = memory{limits, report.Stored, report.Messages, time.Now()}
+	h.memories[report.Address] = memory{
+		limits, report.Stored, report.Messages, report.IsVolumeShort, time.Now(),
+	}
 	// The outcomes of old calls leave only with other writes, and there may be none any more.
 	if h.pending.HasExpiredOutcomes(h.clock.now()) {
 		h.stamp()
@@ -160,28 +190,33 @@ func (h *host) forgetOldMemories() {
 // checkRoom returns an error if a turn would make the partition grow, and a copy has no room. A
 // grain with a state may always start, so that it can be read and deleted.
 func (h *host) checkRoom(t *turn) error {
-	if t.growth <= 0 || t.hasDeleted || t.isStart && h.pending.State(t.grain.stateKey) != "" {
+	switch {
+	case t.hasDeleted:
+		return nil
+	case t.growth <= 0 && t.writesState && !t.isStart && len(h.memories) > 0:
+		return h.checkCopies(memory.refusesStates)
+	case t.growth <= 0, t.isStart && h.pending.StateBytes(t.grain.stateKey) > 0:
 		return nil
 	}
-	if err := h.checkCopies(); err != nil && !h.mayOverdraw(t) {
+	if err := h.checkCopies(memory.refusesGrowth); err != nil && !h.mayOverdraw(t) {
 		return err
 	}
 	return nil
 }
 
-func (h *host) checkCopies() error {
+func (h *host) checkCopies(refuses func(memory) bool) error {
 	h.forgetOldMemories()
 	for address, m := range h.memories {
-		if m.isFull() && address != h.service.system.Address() {
+		if refuses(m) && address != h.service.system.Address() {
 			return errors.New(m.problem("the process at " + address))
 		}
 	}
-	return h.service.CheckRoom()
+	return h.service.check(refuses)
 }
 
 func (h *host) hasRoomForMail(mail *wire.Mail) bool {
 	return h.table.Counts().QueuedBytes < queuedBytesWhenFull || h.acceptsOverdraft(mail) ||
-		h.checkCopies() == nil
+		h.checkCopies(memory.refusesGrowth) == nil
 }
 
 // shortages returns the problems of the processes with little room.

@@ -20,7 +20,7 @@ const overdraftBytesMax = 512 << 10
 // mayOverdraw reports whether a turn may commit although the budget is full, and then sets the
 // level of its messages. The caller holds mu, as for the other methods of this file.
 func (h *host) mayOverdraw(t *turn) bool {
-	if t.isStart && h.mayTakeLetter(t.grain) { // the letter's turn will free more than the start adds
+	if t.isStart && h.mayTakeLetter(t.grain) { // it may add what the letter's turn will free
 		_, letter := h.firstLetter(t.grain)
 		return t.growth < store.LetterBytes(letter)
 	}

@@ -15,10 +15,12 @@ import (
 
 // Change implements [grainadmin.Server].
 func (s *Service) Change(group string, c grainadmin.Change) (grainadmin.Report, error) {
-	report, err := s.operate(group, func(h *host) (grainadmin.Report, error) {
+	grain := store.Name{Kind: c.Kind, Identity: c.Identity}
+	report, err := s.operate(group, func(h *host, state *store.State) (grainadmin.Report, error) {
 		switch c.Action {
 		case grainadmin.Restart, grainadmin.Delete:
-			return h.changeGrain(c.Action, store.Name{Kind: c.Kind, Identity: c.Identity})
+			*state = h.pending.State(grain.StateKey())
+			return h.changeGrain(c.Action, grain)
 		case grainadmin.Retry, grainadmin.Skip, grainadmin.Drop:
 			return h.changeLetter(c.Action, c.ID)
 		}
@@ -88,7 +90,8 @@ func (h *host) abandon(g *grain) {
 	if a == nil {
 		return
 	}
-	a.isAbandoned, g.activation = true, nil
+	a.isAbandoned = true
+	a.detach()
 	if a.hasStarted {
 		a.mailbox.PostSystemMessage(&actor.Stop{})
 	}

@@ -1,7 +1,6 @@
 package durable
 
 import (
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -13,8 +12,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 
-	"example.com/raftactor"
-	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/chain"
 	"example.com/raftactor/cluster/internal/durable/memlimit"
 	"example.com/raftactor/cluster/internal/durable/store"
@@ -38,6 +35,8 @@ type Config struct {
 	Logger   *slog.Logger
 	// StrictFields discards a turn that may misplace a field which the program does not know.
 	StrictFields bool
+	// StatesOnDisk keeps the larger states in scratch files, and limits the active grains.
+	StatesOnDisk bool
 	// MemoryLimits returns the present limits of the process.
 	MemoryLimits func() memlimit.Limits
 	// IsOrdinary reports whether the grains of a kind run outside of the partitions at present.
@@ -67,6 +66,9 @@ type Service struct {
 	// kinds has an entry for each of Kinds.
 	kinds     map[string]*kind
 	isolation isolation
+	// active is used only with StatesOnDisk. scratch is nil until such a replica has started.
+	active  activeBudget
+	scratch atomic.Pointer[hooks.Scratch]
 	// hardLimit and softLimit are the last result of MemoryLimits.
 	hardLimit, softLimit atomic.Int64
 	// idle is nil outside of a simulation.
@@ -84,6 +86,9 @@ type kind struct {
 	// unfitState is the reason why the type of the state cannot be saved, or nil.
 	unfitState     atomic.Pointer[error]
 	areRisksLogged atomic.Bool
+	// firstStateBytes is near the largest state that new grains have recently had after their first
+	// message, or zero before the first such message.
+	firstStateBytes atomic.Int64
 }
 
 // A slot is the place of a partition's host in this process.
@@ -136,6 +141,8 @@ func NewService(c *cluster.Cluster, config Config) *Service {
 		kit: hooks.KitOf(c.ActorSystem),
 	}
 	s.isolation.admitted = map[*host]int{}
+	s.active.woken = make(chan struct{}, 1)
+	s.active.setLimit(0)
 	for _, name := range config.Kinds {
 		s.kinds[name] = &kind{}
 	}
@@ -184,45 +191,6 @@ func (s *Service) checkDurable(kind string) error {
 	}
 	return fmt.Errorf("the process at %s lacks this kind in Options.Durable: give all members the "+
 		"same kinds", s.system.Address())
-}
-
-// Open opens this process's member of a partition, which hosts the grains whenever it leads.
-func (s *Service) Open(
-	partition int, group string, o raftactor.Options,
-) (*raftactor.Member, error) {
-	var current atomic.Pointer[store.Table]
-	slot := &s.slots[partition]
-	persystem.SetManaged(s.system, group)
-	m, err := raftactor.OpenMachine(s.system, group, o, func() raft.Machine {
-		t := store.NewTable()
-		current.Store(t)
-		slot.table.Store(t)
-		return machine{t, slot}
-	})
-	if err != nil {
-		return nil, err
-	}
-	go func() {
-		<-m.Done()
-		slot.table.CompareAndSwap(current.Load(), nil)
-	}()
-	_, err = m.WhileLeading(func(l *leadership) *actor.Props {
-		return actor.PropsFromFunc(func(ctx actor.Context) {
-			if _, ok := ctx.Message().(*actor.Started); !ok {
-				return
-			}
-			err := s.lead(partition, current.Load(), m.Client(), l)
-			if l.Context().Err() == nil && !errors.Is(err, raft.ErrFenced) {
-				s.Logger.Warn("the durable grains of a partition start again",
-					"partition", partition, "error", err)
-			}
-			ctx.Stop(ctx.Self())
-		})
-	})
-	if errors.Is(err, raft.ErrStopped) { // the member has failed already, as its Done shows
-		err = nil
-	}
-	return m, err
 }
 
 // CountGrains returns the number of activations that have not stopped.

@@ -97,12 +97,14 @@ func (h *host) extendFollowUps(g *grain) {
 type machine struct {
 	*store.Table
 	slot *slot
+	// setScratch is nil if the states stay in memory.
+	setScratch func(hooks.Scratch)
 }
 
 var _ hooks.Provider = machine{}
 
 // SetHooks implements [hooks.Provider].
-func (m machine) SetHooks(h *hooks.Machine) { h.Yielder = m }
+func (m machine) SetHooks(h *hooks.Machine) { h.Yielder, h.SetScratch = m, m.setScratch }
 
 // PrepareToYield implements [hooks.Yielder].
 func (m machine) PrepareToYield() (isReady bool) {

@@ -2,13 +2,18 @@ package store
 
 import "strings"
 
-// rowMemoryBytes is about the memory that a row needs besides its key and its value.
-const rowMemoryBytes = 64
+const (
+	// rowMemoryBytes is about the memory that a row needs besides its key and its value.
+	rowMemoryBytes = 64
+	// placeMemoryBytes is about the memory for the place of a state, and for one that is garbage.
+	placeMemoryBytes = 112
+)
 
 // Counts summarizes the rows of a table.
 type Counts struct {
-	// Bytes is about the memory of all rows.
-	Bytes int64
+	// Bytes is about the memory that all rows would need without scratch files. MemoryBytes is the
+	// memory that they do need, and OnDiskBytes is the size of the states in those files.
+	Bytes, MemoryBytes, OnDiskBytes int64
 	// Grains is the number of grains that have a state.
 	Grains int64
 	// Messages is the number of messages of Tell in the queue and in the outboxes. QueuedBytes and
@@ -16,18 +21,27 @@ type Counts struct {
 	Messages, QueuedBytes, OutboxBytes int64
 
 	overdrafts overdrafts
+	// movableBytes is the size of the states in memory that could be in scratch files.
+	movableBytes int64
 }
 
 // add counts a row if sign is 1, and uncounts it if sign is -1. It ignores an empty value.
-func (c *Counts) add(key, value string, sign int64) {
-	if value == "" {
+func (c *Counts) add(key string, v value, sign int64) {
+	if v == (value{}) {
 		return
 	}
-	bytes := sign * int64(len(key)+len(value)+rowMemoryBytes)
+	bytes := sign * int64(len(key)+v.size()+rowMemoryBytes)
 	c.Bytes += bytes
-	c.overdrafts.add(key, value, sign)
+	c.MemoryBytes += sign * int64(len(key)+len(v.text)+rowMemoryBytes)
+	if v.place != nil {
+		c.MemoryBytes += sign * placeMemoryBytes
+		c.OnDiskBytes += sign * int64(v.size())
+	} else if isMovable(key, v) {
+		c.movableBytes += sign * int64(v.size())
+	}
+	c.overdrafts.add(key, v.text, sign)
 	switch {
-	case strings.HasPrefix(key, stateRow):
+	case isStateKey(key):
 		c.Grains += sign
 	case strings.HasPrefix(key, outboxRow):
 		c.Messages += sign

@@ -9,5 +9,8 @@
 // are not committed yet. Its methods read and write each kind of row, and collect the writes in
 // batches. Each [Batch] becomes one command.
 //
+// A table can keep its larger states in scratch files instead of memory. That changes no command
+// and no snapshot.
+//
 // All times are nanoseconds since 1970, by the clock of the partition's commands.
 package store

@@ -1,6 +1,9 @@
 package store
 
-import "iter"
+import (
+	"iter"
+	"strings"
+)
 
 // A Name identifies a grain.
 type Name struct{ Kind, Identity string }
@@ -27,8 +30,18 @@ func (k StateKey) WriteBytes(stateBytes int) int {
 	return len(k.key) + stateBytes + rowOverheadBytes
 }
 
-// State returns the encoded state of a grain, or "" if it has none.
-func (p *Pending) State(k StateKey) string { return p.rows.get(k.key) }
+func isStateKey(key string) bool { return strings.HasPrefix(key, stateRow) }
+
+// State returns the state of a grain, which is empty if the grain has none.
+func (p *Pending) State(k StateKey) State {
+	if v := p.rows.value(k.key); v.place == nil {
+		return State{value: v}
+	}
+	return p.table.state(k.key) // the state is committed, and may have moved since
+}
+
+// StateBytes returns the size of a grain's state, or zero if it has none.
+func (p *Pending) StateBytes(k StateKey) int { return p.rows.value(k.key).size() }
 
 // PutState replaces the state of a grain. An empty state deletes it.
 func (p *Pending) PutState(k StateKey, state string) { p.put(k.key, state) }
@@ -37,7 +50,7 @@ func (p *Pending) PutState(k StateKey, state string) { p.put(k.key, state) }
 func (p *Pending) IsStateCommitted(k StateKey) bool { return p.isCommitted(k.key) }
 
 // HasState reports whether a grain has a committed state.
-func (t *Table) HasState(k StateKey) bool { return t.get(k.key) != "" }
+func (t *Table) HasState(k StateKey) bool { return t.value(k.key).size() > 0 }
 
 // Cursor returns the position in [Pending.Grains] that follows the grain. It sorts after the keys
 // of the grain's reminders, because their names are UTF-8, and cannot begin with this byte.

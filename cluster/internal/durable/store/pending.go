@@ -1,5 +1,7 @@
 package store
 
+import "slices"
+
 const (
 	// TurnBytesMax limits the writes between two calls of [Pending.BeginWrites]. A batch accepts
 	// further turns only below batchBytes, so the sum stays below the size limit of a command.
@@ -8,7 +10,7 @@ const (
 	// rowOverheadBytes is above the bytes that a command needs for the two lengths of a row.
 	rowOverheadBytes = 8
 	// unsharedBytesMax is the amount of committed writes after which a Pending copies its table
-	// again, so that both share their memory.
+	// again, so that both share their memory. With scratch files it does so after batchBytes.
 	unsharedBytesMax = 4 << 20
 )
 
@@ -78,7 +80,7 @@ func (p *Pending) IsBacklogged() bool { return len(p.batches) > 2 }
 func (p *Pending) IsEmpty() bool { return len(p.batches) == 1 && p.last().isEmpty() }
 
 // put writes a row. An empty value deletes it.
-func (p *Pending) put(key, value string) {
+func (p *Pending) put(key, text string) {
 	b := p.last()
 	if b.rows == nil {
 		b.rows = map[string]string{}
@@ -86,15 +88,24 @@ func (p *Pending) put(key, value string) {
 	if former, ok := b.rows[key]; ok {
 		b.bytes -= len(key) + len(former) + rowOverheadBytes
 	}
-	b.rows[key] = value
-	b.bytes += len(key) + len(value) + rowOverheadBytes
-	p.overdrafts.add(key, p.rows.set(key, value), -1)
-	p.overdrafts.add(key, value, 1)
+	b.rows[key] = text
+	b.bytes += len(key) + len(text) + rowOverheadBytes
+	p.overdrafts.add(key, p.rows.set(key, value{text: text}).text, -1)
+	p.overdrafts.add(key, text, 1)
 	p.Wake()
 }
 
 // isCommitted reports whether the table has the latest value of a row.
-func (p *Pending) isCommitted(key string) bool { return p.rows.get(key) == p.table.get(key) }
+func (p *Pending) isCommitted(key string) bool {
+	latest, committed := p.rows.value(key), p.table.value(key)
+	if latest.place == nil && committed.place == nil {
+		return latest.text == committed.text
+	}
+	return !slices.ContainsFunc(p.batches, func(b *Batch) bool {
+		_, isWritten := b.rows[key]
+		return isWritten
+	})
+}
 
 // AfterCommit has [Batch.Notify] call f when all writes so far are committed, and no other leader
 // can have begun before this call.
@@ -131,13 +142,17 @@ func (p *Pending) Next() *Batch {
 func (p *Pending) OnCommitted() {
 	p.unsharedBytes += p.batches[0].bytes
 	p.batches[0], p.batches = nil, p.batches[1:]
-	if p.unsharedBytes < unsharedBytesMax {
+	limit := unsharedBytesMax
+	if p.table.scratch != nil {
+		limit = batchBytes
+	}
+	if p.unsharedBytes < limit {
 		return
 	}
 	p.rows, p.unsharedBytes = p.table.copy(), 0
 	for _, b := range p.batches {
-		for key, value := range b.rows {
-			p.rows.set(key, value)
+		for key, text := range b.rows {
+			p.rows.set(key, value{text: text})
 		}
 	}
 }

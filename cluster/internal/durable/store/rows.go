@@ -32,32 +32,48 @@ const nonEmpty = "="
 const numberBytes = 8
 
 // rows is an ordered map whose copy takes constant time. It has no empty values.
-type rows struct{ tree *btree.Map[string, string] }
+type rows struct{ tree *btree.Map[string, value] }
 
-func newRows() rows { return rows{new(btree.Map[string, string])} }
-
-// get returns "" for a row that is missing.
-func (r rows) get(key string) string {
-	value, _ := r.tree.Get(key)
-	return value
+// A value has either the text of a row, or the place of a state in a scratch file.
+type value struct {
+	text  string
+	place *place
 }
 
+func (v value) size() int {
+	if v.place != nil {
+		return int(v.place.size)
+	}
+	return len(v.text)
+}
+
+func newRows() rows { return rows{new(btree.Map[string, value])} }
+
+// value returns the zero value for a row that is missing.
+func (r rows) value(key string) value {
+	v, _ := r.tree.Get(key)
+	return v
+}
+
+// get returns the text of a row, or "".
+func (r rows) get(key string) string { return r.value(key).text }
+
 // set deletes the row if the value is empty. It returns the former value.
-func (r rows) set(key, value string) (former string) {
-	if value == "" {
+func (r rows) set(key string, v value) (former value) {
+	if v == (value{}) {
 		former, _ = r.tree.Delete(key)
 	} else {
-		former, _ = r.tree.Set(key, value)
+		former, _ = r.tree.Set(key, v)
 	}
 	return former
 }
 
-// scan yields the rows whose keys have the prefix and are not below from. The loop must change no
-// row.
+// scan yields the key and the text of the rows whose keys have the prefix and are not below from.
+// The loop must change no row.
 func (r rows) scan(prefix, from string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
-		r.tree.Ascend(max(prefix, from), func(key, value string) bool {
-			return strings.HasPrefix(key, prefix) && yield(key, value)
+		r.tree.Ascend(max(prefix, from), func(key string, v value) bool {
+			return strings.HasPrefix(key, prefix) && yield(key, v.text)
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	raft "example.com/raftactor/actor"
 )
@@ -14,15 +15,34 @@ import (
 const rowBytesMax = 16 << 20
 
 // Snapshot implements [raft.Machine].
-func (t *Table) Snapshot() (raft.View, error) { return snapshot{t.copy()}, nil }
+func (t *Table) Snapshot() (raft.View, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.isClosed {
+		return nil, errClosed
+	}
+	for _, f := range t.files {
+		f.acquire()
+	}
+	return &snapshot{t, t.rows.copy(), slices.Clone(t.files)}, nil
+}
 
-type snapshot struct{ rows }
+type snapshot struct {
+	table *Table
+	rows  rows
+	files []*file
+}
 
 // Release implements [raft.View].
-func (snapshot) Release() {}
+func (s *snapshot) Release() {
+	for _, f := range s.files {
+		f.release()
+	}
+	s.files = nil
+}
 
 // WriteTo implements [raft.View].
-func (s snapshot) WriteTo(w io.Writer) (written int64, err error) {
+func (s *snapshot) WriteTo(w io.Writer) (written int64, err error) {
 	const bufferBytes = 64 << 10
 	var buffer []byte
 	flush := func() bool {
@@ -31,36 +51,70 @@ func (s snapshot) WriteTo(w io.Writer) (written int64, err error) {
 		written, buffer = written+int64(n), buffer[:0]
 		return err == nil
 	}
-	for key, value := range s.scan("", "") {
-		buffer = appendText(appendText(buffer, key), value)
-		if len(buffer) >= bufferBytes && !flush() {
-			return written, err
+	s.rows.tree.Scan(func(key string, v value) bool {
+		buffer = binary.AppendUvarint(appendText(buffer, key), uint64(v.size()))
+		if buffer = append(buffer, v.text...); v.place != nil {
+			start := len(buffer)
+			buffer = append(buffer, make([]byte, v.size())...)
+			err = s.table.read(buffer[start:], true, v.place)
 		}
+		return err == nil && (len(buffer) < bufferBytes || flush())
+	})
+	if err == nil {
+		flush()
 	}
-	flush()
 	return written, err
 }
 
 // Restore implements [raft.Machine].
 func (t *Table) Restore(state io.Reader) error {
-	restored, r := newRows(), bufio.NewReader(state)
-	var counts Counts
-	for {
-		if _, err := r.Peek(1); err == io.EOF {
-			break
-		}
-		key, keyErr := readText(r)
-		value, valueErr := readText(r)
-		if err := errors.Join(keyErr, valueErr); err != nil {
-			return fmt.Errorf("reading row %d of a partition: %w", restored.tree.Len()+1, err)
-		}
-		restored.tree.Load(key, value)
-		counts.add(key, value, 1)
+	restored := NewTable()
+	restored.UseScratch(t.scratch, t.logger)
+	defer restored.Close()
+	if err := restored.load(bufio.NewReader(state)); err != nil {
+		return err
 	}
+	t.appending.Lock()
+	defer t.appending.Unlock()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.rows, t.counts = restored, counts
+	if t.isClosed {
+		return errClosed
+	}
+	t.dropFiles()
+	t.rows, t.counts = restored.rows, restored.counts
+	t.files, t.newest, t.fileBytes = restored.files, restored.newest, restored.fileBytes
+	restored.files = nil
+	t.updateClaim()
 	return nil
+}
+
+// load fills a new table that no other goroutine knows. It fails if the states cannot be moved out,
+// because they need not fit into memory.
+func (t *Table) load(r *bufio.Reader) error {
+	var moves []move
+	for {
+		_, end := r.Peek(1)
+		if t.scratch != nil && (end == io.EOF || t.counts.movableBytes >= stepBytes) {
+			if err := t.moveOut(moves, true); err != nil {
+				return fmt.Errorf("writing the states of durable grains to the volume: %w", err)
+			}
+			moves = moves[:0]
+		}
+		if end == io.EOF {
+			return nil
+		}
+		key, keyErr := readText(r)
+		text, textErr := readText(r)
+		if err := errors.Join(keyErr, textErr); err != nil {
+			return fmt.Errorf("reading row %d of a partition: %w", t.rows.tree.Len()+1, err)
+		}
+		v := value{text: text}
+		t.rows.tree.Load(key, v)
+		if t.counts.add(key, v, 1); t.scratch != nil && isMovable(key, v) {
+			moves = append(moves, move{key, v})
+		}
+	}
 }
 
 func readText(r *bufio.Reader) (string, error) {

@@ -2,11 +2,15 @@ package store
 
 import (
 	"bytes"
+	"context"
+	"log/slog"
 	"strconv"
 	"sync"
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/platform/locks"
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
@@ -30,17 +34,49 @@ func ParseResult(result []byte) (epoch, time uint64) {
 
 // A Table is the [raft.Machine] of a partition. It is safe for concurrent use.
 type Table struct {
+	// scratch is nil if all states stay in memory.
+	scratch hooks.Scratch
+	logger  *slog.Logger
+	intact  context.Context
+	fail    context.CancelCauseFunc
+
+	// appending is held during a write to the newest file, and is taken before mu.
+	appending locks.Mutex
+	// isFailing: the last write has failed. Guarded by appending.
+	isFailing bool
+
 	mu sync.Mutex
 	// Guarded by mu.
+
 	rows   rows
 	counts Counts
+	// files includes newest, which takes the next states. That is nil after a file has filled up.
+	files  []*file
+	newest *file
+	// fileBytes is the size of the files, and claim their growth that the store expects.
+	fileBytes, claim int64
+	isClosed         bool
 }
 
 // NewTable returns an empty table.
-func NewTable() *Table { return &Table{rows: newRows()} }
+func NewTable() *Table {
+	t := &Table{rows: newRows()}
+	t.intact, t.fail = context.WithCancelCause(context.Background())
+	return t
+}
 
 // Apply implements [raft.Machine].
 func (t *Table) Apply(c raft.Command) ([]byte, error) {
+	result, moves := t.apply(c)
+	if t.scratch != nil {
+		_ = t.moveOut(moves, false) // Compact tries again
+		t.keepUp()
+	}
+	return result, nil
+}
+
+// apply also returns the new states that belong into a file.
+func (t *Table) apply(c raft.Command) (result []byte, moves []move) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := uint64(c.Time.UnixNano())
@@ -48,32 +84,47 @@ func (t *Table) Apply(c raft.Command) ([]byte, error) {
 		return t.hold(now, string(duration)), nil
 	}
 	if batch, ok := bytes.CutPrefix(c.Data, []byte(writeCommand)); ok {
-		t.write(batch)
+		moves = t.write(batch)
 	} else if string(c.Data) == beginCommand {
 		t.set(epochRow, number(uint64(c.Index)))
 	} else {
 		return nil, nil
 	}
-	return []byte(t.rows.get(epochRow) + number(now)), nil
+	return []byte(t.rows.get(epochRow) + number(now)), moves
 }
 
-// set is called with mu held, as write and hold are.
-func (t *Table) set(key, value string) {
-	t.counts.add(key, t.rows.set(key, value), -1)
-	t.counts.add(key, value, 1)
+// set is called with mu held, as the next three methods are.
+func (t *Table) set(key, text string) { t.setValue(key, value{text: text}) }
+
+func (t *Table) setValue(key string, v value) {
+	former := t.rows.set(key, v)
+	t.counts.add(key, former, -1)
+	t.counts.add(key, v, 1)
+	if p := v.place; p != nil {
+		p.file.liveBytes += int64(p.size)
+	}
+	if p := former.place; p != nil {
+		p.file.liveBytes -= int64(p.size)
+		t.dropIfUnused(p.file)
+	}
 }
 
-func (t *Table) write(batch []byte) {
+func (t *Table) write(batch []byte) (moves []move) {
 	batch, isCurrent := bytes.CutPrefix(batch, []byte(t.rows.get(epochRow)))
 	for isCurrent && len(batch) > 0 {
 		key, rest, _ := cutText(batch)
-		value, rest, ok := cutText(rest)
+		text, rest, ok := cutText(rest)
 		if !ok {
-			return
+			break
 		}
-		t.set(string(key), string(value))
+		m := move{string(key), value{text: string(text)}}
+		if t.setValue(m.key, m.from); t.scratch != nil && isMovable(m.key, m.from) {
+			moves = append(moves, m)
+		}
 		batch = rest
 	}
+	t.updateClaim()
+	return moves
 }
 
 // hold returns a result that changes whenever the partition accepts mail.
@@ -100,10 +151,12 @@ func (t *Table) Counts() Counts {
 	return t.counts
 }
 
-func (t *Table) get(key string) string {
+func (t *Table) get(key string) string { return t.value(key).text }
+
+func (t *Table) value(key string) value {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.rows.get(key)
+	return t.rows.value(key)
 }
 
 func (t *Table) copy() rows {

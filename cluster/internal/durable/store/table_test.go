@@ -21,6 +21,7 @@ func apply(t *testing.T, to *Table, index raft.Index, command string) string {
 func snapshotOf(t *testing.T, from *Table) string {
 	t.Helper()
 	view, _ := from.Snapshot()
+	defer view.Release()
 	var data bytes.Buffer
 	if _, err := view.WriteTo(&data); err != nil {
 		t.Fatal(err)

@@ -1004,7 +1004,9 @@ type Memory struct {
 	Limit     int64 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
 	SoftLimit int64 `protobuf:"varint,4,opt,name=soft_limit,json=softLimit,proto3" json:"soft_limit,omitempty"`
 	// The part of stored that waiting messages take.
-	Messages      int64 `protobuf:"varint,5,opt,name=messages,proto3" json:"messages,omitempty"`
+	Messages int64 `protobuf:"varint,5,opt,name=messages,proto3" json:"messages,omitempty"`
+	// The process keeps states on disk, and its volume has no space for more. Release 0.9 ignores it.
+	IsVolumeShort bool `protobuf:"varint,6,opt,name=is_volume_short,json=isVolumeShort,proto3" json:"is_volume_short,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1072,6 +1074,13 @@ func (x *Memory) GetMessages() int64 {
 		return x.Messages
 	}
 	return 0
+}
+
+func (x *Memory) GetIsVolumeShort() bool {
+	if x != nil {
+		return x.IsVolumeShort
+	}
+	return false
 }
 
 type Reply struct {
@@ -1284,14 +1293,15 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\vwaiting_age\x18\x04 \x01(\x03R\n" +
 	"waitingAge\x12\x14\n" +
 	"\x05turns\x18\x05 \x01(\x03R\x05turns\x12'\n" +
-	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"\x8b\x01\n" +
+	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"\xb3\x01\n" +
 	"\x06Memory\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x16\n" +
 	"\x06stored\x18\x02 \x01(\x03R\x06stored\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\x03R\x05limit\x12\x1d\n" +
 	"\n" +
 	"soft_limit\x18\x04 \x01(\x03R\tsoftLimit\x12\x1a\n" +
-	"\bmessages\x18\x05 \x01(\x03R\bmessages\"\x8d\x02\n" +
+	"\bmessages\x18\x05 \x01(\x03R\bmessages\x12&\n" +
+	"\x0fis_volume_short\x18\x06 \x01(\bR\risVolumeShort\"\x8d\x02\n" +
 	"\x05Reply\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\x04R\aattempt\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x04R\x04time\x12:\n" +

@@ -1,0 +1,273 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+
+	"example.com/raftactor/internal/engine/hooks"
+)
+
+// A table can move its larger states to scratch files, and keep only their places in memory. The
+// log and the snapshots remain the truth, and each start writes the files anew. So a state that
+// cannot be written stays in memory, and a file that cannot be read only costs a reload.
+//
+// States are appended to the newest file, and never change there. A file is deleted when no row and
+// no reader needs it. compaction.go moves the remaining states out of files that are mostly
+// garbage.
+//
+// The raft actor takes the locks of the leader and of the table, so neither is held for I/O.
+
+const (
+	// movedBytesMin is the size from which a state is worth a read. Its row stays in memory anyway.
+	movedBytesMin = 512
+	// A file is full at an eighth of the table's states, within these limits.
+	fileBytesMin, fileBytesMax = 2 << 20, 256 << 20
+)
+
+var (
+	castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+	errCorrupted = errors.New("the checksum is wrong")
+	errClosed    = errors.New("the replica has stopped")
+)
+
+// A place is where a file has the state of a row. It never changes.
+type place struct {
+	key       string
+	file      *file
+	offset    int64
+	size, sum uint32
+}
+
+// A file is one scratch file of a table.
+type file struct {
+	hooks.ScratchFile
+	// users counts the readers, and the table for as long as it lists the file.
+	users atomic.Int64
+
+	// The table's lock guards the other fields.
+
+	// size includes liveBytes, the size of the states that rows refer to.
+	size, liveBytes int64
+	// places includes those that are garbage, until the compaction has passed them.
+	places []*place
+}
+
+func (f *file) acquire() { f.users.Add(1) }
+
+func (f *file) release() {
+	if f.users.Add(-1) == 0 {
+		f.Remove()
+	}
+}
+
+// UseScratch makes the table keep its larger states in files. It precedes all other calls that
+// change the table. Call [Table.Compact] regularly from then on, and [Table.Close] at the end.
+func (t *Table) UseScratch(scratch hooks.Scratch, logger *slog.Logger) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.scratch, t.logger = scratch, logger
+}
+
+// Intact ends when a state could not be read, and its cause is the error. The table is then of no
+// further use.
+func (t *Table) Intact() context.Context { return t.intact }
+
+// Close deletes the files when their readers have finished.
+func (t *Table) Close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.isClosed = true
+	t.dropFiles()
+}
+
+// dropFiles is called with mu held, as the next three methods are.
+func (t *Table) dropFiles() {
+	for _, f := range t.files {
+		f.release()
+	}
+	t.files, t.newest, t.fileBytes = nil, nil, 0
+	t.updateClaim()
+}
+
+// dropIfUnused deletes a file that is full of garbage.
+func (t *Table) dropIfUnused(f *file) {
+	if f.liveBytes > 0 || f == t.newest {
+		return
+	}
+	if k := slices.Index(t.files, f); k >= 0 {
+		t.files, t.fileBytes = slices.Delete(t.files, k, k+1), t.fileBytes-f.size
+		f.release()
+	}
+}
+
+func (t *Table) fullFileBytes() int64 {
+	return min(max(t.counts.OnDiskBytes/8, fileBytesMin), fileBytesMax)
+}
+
+// sealIfFull makes the next append begin a new file, if the newest one is full.
+func (t *Table) sealIfFull() {
+	if f := t.newest; f != nil && f.size >= t.fullFileBytes() {
+		t.newest = nil
+		t.dropIfUnused(f)
+	}
+}
+
+// A move takes the state of a row to the newest file, unless the row has changed meanwhile.
+type move struct {
+	key  string
+	from value
+}
+
+func isMovable(key string, v value) bool {
+	return len(v.text) >= movedBytesMin && isStateKey(key)
+}
+
+// moveOut moves states from memory. If that fails, they stay there.
+func (t *Table) moveOut(moves []move, isUrgent bool) error {
+	bytes := 0
+	for _, m := range moves {
+		bytes += len(m.from.text)
+	}
+	states := make([]byte, 0, bytes)
+	for _, m := range moves {
+		states = append(states, m.from.text...)
+	}
+	return t.append(moves, states, isUrgent)
+}
+
+// append writes the concatenated states of some moves, and updates their rows.
+func (t *Table) append(moves []move, states []byte, isUrgent bool) error {
+	if len(moves) == 0 {
+		return nil
+	}
+	t.appending.Lock()
+	defer t.appending.Unlock()
+	f, err := t.acquireNewest()
+	if err == nil {
+		defer f.release()
+		err = f.Append(states, isUrgent)
+	}
+	if err != nil {
+		if !t.isFailing && !errors.Is(err, errClosed) {
+			t.logger.Warn("states of durable grains stay in memory", "error", err)
+		}
+		t.isFailing = true
+		return err
+	}
+	t.isFailing = false
+	places := make([]*place, len(moves))
+	for k, m := range moves {
+		state := states[:m.from.size()]
+		places[k] = &place{
+			key: m.key, file: f, size: uint32(len(state)), sum: crc32.Checksum(state, castagnoli),
+		}
+		states = states[len(state):]
+	}
+	t.install(f, moves, places)
+	return nil
+}
+
+// acquireNewest returns the file to append to. The caller holds appending.
+func (t *Table) acquireNewest() (*file, error) {
+	t.mu.Lock()
+	t.sealIfFull()
+	f := t.newest
+	if f != nil {
+		f.acquire()
+	}
+	t.mu.Unlock()
+	if f != nil {
+		return f, nil
+	}
+	created, err := t.scratch.Create()
+	if err != nil {
+		return nil, err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.isClosed {
+		created.Remove()
+		return nil, errClosed
+	}
+	f = &file{ScratchFile: created}
+	f.users.Store(2) // the table and the caller
+	t.files, t.newest = append(t.files, f), f
+	return f, nil
+}
+
+// install gives the rows their places at the end of a file.
+func (t *Table) install(f *file, moves []move, places []*place) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.isClosed {
+		return
+	}
+	for k, p := range places {
+		p.offset = f.size
+		f.size, t.fileBytes = f.size+int64(p.size), t.fileBytes+int64(p.size)
+		if t.rows.value(p.key) == moves[k].from {
+			f.places = append(f.places, p)
+			t.setValue(p.key, value{place: p})
+		}
+	}
+	t.updateClaim()
+}
+
+// read fills data with the bytes of a file from the first of some places on, and checks the states
+// of those places. The caller has acquired the file.
+func (t *Table) read(data []byte, isBackground bool, places ...*place) error {
+	first := places[0]
+	err := first.file.Read(data, first.offset, isBackground)
+	for _, p := range places {
+		state := data[p.offset-first.offset:][:p.size]
+		if err == nil && crc32.Checksum(state, castagnoli) != p.sum {
+			err = errCorrupted
+		}
+	}
+	if err != nil {
+		err = fmt.Errorf("reading a state from a scratch file: %w", err)
+		t.fail(err)
+	}
+	return err
+}
+
+// A State is the state of a grain at one moment. It may keep a file from being deleted, so its
+// owner must call Read exactly once. The zero value is an empty state.
+type State struct {
+	value
+	table *Table
+}
+
+func (t *Table) state(key string) State {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	v := t.rows.value(key)
+	if v.place == nil || t.isClosed {
+		return State{value: v}
+	}
+	v.place.file.acquire()
+	return State{v, t}
+}
+
+// Read returns the encoded state, or "" if there is none. It may wait for the disk, so the caller
+// must hold no lock. After an error, the replica stops.
+func (s State) Read() (string, error) {
+	switch {
+	case s.place == nil:
+		return s.text, nil
+	case s.table == nil:
+		return "", errClosed
+	}
+	defer s.place.file.release()
+	data := make([]byte, s.place.size)
+	if err := s.table.read(data, false, s.place); err != nil {
+		return "", err
+	}
+	return string(data), nil
+}
