@@ -112,7 +112,7 @@ func TestATurnThatMayMisplaceAFieldIsLoggedAndCounted(t *testing.T) {
 			!strings.Contains(got[0], `Refund`) || !strings.Contains(got[0], ".Open ") {
 			e.Errorf("got %q, want one warning with the grain, the field and its path", got)
 		}
-		if got := e.running()[0].provider.durable.CountDoubts("account"); got != 2 {
+		if got := e.running()[0].provider.durable.CountFieldWarnings("account"); got != 2 {
 			e.Errorf("got %d doubtful turns, want 2", got)
 		}
 		if got := storedState[struct{ Open refundable }](e).Open; got != (refundable{3, 50}) {

@@ -77,12 +77,12 @@ func (m *durableMeter) collect(o metric.Observer, status Status) {
 		all, discarded := p.durable.CountTurns(name)
 		o.ObserveInt64(m.turns, all, kind)
 		o.ObserveInt64(m.discardedTurns, discarded, kind)
-		o.ObserveInt64(m.doubtfulTurns, p.durable.CountDoubts(name), kind)
+		o.ObserveInt64(m.doubtfulTurns, p.durable.CountFieldWarnings(name), kind)
 	}
 	for k, copies := range p.router.current().copies.CountCopies() {
 		partition := metric.WithAttributes(m.meter.name, attribute.Int("partition", k))
 		o.ObserveInt64(m.copies, int64(copies), partition) // even without a leader
-		if u := p.durable.HostedUsage(k); u != nil {
+		if u := p.durable.LeaderUsage(k); u != nil {
 			o.ObserveInt64(m.grains, u.Grains, partition)
 			o.ObserveInt64(m.size, u.Bytes, partition)
 			o.ObserveInt64(m.waiting, u.Waiting, partition)

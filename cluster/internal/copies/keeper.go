@@ -178,7 +178,7 @@ func (k *keeper) open(p Partition) error {
 	case join == "": // the process would bootstrap an empty partition alone
 		return errors.New("its only replica was in this process, whose directory lacks it now")
 	default: // join without Founders, so that the partition is never bootstrapped again
-		if err := k.Service.CheckRoom(); err != nil {
+		if err := k.Service.CheckBudget(); err != nil {
 			return fmt.Errorf("taking a replica: %w", err)
 		}
 		o.Founders, o.Join = "", join

@@ -27,62 +27,62 @@ type call struct {
 	mustStore bool
 	// origin is the first one that any attempt has specified.
 	origin wire.Call_Origin
-	// isReleased: it may have its turn although the host holds calls.
+	// isReleased: it may have its turn although the leader holds calls.
 	isReleased bool
-	// arrival is the partition's time at the first attempt that this host has got.
+	// arrival is the partition's time at the first attempt that this leader has got.
 	arrival uint64
 	// seemsLate: after its wait, a usual turn of its grain would end too late.
 	seemsLate bool
 }
 
 // onCall gives a call to its grain. The caller holds mu, as for all methods of this file.
-func (h *host) onCall(c *wire.Call, header map[string]string, by requester) {
+func (pl *partitionLeader) onCall(c *wire.Call, header map[string]string, by requester) {
 	key := store.KeyOf(c)
-	if known := h.calls[key]; known != nil {
+	if known := pl.calls[key]; known != nil {
 		if known.mustStore = true; by.attempt > known.by.attempt {
 			known.by = by
 		}
 		known.origin = cmp.Or(known.origin, c.Origin)
-		if g := h.grains[receiverOf(c.Letter)]; g != nil && g.awaitedStart != 0 {
-			h.schedule(g) // the origin may raise its priority
+		if g := pl.grains[receiverOf(c.Letter)]; g != nil && g.awaitedStart != 0 {
+			pl.schedule(g) // the origin may raise its priority
 		}
 		return
 	}
-	if outcome := h.pending.Outcome(key); outcome != nil {
-		h.reply(by, outcome, true)
+	if outcome := pl.pending.Outcome(key); outcome != nil {
+		pl.reply(by, outcome, true)
 		return
 	}
 	waiting := &call{
-		Call: c, key: key, header: header, by: by, mustStore: c.IsRepeated, arrival: h.clock.now(),
+		Call: c, key: key, header: header, by: by, mustStore: c.IsRepeated, arrival: pl.clock.now(),
 		origin: c.Origin,
 	}
-	if h.refusesLate(waiting) {
+	if pl.refusesLate(waiting) {
 		return
 	}
-	h.calls[key] = waiting
-	g := h.grain(receiverOf(c.Letter))
+	pl.calls[key] = waiting
+	g := pl.grain(receiverOf(c.Letter))
 	g.calls = append(g.calls, waiting)
 	g.mayHaveMarkedCall = g.mayHaveMarkedCall || waiting.isMarked()
-	h.schedule(g)
+	pl.schedule(g)
 }
 
 // refusesLate reports whether the deadline of a call is over, and then refuses it.
-func (h *host) refusesLate(c *call) bool {
-	if c.Deadline >= h.clock.now() {
+func (pl *partitionLeader) refusesLate(c *call) bool {
+	if c.Deadline >= pl.clock.now() {
 		return false
 	}
-	delete(h.calls, c.key)
-	h.refuse(c.by, wire.Reply_EXPIRED)
+	delete(pl.calls, c.key)
+	pl.refuse(c.by, wire.Reply_EXPIRED)
 	return true
 }
 
-func (h *host) finishCall(c *call, outcome *wire.Outcome, hasEffect bool) {
-	delete(h.calls, c.key)
+func (pl *partitionLeader) finishCall(c *call, outcome *wire.Outcome, hasEffect bool) {
+	delete(pl.calls, c.key)
 	isStored := hasEffect || c.mustStore
 	if isStored {
-		h.pending.PutOutcome(c.key, outcome)
+		pl.pending.PutOutcome(c.key, outcome)
 	}
-	h.reply(c.by, outcome, isStored)
+	pl.reply(c.by, outcome, isStored)
 }
 
 // outcomeOf returns the outcome that has a message of this package as its response.

@@ -11,7 +11,7 @@ import (
 func (c *call) isMarked() bool { return c.origin == wire.Call_TURN }
 
 // delaysMarkedCalls reports whether marked calls wait for the next turn of a grain, or soon will.
-// The caller holds the host's lock.
+// The caller holds the leader's lock.
 func (g *grain) delaysMarkedCalls(now time.Time) bool {
 	g.mayHaveMarkedCall = g.mayHaveMarkedCall && slices.ContainsFunc(g.calls, (*call).isMarked)
 	return g.mayHaveMarkedCall || now.Before(g.marksCallsUntil)
@@ -20,8 +20,8 @@ func (g *grain) delaysMarkedCalls(now time.Time) bool {
 // recordDelay is called at the end of a turn, with mu held. A long turn that has delayed a marked
 // call has probably waited for a held call. A grain that many chains share would block the handover
 // in that way again and again, so it marks all its calls for a while.
-func (h *host) recordDelay(t *turn) {
+func (pl *partitionLeader) recordDelay(t *turn) {
 	if !t.marksCalls && t.grain.mayHaveMarkedCall && time.Since(t.began) >= resendPauseMin {
-		t.grain.marksCallsUntil = time.Now().Add(h.service.Patience / 2)
+		t.grain.marksCallsUntil = time.Now().Add(pl.service.Patience / 2)
 	}
 }

@@ -11,24 +11,24 @@ import (
 var errSuperseded = errors.New("another host has begun")
 
 // commitBatches runs until the leadership ends, or a commit fails.
-func (h *host) commitBatches(ctx context.Context) error {
+func (pl *partitionLeader) commitBatches(ctx context.Context) error {
 	idle := time.NewTimer(0)
 	defer idle.Stop()
 	for {
-		h.mu.Lock()
-		pause := min(h.dispatch(), h.admitAll())
-		h.pending.ExpireOutcomes(h.clock.lastReading()) // every later host refuses those calls
-		b := h.pending.Next()
-		h.mu.Unlock()
+		pl.mu.Lock()
+		pause := min(pl.dispatch(), pl.admitAll())
+		pl.pending.ExpireOutcomes(pl.clock.lastReading()) // every later leader refuses those calls
+		b := pl.pending.Next()
+		pl.mu.Unlock()
 		if b != nil {
-			if err := h.commit(ctx, b); err != nil {
+			if err := pl.commit(ctx, b); err != nil {
 				return err
 			}
 			continue
 		}
 		idle.Reset(pause)
 		select {
-		case <-h.pending.Woken():
+		case <-pl.pending.Woken():
 		case <-idle.C:
 		case <-ctx.Done():
 			return ctx.Err()
@@ -36,35 +36,35 @@ func (h *host) commitBatches(ctx context.Context) error {
 	}
 }
 
-func (h *host) commit(ctx context.Context, b *store.Batch) error {
+func (pl *partitionLeader) commit(ctx context.Context, b *store.Batch) error {
 	sent := time.Now()
-	result, err := h.send(ctx, b)
+	result, err := pl.send(ctx, b)
 	if err != nil {
 		return err
 	}
 	epoch, now := store.ParseResult(result)
-	if epoch != h.epoch {
+	if epoch != pl.epoch {
 		return errSuperseded
 	}
-	h.mu.Lock()
+	pl.mu.Lock()
 	if now != 0 {
-		h.clock.setAfter(now, sent)
+		pl.clock.setAfter(now, sent)
 	}
-	h.pending.OnCommitted()
-	h.wakeForWaiting()
-	h.commitTime.add(time.Since(sent))
-	h.mu.Unlock()
+	pl.pending.OnCommitted()
+	pl.wakeForWaiting()
+	pl.commitTime.add(time.Since(sent))
+	pl.mu.Unlock()
 	b.Notify()
 	return nil
 }
 
 // send passes a batch to the group, and returns the table's result.
-func (h *host) send(ctx context.Context, b *store.Batch) ([]byte, error) {
-	command := b.Command(h.epoch)
+func (pl *partitionLeader) send(ctx context.Context, b *store.Batch) ([]byte, error) {
+	command := b.Command(pl.epoch)
 	if command == nil {
-		result, err := h.client.Query(ctx, nil)
+		result, err := pl.client.Query(ctx, nil)
 		return result.Data, err
 	}
-	result, err := h.leadership.Propose(ctx, command)
+	result, err := pl.leadership.Propose(ctx, command)
 	return result.Data, err
 }

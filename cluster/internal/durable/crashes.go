@@ -10,14 +10,14 @@ import (
 )
 
 // A stack overflow or a lack of memory ends the process, so no failure is recorded, and the next
-// host gives the same letter its turn. A commit before each turn would find that letter, but would
-// slow all others down. So the suspicion narrows with each crash:
+// leader gives the same letter its turn. A commit before each turn would find that letter, but
+// would slow all others down. So the suspicion narrows with each crash:
 //
-//  1. A host that begins with letters that are due records its time.
-//  2. The letters that were due by then, and that the next host still finds, are watched: a mark is
-//     committed before their turn, and removed after it.
-//  3. A host that finds a mark counts a lost turn. That letter may only have run beside the harmful
-//     one, so it is a suspect, and its next turn runs alone in its process (isolation.go).
+//  1. A leader that begins with letters that are due records its time.
+//  2. The letters that were due by then, and that the next leader still finds, are watched: a mark
+//     is committed before their turn, and removed after it.
+//  3. A leader that finds a mark counts a lost turn. That letter may only have run beside the
+//     harmful one, so it is a suspect, and its next turn runs alone in its process (isolation.go).
 //  4. A letter that has lost a turn while it ran alone counts as failing.
 //
 // The start of a grain is watched in the same way, if it is for such a letter.
@@ -32,46 +32,46 @@ const (
 		"overflow, a lack of memory or an exit in the logs"
 )
 
-// A suspicion selects the letters of the second step. It does not change while the host serves.
+// A suspicion selects the letters of the second step. It does not change while the leader serves.
 type suspicion struct {
 	dueBy uint64
 	until time.Time
 }
 
-// reviewCrashes commits what a new host concludes from the end of its predecessor.
-func (h *host) reviewCrashes(ctx context.Context) error {
-	h.mu.Lock()
-	h.suspicion = suspicion{h.pending.Began(), time.Now().Add(watchTime)}
-	for key, mark := range h.table.Marks() {
-		h.reviewMark(key, mark)
+// reviewCrashes commits what a new leader concludes from the end of its predecessor.
+func (pl *partitionLeader) reviewCrashes(ctx context.Context) error {
+	pl.mu.Lock()
+	pl.suspicion = suspicion{pl.pending.Began(), time.Now().Add(watchTime)}
+	for key, mark := range pl.table.Marks() {
+		pl.reviewMark(key, mark)
 	}
-	if key := h.pending.FirstLetter(); key != "" && key.Due() <= h.clock.latest() {
-		h.pending.SetBegan(h.clock.latest())
+	if key := pl.pending.FirstLetter(); key != "" && key.Due() <= pl.clock.latest() {
+		pl.pending.SetBegan(pl.clock.latest())
 	}
-	h.mu.Unlock()
+	pl.mu.Unlock()
 	for {
-		h.mu.Lock()
-		b := h.pending.Next()
-		h.mu.Unlock()
+		pl.mu.Lock()
+		b := pl.pending.Next()
+		pl.mu.Unlock()
 		if b == nil {
 			return nil
 		}
-		if err := h.commit(ctx, b); err != nil {
+		if err := pl.commit(ctx, b); err != nil {
 			return err
 		}
 	}
 }
 
 // reviewMark is called with mu held, as all further methods but the last are.
-func (h *host) reviewMark(key store.LetterKey, mark store.Mark) {
-	h.pending.BeginWrites()
-	h.pending.PutMark(key, store.Mark{})
-	letter := h.pending.Letter(key)
+func (pl *partitionLeader) reviewMark(key store.LetterKey, mark store.Mark) {
+	pl.pending.BeginWrites()
+	pl.pending.PutMark(key, store.Mark{})
+	letter := pl.pending.Letter(key)
 	if letter == nil {
 		return
 	}
 	if mark.Step == store.Pause {
-		h.pauseStarts(key, mark.Until)
+		pl.pauseStarts(key, mark.Until)
 		return
 	}
 	letter.LostTurns++
@@ -79,17 +79,17 @@ func (h *host) reviewMark(key store.LetterKey, mark store.Mark) {
 	if isBlamed(letter) {
 		pause = async.Backoff(crashPauseMin, crashPauseMax, int(letter.Failure.Count))
 	} else if !mark.IsAlone {
-		h.pending.PutLetter(key, letter)
+		pl.pending.PutLetter(key, letter)
 		return
 	}
-	due := h.timeAfter(pause)
-	h.countFailure(letter, crashCause)
+	due := pl.timeAfter(pause)
+	pl.countFailure(letter, crashCause)
 	if mark.Step == store.Start {
-		h.pending.PutLetter(key, letter)
-		h.pauseStarts(key, due)
+		pl.pending.PutLetter(key, letter)
+		pl.pauseStarts(key, due)
 	} else {
-		h.pending.Dequeue(key)
-		h.enqueue(letter, due)
+		pl.pending.Dequeue(key)
+		pl.enqueue(letter, due)
 	}
 }
 
@@ -107,17 +107,17 @@ func causeOf(letter *wire.Letter) string {
 	return letter.Failure.GetCause()
 }
 
-// pauseStarts pauses the grain of a letter until a time, also in later hosts.
-func (h *host) pauseStarts(key store.LetterKey, until uint64) {
-	if now := h.clock.now(); now < until {
-		h.pauseLetters(h.grain(key.Grain()), time.Duration(until-now))
-		h.pending.PutMark(key, store.Mark{Step: store.Pause, Until: until})
+// pauseStarts pauses the grain of a letter until a time, also in later leaders.
+func (pl *partitionLeader) pauseStarts(key store.LetterKey, until uint64) {
+	if now := pl.clock.now(); now < until {
+		pl.pauseLetters(pl.grain(key.Grain()), time.Duration(until-now))
+		pl.pending.PutMark(key, store.Mark{Step: store.Pause, Until: until})
 	}
 }
 
 // watchFor returns the key of a letter whose turn needs a mark, or "". The letter may be nil.
-func (h *host) watchFor(key store.LetterKey, letter *wire.Letter) store.LetterKey {
-	isWatched := key.Due() <= h.suspicion.dueBy && time.Now().Before(h.suspicion.until)
+func (pl *partitionLeader) watchFor(key store.LetterKey, letter *wire.Letter) store.LetterKey {
+	isWatched := key.Due() <= pl.suspicion.dueBy && time.Now().Before(pl.suspicion.until)
 	if letter == nil || letter.LostTurns == 0 && !isWatched {
 		return ""
 	}
@@ -125,30 +125,30 @@ func (h *host) watchFor(key store.LetterKey, letter *wire.Letter) store.LetterKe
 }
 
 // endWatch follows the other writes of a turn.
-func (h *host) endWatch(t *turn) {
+func (pl *partitionLeader) endWatch(t *turn) {
 	if t.watched != "" {
-		h.pending.PutMark(t.watched, store.Mark{})
+		pl.pending.PutMark(t.watched, store.Mark{})
 	}
 }
 
 // markAsShared records that the turn of a grain no longer runs alone.
-func (h *host) markAsShared(g *grain) {
-	for _, t := range h.turns {
-		if mark := h.pending.Mark(t.watched); t.grain == g && mark.IsAlone {
-			h.pending.PutMark(t.watched, store.Mark{Step: mark.Step})
+func (pl *partitionLeader) markAsShared(g *grain) {
+	for _, t := range pl.turns {
+		if mark := pl.pending.Mark(t.watched); t.grain == g && mark.IsAlone {
+			pl.pending.PutMark(t.watched, store.Mark{Step: mark.Step})
 		}
 	}
 }
 
-// beginWatch commits the mark of a watched turn. It returns an error if the host ends first.
+// beginWatch commits the mark of a watched turn. It returns an error if the leader ends first.
 func (a *activation) beginWatch(step store.Step) error {
-	h, key := a.host, a.turn.watched
+	pl, key := a.leader, a.turn.watched
 	if key == "" {
 		return nil
 	}
-	h.mu.Lock()
-	h.pending.BeginWrites()
-	h.pending.PutMark(key, store.Mark{Step: step, IsAlone: a.grain.aloneUntil != nil})
-	h.mu.Unlock()
+	pl.mu.Lock()
+	pl.pending.BeginWrites()
+	pl.pending.PutMark(key, store.Mark{Step: step, IsAlone: a.grain.aloneUntil != nil})
+	pl.mu.Unlock()
 	return a.awaitCommit()
 }

@@ -11,7 +11,7 @@ import (
 
 // A grain may have more reminders than one command can remove. So the batch of a turn that calls
 // Delete has only a mark, and the next batches remove the reminders and then the mark. They come
-// before those of all later turns. A host that finds a mark finishes this work before its first
+// before those of all later turns. A leader that finds a mark finishes this work before its first
 // turn.
 
 // Delete adds the removal of the state and of all reminders to the turn.
@@ -25,29 +25,29 @@ func Delete(ctx actor.Context) {
 }
 
 // beginDeletion follows the other writes of a turn. The caller holds mu.
-func (h *host) beginDeletion(t *turn) {
+func (pl *partitionLeader) beginDeletion(t *turn) {
 	d := store.Deletion{Grain: t.grain.Name, Spared: slices.Collect(maps.Keys(t.reminders))}
-	h.pending.BeginDeletion(d)
-	h.finishDeletion(d)
+	pl.pending.BeginDeletion(d)
+	pl.finishDeletion(d)
 }
 
 // finishDeletion removes the reminders that a deletion does not spare. The caller holds mu.
-func (h *host) finishDeletion(d store.Deletion) {
+func (pl *partitionLeader) finishDeletion(d store.Deletion) {
 	slices.Sort(d.Spared)
-	for _, name := range h.pending.Reminders(d.Grain) {
+	for _, name := range pl.pending.Reminders(d.Grain) {
 		if _, isSpared := slices.BinarySearch(d.Spared, name); !isSpared {
-			h.pending.BeginWrites()
-			h.cancelReminder(d.Grain, name)
+			pl.pending.BeginWrites()
+			pl.cancelReminder(d.Grain, name)
 		}
 	}
-	h.pending.EndDeletion(d.Grain)
+	pl.pending.EndDeletion(d.Grain)
 }
 
-// finishDeletions finishes the work of an earlier host.
-func (h *host) finishDeletions() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for d, ok := h.pending.FirstDeletion(); ok; d, ok = h.pending.FirstDeletion() {
-		h.finishDeletion(d)
+// finishDeletions finishes the work of an earlier leader.
+func (pl *partitionLeader) finishDeletions() {
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
+	for d, ok := pl.pending.FirstDeletion(); ok; d, ok = pl.pending.FirstDeletion() {
+		pl.finishDeletion(d)
 	}
 }

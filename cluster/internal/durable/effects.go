@@ -69,7 +69,7 @@ func Keep(ctx actor.Context, state State) {
 	}
 	saved := a.load()
 	if err := state.Check(); err != nil {
-		if k := a.host.service.kinds[a.grain.Kind]; k != nil {
+		if k := a.leader.service.kinds[a.grain.Kind]; k != nil {
 			k.unfitState.Store(&err)
 		}
 		a.must("Keep", err)
@@ -83,18 +83,19 @@ func Keep(ctx actor.Context, state State) {
 	}
 }
 
-// load returns the stored state. If that cannot be read, the host ends and the replica reloads
-// itself. The grain is not to blame, so its turn waits for that end, and the next host repeats it.
+// load returns the stored state. If that cannot be read, the leader ends and the replica reloads
+// itself. The grain is not to blame, so its turn waits for that end, and the next leader repeats
+// it.
 func (a *activation) load() string {
 	if a.turn.hasDeleted {
 		return ""
 	}
-	a.host.mu.Lock()
-	stored := a.host.pending.State(a.grain.stateKey)
-	a.host.mu.Unlock()
+	a.leader.mu.Lock()
+	stored := a.leader.pending.State(a.grain.stateKey)
+	a.leader.mu.Unlock()
 	state, err := stored.Read()
 	if err != nil {
-		<-a.host.running.Done()
+		<-a.leader.running.Done()
 		a.must("Keep", err)
 	}
 	return state
@@ -102,7 +103,7 @@ func (a *activation) load() string {
 
 // warnOfRisks logs the risks of a kind's state, at its first activation in this process.
 func (a *activation) warnOfRisks(state State) {
-	s := a.host.service
+	s := a.leader.service
 	if k := s.kinds[a.grain.Kind]; k != nil && !k.areRisksLogged.Swap(true) {
 		for _, risk := range state.Risks() {
 			s.Logger.Warn("a type has a risk", "kind", a.grain.Kind, "risk", risk)
@@ -112,21 +113,21 @@ func (a *activation) warnOfRisks(state State) {
 
 // weigh returns a doubt that discards the turn, or else counts it and warns.
 func (a *activation) weigh(misplaced, moved error) error {
-	s := a.host.service
+	s := a.leader.service
 	if s.StrictFields && misplaced != nil {
 		return fmt.Errorf("with Options.StrictFields: %w", misplaced)
 	}
-	doubt := cmp.Or(misplaced, moved)
-	if doubt == nil {
+	warning := cmp.Or(misplaced, moved)
+	if warning == nil {
 		return nil
 	}
 	if k := s.kinds[a.grain.Kind]; k != nil {
-		k.doubts.Add(1)
+		k.fieldWarnings.Add(1)
 	}
-	if doubt.Error() != a.lastDoubt {
-		a.lastDoubt = doubt.Error()
+	if warning.Error() != a.lastFieldWarning {
+		a.lastFieldWarning = warning.Error()
 		s.Logger.Warn("a durable grain may lose or misplace a field of another program",
-			"kind", a.grain.Kind, "identity", a.grain.Identity, "error", doubt)
+			"kind", a.grain.Kind, "identity", a.grain.Identity, "error", warning)
 	}
 	return nil
 }
@@ -169,13 +170,13 @@ func (a *activation) save() error {
 // checkStateless is for a grain that has not called Keep. While its kind becomes durable, an older
 // program still answers its calls, unless the answer would ignore a stored state.
 func (a *activation) checkStateless() error {
-	h := a.host
-	err := h.service.checkDurable(a.grain.Kind)
-	if err != nil && h.table.HasState(a.grain.stateKey) {
+	pl := a.leader
+	err := pl.service.checkDurable(a.grain.Kind)
+	if err != nil && pl.table.HasState(a.grain.stateKey) {
 		return err
 	}
 	if a.turn.letter != nil {
-		h.service.warnOfNoState(a.grain.Kind)
+		pl.service.warnOfNoState(a.grain.Kind)
 	}
 	return nil
 }
@@ -185,29 +186,29 @@ func (a *activation) write(state string) {
 	a.turn.growth += len(state) - a.storedBytes
 	a.turn.writesState = true
 	a.saved, a.storedBytes = state, len(state)
-	a.turn.add(key.WriteBytes(len(state)), func() { a.host.pending.PutState(key, state) })
+	a.turn.add(key.WriteBytes(len(state)), func() { a.leader.pending.PutState(key, state) })
 }
 
 // Tell adds a message for another grain to the turn.
 func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 	a := activationOf("Tell", ctx)
-	h := a.host
-	if !h.service.HasKind(kind) {
+	pl := a.leader
+	if !pl.service.HasKind(kind) {
 		a.must("Tell",
 			fmt.Errorf("no member has the durable kind %q: add it to Options.Durable", kind))
 	}
 	letter, err := newLetter(store.Name{Kind: kind, Identity: identity}, message)
 	a.must("Tell", err)
 	letter.Trace = encodeSpan(a.turn.span)
-	h.mu.Lock()
-	err = h.checkOutbox(letter)
-	h.mu.Unlock()
+	pl.mu.Lock()
+	err = pl.checkOutbox(letter)
+	pl.mu.Unlock()
 	a.must("Tell", err)
 	t, bytes := a.turn, store.LetterBytes(letter)
 	t.growth, t.sentBytes = t.growth+bytes, t.sentBytes+bytes
 	t.add(bytes, func() {
 		letter.OverdraftLevel = t.overdraftLevel
-		h.post(letter)
+		pl.post(letter)
 	})
 }
 

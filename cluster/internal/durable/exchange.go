@@ -16,7 +16,7 @@ import (
 )
 
 // ErrInDoubt matches the error of a request that may have an effect, and ErrDiscarded that of one
-// that its host has answered with a failure. A request with any other error has not run.
+// that its leader has answered with a failure. A request with any other error has not run.
 var (
 	ErrInDoubt   = errors.New("no reply")
 	ErrDiscarded = errors.New("the request has failed, and has had no effect")
@@ -34,7 +34,7 @@ const (
 	inboxSize = 4
 )
 
-// An exchange sends a request to each host of a partition, until one has answered. It belongs to
+// An exchange sends a request to each leader of a partition, until one has answered. It belongs to
 // one goroutine at a time.
 type exchange struct {
 	service *Service
@@ -52,16 +52,16 @@ type exchange struct {
 	route     Route
 	partition int
 	attempt   uint64
-	// doubts are the attempts that may run: no host has refused them.
-	doubts  []uint64
-	refusal wire.Reply_Refusal
+	// unansweredAttempts are the attempts that may run: no leader has refused them.
+	unansweredAttempts []uint64
+	refusal            wire.Reply_Refusal
 }
 
 // A subject is what an exchange sends.
 type subject interface {
 	// partitionIn returns the partition, when their number is known.
 	partitionIn(count int) int
-	// fill sets the body of an attempt, and reports whether a host may accept it.
+	// fill sets the body of an attempt, and reports whether a leader may accept it.
 	fill(*wire.Request, *clock) (mayRun bool)
 }
 
@@ -78,9 +78,9 @@ func (e *exchange) close() { e.service.replies.remove(e.id) }
 func (e *exchange) findRoute() bool {
 	former := e.route
 	e.routes, e.route = e.service.routes.Load(), Route{}
-	if count := len(e.routes.hosts); count > 0 {
+	if count := len(e.routes.leaders); count > 0 {
 		if e.partition = e.subject.partitionIn(count); e.partition < count {
-			e.route = e.routes.hosts[e.partition]
+			e.route = e.routes.leaders[e.partition]
 		}
 	}
 	if e.span != nil && former.Epoch != 0 && e.route.Epoch != former.Epoch {
@@ -89,7 +89,7 @@ func (e *exchange) findRoute() bool {
 	return e.route != former
 }
 
-// send makes an attempt, if the partition has a host.
+// send makes an attempt, if the partition has a leader.
 func (e *exchange) send() {
 	if e.findRoute(); e.route.Address == "" {
 		return
@@ -100,7 +100,7 @@ func (e *exchange) send() {
 	e.attempt += attemptStep
 	request := &wire.Request{Partition: uint32(e.partition), Attempt: e.attempt}
 	if e.subject.fill(request, &e.routes.clocks[e.partition]) {
-		e.doubts = append(e.doubts, e.attempt)
+		e.unansweredAttempts = append(e.unansweredAttempts, e.attempt)
 	}
 	e.service.root.Send(e.routes.services[e.partition], &actor.MessageEnvelope{
 		Header: maps.Clone(e.header), Message: request, Sender: e.routes.sender,
@@ -143,7 +143,7 @@ func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 			if !e.end.IsZero() && time.Until(e.end) <= 0 {
 				return nil, e.giveUp(actor.ErrTimeout)
 			}
-			if len(e.doubts) > 0 {
+			if len(e.unansweredAttempts) > 0 {
 				resends++
 				resendPause = async.Backoff(resendPauseMin, resendPauseMax, resends)
 			} else if c, isCall := e.subject.(*Call); isCall && e.service.IsOrdinary(c.to.Kind) {
@@ -172,9 +172,11 @@ func (e *exchange) onReply(reply *wire.Reply) (*wire.Outcome, error) {
 	}
 	switch {
 	case reply.Outcome == nil:
-		e.doubts = slices.DeleteFunc(e.doubts, func(a uint64) bool { return a == reply.Attempt })
+		e.unansweredAttempts = slices.DeleteFunc(e.unansweredAttempts,
+			func(a uint64) bool { return a == reply.Attempt })
 		e.refusal = reply.Refusal
-		if e.refusal == wire.Reply_EXPIRED && len(e.doubts) > 0 && reply.Attempt == e.attempt {
+		if e.refusal == wire.Reply_EXPIRED && len(e.unansweredAttempts) > 0 &&
+			reply.Attempt == e.attempt {
 			return nil, e.giveUp(actor.ErrTimeout) // the outcome may be forgotten
 		}
 	case !reply.IsFinal && reply.Attempt != e.attempt:
@@ -188,9 +190,9 @@ func (e *exchange) onReply(reply *wire.Reply) (*wire.Outcome, error) {
 
 func (e *exchange) giveUp(cause error) error {
 	switch {
-	case len(e.doubts) > 0:
+	case len(e.unansweredAttempts) > 0:
 		return fmt.Errorf("%w from partition %d: %w", ErrInDoubt, e.partition, cause)
-	case len(e.routes.hosts) == 0:
+	case len(e.routes.leaders) == 0:
 		return fmt.Errorf("%w: no partition is known yet: see Provider.Status", cause)
 	case e.route.Address == "" || e.refusal == wire.Reply_NOT_HOSTED:
 		return fmt.Errorf("%w: partition %d has no leader: see Provider.Status", cause, e.partition)

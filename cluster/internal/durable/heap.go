@@ -6,9 +6,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// The room limits only the stored data. Two other things can fill the memory of a process before
-// that room is full: garbage, and active grains. Without package memlimit and this file, a process
-// with 1 GiB dies at about 110 MiB of states, whether they have 1 KB or 100 KB each.
+// The budget limits only the stored data. Two other things can fill the memory of a process before
+// that budget is full: garbage, and active grains. Without package memlimit and this file, a
+// process with 1 GiB dies at about 110 MiB of states, whether they have 1 KB or 100 KB each.
 
 // activationBytes is about the memory of an actor with its mailbox.
 const activationBytes = 4 << 10
@@ -28,16 +28,16 @@ func (s *Service) hasTooManyGrains(m memory) bool {
 // stopIdleGrains stops the grains that have had no turn since its last call.
 func (s *Service) stopIdleGrains() {
 	for k := range s.slots {
-		if h := s.hostOf(k); h != nil {
-			h.stopIdleGrains()
+		if pl := s.leaderOf(k); pl != nil {
+			pl.stopIdleGrains()
 		}
 	}
 }
 
-func (h *host) stopIdleGrains() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, g := range h.grains {
+func (pl *partitionLeader) stopIdleGrains() {
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
+	for _, g := range pl.grains {
 		a := g.activation
 		switch {
 		case a == nil || !a.hasStarted || len(g.calls)+len(g.letters) > 0:

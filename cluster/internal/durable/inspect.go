@@ -20,10 +20,10 @@ import (
 )
 
 // raftctl reads the rows of a partition, and runs no code of a grain. So it also sees a grain that
-// cannot start. The host's lock is held in all its methods of this file.
+// cannot start. The leader's lock is held in all its methods of this file.
 
 // A report takes no further row when it has reportRows, or when the search has passed searchedRows
-// or decoded pageBytes. So it holds the host's lock only briefly.
+// or decoded pageBytes. So it holds the leader's lock only briefly.
 const reportRows, searchedRows = 128, 16 << 10
 
 // Inspect implements [grainadmin.Server].
@@ -31,32 +31,34 @@ func (s *Service) Inspect(group string, i grainadmin.Inspection) (grainadmin.Rep
 	if i.Limit <= 0 || i.Limit > reportRows {
 		i.Limit = reportRows
 	}
-	return s.operate(group, func(h *host, state *store.State) (grainadmin.Report, error) {
-		return h.inspect(i, state)
+	return s.operate(group, func(
+		pl *partitionLeader, state *store.State,
+	) (grainadmin.Report, error) {
+		return pl.inspect(i, state)
 	})
 }
 
-// operate calls a function with the lock of a group's host, and waits until all that the function
+// operate calls a function with the lock of a group's leader, and waits until all that the function
 // has seen or written is committed. The function may select the state of the one grain in its
 // report, which is then read without the lock.
 func (s *Service) operate(
-	group string, f func(*host, *store.State) (grainadmin.Report, error),
+	group string, f func(*partitionLeader, *store.State) (grainadmin.Report, error),
 ) (grainadmin.Report, error) {
-	var h *host
+	var pl *partitionLeader
 	for k := range s.slots {
 		if s.GroupName(k, len(s.slots)) == group {
-			h = s.hostOf(k)
+			pl = s.leaderOf(k)
 		}
 	}
-	if h == nil {
+	if pl == nil {
 		return grainadmin.Report{}, raft.ErrNotLeader
 	}
 	committed := make(chan struct{})
 	var selected store.State
-	h.mu.Lock()
-	report, err := f(h, &selected)
-	h.pending.AfterCommit(func() { close(committed) })
-	h.mu.Unlock()
+	pl.mu.Lock()
+	report, err := f(pl, &selected)
+	pl.pending.AfterCommit(func() { close(committed) })
+	pl.mu.Unlock()
 	state, readErr := selected.Read()
 	if err = cmp.Or(err, readErr); state != "" && err == nil {
 		report.Grains[0].Stored = []byte(state)
@@ -64,14 +66,16 @@ func (s *Service) operate(
 	select {
 	case <-committed:
 		return report, err
-	case <-h.running.Done():
+	case <-pl.running.Done():
 		return report, fmt.Errorf("%w: %w", raft.ErrUnknown, raft.ErrNotLeader)
 	}
 }
 
 var errUnknownRequest = errors.New("the leader does not know this request: upgrade its program")
 
-func (h *host) inspect(i grainadmin.Inspection, state *store.State) (grainadmin.Report, error) {
+func (pl *partitionLeader) inspect(
+	i grainadmin.Inspection, state *store.State,
+) (grainadmin.Report, error) {
 	grain := store.Name{Kind: i.Kind, Identity: *cmp.Or(i.Identity, new(string))}
 	if err := errors.Join(checkName("kind", grain.Kind),
 		checkName("identity", grain.Identity)); err != nil {
@@ -79,33 +83,33 @@ func (h *host) inspect(i grainadmin.Inspection, state *store.State) (grainadmin.
 	}
 	switch i.Subject {
 	case grainadmin.Grains:
-		return h.inspectKind(i), nil
+		return pl.inspectKind(i), nil
 	case grainadmin.BrokenGrains:
-		return h.inspectBroken(i), nil
+		return pl.inspectBroken(i), nil
 	case grainadmin.State:
-		*state = h.pending.State(grain.StateKey())
-		return h.inspectGrain(grain)
+		*state = pl.pending.State(grain.StateKey())
+		return pl.inspectGrain(grain)
 	case grainadmin.Messages:
-		return h.inspectQueue(i), nil
+		return pl.inspectQueue(i), nil
 	case grainadmin.OneMessage:
-		_, report, err := h.findLetter(i.ID)
+		_, report, err := pl.findLetter(i.ID)
 		return report, err
 	}
 	return grainadmin.Report{}, errUnknownRequest
 }
 
-func (h *host) inspectKind(i grainadmin.Inspection) (r grainadmin.Report) {
-	page := h.page(&wire.List{Kind: i.Kind, From: i.From}, i.Limit)
+func (pl *partitionLeader) inspectKind(i grainadmin.Inspection) (r grainadmin.Report) {
+	page := pl.page(&wire.List{Kind: i.Kind, From: i.From}, i.Limit)
 	for _, identity := range page.Identities {
 		n := store.Name{Kind: i.Kind, Identity: identity}
-		r.Grains = append(r.Grains, h.describeGrain(n, ""))
+		r.Grains = append(r.Grains, pl.describeGrain(n, ""))
 	}
 	r.Next = page.Next
 	return r
 }
 
-func (h *host) inspectBroken(i grainadmin.Inspection) (r grainadmin.Report) {
-	problems := h.grainProblems()
+func (pl *partitionLeader) inspectBroken(i grainadmin.Inspection) (r grainadmin.Report) {
+	problems := pl.grainProblems()
 	byKey := func(a, b store.Name) int { return strings.Compare(a.Key(), b.Key()) }
 	for _, n := range slices.SortedFunc(maps.Keys(problems), byKey) {
 		key := n.Key()
@@ -114,38 +118,38 @@ func (h *host) inspectBroken(i grainadmin.Inspection) (r grainadmin.Report) {
 			break
 		}
 		if key >= string(i.From) {
-			r.Grains = append(r.Grains, h.describeGrain(n, problems[n]))
+			r.Grains = append(r.Grains, pl.describeGrain(n, problems[n]))
 		}
 	}
 	return r
 }
 
 // grainProblems returns the problem of each broken grain.
-func (h *host) grainProblems() map[store.Name]string {
+func (pl *partitionLeader) grainProblems() map[store.Name]string {
 	problems := map[store.Name]string{}
-	for n, start := range h.failedStarts {
+	for n, start := range pl.failedStarts {
 		problems[n] = "it fails to start: " + start.cause
 	}
-	for _, t := range h.turns {
-		if age := time.Since(t.began); age > h.service.Patience {
+	for _, t := range pl.turns {
+		if age := time.Since(t.began); age > pl.service.Patience {
 			problems[t.grain.Name] = fmt.Sprint("its turn has run for ", age.Round(time.Second))
 		}
 	}
 	return problems
 }
 
-func (h *host) inspectGrain(n store.Name) (grainadmin.Report, error) {
-	g := h.describeGrain(n, h.grainProblems()[n])
-	if g.StateBytes == 0 && g.Problem == "" && !h.pending.HasReminders(n) && h.grains[n] == nil &&
-		!h.hasFailingLetter(n) {
+func (pl *partitionLeader) inspectGrain(n store.Name) (grainadmin.Report, error) {
+	g := pl.describeGrain(n, pl.grainProblems()[n])
+	if g.StateBytes == 0 && g.Problem == "" && !pl.pending.HasReminders(n) && pl.grains[n] == nil &&
+		!pl.hasFailingLetter(n) {
 		return grainadmin.Report{}, fmt.Errorf("the grain %q of kind %q has no state, reminder "+
 			"or message: see raftctl grains list", shorten(n.Identity), shorten(n.Kind))
 	}
 	return grainadmin.Report{Grains: []grainadmin.Grain{g}}, nil
 }
 
-func (h *host) hasFailingLetter(n store.Name) bool {
-	for _, key := range h.pending.Failures() {
+func (pl *partitionLeader) hasFailingLetter(n store.Name) bool {
+	for _, key := range pl.pending.Failures() {
 		if key.Grain() == n {
 			return true
 		}
@@ -153,16 +157,16 @@ func (h *host) hasFailingLetter(n store.Name) bool {
 	return false
 }
 
-func (h *host) describeGrain(n store.Name, problem string) grainadmin.Grain {
+func (pl *partitionLeader) describeGrain(n store.Name, problem string) grainadmin.Grain {
 	return grainadmin.Grain{
-		Kind: n.Kind, Identity: n.Identity, StateBytes: h.pending.StateBytes(n.StateKey()),
+		Kind: n.Kind, Identity: n.Identity, StateBytes: pl.pending.StateBytes(n.StateKey()),
 		Problem: problem,
 	}
 }
 
-func (h *host) inspectQueue(i grainadmin.Inspection) (r grainadmin.Report) {
-	now, ages, searched, decodedBytes := h.clock.now(), h.turnAges(), 0, 0
-	for key, bytes := range h.pending.Letters(store.LetterKey(i.From)) {
+func (pl *partitionLeader) inspectQueue(i grainadmin.Inspection) (r grainadmin.Report) {
+	now, ages, searched, decodedBytes := pl.clock.now(), pl.turnAges(), 0, 0
+	for key, bytes := range pl.pending.Letters(store.LetterKey(i.From)) {
 		if len(r.Messages) == i.Limit || searched == searchedRows || decodedBytes >= pageBytes {
 			r.Next = []byte(key)
 			break
@@ -173,35 +177,35 @@ func (h *host) inspectQueue(i grainadmin.Inspection) (r grainadmin.Report) {
 			continue
 		}
 		decodedBytes += bytes
-		letter := h.pending.Letter(key)
-		isFailing := letter.Failure != nil || ages[key] > h.service.Patience
+		letter := pl.pending.Letter(key)
+		isFailing := letter.Failure != nil || ages[key] > pl.service.Patience
 		if isFailing || !i.OnlyFailing && (key.Due() <= now || i.Identity != nil) {
-			r.Messages = append(r.Messages, h.describeLetter(key, letter, ages[key]))
+			r.Messages = append(r.Messages, pl.describeLetter(key, letter, ages[key]))
 		}
 	}
 	return r
 }
 
 // turnAges returns the ages of the running turns, by the keys of their letters.
-func (h *host) turnAges() map[store.LetterKey]time.Duration {
+func (pl *partitionLeader) turnAges() map[store.LetterKey]time.Duration {
 	ages := map[store.LetterKey]time.Duration{}
-	for _, t := range h.turns {
+	for _, t := range pl.turns {
 		ages[t.key] = time.Since(t.began)
 	}
 	return ages
 }
 
-func (h *host) describeLetter(
+func (pl *partitionLeader) describeLetter(
 	key store.LetterKey, l *wire.Letter, age time.Duration,
 ) grainadmin.Message {
 	m := grainadmin.Message{
-		ID: h.placeID(key), Kind: l.Kind, Identity: l.Identity, Reminder: l.Reminder,
+		ID: pl.placeID(key), Kind: l.Kind, Identity: l.Identity, Reminder: l.Reminder,
 		Type: string(messageIn(l).MessageName()), Due: time.Unix(0, int64(key.Due())).UTC(),
 		PeriodMs: time.Duration(periodicIn(l).GetPeriod()).Milliseconds(),
 		Failures: l.Failure.GetCount(), Cause: causeOf(l), RunningMs: age.Milliseconds(),
 	}
 	if l.Failure != nil {
-		m.ID = failureID(h.partition, l.Failure.Number)
+		m.ID = failureID(pl.partition, l.Failure.Number)
 	}
 	if message, err := messageIn(l).UnmarshalNew(); err == nil {
 		m.Text = shorten(prototext.MarshalOptions{}.Format(message))
@@ -210,22 +214,24 @@ func (h *host) describeLetter(
 }
 
 // placeID identifies a letter by its place in the queue, because only a failing one has a number.
-func (h *host) placeID(key store.LetterKey) string {
-	return fmt.Sprintf("%s-%08x", failureID(h.partition, key.Due()),
+func (pl *partitionLeader) placeID(key store.LetterKey) string {
+	return fmt.Sprintf("%s-%08x", failureID(pl.partition, key.Due()),
 		crc32.ChecksumIEEE([]byte(key)))
 }
 
 // findLetter returns the key of the letter with a placeID or a failureID, and its description.
-func (h *host) findLetter(id string) (key store.LetterKey, r grainadmin.Report, err error) {
+func (pl *partitionLeader) findLetter(
+	id string,
+) (key store.LetterKey, r grainadmin.Report, err error) {
 	_, rest, _ := strings.Cut(id, "-")
 	digits, _, _ := strings.Cut(rest, "-")
 	n, _ := strconv.ParseUint(digits, 36, 64) // a wrong ID equals none below
 	var keys []store.LetterKey
-	if id == failureID(h.partition, n) {
-		keys = append(keys, h.pending.Failure(n))
+	if id == failureID(pl.partition, n) {
+		keys = append(keys, pl.pending.Failure(n))
 	}
-	for key := range h.pending.LettersDueAt(n) {
-		if h.placeID(key) == id {
+	for key := range pl.pending.LettersDueAt(n) {
+		if pl.placeID(key) == id {
 			keys = append(keys, key)
 		}
 	}
@@ -234,6 +240,7 @@ func (h *host) findLetter(id string) (key store.LetterKey, r grainadmin.Report, 
 			"been dropped since, so list the messages again", id)
 	}
 	key = keys[0]
-	r.Messages = append(r.Messages, h.describeLetter(key, h.pending.Letter(key), h.turnAges()[key]))
+	r.Messages = append(r.Messages,
+		pl.describeLetter(key, pl.pending.Letter(key), pl.turnAges()[key]))
 	return key, r, nil
 }

@@ -31,14 +31,14 @@ const (
 	requestTime = 10 * slowTurn
 )
 
-// An isolation decides which hosts of a process may admit a grain. It is safe for concurrent use.
-// A host that is refused asks again after slowTurn.
+// An isolation decides which leaders of a process may admit a grain. It is safe for concurrent use.
+// A leader that is refused asks again after slowTurn.
 type isolation struct {
 	mu sync.Mutex // guards all fields
-	// admitted counts the grains of each host that runs.
-	admitted map[*host]int
-	// owner is the host whose suspect runs alone, or nil.
-	owner *host
+	// admitted counts the grains of each leader that runs.
+	admitted map[*partitionLeader]int
+	// owner is the leader whose suspect runs alone, or nil.
+	owner *partitionLeader
 	// A suspect has been waiting for the admitted grains from requestedAt until repeatedAt.
 	requestedAt, repeatedAt time.Time
 	// crowdAt is the time at which the last suspect of a crowd has entered.
@@ -48,8 +48,8 @@ type isolation struct {
 	heldAt, sharedUntil time.Time
 }
 
-// enter reports whether a host may admit a grain beside others, and counts it if so.
-func (i *isolation) enter(h *host, isOfCrowd bool) bool {
+// enter reports whether a leader may admit a grain beside others, and counts it if so.
+func (i *isolation) enter(pl *partitionLeader, isOfCrowd bool) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.owner != nil || i.isRequested() {
@@ -64,12 +64,14 @@ func (i *isolation) enter(h *host, isOfCrowd bool) bool {
 		}
 		i.crowdAt = time.Now()
 	}
-	i.admitted[h]++
+	i.admitted[pl]++
 	return true
 }
 
 // enterAlone is enter for a suspect. It gives up on running alone after some patience.
-func (i *isolation) enterAlone(h *host, patience time.Duration) (hasEntered, isAlone bool) {
+func (i *isolation) enterAlone(
+	pl *partitionLeader, patience time.Duration,
+) (hasEntered, isAlone bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if time.Now().Before(i.sharedUntil) {
@@ -85,16 +87,16 @@ func (i *isolation) enterAlone(h *host, patience time.Duration) (hasEntered, isA
 		return false, false
 	}
 	if isAlone {
-		i.owner = h
+		i.owner = pl
 	} else {
 		i.share()
 	}
-	i.admitted[h]++
+	i.admitted[pl]++
 	i.repeatedAt = time.Time{}
 	return true, isAlone
 }
 
-// share gives the grains that were held up their time, in which each host asks at least once.
+// share gives the grains that were held up their time, in which each leader asks at least once.
 func (i *isolation) share() {
 	if !i.heldAt.IsZero() {
 		i.sharedUntil = time.Now().Add(max(time.Since(i.heldAt), 2*slowTurn))
@@ -123,62 +125,62 @@ func (i *isolation) isRequested() bool {
 }
 
 // leave follows each entry.
-func (i *isolation) leave(h *host) {
+func (i *isolation) leave(pl *partitionLeader) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.admitted[h] > 0 { // otherwise the host has ended
-		i.admitted[h]--
+	if i.admitted[pl] > 0 { // otherwise the leader has ended
+		i.admitted[pl]--
 	}
 }
 
-// open lets other grains enter after a suspect of a host.
-func (i *isolation) open(h *host) {
+// open lets other grains enter after a suspect of a leader.
+func (i *isolation) open(pl *partitionLeader) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.owner == h {
+	if i.owner == pl {
 		i.owner = nil
 		i.share()
 	}
 }
 
-// forget follows the end of a host.
-func (i *isolation) forget(h *host) {
-	i.open(h)
+// forget follows the end of a leader.
+func (i *isolation) forget(pl *partitionLeader) {
+	i.open(pl)
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	delete(i.admitted, h)
+	delete(i.admitted, pl)
 }
 
 // enter reports whether the first grain of a lane may be admitted for a letter. The caller holds
 // mu, as for the next method.
-func (h *host) enter(l *lane, g *grain, letter *wire.Letter) bool {
-	process := &h.service.isolation
+func (pl *partitionLeader) enter(l *lane, g *grain, letter *wire.Letter) bool {
+	process := &pl.service.isolation
 	switch {
-	case h.running.Err() != nil:
+	case pl.running.Err() != nil:
 		return false
 	case !isSuspect(letter):
-		return process.enter(h, false)
+		return process.enter(pl, false)
 	case letter.LostTurns == 1 && l.waiting() >= crowdMin:
-		return process.enter(h, true)
+		return process.enter(pl, true)
 	}
-	patience := h.service.Patience << min(letter.LostTurns-1, isolationDoublings)
-	hasEntered, isAlone := process.enterAlone(h, patience)
+	patience := pl.service.Patience << min(letter.LostTurns-1, isolationDoublings)
+	hasEntered, isAlone := process.enterAlone(pl, patience)
 	if isAlone {
 		g.aloneUntil = time.AfterFunc(patience, func() {
-			h.mu.Lock()
-			defer h.mu.Unlock()
-			h.endIsolation(g)
+			pl.mu.Lock()
+			defer pl.mu.Unlock()
+			pl.endIsolation(g)
 		})
 	}
 	return hasEntered
 }
 
 // endIsolation admits other grains when the log no longer shows that a grain runs alone.
-func (h *host) endIsolation(g *grain) {
+func (pl *partitionLeader) endIsolation(g *grain) {
 	if g.aloneUntil != nil {
 		g.aloneUntil.Stop()
 		g.aloneUntil = nil
-		h.markAsShared(g)
-		h.pending.AfterCommit(func() { h.service.isolation.open(h) })
+		pl.markAsShared(g)
+		pl.pending.AfterCommit(func() { pl.service.isolation.open(pl) })
 	}
 }

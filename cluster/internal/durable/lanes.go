@@ -28,7 +28,7 @@ const (
 	admittedAndSlow
 )
 
-// lanes are guarded by the host's lock, which is held in all methods of this file.
+// lanes are guarded by the leader's lock, which is held in all methods of this file.
 type lanes struct {
 	byKind map[string]*lane
 	// searchedAt is the time of the last search for slow turns.
@@ -46,62 +46,62 @@ type lane struct {
 func (l *lane) waiting() int { return len(l.line) + len(l.suspects) }
 
 // lineUp has a grain with letters wait for its admission, unless it has a place, or pauses.
-func (h *host) lineUp(g *grain) {
+func (pl *partitionLeader) lineUp(g *grain) {
 	if g.admission != absent || g.pause != nil {
 		return
 	}
-	l := h.lanes.byKind[g.Kind]
+	l := pl.lanes.byKind[g.Kind]
 	if l == nil {
 		l = &lane{}
-		h.lanes.byKind[g.Kind] = l
+		pl.lanes.byKind[g.Kind] = l
 	}
 	g.admission, l.line = inLine, append(l.line, g)
 }
 
 // release ends the admission of a grain, if it has one. With further letters, it lines up again.
-func (h *host) release(g *grain) {
+func (pl *partitionLeader) release(g *grain) {
 	if g.admission < admitted {
 		return
 	}
-	l := h.lanes.byKind[g.Kind]
+	l := pl.lanes.byKind[g.Kind]
 	l.admitted--
 	if g.admission == admittedAndSlow {
 		l.slow--
 	}
 	g.admission = absent
-	h.service.isolation.leave(h)
-	h.endIsolation(g)
+	pl.service.isolation.leave(pl)
+	pl.endIsolation(g)
 	if len(g.letters) > 0 {
-		h.lineUp(g)
+		pl.lineUp(g)
 	}
-	h.admit(l)
+	pl.admit(l)
 }
 
 // admit admits no grain while the writes outrun the commits.
-func (h *host) admit(l *lane) {
-	limit := min(runningMax+l.slow, max(admittedMax/len(h.service.slots), runningMax))
-	for l.admitted < limit && !h.pending.IsBacklogged() && h.yielding == nil {
-		if !h.advance(l, &l.suspects) && !h.advance(l, &l.line) {
+func (pl *partitionLeader) admit(l *lane) {
+	limit := min(runningMax+l.slow, max(admittedMax/len(pl.service.slots), runningMax))
+	for l.admitted < limit && !pl.pending.IsBacklogged() && pl.handover == nil {
+		if !pl.advance(l, &l.suspects) && !pl.advance(l, &l.line) {
 			return
 		}
 	}
 }
 
 // advance reports whether the first grain has left one of the lines of a lane.
-func (h *host) advance(l *lane, line *[]*grain) bool {
+func (pl *partitionLeader) advance(l *lane, line *[]*grain) bool {
 	if len(*line) == 0 {
 		return false
 	}
 	g := (*line)[0]
-	if err := h.service.checkDurable(g.Kind); err != nil { // its code would use the letter up
-		h.failFirstLetter(g, textOf(err))
+	if err := pl.service.checkDurable(g.Kind); err != nil { // its code would use the letter up
+		pl.failFirstLetter(g, textOf(err))
 	}
-	switch _, letter := h.firstLetter(g); {
+	switch _, letter := pl.firstLetter(g); {
 	case letter == nil || g.pause != nil:
 		g.admission = absent
 	case line == &l.line && isSuspect(letter):
 		l.suspects = append(l.suspects, g)
-	case h.enter(l, g, letter):
+	case pl.enter(l, g, letter):
 		g.admission = admitted
 		l.admitted++
 	default:
@@ -109,18 +109,18 @@ func (h *host) advance(l *lane, line *[]*grain) bool {
 	}
 	(*line)[0], *line = nil, (*line)[1:]
 	if g.admission != inLine {
-		h.schedule(g)
+		pl.schedule(g)
 	}
 	return true
 }
 
 // admitAll fills the places of all lanes. It returns the time after which it may find further ones.
-func (h *host) admitAll() (pause time.Duration) {
-	pause = h.service.idle.Stretch(idlePause)
-	for _, l := range h.lanes.byKind {
+func (pl *partitionLeader) admitAll() (pause time.Duration) {
+	pause = pl.service.idle.Stretch(idlePause)
+	for _, l := range pl.lanes.byKind {
 		if l.waiting() > 0 {
-			h.markSlowGrains()
-			h.admit(l)
+			pl.markSlowGrains()
+			pl.admit(l)
 		}
 		if l.waiting() > 0 {
 			pause = slowTurn
@@ -129,16 +129,16 @@ func (h *host) admitAll() (pause time.Duration) {
 	return pause
 }
 
-func (h *host) markSlowGrains() {
+func (pl *partitionLeader) markSlowGrains() {
 	now := time.Now()
-	if now.Sub(h.lanes.searchedAt) < slowTurn {
+	if now.Sub(pl.lanes.searchedAt) < slowTurn {
 		return
 	}
-	h.lanes.searchedAt = now
-	for _, t := range h.turns {
+	pl.lanes.searchedAt = now
+	for _, t := range pl.turns {
 		if g := t.grain; g.admission == admitted && !t.isPending && now.Sub(t.began) >= slowTurn {
 			g.admission = admittedAndSlow
-			h.lanes.byKind[g.Kind].slow++
+			pl.lanes.byKind[g.Kind].slow++
 		}
 	}
 }

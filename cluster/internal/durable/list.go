@@ -11,16 +11,16 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// A page takes no further grain when it has pageGrains or pageBytes. So it holds the host's lock
+// A page takes no further grain when it has pageGrains or pageBytes. So it holds the leader's lock
 // only briefly, and fits into a frame of remoting.
 const pageGrains, pageBytes = 2048, 256 << 10
 
 // onList reads the states of a page without mu, which the caller holds.
-func (h *host) onList(list *wire.List, by requester) {
-	page := h.page(list, pageGrains)
+func (pl *partitionLeader) onList(list *wire.List, by requester) {
+	page := pl.page(list, pageGrains)
 	states := make([]store.State, len(page.Identities))
 	for k, identity := range page.Identities {
-		states[k] = h.pending.State(store.Name{Kind: list.Kind, Identity: identity}.StateKey())
+		states[k] = pl.pending.State(store.Name{Kind: list.Kind, Identity: identity}.StateKey())
 	}
 	go func() {
 		isComplete := true
@@ -29,22 +29,22 @@ func (h *host) onList(list *wire.List, by requester) {
 			page.States, isComplete = append(page.States, []byte(state)), isComplete && err == nil
 		}
 		if !isComplete {
-			return // the caller asks the next host
+			return // the caller asks the next leader
 		}
 		outcome := outcomeOf(page)
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.reply(by, outcome, true)
+		pl.mu.Lock()
+		defer pl.mu.Unlock()
+		pl.reply(by, outcome, true)
 	}()
 }
 
 // page returns the next grains of a kind that have a state or a reminder, without their states. The
 // caller holds mu.
-func (h *host) page(list *wire.List, grainsMax int) *wire.Page {
-	page, bytes := &wire.Page{Partitions: uint32(len(h.service.slots))}, 0
-	for n := range h.pending.Grains(list.Kind, list.From) {
+func (pl *partitionLeader) page(list *wire.List, grainsMax int) *wire.Page {
+	page, bytes := &wire.Page{Partitions: uint32(len(pl.service.slots))}, 0
+	for n := range pl.pending.Grains(list.Kind, list.From) {
 		page.Identities = append(page.Identities, n.Identity)
-		bytes += len(n.Key()) + h.pending.StateBytes(n.StateKey())
+		bytes += len(n.Key()) + pl.pending.StateBytes(n.StateKey())
 		if bytes >= pageBytes || len(page.Identities) == grainsMax {
 			page.Next = n.Cursor()
 			break

@@ -10,8 +10,9 @@ import (
 )
 
 // A message for a grain of another partition is committed to an outbox, with a number that grows.
-// The host sends each outbox in order, and again until the receiver has committed it. The receiver
-// stores the highest number from each partition, by which it recognizes repetitions for ever.
+// The leader sends each outbox in order, and again until the receiver has committed it. The
+// receiver stores the highest number from each partition, by which it recognizes repetitions for
+// ever.
 //
 // The numbers are times. So a partition that has lost its last commands, in a recovery, gives no
 // new letter a number that the receiver has seen.
@@ -23,11 +24,11 @@ const (
 	outboxBytesMax = 16 << 20
 )
 
-// An outbox is what a host knows of the letters for a partition. The host's lock guards it.
+// An outbox is what a leader knows of the letters for a partition. The leader's lock guards it.
 type outbox struct {
 	// bytes includes the letters that are not committed yet.
 	bytes int
-	// confirmed is the highest number that the receiver has confirmed to this host.
+	// confirmed is the highest number that the receiver has confirmed to this leader.
 	confirmed uint64
 	// overdraftLevel is the highest level of the letters since the outbox was last empty.
 	overdraftLevel uint32
@@ -35,13 +36,13 @@ type outbox struct {
 	isPosting bool
 }
 
-func (h *host) openOutboxes() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.outboxes = make([]outbox, len(h.service.slots))
-	for letter := range h.pending.Outboxes() {
-		h.outboxes[letter.To].add(letter.Bytes, letter.OverdraftLevel)
-		h.startPosting(letter.To)
+func (pl *partitionLeader) openOutboxes() {
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
+	pl.outboxes = make([]outbox, len(pl.service.slots))
+	for letter := range pl.pending.Outboxes() {
+		pl.outboxes[letter.To].add(letter.Bytes, letter.OverdraftLevel)
+		pl.startPosting(letter.To)
 	}
 }
 
@@ -54,13 +55,13 @@ func (o *outbox) add(bytes int, overdraftLevel uint32) {
 
 func partitionOf(identity string, count int) int { return grainadmin.PartitionOf(identity, count) }
 
-func (h *host) partitionOf(letter *wire.Letter) int {
-	return partitionOf(letter.Identity, len(h.outboxes))
+func (pl *partitionLeader) partitionOf(letter *wire.Letter) int {
+	return partitionOf(letter.Identity, len(pl.outboxes))
 }
 
 // checkOutbox returns an error if a letter cannot be sent now. The caller holds mu.
-func (h *host) checkOutbox(letter *wire.Letter) error {
-	if to := h.partitionOf(letter); h.outboxes[to].bytes >= outboxBytesMax {
+func (pl *partitionLeader) checkOutbox(letter *wire.Letter) error {
+	if to := pl.partitionOf(letter); pl.outboxes[to].bytes >= outboxBytesMax {
 		return fmt.Errorf("%d MiB of messages wait for partition %d, which is the limit: see the "+
 			"problems in the status", outboxBytesMax>>20, to)
 	}
@@ -68,29 +69,29 @@ func (h *host) checkOutbox(letter *wire.Letter) error {
 }
 
 // post has a letter sent when it is committed. The caller holds mu.
-func (h *host) post(letter *wire.Letter) {
-	to := h.partitionOf(letter)
-	if to == h.partition {
-		h.enqueue(letter, 0)
+func (pl *partitionLeader) post(letter *wire.Letter) {
+	to := pl.partitionOf(letter)
+	if to == pl.partition {
+		pl.enqueue(letter, 0)
 		return
 	}
-	h.outboxes[to].add(h.pending.AddMail(to, h.stamp(), letter), letter.OverdraftLevel)
-	h.pending.AfterCommit(func() {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.startPosting(to)
+	pl.outboxes[to].add(pl.pending.AddMail(to, pl.stamp(), letter), letter.OverdraftLevel)
+	pl.pending.AfterCommit(func() {
+		pl.mu.Lock()
+		defer pl.mu.Unlock()
+		pl.startPosting(to)
 	})
 }
 
 // startPosting is called with mu held.
-func (h *host) startPosting(to int) {
-	if h.outboxes[to].isPosting {
+func (pl *partitionLeader) startPosting(to int) {
+	if pl.outboxes[to].isPosting {
 		return
 	}
-	h.outboxes[to].isPosting = true
+	pl.outboxes[to].isPosting = true
 	go func() {
-		for mail := h.nextMail(to, nil); mail != nil; mail = h.nextMail(to, mail) {
-			if !h.service.sendMail(h.running, outgoingMail{h, to, mail}) {
+		for mail := pl.nextMail(to, nil); mail != nil; mail = pl.nextMail(to, mail) {
+			if !pl.service.sendMail(pl.running, outgoingMail{pl, to, mail}) {
 				return
 			}
 		}
@@ -99,7 +100,7 @@ func (h *host) startPosting(to int) {
 
 // An outgoingMail is the [subject] of a request that sends letters.
 type outgoingMail struct {
-	from *host
+	from *partitionLeader
 	to   int
 	*wire.Mail
 }
@@ -119,16 +120,16 @@ func (m outgoingMail) fill(request *wire.Request, _ *clock) (mayRun bool) {
 
 // nextMail removes the letters of a confirmed Mail, which may be nil. It returns the next committed
 // ones, or nil at the end of the posting.
-func (h *host) nextMail(to int, confirmed *wire.Mail) *wire.Mail {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	box := &h.outboxes[to]
+func (pl *partitionLeader) nextMail(to int, confirmed *wire.Mail) *wire.Mail {
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
+	box := &pl.outboxes[to]
 	for k, n := range confirmed.GetNumbers() {
-		h.pending.BeginWrites()
-		h.pending.RemoveMail(to, n)
+		pl.pending.BeginWrites()
+		pl.pending.RemoveMail(to, n)
 		box.confirmed, box.bytes = n, box.bytes-len(confirmed.Letters[k])
 	}
-	mail := h.table.Mail(to, box.confirmed, mailBytes)
+	mail := pl.table.Mail(to, box.confirmed, mailBytes)
 	if box.isPosting = len(mail.Letters) > 0; !box.isPosting {
 		return nil
 	}
@@ -136,22 +137,22 @@ func (h *host) nextMail(to int, confirmed *wire.Mail) *wire.Mail {
 }
 
 // onMail puts the new letters into the queue. The caller holds mu.
-func (h *host) onMail(mail *wire.Mail, by requester) {
-	if h.table.HeldUntil() > h.clock.now() || !h.hasRoomForMail(mail) {
-		h.refuse(by, wire.Reply_HELD)
+func (pl *partitionLeader) onMail(mail *wire.Mail, by requester) {
+	if pl.table.HeldUntil() > pl.clock.now() || !pl.hasBudgetForMail(mail) {
+		pl.refuse(by, wire.Reply_HELD)
 		return
 	}
 	for k, n := range mail.Numbers {
 		letter := &wire.Letter{}
 		if k >= len(mail.Letters) || proto.Unmarshal(mail.Letters[k], letter) != nil {
-			h.reply(by, &wire.Outcome{Failure: "invalid letter"}, false)
+			pl.reply(by, &wire.Outcome{Failure: "invalid letter"}, false)
 			return
 		}
-		if n > h.pending.Received(mail.From) {
-			h.pending.BeginWrites()
-			h.pending.SetReceived(mail.From, n)
-			h.enqueue(letter, 0)
+		if n > pl.pending.Received(mail.From) {
+			pl.pending.BeginWrites()
+			pl.pending.SetReceived(mail.From, n)
+			pl.enqueue(letter, 0)
 		}
 	}
-	h.reply(by, &wire.Outcome{}, true)
+	pl.reply(by, &wire.Outcome{}, true)
 }

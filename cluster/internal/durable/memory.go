@@ -17,21 +17,21 @@ import (
 )
 
 // Each copy of a partition is in memory, and a process that runs out of memory dies again at each
-// start. So the copies of a process have a share of its limit, their room. A host discards the
-// turns that would make its partition grow while the room of any copy is full. It knows the room of
-// its own process, and each other process reports when it has little left. A soft limit ends no
-// process, so it leads only to the warning.
+// start. So the copies of a process have a share of its limit, their budget. A leader discards the
+// turns that would make its partition grow while the budget of any copy is full. It knows the
+// budget of its own process, and each other process reports when it has little left. A soft limit
+// ends no process, so it leads only to the warning.
 
 const (
-	// The room is the limit divided by roomDivisor. The rest is for active grains, the newest
+	// The budget is the limit divided by budgetDivisor. The rest is for active grains, the newest
 	// entries of the logs, snapshots, garbage and the program.
-	roomDivisor = 4
-	// warningPercent is the share of the room from which on a process has little left.
+	budgetDivisor = 4
+	// warningPercent is the share of the budget from which on a process has little left.
 	warningPercent = 60
-	// A process with little room reports that after each memoryPause. A report is valid for
+	// A process with little budget reports that after each memoryPause. A report is valid for
 	// memoryLifetime.
 	memoryPause, memoryLifetime = 500 * time.Millisecond, 2 * time.Second
-	// queuedBytesWhenFull limits the mail that a partition without room accepts. It accepts some,
+	// queuedBytesWhenFull limits the mail that a partition without budget accepts. It accepts some,
 	// because a message may have its grain delete data.
 	queuedBytesWhenFull = 1 << 20
 )
@@ -46,9 +46,9 @@ type memory struct {
 	reportedAt    time.Time
 }
 
-func (m memory) room() int64 { return m.Lowest() / roomDivisor }
+func (m memory) budget() int64 { return m.Lowest() / budgetDivisor }
 
-func (m memory) isFull() bool { return m.Hard > 0 && m.stored >= m.Hard/roomDivisor }
+func (m memory) isFull() bool { return m.Hard > 0 && m.stored >= m.Hard/budgetDivisor }
 
 // refusesGrowth reports whether the process has no place for further data.
 func (m memory) refusesGrowth() bool { return m.isFull() || m.isVolumeShort }
@@ -57,11 +57,13 @@ func (m memory) refusesGrowth() bool { return m.isFull() || m.isVolumeShort }
 // state may have to stay in memory.
 func (m memory) refusesStates() bool { return m.isFull() && m.isVolumeShort }
 
-func (m memory) isShort() bool { return m.Lowest() > 0 && m.stored >= m.room()/100*warningPercent }
+func (m memory) isShort() bool {
+	return m.Lowest() > 0 && m.stored >= m.budget()/100*warningPercent
+}
 
-// problem returns the same text while the situation stays the same, or "" if there is room.
+// problem returns the same text while the situation stays the same, or "" if there is budget.
 func (m memory) problem(process string) string {
-	const room = "%d MiB of space, a quarter of its limit on memory"
+	const budget = "%d MiB of space, a quarter of its limit on memory"
 	remedy := ": raise that limit, add processes, or delete grains"
 	if m.messages > m.stored/2 {
 		remedy = ": most of it is messages that wait, so send fewer until the grains have caught up"
@@ -71,11 +73,11 @@ func (m memory) problem(process string) string {
 		return fmt.Sprintf("the volume of %s has no space for further states of durable grains, "+
 			"so they cannot grow: enlarge the volume, add processes, or delete grains", process)
 	case m.isFull():
-		return fmt.Sprintf("the durable grains in %s have filled its "+room+
-			", so they cannot grow"+remedy, process, m.Hard/roomDivisor>>20)
+		return fmt.Sprintf("the durable grains in %s have filled its "+budget+
+			", so they cannot grow"+remedy, process, m.Hard/budgetDivisor>>20)
 	case m.isShort():
-		return fmt.Sprintf("the durable grains in %s have used %d %% of its "+room+remedy,
-			process, warningPercent, m.room()>>20)
+		return fmt.Sprintf("the durable grains in %s have used %d %% of its "+budget+remedy,
+			process, warningPercent, m.budget()>>20)
 	}
 	return ""
 }
@@ -92,15 +94,15 @@ func (s *Service) memory() memory {
 	return m
 }
 
-// Stored returns the size of the copies in this process, and their room. That is zero if the
+// Stored returns the size of the copies in this process, and their budget. That is zero if the
 // process has no limit on memory.
-func (s *Service) Stored() (bytes, room int64) {
+func (s *Service) Stored() (bytes, budget int64) {
 	m := s.memory()
-	return m.stored, m.room()
+	return m.stored, m.budget()
 }
 
-// CheckRoom returns an error if this process has no place for further data.
-func (s *Service) CheckRoom() error { return s.check(memory.refusesGrowth) }
+// CheckBudget returns an error if this process has no place for further data.
+func (s *Service) CheckBudget() error { return s.check(memory.refusesGrowth) }
 
 func (s *Service) check(refuses func(memory) bool) error {
 	if s.hardLimit.Load() == 0 && !s.isVolumeShort() {
@@ -123,7 +125,7 @@ func (s *Service) Run(ctx context.Context) {
 	loops.Wait()
 }
 
-// watchMemory reports a shortage to the hosts of this process's copies, and stops idle grains
+// watchMemory reports a shortage to the leaders of this process's copies, and stops idle grains
 // that fill the heap, until ctx ends.
 func (s *Service) watchMemory(ctx context.Context) {
 	ticker := time.NewTicker(memoryPause)
@@ -161,7 +163,7 @@ func (s *Service) reportMemory(m memory) {
 			Messages: m.messages, IsVolumeShort: m.isVolumeShort,
 		},
 	}
-	for k, route := range s.routes.Load().hosts {
+	for k, route := range s.routes.Load().leaders {
 		if route.Address != "" && k < len(s.slots) && s.slots[k].table.Load() != nil {
 			s.root.RequestWithCustomSender(actor.NewPID(route.Address, serviceName),
 				&wire.Request{Partition: uint32(k), Body: report}, own)
@@ -169,61 +171,61 @@ func (s *Service) reportMemory(m memory) {
 	}
 }
 
-// onMemory is called with mu held, as the other methods of the host in this file are.
-func (h *host) onMemory(report *wire.Memory) {
+// onMemory is called with mu held, as the other methods of the leader in this file are.
+func (pl *partitionLeader) onMemory(report *wire.Memory) {
 	limits := memlimit.Limits{Hard: report.Limit, Soft: report.SoftLimit}
-	h.memories[report.Address] = memory{
+	pl.memories[report.Address] = memory{
 		limits, report.Stored, report.Messages, report.IsVolumeShort, time.Now(),
 	}
 	// The outcomes of old calls leave only with other writes, and there may be none any more.
-	if h.pending.HasExpiredOutcomes(h.clock.now()) {
-		h.stamp()
+	if pl.pending.HasExpiredOutcomes(pl.clock.now()) {
+		pl.stamp()
 	}
 }
 
-func (h *host) forgetOldMemories() {
-	maps.DeleteFunc(h.memories, func(_ string, m memory) bool {
+func (pl *partitionLeader) forgetOldMemories() {
+	maps.DeleteFunc(pl.memories, func(_ string, m memory) bool {
 		return time.Since(m.reportedAt) > memoryLifetime
 	})
 }
 
-// checkRoom returns an error if a turn would make the partition grow, and a copy has no room. A
+// checkBudget returns an error if a turn would make the partition grow, and a copy has no budget. A
 // grain with a state may always start, so that it can be read and deleted.
-func (h *host) checkRoom(t *turn) error {
+func (pl *partitionLeader) checkBudget(t *turn) error {
 	switch {
 	case t.hasDeleted:
 		return nil
-	case t.growth <= 0 && t.writesState && !t.isStart && len(h.memories) > 0:
-		return h.checkCopies(memory.refusesStates)
-	case t.growth <= 0, t.isStart && h.pending.StateBytes(t.grain.stateKey) > 0:
+	case t.growth <= 0 && t.writesState && !t.isStart && len(pl.memories) > 0:
+		return pl.checkCopies(memory.refusesStates)
+	case t.growth <= 0, t.isStart && pl.pending.StateBytes(t.grain.stateKey) > 0:
 		return nil
 	}
-	if err := h.checkCopies(memory.refusesGrowth); err != nil && !h.mayOverdraw(t) {
+	if err := pl.checkCopies(memory.refusesGrowth); err != nil && !pl.mayOverdraw(t) {
 		return err
 	}
 	return nil
 }
 
-func (h *host) checkCopies(refuses func(memory) bool) error {
-	h.forgetOldMemories()
-	for address, m := range h.memories {
-		if refuses(m) && address != h.service.system.Address() {
+func (pl *partitionLeader) checkCopies(refuses func(memory) bool) error {
+	pl.forgetOldMemories()
+	for address, m := range pl.memories {
+		if refuses(m) && address != pl.service.system.Address() {
 			return errors.New(m.problem("the process at " + address))
 		}
 	}
-	return h.service.check(refuses)
+	return pl.service.check(refuses)
 }
 
-func (h *host) hasRoomForMail(mail *wire.Mail) bool {
-	return h.table.Counts().QueuedBytes < queuedBytesWhenFull || h.acceptsOverdraft(mail) ||
-		h.checkCopies(memory.refusesGrowth) == nil
+func (pl *partitionLeader) hasBudgetForMail(mail *wire.Mail) bool {
+	return pl.table.Counts().QueuedBytes < queuedBytesWhenFull || pl.acceptsOverdraft(mail) ||
+		pl.checkCopies(memory.refusesGrowth) == nil
 }
 
-// shortages returns the problems of the processes with little room.
-func (h *host) shortages() (problems []string) {
-	h.forgetOldMemories()
-	for _, address := range slices.Sorted(maps.Keys(h.memories)) {
-		if problem := h.memories[address].problem("the process at " + address); problem != "" {
+// shortages returns the problems of the processes with little budget.
+func (pl *partitionLeader) shortages() (problems []string) {
+	pl.forgetOldMemories()
+	for _, address := range slices.Sorted(maps.Keys(pl.memories)) {
+		if problem := pl.memories[address].problem("the process at " + address); problem != "" {
 			problems = append(problems, problem)
 		}
 	}

@@ -19,14 +19,14 @@ const overdraftBytesMax = 512 << 10
 
 // mayOverdraw reports whether a turn may commit although the budget is full, and then sets the
 // level of its messages. The caller holds mu, as for the other methods of this file.
-func (h *host) mayOverdraw(t *turn) bool {
-	if t.isStart && h.mayTakeLetter(t.grain) { // it may add what the letter's turn will free
-		_, letter := h.firstLetter(t.grain)
+func (pl *partitionLeader) mayOverdraw(t *turn) bool {
+	if t.isStart && pl.mayTakeLetter(t.grain) { // it may add what the letter's turn will free
+		_, letter := pl.firstLetter(t.grain)
 		return t.growth < store.LetterBytes(letter)
 	}
 	freesMemory := t.key != "" && t.growth-t.sentBytes < 0
 	level := min(t.letter.GetOverdraftLevel()+1, store.OverdraftLevelMax)
-	if !freesMemory || h.pending.OverdraftBytes(level) >= overdraftBytesMax {
+	if !freesMemory || pl.pending.OverdraftBytes(level) >= overdraftBytesMax {
 		return false
 	}
 	t.overdraftLevel = level
@@ -35,7 +35,7 @@ func (h *host) mayOverdraw(t *turn) bool {
 
 // acceptsOverdraft reports whether mail may exceed a full budget. The level of the mail is the
 // highest one in its outbox, because letters of that level cannot overtake the others.
-func (h *host) acceptsOverdraft(mail *wire.Mail) bool {
+func (pl *partitionLeader) acceptsOverdraft(mail *wire.Mail) bool {
 	level := mail.OverdraftLevel
-	return level > 0 && h.pending.OverdraftBytes(level) < overdraftBytesMax
+	return level > 0 && pl.pending.OverdraftBytes(level) < overdraftBytesMax
 }

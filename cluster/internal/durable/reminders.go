@@ -37,9 +37,9 @@ type reminder struct {
 // only cancels the one of this name.
 func Remind(ctx actor.Context, name string, after time.Duration, message proto.Message) {
 	a := activationOf("Remind", ctx)
-	h := a.host
-	r := reminder{a.newReminder("Remind", name, message), h.clock.latest() + uint64(max(after, 0))}
-	a.replaceReminder(name, r, func() uint64 { return h.timeAfter(after) })
+	pl := a.leader
+	r := reminder{a.newReminder("Remind", name, message), pl.clock.latest() + uint64(max(after, 0))}
+	a.replaceReminder(name, r, func() uint64 { return pl.timeAfter(after) })
 }
 
 // SetReminder is Remind for an instant, or with a period.
@@ -53,7 +53,7 @@ func SetReminder(ctx actor.Context, wanted Reminder) {
 	if r.letter != nil && wanted.Period > 0 {
 		p := &wire.Periodic{Message: r.letter.Message, Start: r.due, Period: uint64(wanted.Period)}
 		former := a.reminder(wanted.Name)
-		p.Start, r.due = planTicks(p, former, a.host.clock.latest(), a.turn.isStart)
+		p.Start, r.due = planTicks(p, former, a.leader.clock.latest(), a.turn.isStart)
 		r.letter.Message = outcomeOf(p).Response
 	}
 	a.replaceReminder(wanted.Name, r, func() uint64 { return r.due })
@@ -84,9 +84,9 @@ func planTicks(p *wire.Periodic, former reminder, now uint64, isStart bool) (sta
 // Reminders returns the reminders that the grain has if its turn commits, by their names.
 func Reminders(ctx actor.Context) (all []Reminder) {
 	a := activationOf("Reminders", ctx)
-	a.host.mu.Lock()
-	names := a.host.pending.Reminders(a.grain.Name)
-	a.host.mu.Unlock()
+	a.leader.mu.Lock()
+	names := a.leader.pending.Reminders(a.grain.Name)
+	a.leader.mu.Unlock()
 	names = slices.AppendSeq(names, maps.Keys(a.turn.reminders))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
@@ -124,27 +124,27 @@ func (a *activation) newReminder(operation, name string, message proto.Message) 
 
 // reminder returns the reminder of a name as the turn has left it so far.
 func (a *activation) reminder(name string) reminder {
-	h, t := a.host, a.turn
+	pl, t := a.leader, a.turn
 	if r, isSet := t.reminders[name]; isSet || t.hasDeleted {
 		return r
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	switch key := h.pending.Reminder(a.grain.Name, name); {
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
+	switch key := pl.pending.Reminder(a.grain.Name, name); {
 	case key != t.key:
-		return reminder{h.pending.Letter(key), key.Due()}
+		return reminder{pl.pending.Letter(key), key.Due()}
 	case t.periodic != nil:
-		return h.successorOf(t)
+		return pl.successorOf(t)
 	}
 	return reminder{}
 }
 
 // replaceReminder adds the change of a reminder to the turn. due is called at the turn's end.
 func (a *activation) replaceReminder(name string, r reminder, due func() uint64) {
-	h, t, former := a.host, a.turn, a.reminder(name)
+	pl, t, former := a.leader, a.turn, a.reminder(name)
 	// A reminder that is due has started the grain, or waits for it. If each start postponed it, a
 	// grain that is idle between its reminders would never get one.
-	if _, isOwn := t.reminders[name]; t.isStart && !isOwn && r.letter != nil && h.isDue(former) {
+	if _, isOwn := t.reminders[name]; t.isStart && !isOwn && r.letter != nil && pl.isDue(former) {
 		if !changesPeriod(former.letter, r.letter) {
 			return
 		}
@@ -156,9 +156,9 @@ func (a *activation) replaceReminder(name string, r reminder, due func() uint64)
 	t.reminders[name] = r
 	t.growth += store.LetterBytes(r.letter) - store.LetterBytes(former.letter)
 	t.add(store.CancelBytes(a.grain.Name, name)+store.LetterBytes(r.letter), func() {
-		h.cancelReminder(a.grain.Name, name)
+		pl.cancelReminder(a.grain.Name, name)
 		if r.letter != nil {
-			h.enqueue(r.letter, due())
+			pl.enqueue(r.letter, due())
 		}
 	})
 }
@@ -171,26 +171,26 @@ func changesPeriod(former, next *wire.Letter) bool {
 }
 
 // isDue reports whether the time of a reminder has come. One that has failed was due before.
-func (h *host) isDue(r reminder) bool {
-	return r.letter != nil && (r.letter.Failure != nil || r.due <= h.clock.latest())
+func (pl *partitionLeader) isDue(r reminder) bool {
+	return r.letter != nil && (r.letter.Failure != nil || r.due <= pl.clock.latest())
 }
 
 // cancelReminder is called with mu held, as the next two methods are.
-func (h *host) cancelReminder(of store.Name, reminder string) {
-	h.pending.Dequeue(h.pending.Reminder(of, reminder))
+func (pl *partitionLeader) cancelReminder(of store.Name, reminder string) {
+	pl.pending.Dequeue(pl.pending.Reminder(of, reminder))
 }
 
 // repeat sets the next tick of a turn's reminder, if that has a period.
-func (h *host) repeat(t *turn) {
+func (pl *partitionLeader) repeat(t *turn) {
 	if t.periodic != nil {
-		next := h.successorOf(t)
-		h.enqueue(next.letter, next.due)
+		next := pl.successorOf(t)
+		pl.enqueue(next.letter, next.due)
 	}
 }
 
 // successorOf returns the next tick of a turn's periodic reminder. Missed ticks are skipped.
-func (h *host) successorOf(t *turn) reminder {
-	due := nextTick(t.periodic, max(h.clock.now(), t.key.Due()))
+func (pl *partitionLeader) successorOf(t *turn) reminder {
+	due := nextTick(t.periodic, max(pl.clock.now(), t.key.Due()))
 	return reminder{withoutFailures(t.letter), due}
 }
 

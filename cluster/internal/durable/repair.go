@@ -10,19 +10,21 @@ import (
 )
 
 // An operator's change must not wait for a turn, which may hang for ever. Go cannot end that turn's
-// goroutine, so the host abandons its activation: whatever that does later has no effect, and the
-// next work starts a new one. The host's lock is held in all its methods of this file.
+// goroutine, so the leader abandons its activation: whatever that does later has no effect, and the
+// next work starts a new one. The leader's lock is held in all its methods of this file.
 
 // Change implements [grainadmin.Server].
 func (s *Service) Change(group string, c grainadmin.Change) (grainadmin.Report, error) {
 	grain := store.Name{Kind: c.Kind, Identity: c.Identity}
-	report, err := s.operate(group, func(h *host, state *store.State) (grainadmin.Report, error) {
+	report, err := s.operate(group, func(
+		pl *partitionLeader, state *store.State,
+	) (grainadmin.Report, error) {
 		switch c.Action {
 		case grainadmin.Restart, grainadmin.Delete:
-			*state = h.pending.State(grain.StateKey())
-			return h.changeGrain(c.Action, grain)
+			*state = pl.pending.State(grain.StateKey())
+			return pl.changeGrain(c.Action, grain)
 		case grainadmin.Retry, grainadmin.Skip, grainadmin.Drop:
-			return h.changeLetter(c.Action, c.ID)
+			return pl.changeLetter(c.Action, c.ID)
 		}
 		return grainadmin.Report{}, errUnknownRequest
 	})
@@ -36,56 +38,60 @@ func (s *Service) Change(group string, c grainadmin.Change) (grainadmin.Report, 
 	return report, err
 }
 
-func (h *host) changeGrain(action grainadmin.Action, n store.Name) (grainadmin.Report, error) {
-	report, err := h.inspectGrain(n)
+func (pl *partitionLeader) changeGrain(
+	action grainadmin.Action, n store.Name,
+) (grainadmin.Report, error) {
+	report, err := pl.inspectGrain(n)
 	if err != nil {
 		return report, err
 	}
-	g := h.grain(n)
-	h.pending.BeginWrites()
+	g := pl.grain(n)
+	pl.pending.BeginWrites()
 	if action == grainadmin.Delete {
-		h.pending.PutState(g.stateKey, "")
-		h.beginDeletion(&turn{grain: g})
-		delete(h.failedStarts, n)
+		pl.pending.PutState(g.stateKey, "")
+		pl.beginDeletion(&turn{grain: g})
+		delete(pl.failedStarts, n)
 	}
-	h.abandon(g)
-	h.resumeLetters(g)
-	h.schedule(g)
+	pl.abandon(g)
+	pl.resumeLetters(g)
+	pl.schedule(g)
 	return report, nil
 }
 
-func (h *host) changeLetter(action grainadmin.Action, id string) (grainadmin.Report, error) {
-	key, report, err := h.findLetter(id)
+func (pl *partitionLeader) changeLetter(
+	action grainadmin.Action, id string,
+) (grainadmin.Report, error) {
+	key, report, err := pl.findLetter(id)
 	if err != nil {
 		return report, err
 	}
-	_, isRunning := h.turnAges()[key]
-	letter, now := h.pending.Letter(key), h.clock.now()
-	h.pending.BeginWrites()
+	_, isRunning := pl.turnAges()[key]
+	letter, now := pl.pending.Letter(key), pl.clock.now()
+	pl.pending.BeginWrites()
 	switch {
 	case action != grainadmin.Retry:
-		h.pending.Dequeue(key)
+		pl.pending.Dequeue(key)
 		if p := periodicIn(letter); p != nil && action == grainadmin.Skip {
-			h.enqueue(withoutFailures(letter), nextTick(p, max(now, key.Due())))
+			pl.enqueue(withoutFailures(letter), nextTick(p, max(now, key.Due())))
 		}
 	case letter.Failure == nil && !isRunning:
 		return report, errors.New("the message has not failed, and waits for its time or its " +
 			"turn: if its grain hangs, use raftctl grains restart")
 	case key.Due() > now: // otherwise it keeps its place before the grain's other letters
-		h.enqueue(h.pending.Dequeue(key), now)
+		pl.enqueue(pl.pending.Dequeue(key), now)
 	}
-	g := h.grain(receiverOf(letter))
+	g := pl.grain(receiverOf(letter))
 	if isRunning {
-		h.abandon(g)
+		pl.abandon(g)
 	}
-	h.resumeLetters(g)
-	h.schedule(g)
+	pl.resumeLetters(g)
+	pl.schedule(g)
 	return report, nil
 }
 
 // abandon ends the activation of a grain, if it has one. The call of its turn fails, and the letter
 // of its turn stays the grain's first.
-func (h *host) abandon(g *grain) {
+func (pl *partitionLeader) abandon(g *grain) {
 	a := g.activation
 	if a == nil {
 		return
@@ -95,18 +101,18 @@ func (h *host) abandon(g *grain) {
 	if a.hasStarted {
 		a.mailbox.PostSystemMessage(&actor.Stop{})
 	}
-	for _, t := range h.turns {
+	for _, t := range pl.turns {
 		if t.grain != g {
 			continue
 		}
-		delete(h.turns, t.number)
-		h.endWatch(t)
+		delete(pl.turns, t.number)
+		pl.endWatch(t)
 		if t.call != nil {
-			h.discardTurn(t, "an operator has restarted or deleted the grain")
+			pl.discardTurn(t, "an operator has restarted or deleted the grain")
 		}
 	}
-	h.release(g)
+	pl.release(g)
 }
 
 // isCurrent reports whether the turns of an activation may have effects.
-func (a *activation) isCurrent() bool { return !a.isAbandoned && a.host.running.Err() == nil }
+func (a *activation) isCurrent() bool { return !a.isAbandoned && a.leader.running.Err() == nil }

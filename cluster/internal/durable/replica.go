@@ -29,7 +29,7 @@ type replica struct {
 	unreadable chan error
 }
 
-// Open opens this process's member of a partition, which hosts the grains whenever it leads.
+// Open opens this process's member of a partition, which runs the grains whenever it leads.
 func (s *Service) Open(
 	partition int, group string, o raftactor.Options,
 ) (*raftactor.Member, error) {
@@ -96,7 +96,7 @@ func (r *replica) watch(m *raftactor.Member) {
 	r.closeTable()
 }
 
-// lead runs one host. After its return, the member starts the next one if it still leads.
+// lead runs one leader. After its return, the member starts the next one if it still leads.
 func (r *replica) lead(client *raft.Client, l *leadership) {
 	t := r.table.Load()
 	err := r.service.lead(r.partition, t, client, l)

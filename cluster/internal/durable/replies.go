@@ -10,8 +10,8 @@ import (
 
 // Remoting copies, encodes and decodes each PID once for a batch of messages, so a sender for each
 // request would cost that for each call and each reply. All requests of a process therefore have
-// one sender. A host repeats the number of an attempt in its reply, and only compares those of one
-// request. So that number has the ID of the exchange in its low bits, and counts in the others.
+// one sender. A leader repeats the number of an attempt in its reply, and only compares those of
+// one request. So that number has the ID of the exchange in its low bits, and counts in the others.
 
 // attemptStep is the difference between two attempts of an exchange, and above all IDs.
 const attemptStep = 1 << 40

@@ -34,29 +34,29 @@ func (r Report) Equal(other Report) bool {
 }
 
 // Report returns the report of a partition that this process leads.
-func (s *Service) Report(partition int) (r Report, isHosted bool) {
-	h := s.hostOf(partition)
-	if h == nil {
+func (s *Service) Report(partition int) (r Report, isLeader bool) {
+	pl := s.leaderOf(partition)
+	if pl == nil {
 		return Report{}, false
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	r.Route = Route{s.system.Address(), h.epoch}
-	for _, key := range h.pending.Failures() {
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
+	r.Route = Route{s.system.Address(), pl.epoch}
+	for _, key := range pl.pending.Failures() {
 		if r.HasMoreFailures = len(r.Failures) == failuresMax; r.HasMoreFailures {
 			break
 		}
-		r.Failures = append(r.Failures, h.failureAt(key))
+		r.Failures = append(r.Failures, pl.failureAt(key))
 	}
-	r.Problems = slices.Concat(s.unfitKinds(), h.startProblems(), h.stuckGrains(), h.fullOutboxes(),
-		h.backlogs(), h.shortages())
+	r.Problems = slices.Concat(s.unfitKinds(), pl.startProblems(), pl.stuckGrains(),
+		pl.fullOutboxes(), pl.backlogs(), pl.shortages())
 	return r, true
 }
 
-func (h *host) failureAt(key store.LetterKey) Failure {
-	l := h.pending.Letter(key)
+func (pl *partitionLeader) failureAt(key store.LetterKey) Failure {
+	l := pl.pending.Letter(key)
 	return Failure{
-		ID:       failureID(h.partition, l.Failure.Number),
+		ID:       failureID(pl.partition, l.Failure.Number),
 		Kind:     l.Kind,
 		Identity: shorten(l.Identity),
 		Type:     string(messageIn(l).MessageName()),
@@ -77,9 +77,9 @@ func (s *Service) unfitKinds() (problems []string) {
 	return problems
 }
 
-func (h *host) stuckGrains() (problems []string) {
-	patience := h.service.Patience
-	for _, t := range h.turns {
+func (pl *partitionLeader) stuckGrains() (problems []string) {
+	patience := pl.service.Patience
+	for _, t := range pl.turns {
 		if time.Since(t.began) > patience {
 			problems = append(problems, fmt.Sprintf(
 				"the durable grain %q of kind %q has been in one message for more than %v",
@@ -90,33 +90,33 @@ func (h *host) stuckGrains() (problems []string) {
 	return problems[:min(len(problems), stuckMax)]
 }
 
-func (h *host) fullOutboxes() (problems []string) {
-	for to, box := range h.outboxes {
+func (pl *partitionLeader) fullOutboxes() (problems []string) {
+	for to, box := range pl.outboxes {
 		if box.bytes >= outboxBytesMax {
 			problems = append(problems, fmt.Sprintf("partition %d has %d MiB of messages for "+
-				"partition %d, so Tell fails", h.partition, outboxBytesMax>>20, to))
+				"partition %d, so Tell fails", pl.partition, outboxBytesMax>>20, to))
 		}
 	}
 	return problems
 }
 
 // backlogs reports messages and reminders that come faster than their grains work.
-func (h *host) backlogs() []string {
-	key := h.pending.FirstLetter()
+func (pl *partitionLeader) backlogs() []string {
+	key := pl.pending.FirstLetter()
 	var excess string
 	switch {
-	case h.table.Counts().QueuedBytes >= backlogBytes:
+	case pl.table.Counts().QueuedBytes >= backlogBytes:
 		excess = fmt.Sprintf("more than %d MiB of messages wait", backlogBytes>>20)
-	case key != "" && h.ageOf(key.Due()) >= backlogAge && h.pending.Letter(key).Failure == nil:
+	case key != "" && pl.ageOf(key.Due()) >= backlogAge && pl.pending.Letter(key).Failure == nil:
 		excess = "messages or reminders have waited for more than a minute"
 	default:
 		return nil
 	}
 	advice := "send fewer, or divide the work among more grains"
-	if h.service.isolation.isActive() || isSuspect(h.pending.Letter(key)) {
+	if pl.service.isolation.isActive() || isSuspect(pl.pending.Letter(key)) {
 		advice = "after a crash, the messages that it has interrupted run one at a time, to find " +
 			"out whether one has caused it; this ends by itself"
 	}
 	return []string{fmt.Sprintf("%s in partition %d, the oldest for a grain of kind %q: %s",
-		excess, h.partition, key.Grain().Kind, advice)}
+		excess, pl.partition, key.Grain().Kind, advice)}
 }

@@ -24,7 +24,7 @@ const (
 // A Call is a request to a durable grain that has begun. Its owner calls Await exactly once.
 type Call struct {
 	exchange exchange
-	// pid is the call's own. Its ID identifies the call at the host.
+	// pid is the call's own. Its ID identifies the call at the leader.
 	pid *actor.PID
 	to  store.Name
 	// One of letter and answer is set when the message has passed the caller's middleware.
@@ -104,9 +104,9 @@ func (c *Call) onMiddleware(output any) (err error) {
 func (c *Call) partitionIn(count int) int { return partitionOf(c.to.Identity, count) }
 
 // fill gives the call a new deadline while no attempt can run. Before the first reply of a
-// partition, its time is unknown. The host then refuses the attempt, with the time.
+// partition, its time is unknown. The leader then refuses the attempt, with the time.
 func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
-	isRepeated := len(c.exchange.doubts) > 0
+	isRepeated := len(c.exchange.unansweredAttempts) > 0
 	if !isRepeated {
 		c.deadline = 0
 		if now := partition.now(); now != 0 {
@@ -230,7 +230,7 @@ func (s *Service) requestDrop(
 	partitionText, numberText, _ := strings.Cut(id, "-")
 	partition, partitionErr := strconv.ParseUint(partitionText, 10, 16)
 	n, numberErr := strconv.ParseUint(numberText, 36, 64)
-	count := len(s.routes.Load().hosts)
+	count := len(s.routes.Load().leaders)
 	if partitionErr != nil || numberErr != nil || count > 0 && int(partition) >= count {
 		return fmt.Errorf("invalid ID: use one from the status, such as %q", failureID(3, 1<<60))
 	}

@@ -67,8 +67,8 @@ func (b *activeBudget) wake() {
 	}
 }
 
-// residents is a partition's part in the activeBudget. The host's lock guards it, and is held in
-// all methods of the host in this file, except for startOrEvict.
+// residents is a partition's part in the activeBudget. The leader's lock guards it, and is held in
+// all methods of the leader in this file, except for startOrEvict.
 type residents struct {
 	// idle has the activations without a turn. The first one has been idle for the longest time.
 	idle list.List
@@ -77,7 +77,7 @@ type residents struct {
 	waiting [forNestedCall + 1][]*grain
 }
 
-// A charge is the part of an activation in the activeBudget. The host's lock guards it.
+// A charge is the part of an activation in the activeBudget. The leader's lock guards it.
 type charge struct {
 	bytes int64
 	// idle is nil unless the activation is in that list.
@@ -95,7 +95,7 @@ func (s *Service) limitActivations(ctx context.Context) {
 			return
 		}
 		for unchanged := 0; unchanged < len(s.slots); unchanged++ {
-			if h := s.hostOf(next); h != nil && h.startOrEvict() {
+			if pl := s.leaderOf(next); pl != nil && pl.startOrEvict() {
 				unchanged = -1
 			}
 			next = (next + 1) % len(s.slots)
@@ -104,20 +104,20 @@ func (s *Service) limitActivations(ctx context.Context) {
 }
 
 // startOrEvict reports whether it has started or evicted a grain.
-func (h *host) startOrEvict() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	hasEvicted := h.service.active.needsEviction() && h.evict()
-	return h.startWaiting() || hasEvicted
+func (pl *partitionLeader) startOrEvict() bool {
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
+	hasEvicted := pl.service.active.needsEviction() && pl.evict()
+	return pl.startWaiting() || hasEvicted
 }
 
-func (h *host) evict() bool {
-	for first := h.residents.idle.Front(); first != nil; first = h.residents.idle.Front() {
+func (pl *partitionLeader) evict() bool {
+	for first := pl.residents.idle.Front(); first != nil; first = pl.residents.idle.Front() {
 		a := first.Value.(*activation)
-		h.markBusy(a)
+		pl.markBusy(a)
 		if len(a.grain.calls) == 0 && a.grain.admission < admitted {
 			a.charge.isEvicted = true
-			h.service.active.stopping.Add(a.charge.bytes)
+			pl.service.active.stopping.Add(a.charge.bytes)
 			a.mailbox.PostSystemMessage(&actor.Stop{})
 			return true
 		}
@@ -125,14 +125,14 @@ func (h *host) evict() bool {
 	return false
 }
 
-func (h *host) startWaiting() bool {
+func (pl *partitionLeader) startWaiting() bool {
 	for p := forNestedCall; p >= forLetter; p-- {
-		for line := &h.residents.waiting[p]; len(*line) > 0 && h.hasSpaceToStart(p); {
+		for line := &pl.residents.waiting[p]; len(*line) > 0 && pl.hasSpaceToStart(p); {
 			g := (*line)[0]
 			(*line)[0], *line = nil, (*line)[1:]
 			if g.awaitedStart == p {
 				g.awaitedStart, g.mayStart = 0, true
-				h.schedule(g)
+				pl.schedule(g)
 				g.mayStart = false
 				return true
 			}
@@ -143,24 +143,24 @@ func (h *host) startWaiting() bool {
 
 // hasSpaceToStart also waits for the commits, because the state of a stopped grain stays in memory
 // until then.
-func (h *host) hasSpaceToStart(p priority) bool {
-	return h.service.active.hasSpace(p) && !h.pending.IsBacklogged()
+func (pl *partitionLeader) hasSpaceToStart(p priority) bool {
+	return pl.service.active.hasSpace(p) && !pl.pending.IsBacklogged()
 }
 
 // mustWaitToStart reports whether a grain with work cannot start now, and then lines it up.
-func (h *host) mustWaitToStart(g *grain) bool {
-	if !h.service.StatesOnDisk || g.mayStart {
+func (pl *partitionLeader) mustWaitToStart(g *grain) bool {
+	if !pl.service.StatesOnDisk || g.mayStart {
 		return false
 	}
 	p := g.priority()
-	line := &h.residents.waiting[p]
-	if len(*line) == 0 && h.hasSpaceToStart(p) {
+	line := &pl.residents.waiting[p]
+	if len(*line) == 0 && pl.hasSpaceToStart(p) {
 		g.awaitedStart = 0
 		return false
 	}
 	if g.awaitedStart != p {
 		g.awaitedStart, *line = p, append(*line, g)
-		h.service.active.wake()
+		pl.service.active.wake()
 	}
 	return true
 }
@@ -177,69 +177,69 @@ func (g *grain) priority() priority {
 }
 
 // wakeForWaiting follows a commit.
-func (h *host) wakeForWaiting() {
+func (pl *partitionLeader) wakeForWaiting() {
 	hasGrains := func(line []*grain) bool { return len(line) > 0 }
-	if slices.ContainsFunc(h.residents.waiting[:], hasGrains) {
-		h.service.active.wake()
+	if slices.ContainsFunc(pl.residents.waiting[:], hasGrains) {
+		pl.service.active.wake()
 	}
 }
 
 // chargeStart counts a new activation. The state of a new grain is expected to be like the recent
 // ones of its kind, or, before the first of these, as large as possible.
-func (h *host) chargeStart(a *activation) {
-	if !h.service.StatesOnDisk {
+func (pl *partitionLeader) chargeStart(a *activation) {
+	if !pl.service.StatesOnDisk {
 		return
 	}
-	stateBytes := int64(h.pending.StateBytes(a.grain.stateKey))
-	if k := h.service.kinds[a.grain.Kind]; stateBytes == 0 && k != nil {
+	stateBytes := int64(pl.pending.StateBytes(a.grain.stateKey))
+	if k := pl.service.kinds[a.grain.Kind]; stateBytes == 0 && k != nil {
 		stateBytes, a.charge.isEstimate = cmp.Or(k.firstStateBytes.Load(), store.TurnBytesMax), true
 	}
-	h.setCharge(a, activationBytes+stateCopies*stateBytes)
+	pl.setCharge(a, activationBytes+stateCopies*stateBytes)
 }
 
 // markIdle follows each turn, and each look for work that finds none. The goroutine of the
 // activation's mailbox calls it.
-func (h *host) markIdle(a *activation) {
+func (pl *partitionLeader) markIdle(a *activation) {
 	c := &a.charge
 	if c.bytes == 0 || c.isEvicted {
 		return
 	}
 	if c.isEstimate && a.hasWorked {
-		recent := &h.service.kinds[a.grain.Kind].firstStateBytes
+		recent := &pl.service.kinds[a.grain.Kind].firstStateBytes
 		recent.Store(max(int64(a.storedBytes), recent.Load()/16*15, 1))
 		c.isEstimate = false
 	}
 	if c.idle == nil {
-		c.idle = h.residents.idle.PushBack(a)
+		c.idle = pl.residents.idle.PushBack(a)
 	}
 	if c.isEstimate {
-		h.setCharge(a, c.bytes)
+		pl.setCharge(a, c.bytes)
 	} else {
-		h.setCharge(a, activationBytes+stateCopies*int64(a.storedBytes))
+		pl.setCharge(a, activationBytes+stateCopies*int64(a.storedBytes))
 	}
 }
 
-func (h *host) markBusy(a *activation) {
+func (pl *partitionLeader) markBusy(a *activation) {
 	if a != nil && a.charge.idle != nil {
-		h.residents.idle.Remove(a.charge.idle)
+		pl.residents.idle.Remove(a.charge.idle)
 		a.charge.idle = nil
 	}
 }
 
 // discharge ends the charge of an activation, if it has one.
-func (h *host) discharge(a *activation) {
+func (pl *partitionLeader) discharge(a *activation) {
 	if a.charge.bytes == 0 {
 		return
 	}
-	h.markBusy(a)
+	pl.markBusy(a)
 	if a.charge.isEvicted {
-		h.service.active.stopping.Add(-a.charge.bytes)
+		pl.service.active.stopping.Add(-a.charge.bytes)
 	}
-	h.setCharge(a, 0)
+	pl.setCharge(a, 0)
 }
 
-func (h *host) setCharge(a *activation, bytes int64) {
-	budget, growth := &h.service.active, bytes-a.charge.bytes
+func (pl *partitionLeader) setCharge(a *activation, bytes int64) {
+	budget, growth := &pl.service.active, bytes-a.charge.bytes
 	budget.used.Add(growth)
 	if a.charge.bytes = bytes; growth < 0 || budget.needsEviction() {
 		budget.wake()

@@ -27,7 +27,7 @@ const serviceName = "raftcluster-durable"
 
 // Config describes the durable grains of a process.
 type Config struct {
-	// Kinds are those that the process can host, in so many Partitions.
+	// Kinds are those that the process can run, in so many Partitions.
 	Kinds      []string
 	Partitions int
 	// Patience is the time after which a turn counts as stuck.
@@ -45,7 +45,7 @@ type Config struct {
 	GroupName func(partition, count int) string
 }
 
-// A Service has the hosts of a process, and makes its requests. It is safe for concurrent use.
+// A Service has the leaders of a process, and makes its requests. It is safe for concurrent use.
 type Service struct {
 	Config
 	// Chains also serves the ordinary grains of the process.
@@ -81,8 +81,9 @@ type Service struct {
 type kind struct {
 	// turns includes discardedTurns.
 	turns, discardedTurns atomic.Int64
-	// doubts counts the warnings about unknown fields, also the repeated ones that are not logged.
-	doubts atomic.Int64
+	// fieldWarnings counts the warnings about unknown fields, also the repeated ones that are not
+	// logged.
+	fieldWarnings atomic.Int64
 	// unfitState is the reason why the type of the state cannot be saved, or nil.
 	unfitState     atomic.Pointer[error]
 	areRisksLogged atomic.Bool
@@ -91,18 +92,18 @@ type kind struct {
 	firstStateBytes atomic.Int64
 }
 
-// A slot is the place of a partition's host in this process.
+// A slot is the place of a partition's leader in this process.
 type slot struct {
-	// host is nil unless the process leads.
-	host    atomic.Pointer[host]
+	// leader is nil unless the process leads.
+	leader  atomic.Pointer[partitionLeader]
 	changed chan struct{}
 	// table is nil unless the process has a copy.
 	table atomic.Pointer[store.Table]
-	// isStopping: the process stops in order, so a host begins no more turns.
+	// isStopping: the process stops in order, so a leader begins no more turns.
 	isStopping atomic.Bool
-	// isYielding: the leader prepares a transfer, or makes it. A host that starts now begins no
-	// turn.
-	isYielding atomic.Bool
+	// isHandingOver: the leader prepares a transfer, or makes it. A leader that starts now begins
+	// no turn.
+	isHandingOver atomic.Bool
 }
 
 func (s *slot) notify() {
@@ -112,7 +113,7 @@ func (s *slot) notify() {
 	}
 }
 
-// A Route leads to the host of a partition. It is only a hint: no promise rests on it.
+// A Route leads to the leader of a partition. It is only a hint: no promise rests on it.
 type Route struct {
 	// Address is that of remoting, or empty.
 	Address string
@@ -121,9 +122,9 @@ type Route struct {
 
 // routes never change, except for the clocks.
 type routes struct {
-	kinds []string
-	hosts []Route
-	// services are the PIDs of the hosts. A PID remembers its process, which saves a lookup.
+	kinds   []string
+	leaders []Route
+	// services are the PIDs of the leaders. A PID remembers its process, which saves a lookup.
 	services []*actor.PID
 	// sender gets the replies. Its address is known only when remoting has started.
 	sender *actor.PID
@@ -140,7 +141,7 @@ func NewService(c *cluster.Cluster, config Config) *Service {
 		slots: make([]slot, config.Partitions), kinds: map[string]*kind{},
 		kit: hooks.KitOf(c.ActorSystem),
 	}
-	s.isolation.admitted = map[*host]int{}
+	s.isolation.admitted = map[*partitionLeader]int{}
 	s.active.woken = make(chan struct{}, 1)
 	s.active.setLimit(0)
 	for _, name := range config.Kinds {
@@ -158,22 +159,22 @@ func NewService(c *cluster.Cluster, config Config) *Service {
 	return s
 }
 
-// SetRoutes sets the durable kinds of the cluster, and the host of each partition. One goroutine
+// SetRoutes sets the durable kinds of the cluster, and the leader of each partition. One goroutine
 // at a time calls it.
-func (s *Service) SetRoutes(kinds []string, hosts []Route) {
+func (s *Service) SetRoutes(kinds []string, leaders []Route) {
 	former := s.routes.Load()
-	if slices.Equal(kinds, former.kinds) && slices.Equal(hosts, former.hosts) {
+	if slices.Equal(kinds, former.kinds) && slices.Equal(leaders, former.leaders) {
 		return
 	}
 	next := &routes{
-		kinds: kinds, hosts: hosts, clocks: former.clocks, replaced: make(chan struct{}),
+		kinds: kinds, leaders: leaders, clocks: former.clocks, replaced: make(chan struct{}),
 		sender: s.system.NewLocalPID(s.replies.name),
 	}
-	for _, route := range hosts {
+	for _, route := range leaders {
 		next.services = append(next.services, actor.NewPID(route.Address, serviceName))
 	}
-	if len(next.clocks) != len(hosts) {
-		next.clocks = make([]clock, len(hosts))
+	if len(next.clocks) != len(leaders) {
+		next.clocks = make([]clock, len(leaders))
 	}
 	s.routes.Store(next)
 	close(former.replaced)
@@ -203,7 +204,7 @@ func (s *Service) warnOfNoState(kind string) {
 	}
 }
 
-// Changed is ready after a host of the partition has begun or ended. It has one receiver.
+// Changed is ready after a leader of the partition has begun or ended. It has one receiver.
 func (s *Service) Changed(partition int) <-chan struct{} { return s.slots[partition].changed }
 
 func (s *Service) receive(_ *actor.PID, message any) {
@@ -215,20 +216,20 @@ func (s *Service) receive(_ *actor.PID, message any) {
 	if !ok {
 		return
 	}
-	if h := s.hostOf(int(request.Partition)); h != nil {
-		h.handle(request, envelope)
+	if pl := s.leaderOf(int(request.Partition)); pl != nil {
+		pl.handle(request, envelope)
 		return
 	}
 	reply := &wire.Reply{Attempt: request.Attempt, Refusal: wire.Reply_NOT_HOSTED}
 	s.root.Send(envelope.Sender, reply)
 }
 
-// hostOf returns nil if this process does not lead the partition.
-func (s *Service) hostOf(partition int) *host {
+// leaderOf returns nil if this process does not lead the partition.
+func (s *Service) leaderOf(partition int) *partitionLeader {
 	if partition >= len(s.slots) {
 		return nil
 	}
-	return s.slots[partition].host.Load()
+	return s.slots[partition].leader.Load()
 }
 
 // newID returns a name that no process uses again.

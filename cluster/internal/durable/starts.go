@@ -12,10 +12,10 @@ import (
 
 // If a grain cannot start, none of its letters is to blame, and they must keep their order. So they
 // stay at their places in the queue, and the grain pauses. Only the first letter gets the failure,
-// which the status shows. The host's lock is held in all methods of this file.
+// which the status shows. The leader's lock is held in all methods of this file.
 
-// A host reports up to failedStartsMax grains whose calls have failed with their start. It forgets
-// each when it starts, or has had no call for failedStartAge.
+// A leader reports up to failedStartsMax grains whose calls have failed with their start. It
+// forgets each when it starts, or has had no call for failedStartAge.
 const failedStartsMax, failedStartAge = 3, time.Minute
 
 type failedStart struct {
@@ -25,67 +25,67 @@ type failedStart struct {
 
 // onFailedStart fails the calls of a grain, and pauses its letters. Otherwise that work would start
 // the grain again at once.
-func (h *host) onFailedStart(g *grain, cause string) {
+func (pl *partitionLeader) onFailedStart(g *grain, cause string) {
 	if len(g.calls) > 0 {
-		h.recordFailedStart(g.Name, cause)
+		pl.recordFailedStart(g.Name, cause)
 	}
 	cause = "the grain fails to start: " + cause
 	for _, c := range g.calls {
-		h.pending.BeginWrites()
-		h.finishCall(c, &wire.Outcome{Failure: cause}, false)
+		pl.pending.BeginWrites()
+		pl.finishCall(c, &wire.Outcome{Failure: cause}, false)
 	}
 	g.calls = nil
-	h.failFirstLetter(g, cause)
-	h.release(g)
+	pl.failFirstLetter(g, cause)
+	pl.release(g)
 }
 
 // onStarted follows a start after which the grain can work.
-func (h *host) onStarted(g *grain) {
-	delete(h.failedStarts, g.Name)
-	h.resumeLetters(g)
+func (pl *partitionLeader) onStarted(g *grain) {
+	delete(pl.failedStarts, g.Name)
+	pl.resumeLetters(g)
 }
 
 // failFirstLetter pauses the letters of a grain, unless they pause already.
-func (h *host) failFirstLetter(g *grain, cause string) {
-	if key, letter := h.firstLetter(g); letter != nil && g.pause == nil {
-		h.pending.BeginWrites()
-		h.pauseLetters(g, h.countFailure(letter, cause))
-		h.pending.PutLetter(key, letter)
+func (pl *partitionLeader) failFirstLetter(g *grain, cause string) {
+	if key, letter := pl.firstLetter(g); letter != nil && g.pause == nil {
+		pl.pending.BeginWrites()
+		pl.pauseLetters(g, pl.countFailure(letter, cause))
+		pl.pending.PutLetter(key, letter)
 	}
 }
 
-func (h *host) pauseLetters(g *grain, pause time.Duration) {
+func (pl *partitionLeader) pauseLetters(g *grain, pause time.Duration) {
 	g.pause = time.AfterFunc(pause, func() {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.resumeLetters(g)
+		pl.mu.Lock()
+		defer pl.mu.Unlock()
+		pl.resumeLetters(g)
 	})
 }
 
 // resumeLetters ends the pause of a grain, if it has one.
-func (h *host) resumeLetters(g *grain) {
+func (pl *partitionLeader) resumeLetters(g *grain) {
 	if g.pause != nil {
 		g.pause.Stop()
 		g.pause = nil
-		h.lineUp(g)
-		h.pending.Wake()
+		pl.lineUp(g)
+		pl.pending.Wake()
 	}
 }
 
 // recordFailedStart keeps the first cause, because each change of a report costs a command.
-func (h *host) recordFailedStart(of store.Name, cause string) {
-	if known, ok := h.failedStarts[of]; ok {
-		h.failedStarts[of] = failedStart{known.cause, time.Now()}
-	} else if len(h.failedStarts) < failedStartsMax {
-		h.failedStarts[of] = failedStart{cause, time.Now()}
+func (pl *partitionLeader) recordFailedStart(of store.Name, cause string) {
+	if known, ok := pl.failedStarts[of]; ok {
+		pl.failedStarts[of] = failedStart{known.cause, time.Now()}
+	} else if len(pl.failedStarts) < failedStartsMax {
+		pl.failedStarts[of] = failedStart{cause, time.Now()}
 	}
 }
 
-func (h *host) startProblems() (problems []string) {
-	maps.DeleteFunc(h.failedStarts, func(_ store.Name, f failedStart) bool {
+func (pl *partitionLeader) startProblems() (problems []string) {
+	maps.DeleteFunc(pl.failedStarts, func(_ store.Name, f failedStart) bool {
 		return time.Since(f.lastAt) > failedStartAge
 	})
-	for n, f := range h.failedStarts {
+	for n, f := range pl.failedStarts {
 		problems = append(problems, fmt.Sprintf(
 			"the durable grain %q of kind %q fails to start: %s",
 			shorten(n.Identity), n.Kind, f.cause))

@@ -68,7 +68,7 @@ func (c *Call) endSpan(response any, err error) {
 	if e.span == nil {
 		return
 	}
-	if count := len(e.routes.hosts); count > 0 {
+	if count := len(e.routes.leaders); count > 0 {
 		e.span.SetAttributes(tracing.GroupKey.String(e.service.GroupName(e.partition, count)))
 	}
 	if failure, ok := response.(*cluster.GrainErrorResponse); ok {
@@ -86,7 +86,7 @@ func (c *Call) endSpan(response any, err error) {
 	}
 }
 
-// recordRoute records that the partition has another host, or none.
+// recordRoute records that the partition has another leader, or none.
 func (e *exchange) recordRoute() {
 	e.span.AddEvent(tracing.LeaderChangeEvent,
 		trace.WithAttributes(addressKey.String(e.route.Address)))
@@ -95,7 +95,7 @@ func (e *exchange) recordRoute() {
 // recordRetry is called before another attempt.
 func (e *exchange) recordRetry() {
 	cause := e.refusal.String()
-	if n := len(e.doubts); n > 0 && e.doubts[n-1] == e.attempt {
+	if n := len(e.unansweredAttempts); n > 0 && e.unansweredAttempts[n-1] == e.attempt {
 		cause = "NO_REPLY"
 	} else if n == 0 && e.refusal == wire.Reply_EXPIRED {
 		return // the attempt has only fetched the partition's time
@@ -105,7 +105,7 @@ func (e *exchange) recordRetry() {
 
 // beginSpan starts the span of a turn, if its call or letter is within a trace. The grain's
 // goroutine calls it without the lock.
-func (h *host) beginSpan(t *turn) {
+func (pl *partitionLeader) beginSpan(t *turn) {
 	if len(t.letter.Trace) == 0 {
 		return
 	}
@@ -116,7 +116,8 @@ func (h *host) beginSpan(t *turn) {
 	} else {
 		t.span = startLetterSpan(sender, t.letter)
 	}
-	t.span.SetAttributes(tracing.GroupKey.String(h.service.GroupName(h.partition, len(h.outboxes))))
+	t.span.SetAttributes(
+		tracing.GroupKey.String(pl.service.GroupName(pl.partition, len(pl.outboxes))))
 }
 
 func startLetterSpan(sender context.Context, letter *wire.Letter) trace.Span {
@@ -156,7 +157,7 @@ func (t *turn) trace() context.Context {
 func TraceOf(ctx actor.Context) context.Context { return activationOf("TraceOf", ctx).turn.trace() }
 
 // endSpanAtCommit is called with mu held, after the writes of a turn.
-func (h *host) endSpanAtCommit(t *turn) {
+func (pl *partitionLeader) endSpanAtCommit(t *turn) {
 	span := t.span
 	if span == nil {
 		return
@@ -165,17 +166,17 @@ func (h *host) endSpanAtCommit(t *turn) {
 	if t.response.MessageIs(failure) && t.response.UnmarshalTo(failure) == nil {
 		recordError(span, failure)
 	}
-	stop := context.AfterFunc(h.running, func() {
+	stop := context.AfterFunc(pl.running, func() {
 		tracing.End(span, tracing.Unknown, leaderChangeType)
 	})
-	h.pending.AfterCommit(func() {
+	pl.pending.AfterCommit(func() {
 		if stop() {
 			tracing.End(span, tracing.OK, "")
 		}
 	})
 }
 
-// endDiscardedSpan is for a turn that has failed, or whose host no longer runs.
+// endDiscardedSpan is for a turn that has failed, or whose leader no longer runs.
 func (t *turn) endDiscardedSpan(isRunning bool) {
 	switch {
 	case t.span == nil:

@@ -9,53 +9,53 @@ import (
 
 // countTurn counts a turn that has ended. A start counts only if it fails. The caller holds mu, as
 // for the next two methods.
-func (h *host) countTurn(t *turn, isCommitted bool) {
-	k := h.service.kinds[t.grain.Kind]
+func (pl *partitionLeader) countTurn(t *turn, isCommitted bool) {
+	k := pl.service.kinds[t.grain.Kind]
 	if k == nil || t.isStart && isCommitted {
 		return
 	}
-	h.turnCount++
+	pl.turnCount++
 	k.turns.Add(1)
 	if !isCommitted {
-		h.discardedCount++
+		pl.discardedCount++
 		k.discardedTurns.Add(1)
 	}
 }
 
-func (h *host) usage() *wire.Usage {
-	c := h.table.Counts()
+func (pl *partitionLeader) usage() *wire.Usage {
+	c := pl.table.Counts()
 	return &wire.Usage{
 		Grains: c.Grains, Bytes: c.Bytes,
-		Waiting: c.Messages + h.queue.dueReminders, WaitingAge: int64(h.waitingAge()),
-		Turns: h.turnCount, DiscardedTurns: h.discardedCount,
+		Waiting: c.Messages + pl.queue.dueReminders, WaitingAge: int64(pl.waitingAge()),
+		Turns: pl.turnCount, DiscardedTurns: pl.discardedCount,
 	}
 }
 
 // waitingAge returns the age of the oldest letter that is due, has failed, or is in an outbox. The
 // numbers of failures and of mail are times.
-func (h *host) waitingAge() (age time.Duration) {
-	if key := h.pending.FirstLetter(); key != "" {
-		age = h.ageOf(key.Due())
+func (pl *partitionLeader) waitingAge() (age time.Duration) {
+	if key := pl.pending.FirstLetter(); key != "" {
+		age = pl.ageOf(key.Due())
 	}
-	for since := range h.pending.Failures() {
-		age = max(age, h.ageOf(since))
+	for since := range pl.pending.Failures() {
+		age = max(age, pl.ageOf(since))
 		break
 	}
-	for to := range h.outboxes {
-		if since, ok := h.pending.FirstMail(to); ok {
-			age = max(age, h.ageOf(since))
+	for to := range pl.outboxes {
+		if since, ok := pl.pending.FirstMail(to); ok {
+			age = max(age, pl.ageOf(since))
 		}
 	}
 	return age
 }
 
 // ageOf returns zero for a time that has not come.
-func (h *host) ageOf(since uint64) time.Duration {
-	now := h.clock.now()
+func (pl *partitionLeader) ageOf(since uint64) time.Duration {
+	now := pl.clock.now()
 	return time.Duration(now - min(since, now))
 }
 
-// Usage asks the host of a partition for its usage.
+// Usage asks the leader of a partition for its usage.
 func (s *Service) Usage(ctx context.Context, partition int) (*wire.Usage, error) {
 	outcome, err := s.request(ctx, partition,
 		&wire.Request{Body: &wire.Request_GetUsage{GetUsage: &wire.GetUsage{}}})
@@ -66,15 +66,15 @@ func (s *Service) Usage(ctx context.Context, partition int) (*wire.Usage, error)
 	return usage, outcome.Response.UnmarshalTo(usage)
 }
 
-// HostedUsage returns the usage of a partition that this process leads, and otherwise nil.
-func (s *Service) HostedUsage(partition int) *wire.Usage {
-	h := s.hostOf(partition)
-	if h == nil {
+// LeaderUsage returns the usage of a partition that this process leads, and otherwise nil.
+func (s *Service) LeaderUsage(partition int) *wire.Usage {
+	pl := s.leaderOf(partition)
+	if pl == nil {
 		return nil
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.usage()
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
+	return pl.usage()
 }
 
 // CountTurns returns the turns that the grains of one of Config.Kinds have had in this process.
@@ -83,5 +83,7 @@ func (s *Service) CountTurns(kind string) (all, discarded int64) {
 	return k.turns.Load(), k.discardedTurns.Load()
 }
 
-// CountDoubts returns how often such grains may have lost or misplaced an unknown field.
-func (s *Service) CountDoubts(kind string) int64 { return s.kinds[kind].doubts.Load() }
+// CountFieldWarnings returns how often such grains may have lost or misplaced an unknown field.
+func (s *Service) CountFieldWarnings(kind string) int64 {
+	return s.kinds[kind].fieldWarnings.Load()
+}

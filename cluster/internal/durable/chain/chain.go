@@ -4,10 +4,10 @@
 // which calls a third one in the first partition. If that call were held, all three would wait
 // until a timeout.
 //
-// So the calls of an awaited turn carry a mark, and no host holds a marked call. A turn is awaited
-// if its host prepares a handover, or if a marked call waits for it. The mark thus follows a chain
-// of any length, through durable and ordinary grains in any process. Other chains are held, so the
-// turns do come to an end.
+// So the calls of an awaited turn carry a mark, and no leader holds a marked call. A turn is
+// awaited if its leader prepares a handover, or if a marked call waits for it. The mark thus
+// follows a chain of any length, through durable and ordinary grains in any process. Other chains
+// are held, so the turns do come to an end.
 //
 // Cluster.Request takes no context of an actor unless the program passes one. Only the stack shows
 // which kind of turn makes a call. The mark also passes to the goroutines that a turn starts, such
@@ -82,8 +82,8 @@ func (t *Tracker) IsAwaited() bool { return t.OriginOfCall() == wire.Call_TURN }
 
 // OriginOfCall describes the calling goroutine, as far as a handover is known to depend on it.
 func (t *Tracker) OriginOfCall() wire.Call_Origin {
-	isYielding := t.Handovers.Load() > 0
-	if !isYielding && t.awaitedTurns.Load() == 0 {
+	isHandingOver := t.Handovers.Load() > 0
+	if !isHandingOver && t.awaitedTurns.Load() == 0 {
 		return wire.Call_ORIGIN_UNSPECIFIED
 	}
 	switch origin := TurnOnStack(); {
@@ -93,7 +93,7 @@ func (t *Tracker) OriginOfCall() wire.Call_Origin {
 		return origin
 	case t.hasAwaitedParent():
 		return wire.Call_TURN
-	case isYielding:
+	case isHandingOver:
 		return wire.Call_YIELDING_PROCESS
 	}
 	return wire.Call_ORIGIN_UNSPECIFIED

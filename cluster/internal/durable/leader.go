@@ -16,8 +16,8 @@ import (
 
 type leadership = raftactor.Leadership[[]byte, raft.Result]
 
-// A host runs the grains of a partition, for one epoch.
-type host struct {
+// A partitionLeader runs the grains of a partition, for one epoch.
+type partitionLeader struct {
 	service    *Service
 	partition  int
 	epoch      uint64
@@ -25,7 +25,7 @@ type host struct {
 	leadership *leadership
 	client     *raft.Client
 	clock      clock
-	// running ends with the host.
+	// running ends with the leader.
 	running context.Context
 	// caller is the sender that grains see in a call. Its RequestId is that of the turn.
 	caller    *actor.PID
@@ -46,9 +46,9 @@ type host struct {
 	outboxes  []outbox
 	lanes     lanes
 	residents residents
-	// yielding is nil unless the host prepares a handover.
-	yielding *yielding
-	// memories are the last reports of the processes with little room, by their addresses.
+	// handover is nil unless the leader prepares a handover.
+	handover *handover
+	// memories are the last reports of the processes with little budget, by their addresses.
 	memories     map[string]memory
 	failedStarts map[store.Name]failedStart
 	commitTime   estimate
@@ -56,17 +56,17 @@ type host struct {
 	turnCount, discardedCount int64
 }
 
-// lead runs a host of a partition, and returns the reason for its end.
+// lead runs a leader of a partition, and returns the reason for its end.
 func (s *Service) lead(partition int, t *store.Table, client *raft.Client, l *leadership) error {
 	slot, sent := &s.slots[partition], time.Now()
-	slot.isYielding.Store(false) // during a transfer, the leader accepts no command
+	slot.isHandingOver.Store(false) // during a transfer, the leader accepts no command
 	begun, err := l.Propose(l.Context(), store.BeginCommand())
 	if err != nil {
 		return err
 	}
 	epoch, now := store.ParseResult(begun.Data)
 	ctx, stop := context.WithCancel(l.Context())
-	h := &host{
+	pl := &partitionLeader{
 		service: s, partition: partition, epoch: epoch, table: t,
 		leadership: l, client: client, running: ctx, pending: store.NewPending(t),
 		grains: map[store.Name]*grain{}, turns: map[uint32]*turn{},
@@ -74,38 +74,38 @@ func (s *Service) lead(partition int, t *store.Table, client *raft.Client, l *le
 		lanes: lanes{byKind: map[string]*lane{}}, memories: map[string]memory{},
 		failedStarts: map[store.Name]failedStart{}, callbacks: map[*turn]int{},
 	}
-	h.clock.setAfter(now, sent)
+	pl.clock.setAfter(now, sent)
 	registry := s.system.ProcessRegistry
-	h.caller, _ = registry.Add(receiver(h.onResponse), s.newID())
-	defer registry.Remove(h.caller)
-	defer s.isolation.forget(h)
-	defer h.stopGrains()
+	pl.caller, _ = registry.Add(receiver(pl.onResponse), s.newID())
+	defer registry.Remove(pl.caller)
+	defer s.isolation.forget(pl)
+	defer pl.stopGrains()
 	defer stop()
 	defer context.AfterFunc(t.Intact(), stop)()
-	if err := h.reviewCrashes(ctx); err != nil {
+	if err := pl.reviewCrashes(ctx); err != nil {
 		return err
 	}
-	h.finishDeletions()
-	h.openOutboxes()
+	pl.finishDeletions()
+	pl.openOutboxes()
 
-	h.publish(slot)
+	pl.publish(slot)
 	defer slot.notify()
-	defer slot.host.CompareAndSwap(h, nil)
+	defer slot.leader.CompareAndSwap(pl, nil)
 	slot.notify()
-	return h.commitBatches(ctx)
+	return pl.commitBatches(ctx)
 }
 
-// stopGrains leaves the waiting calls unanswered. Their callers repeat them at the next host.
-func (h *host) stopGrains() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.endYielding()
-	for _, g := range h.grains {
+// stopGrains leaves the waiting calls unanswered. Their callers repeat them at the next leader.
+func (pl *partitionLeader) stopGrains() {
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
+	pl.endHandover()
+	for _, g := range pl.grains {
 		if g.pause != nil {
 			g.pause.Stop()
 		}
 		if g.activation != nil {
-			h.discharge(g.activation)
+			pl.discharge(g.activation)
 		}
 		if g.activation != nil && g.activation.hasStarted {
 			g.activation.mailbox.PostSystemMessage(&actor.Stop{})
@@ -119,42 +119,43 @@ type requester struct {
 	attempt uint64
 }
 
-func (h *host) handle(request *wire.Request, from *actor.MessageEnvelope) {
+func (pl *partitionLeader) handle(request *wire.Request, from *actor.MessageEnvelope) {
 	by := requester{from.Sender, request.Attempt}
-	h.mu.Lock()
-	defer h.mu.Unlock()
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
 	switch body := request.Body.(type) {
 	case *wire.Request_Call:
-		h.onCall(body.Call, from.Header, by)
+		pl.onCall(body.Call, from.Header, by)
 	case *wire.Request_Mail:
-		h.onMail(body.Mail, by)
+		pl.onMail(body.Mail, by)
 	case *wire.Request_Drop:
-		h.onDrop(body.Drop, by)
+		pl.onDrop(body.Drop, by)
 	case *wire.Request_Skip:
-		h.onSkip(body.Skip, by)
+		pl.onSkip(body.Skip, by)
 	case *wire.Request_List:
-		h.onList(body.List, by)
+		pl.onList(body.List, by)
 	case *wire.Request_GetUsage: // it answers also while no commit succeeds
-		h.service.root.Send(by.pid,
-			&wire.Reply{Attempt: by.attempt, Outcome: outcomeOf(h.usage()), IsFinal: true})
+		pl.service.root.Send(by.pid,
+			&wire.Reply{Attempt: by.attempt, Outcome: outcomeOf(pl.usage()), IsFinal: true})
 	case *wire.Request_Memory:
-		h.onMemory(body.Memory)
+		pl.onMemory(body.Memory)
 	default:
-		h.reply(by, &wire.Outcome{Failure: fmt.Sprintf("the leader of partition %d does not know "+
-			"this request: upgrade its program", h.partition)}, false)
+		pl.reply(by, &wire.Outcome{Failure: fmt.Sprintf("the leader of partition %d does not know "+
+			"this request: upgrade its program", pl.partition)}, false)
 	}
 }
 
 // reply answers after the commit of all writes so far. The caller holds mu.
-func (h *host) reply(to requester, outcome *wire.Outcome, isFinal bool) {
-	h.pending.AfterCommit(func() {
-		h.service.root.Send(to.pid, &wire.Reply{
-			Attempt: to.attempt, Time: h.clock.now(), Outcome: outcome, IsFinal: isFinal,
+func (pl *partitionLeader) reply(to requester, outcome *wire.Outcome, isFinal bool) {
+	pl.pending.AfterCommit(func() {
+		pl.service.root.Send(to.pid, &wire.Reply{
+			Attempt: to.attempt, Time: pl.clock.now(), Outcome: outcome, IsFinal: isFinal,
 		})
 	})
 }
 
 // refuse needs no commit, because it promises nothing about other attempts.
-func (h *host) refuse(to requester, why wire.Reply_Refusal) {
-	h.service.root.Send(to.pid, &wire.Reply{Attempt: to.attempt, Time: h.clock.now(), Refusal: why})
+func (pl *partitionLeader) refuse(to requester, why wire.Reply_Refusal) {
+	pl.service.root.Send(to.pid,
+		&wire.Reply{Attempt: to.attempt, Time: pl.clock.now(), Refusal: why})
 }
