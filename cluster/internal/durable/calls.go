@@ -10,32 +10,34 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// A call has its effect once, because its outcome is stored with that effect, and answers each
-// repetition. The row is kept until the call's deadline, after which no attempt runs.
+// A call takes effect at most once. Its outcome is stored together with its effects, and every
+// retry is answered from the stored outcome. The outcome is kept until the call's deadline, after
+// which no attempt runs.
 //
-// A call that changes nothing needs no row, so a read writes nothing. But another attempt of it
-// might find another state, and have an effect. So the outcome of a repeated attempt is always
-// stored, and the caller accepts an outcome that was not stored only for its latest attempt.
+// A call that changes nothing stores no outcome, so a read writes nothing. But a different attempt
+// of the same call might find a different state, and then have an effect. The outcome of a retry is
+// therefore always stored, and the caller accepts an unstored outcome only for its latest attempt.
 
-// A call waits for its turn, or has it.
+// A call is the leader's record of a call that is waiting or running.
 type call struct {
 	*wire.Call
 	key    store.CallKey
 	header map[string]string
-	// by is the latest attempt that has arrived. mustStore: one of them was a repetition.
+	// by is the latest attempt that has arrived. mustStore is true if the call has been retried.
 	by        requester
 	mustStore bool
-	// origin is the first one that any attempt has specified.
+	// origin is the first nonzero origin among the attempts.
 	origin wire.Call_Origin
-	// isReleased: it may have its turn although the leader holds calls.
+	// isReleased allows the call to run even though a handover holds calls.
 	isReleased bool
-	// arrival is the partition's time at the first attempt that this leader has got.
+	// arrival is the partition's time when this leader first received the call.
 	arrival uint64
-	// seemsLate: after its wait, a usual turn of its grain would end too late.
+	// seemsLate is true if the call has waited so long that a typical turn would answer too late.
 	seemsLate bool
 }
 
-// onCall gives a call to its grain. The caller holds mu, as for all methods of this file.
+// onCall queues a call for its grain, unless it is a duplicate or has expired. The caller holds mu,
+// as for all methods in this file.
 func (pl *partitionLeader) onCall(c *wire.Call, header map[string]string, by requester) {
 	key := store.KeyOf(c)
 	if known := pl.calls[key]; known != nil {
@@ -66,7 +68,7 @@ func (pl *partitionLeader) onCall(c *wire.Call, header map[string]string, by req
 	pl.schedule(g)
 }
 
-// refusesLate reports whether the deadline of a call is over, and then refuses it.
+// refusesLate rejects a call if its deadline has passed, and reports whether it did.
 func (pl *partitionLeader) refusesLate(c *call) bool {
 	if c.Deadline >= pl.clock.now() {
 		return false
@@ -85,7 +87,7 @@ func (pl *partitionLeader) finishCall(c *call, outcome *wire.Outcome, hasEffect 
 	pl.reply(c.by, outcome, isStored)
 }
 
-// outcomeOf returns the outcome that has a message of this package as its response.
+// outcomeOf returns an outcome whose response is m, a message of package wire.
 func outcomeOf(m proto.Message) *wire.Outcome {
 	response, err := anypb.New(m)
 	if err != nil {

@@ -17,9 +17,10 @@ func (g *grain) delaysMarkedCalls(now time.Time) bool {
 	return g.mayHaveMarkedCall || now.Before(g.marksCallsUntil)
 }
 
-// recordDelay is called at the end of a turn, with mu held. A long turn that has delayed a marked
-// call has probably waited for a held call. A grain that many chains share would block the handover
-// in that way again and again, so it marks all its calls for a while.
+// recordDelay is called at the end of a turn, with mu held. If a long turn has delayed a marked
+// call, the turn was probably waiting for a call that a handover holds. A grain that is part of
+// many call chains would block the handover like this repeatedly, so the grain marks all of its
+// calls for a while.
 func (pl *partitionLeader) recordDelay(t *turn) {
 	if !t.marksCalls && t.grain.mayHaveMarkedCall && time.Since(t.began) >= resendPauseMin {
 		t.grain.marksCallsUntil = time.Now().Add(pl.service.Patience / 2)

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// A clock follows the time of a partition, in nanoseconds since 1970. Between two readings, it
+// A clock estimates the time of a partition, in nanoseconds since 1970. Between two readings, it
 // advances with this process's monotonic clock. It is safe for concurrent use.
 type clock struct{ last atomic.Pointer[reading] }
 
-// A reading is a time that the partition has had at some moment between two of this process.
+// A reading is the partition's time at some moment between the local times after and before.
 type reading struct {
 	time          uint64
 	after, before time.Time
@@ -18,13 +18,14 @@ type reading struct {
 // set records a time that the partition has reached by now.
 func (c *clock) set(now uint64) { c.setAfter(now, time.Now()) }
 
-// setAfter records the time of a command that was sent at a moment, and is committed now.
+// setAfter records the timestamp of a command that has just been committed. sent is the local time
+// at which the command was proposed.
 func (c *clock) setAfter(now uint64, sent time.Time) {
 	c.last.Store(&reading{now, sent, time.Now()})
 }
 
-// now is behind the partition by up to the duration of a commit. It returns zero before the first
-// reading.
+// now estimates the partition's time. The estimate may lag by the duration of one commit, and is
+// zero before the first reading.
 func (c *clock) now() uint64 {
 	if r := c.last.Load(); r != nil {
 		return r.time + uint64(time.Since(r.before))
@@ -32,8 +33,8 @@ func (c *clock) now() uint64 {
 	return 0
 }
 
-// latest returns a time that the partition has not passed yet. A wait that begins at latest, and
-// ends by now, is never too short.
+// latest returns an upper bound for the partition's time. A delay that is added to latest, and
+// compared with now, never ends early.
 func (c *clock) latest() uint64 {
 	r := c.last.Load()
 	return r.time + uint64(time.Since(r.after))

@@ -10,7 +10,8 @@ import (
 
 var errSuperseded = errors.New("another host has begun")
 
-// commitBatches runs until the leadership ends, or a commit fails.
+// commitBatches is the leader's main loop. It dispatches due letters and commits batches, until the
+// leadership ends or a commit fails.
 func (pl *partitionLeader) commitBatches(ctx context.Context) error {
 	idle := time.NewTimer(0)
 	defer idle.Stop()
@@ -58,7 +59,8 @@ func (pl *partitionLeader) commit(ctx context.Context, b *store.Batch) error {
 	return nil
 }
 
-// send passes a batch to the group, and returns the table's result.
+// send proposes a batch, or queries the epoch if the batch has no writes. It returns the table's
+// result.
 func (pl *partitionLeader) send(ctx context.Context, b *store.Batch) ([]byte, error) {
 	command := b.Command(pl.epoch)
 	if command == nil {

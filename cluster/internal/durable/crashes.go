@@ -9,36 +9,38 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// A stack overflow or a lack of memory ends the process, so no failure is recorded, and the next
-// leader gives the same letter its turn. A commit before each turn would find that letter, but
-// would slow all others down. So the suspicion narrows with each crash:
+// A stack overflow or running out of memory kills the process. No failure is recorded, so the next
+// leader would deliver the same letter, and crash too. A commit before each turn would identify
+// that letter, but would slow down all others. Instead, each crash narrows the search:
 //
-//  1. A leader that begins with letters that are due records its time.
-//  2. The letters that were due by then, and that the next leader still finds, are watched: a mark
-//     is committed before their turn, and removed after it.
-//  3. A leader that finds a mark counts a lost turn. That letter may only have run beside the
-//     harmful one, so it is a suspect, and its next turn runs alone in its process (isolation.go).
-//  4. A letter that has lost a turn while it ran alone counts as failing.
+//  1. A leader that finds due letters at its start stores the current time.
+//  2. The next leader watches the remaining letters that were due by that time: it commits a mark
+//     before each of their turns, and removes the mark afterwards.
+//  3. A leader that finds a mark counts a lost turn for the letter. The letter may only have run at
+//     the same time as the harmful one, so it becomes a suspect, and its next turn runs alone in
+//     the process (isolation.go).
+//  4. A letter that loses a turn while it runs alone counts as failing.
 //
-// The start of a grain is watched in the same way, if it is for such a letter.
+// If a watched letter causes a grain to start, the start is watched in the same way.
 
 const (
-	// watchTime limits the second step, in which a grain handles one letter in each commit.
+	// watchTime limits the duration of step 2, in which a grain handles only one letter per commit.
 	watchTime = 10 * time.Second
-	// Each further attempt may cost a process, so the pause is long, and doubles a few times.
+	// Each retry of a letter that crashes may kill a process, so its backoff is long.
 	crashPauseMin, crashPauseMax = time.Minute, 16 * time.Minute
 
 	crashCause = "its process has ended several times during its turn: look for a stack " +
 		"overflow, a lack of memory or an exit in the logs"
 )
 
-// A suspicion selects the letters of the second step. It does not change while the leader serves.
+// A suspicion selects the letters that step 2 watches. It is constant once the leader serves
+// requests.
 type suspicion struct {
 	dueBy uint64
 	until time.Time
 }
 
-// reviewCrashes commits what a new leader concludes from the end of its predecessor.
+// reviewCrashes evaluates the marks that the previous leader has left, and commits the result.
 func (pl *partitionLeader) reviewCrashes(ctx context.Context) error {
 	pl.mu.Lock()
 	pl.suspicion = suspicion{pl.pending.Began(), time.Now().Add(watchTime)}
@@ -62,7 +64,8 @@ func (pl *partitionLeader) reviewCrashes(ctx context.Context) error {
 	}
 }
 
-// reviewMark is called with mu held, as all further methods but the last are.
+// reviewMark handles one mark of an earlier leader. The caller holds mu, as for all of the leader's
+// methods below.
 func (pl *partitionLeader) reviewMark(key store.LetterKey, mark store.Mark) {
 	pl.pending.BeginWrites()
 	pl.pending.PutMark(key, store.Mark{})
@@ -93,13 +96,14 @@ func (pl *partitionLeader) reviewMark(key store.LetterKey, mark store.Mark) {
 	}
 }
 
-// isBlamed reports whether a letter is known to end its process.
+// isBlamed reports whether a letter is considered the cause of a crash.
 func isBlamed(letter *wire.Letter) bool { return letter.Failure.GetCause() == crashCause }
 
 // isSuspect reports whether a letter has lost a turn in a crash, and may be innocent.
 func isSuspect(letter *wire.Letter) bool { return letter.GetLostTurns() > 0 && !isBlamed(letter) }
 
-// causeOf returns the cause of a letter's failure. crashCause cannot change, because it is stored.
+// causeOf returns the cause of a letter's failure for display. It appends a caveat to crashCause,
+// whose own text cannot change because it is stored.
 func causeOf(letter *wire.Letter) string {
 	if isBlamed(letter) {
 		return crashCause + "; a call or other code in that process may also be the cause"
@@ -107,7 +111,8 @@ func causeOf(letter *wire.Letter) string {
 	return letter.Failure.GetCause()
 }
 
-// pauseStarts pauses the grain of a letter until a time, also in later leaders.
+// pauseStarts pauses the letters of key's grain until the given time. It stores a mark, so that
+// later leaders continue the pause.
 func (pl *partitionLeader) pauseStarts(key store.LetterKey, until uint64) {
 	if now := pl.clock.now(); now < until {
 		pl.pauseLetters(pl.grain(key.Grain()), time.Duration(until-now))
@@ -115,7 +120,7 @@ func (pl *partitionLeader) pauseStarts(key store.LetterKey, until uint64) {
 	}
 }
 
-// watchFor returns the key of a letter whose turn needs a mark, or "". The letter may be nil.
+// watchFor returns key if the letter's turn needs a mark, and otherwise "". letter may be nil.
 func (pl *partitionLeader) watchFor(key store.LetterKey, letter *wire.Letter) store.LetterKey {
 	isWatched := key.Due() <= pl.suspicion.dueBy && time.Now().Before(pl.suspicion.until)
 	if letter == nil || letter.LostTurns == 0 && !isWatched {
@@ -124,7 +129,7 @@ func (pl *partitionLeader) watchFor(key store.LetterKey, letter *wire.Letter) st
 	return key
 }
 
-// endWatch follows the other writes of a turn.
+// endWatch removes the mark of a watched turn. Call it after the turn's other writes.
 func (pl *partitionLeader) endWatch(t *turn) {
 	if t.watched != "" {
 		pl.pending.PutMark(t.watched, store.Mark{})

@@ -9,10 +9,10 @@ import (
 	"example.com/raftactor/cluster/internal/durable/store"
 )
 
-// A grain may have more reminders than one command can remove. So the batch of a turn that calls
-// Delete has only a mark, and the next batches remove the reminders and then the mark. They come
-// before those of all later turns. A leader that finds a mark finishes this work before its first
-// turn.
+// A grain may have more reminders than one command can remove. So a turn that calls Delete stores a
+// deletion record in its own batch. The removal of the reminders, and then of the record, may
+// extend into further batches, but precedes the writes of all later turns. A new leader that finds
+// a deletion record finishes the work before its first turn.
 
 // Delete adds the removal of the state and of all reminders to the turn.
 func Delete(ctx actor.Context) {
@@ -24,7 +24,8 @@ func Delete(ctx actor.Context) {
 	a.turn.hasDeleted, a.turn.reminders = true, nil
 }
 
-// beginDeletion follows the other writes of a turn. The caller holds mu.
+// beginDeletion stores a deletion record, and removes the grain's reminders. Call it after the
+// turn's other writes, with mu held.
 func (pl *partitionLeader) beginDeletion(t *turn) {
 	d := store.Deletion{Grain: t.grain.Name, Spared: slices.Collect(maps.Keys(t.reminders))}
 	pl.pending.BeginDeletion(d)
@@ -43,7 +44,7 @@ func (pl *partitionLeader) finishDeletion(d store.Deletion) {
 	pl.pending.EndDeletion(d.Grain)
 }
 
-// finishDeletions finishes the work of an earlier leader.
+// finishDeletions completes the deletions that an earlier leader has left unfinished.
 func (pl *partitionLeader) finishDeletions() {
 	pl.mu.Lock()
 	defer pl.mu.Unlock()

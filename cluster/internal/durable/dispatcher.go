@@ -6,7 +6,7 @@ import "example.com/raftactor/internal/platform/async"
 const mailboxThroughput = 300
 
 // A dispatcher is the [actor.Dispatcher] of all activations. Its goroutines grow their stacks
-// first.
+// before they run the mailbox.
 type dispatcher struct{}
 
 // Schedule implements [actor.Dispatcher].

@@ -12,33 +12,34 @@ import (
 	"example.com/raftactor/cluster/internal/durable/store"
 )
 
-// A State is the variable that a grain keeps. The encoding of its zero value is empty.
+// A State is the variable that a grain passes to Keep. The encoding of its zero value is empty.
 type State interface {
 	Encode() ([]byte, error)
 	// Decode replaces the value.
 	Decode([]byte) error
 	// Verify returns an error if Decode would fail. It does not change the value.
 	Verify([]byte) error
-	// Doubts describes a field of another program that the last Encode or Decode may have lost or
-	// misplaced, and one that this program may have moved. Each may be nil.
+	// Doubts returns warnings about the fields of other program versions. misplaced describes a
+	// field that the last Encode or Decode may have lost or misplaced. moved describes a field that
+	// this program may have moved. Either may be nil.
 	Doubts() (misplaced, moved error)
 	// Check returns an error if the type cannot be saved.
 	Check() error
 	// Risks describes the methods of the type that its encoding ignores.
 	Risks() []string
-	// IsBlank reports whether the value differs from zero only by containers that are empty.
+	// IsBlank reports whether the value is zero, apart from empty containers.
 	IsBlank() bool
 }
 
-// A misuse is the value of a panic that discards a turn, and needs no stack.
+// A misuse is a panic value that discards a turn. It is logged without a stack trace.
 type misuse struct{ error }
 
 func newMisuse(operation string, err error) misuse {
 	return misuse{fmt.Errorf("raftcluster.%s: %w", operation, err)}
 }
 
-// must panics if an operation of this file has failed. The turn is then discarded, also if the
-// program recovers.
+// must panics if err is not nil. The turn is then discarded, even if the application recovers from
+// the panic.
 func (a *activation) must(operation string, err error) {
 	if err != nil {
 		failure := newMisuse(operation, err)
@@ -47,7 +48,7 @@ func (a *activation) must(operation string, err error) {
 	}
 }
 
-// activationOf returns the activation that has a turn.
+// activationOf returns the activation of ctx. It panics unless a durable grain's turn is running.
 func activationOf(operation string, ctx actor.Context) *activation {
 	a, _ := ctx.Get(activationID).(*activation)
 	if a == nil {
@@ -83,9 +84,9 @@ func Keep(ctx actor.Context, state State) {
 	}
 }
 
-// load returns the stored state. If that cannot be read, the leader ends and the replica reloads
-// itself. The grain is not to blame, so its turn waits for that end, and the next leader repeats
-// it.
+// load returns the stored state. If the state cannot be read, the leader stops and the replica
+// reloads itself. That is not the grain's fault, so the turn waits until the leader has stopped,
+// and the next leader runs it again.
 func (a *activation) load() string {
 	if a.turn.hasDeleted {
 		return ""
@@ -111,7 +112,8 @@ func (a *activation) warnOfRisks(state State) {
 	}
 }
 
-// weigh returns a doubt that discards the turn, or else counts it and warns.
+// weigh handles the results of State.Doubts. With StrictFields, it returns an error for a misplaced
+// field. Otherwise it counts and logs a warning.
 func (a *activation) weigh(misplaced, moved error) error {
 	s := a.leader.service
 	if s.StrictFields && misplaced != nil {
@@ -141,14 +143,16 @@ func (a *activation) save() error {
 	if err == nil && string(data) == a.saved {
 		return nil
 	}
-	// This program may encode the stored state differently. That is written, because its decoding
-	// may have migrated something, but a new field must not make a large grain unreadable.
+	// This version of the program may encode an unchanged state differently. The new encoding is
+	// normally written, because decoding may have migrated something. It is skipped if it exceeds
+	// the size limit, or a new field would make a large grain unreadable.
 	isTooLarge := a.turn.bytes+a.grain.stateKey.WriteBytes(len(data)) > store.TurnBytesMax
 	if err == nil && isTooLarge && a.turn.loaded != nil && bytes.Equal(data, a.turn.loaded) {
 		a.saved = string(data)
 		return nil
 	}
-	// The next start makes the same empty maps, so a look at a missing grain need not store them.
+	// Do not store a state that has only empty containers, which the next start creates again.
+	// Otherwise, merely reading a nonexistent grain would create it.
 	if t := a.turn; err == nil && t.isStart && a.saved == "" && len(t.writes) == 0 &&
 		a.state.IsBlank() {
 		a.saved = string(data)
@@ -167,8 +171,9 @@ func (a *activation) save() error {
 	return nil
 }
 
-// checkStateless is for a grain that has not called Keep. While its kind becomes durable, an older
-// program still answers its calls, unless the answer would ignore a stored state.
+// checkStateless checks the turn of a grain that has not called Keep. During a rollout that makes a
+// kind durable, the older program may still answer calls for the kind, unless it would ignore a
+// stored state.
 func (a *activation) checkStateless() error {
 	pl := a.leader
 	err := pl.service.checkDurable(a.grain.Kind)
@@ -212,8 +217,8 @@ func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 	})
 }
 
-// Delivery returns the name of the reminder that the turn handles, or "", and the number of its
-// turns with this message.
+// Delivery returns the name of the reminder that the turn handles, or "", and the number of this
+// delivery attempt, starting at 1.
 func Delivery(ctx actor.Context) (reminder string, attempt int) {
 	letter := activationOf("DeliveryOf", ctx).turn.letter
 	return letter.GetReminder(), int(letter.GetFailure().GetCount()) + 1

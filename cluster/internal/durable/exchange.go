@@ -15,27 +15,27 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// ErrInDoubt matches the error of a request that may have an effect, and ErrDiscarded that of one
-// that its leader has answered with a failure. A request with any other error has not run.
+// ErrInDoubt means that a request may have taken effect. ErrDiscarded means that the leader has
+// answered the request with a failure. After any other error, the request has not run.
 var (
 	ErrInDoubt   = errors.New("no reply")
 	ErrDiscarded = errors.New("the request has failed, and has had no effect")
 )
 
-// ErrOrdinary is the error of a call that has not run, and whose kind is an ordinary one now.
+// ErrOrdinary means that a call has not run, and that its kind is no longer durable.
 var ErrOrdinary = errors.New("the kind is not durable")
 
 const (
 	// A request without a reply is sent again, because remoting may lose it. The pause doubles.
 	resendPauseMin, resendPauseMax = time.Second, 4 * time.Second
-	// The pause after a refusal doubles, too. A new route ends both.
+	// The pause after a rejection doubles, too. A new route ends either pause.
 	refusalPauseMin, refusalPauseMax = time.Millisecond, 200 * time.Millisecond
-	// inboxSize is above the number of replies that arrive at once, except after a long delay.
+	// inboxSize exceeds the number of replies that arrive together, except after a long delay.
 	inboxSize = 4
 )
 
-// An exchange sends a request to each leader of a partition, until one has answered. It belongs to
-// one goroutine at a time.
+// An exchange sends one request to a partition, and retries it across leader changes until it is
+// answered. One goroutine at a time may use it.
 type exchange struct {
 	service *Service
 	subject subject
@@ -47,25 +47,26 @@ type exchange struct {
 
 	id    uint64
 	inbox chan any
-	// routes and route are those of the last try to send.
+	// routes and route are the results of the last findRoute.
 	routes    *routes
 	route     Route
 	partition int
 	attempt   uint64
-	// unansweredAttempts are the attempts that may run: no leader has refused them.
+	// unansweredAttempts lists the attempts that may run or have run, because no leader has
+	// rejected them.
 	unansweredAttempts []uint64
 	refusal            wire.Reply_Refusal
 }
 
 // A subject is what an exchange sends.
 type subject interface {
-	// partitionIn returns the partition, when their number is known.
+	// partitionIn returns the target partition, given the number of partitions.
 	partitionIn(count int) int
 	// fill sets the body of an attempt, and reports whether a leader may accept it.
 	fill(*wire.Request, *clock) (mayRun bool)
 }
 
-// open has a zero exchange get replies until it is closed.
+// open initializes a zero exchange, and registers it for replies until close.
 func (e *exchange) open(s *Service, about subject) {
 	e.service, e.subject, e.inbox = s, about, make(chan any, inboxSize)
 	e.id = s.replies.add(e.inbox)
@@ -74,7 +75,7 @@ func (e *exchange) open(s *Service, about subject) {
 
 func (e *exchange) close() { e.service.replies.remove(e.id) }
 
-// findRoute reports whether the route has changed.
+// findRoute looks up the partition's current route, and reports whether it has changed.
 func (e *exchange) findRoute() bool {
 	former := e.route
 	e.routes, e.route = e.service.routes.Load(), Route{}
@@ -107,7 +108,8 @@ func (e *exchange) send() {
 	})
 }
 
-// refusalPause returns the pause after a refusal. The first one has none.
+// refusalPause returns the backoff after a rejection, given the number of earlier rejections. The
+// first retry is immediate.
 func refusalPause(earlier int) time.Duration {
 	if earlier == 0 {
 		return 0
@@ -115,7 +117,8 @@ func refusalPause(earlier int) time.Duration {
 	return async.Backoff(refusalPauseMin, refusalPauseMax, earlier-1)
 }
 
-// await follows send. It returns an outcome without a failure.
+// await waits for the outcome after send, and retries as needed. It returns a failure in the
+// outcome as an error.
 func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 	resendPause, resends, refusals := resendPauseMin, 0, 0
 	resend := time.NewTimer(e.limit(resendPause))
@@ -157,7 +160,7 @@ func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 	}
 }
 
-// limit shortens a pause that would last beyond the end, so that one timer serves for both.
+// limit caps a pause at e.end, so that one timer serves for both retries and the timeout.
 func (e *exchange) limit(pause time.Duration) time.Duration {
 	if e.end.IsZero() {
 		return pause
@@ -165,7 +168,7 @@ func (e *exchange) limit(pause time.Duration) time.Duration {
 	return min(pause, time.Until(e.end))
 }
 
-// onReply returns neither an outcome nor an error if the exchange goes on.
+// onReply handles a reply. It returns nil, nil if the exchange has to keep waiting.
 func (e *exchange) onReply(reply *wire.Reply) (*wire.Outcome, error) {
 	if reply.Time != 0 && e.partition < len(e.routes.clocks) {
 		e.routes.clocks[e.partition].set(reply.Time)
@@ -177,7 +180,7 @@ func (e *exchange) onReply(reply *wire.Reply) (*wire.Outcome, error) {
 		e.refusal = reply.Refusal
 		if e.refusal == wire.Reply_EXPIRED && len(e.unansweredAttempts) > 0 &&
 			reply.Attempt == e.attempt {
-			return nil, e.giveUp(actor.ErrTimeout) // the outcome may be forgotten
+			return nil, e.giveUp(actor.ErrTimeout) // the stored outcome may have expired
 		}
 	case !reply.IsFinal && reply.Attempt != e.attempt:
 	case reply.Outcome.Failure != "":

@@ -8,39 +8,43 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// A grain has the work for one name. The work is here instead of in the actor's mailbox, so that it
-// outlasts an activation that stops. The leader's lock guards it, and is held in all methods of
-// this file.
+// A grain holds the waiting calls and letters for one grain name. They are kept here instead of in
+// the actor's mailbox, so that they survive when an activation stops. The leader's lock guards a
+// grain, and is held in all methods of this file.
 type grain struct {
 	store.Name
 	// stateKey never changes, like the name.
 	stateKey store.StateKey
 	calls    []*call
-	// letters are keys of the queue. The first may have its turn.
+	// letters are the queue keys of the grain's due letters. Only the first one can be running.
 	letters []store.LetterKey
-	// activation is nil if the next work has to start one.
+	// activation is nil if the next call or letter has to start a new one.
 	activation *activation
 	admission  admission
-	// awaitedStart is zero unless the grain waits for memory. mayStart is set as that wait ends.
+	// awaitedStart is the priority with which the grain waits for memory to start, or zero.
+	// mayStart is true while startWaiting starts the grain.
 	awaitedStart priority
 	mayStart     bool
-	// aloneUntil is nil unless the grain is the only one in its process that is admitted.
+	// aloneUntil is set while the grain runs a suspect letter alone in its process. The timer ends
+	// that isolation.
 	aloneUntil *time.Timer
-	// prefersLetter makes calls and letters take turns.
+	// prefersLetter makes the grain alternate between calls and letters.
 	prefersLetter bool
-	// pause is nil unless the letters wait for another attempt to start the grain.
+	// pause is set while the letters wait for the next attempt to start the grain.
 	pause *time.Timer
-	// callTime is the duration of a call's turn.
+	// callTime estimates the duration of a call's turn.
 	callTime estimate
-	// isOverloaded: a call has waited too long, and calls have been waiting ever since.
+	// isOverloaded is true if a call has waited too long, and calls has not been empty since.
 	isOverloaded bool
-	// mayHaveMarkedCall saves each turn the search in calls, except during a handover.
+	// mayHaveMarkedCall is false if calls contains no marked call. Outside a handover, this saves
+	// each turn a search.
 	mayHaveMarkedCall bool
-	// marksCallsUntil is zero unless the grain has blocked a handover (package chain).
+	// Until marksCallsUntil, the grain marks all its calls, because it has blocked a handover (see
+	// recordDelay).
 	marksCallsUntil time.Time
 }
 
-// grain returns the grain with a name. The caller gives it work, and schedules it.
+// grain returns the grain with a name, and creates it if needed. The caller must schedule it.
 func (pl *partitionLeader) grain(n store.Name) *grain {
 	g := pl.grains[n]
 	if g == nil {
@@ -50,7 +54,8 @@ func (pl *partitionLeader) grain(n store.Name) *grain {
 	return g
 }
 
-// schedule has a grain go on with its work, if it has any.
+// schedule starts or signals a grain's activation if there is work that may run. It forgets a grain
+// that has neither work nor an activation.
 func (pl *partitionLeader) schedule(g *grain) {
 	a := g.activation
 	if a == nil {
@@ -76,8 +81,9 @@ func (pl *partitionLeader) schedule(g *grain) {
 	}
 }
 
-// dropVoidWork removes the calls that are late, and the admission for letters that are gone. A
-// start for such work would bring a deleted grain back, because it may set a reminder.
+// dropVoidWork rejects expired calls, and releases the grain's admission if its letters are gone.
+// Starting the grain for such work could revive a deleted grain, because a start may set a
+// reminder.
 func (pl *partitionLeader) dropVoidWork(g *grain) {
 	g.calls = slices.DeleteFunc(g.calls, pl.refusesLate)
 	if pl.mayTakeLetter(g) && !pl.hasLetter(g) {
@@ -85,7 +91,7 @@ func (pl *partitionLeader) dropVoidWork(g *grain) {
 	}
 }
 
-// nextCall returns the position of the first call that may have its turn, or -1.
+// nextCall returns the index of the first call that may run, or -1.
 func (pl *partitionLeader) nextCall(g *grain) int {
 	return slices.IndexFunc(g.calls, pl.handover.allows)
 }
@@ -94,7 +100,7 @@ func (pl *partitionLeader) mayTakeLetter(g *grain) bool {
 	return g.admission >= admitted && pl.handover == nil
 }
 
-// beginTurn returns a turn without a call or a letter.
+// beginTurn registers and returns a new turn, which has no call or letter yet.
 func (pl *partitionLeader) beginTurn(g *grain) *turn {
 	pl.markBusy(g.activation)
 	pl.lastTurn++
@@ -124,7 +130,7 @@ func (pl *partitionLeader) beginWork(g *grain) *turn {
 	return pl.beginLetter(g)
 }
 
-// removeCall takes a time in proportion to the position, which is usually zero.
+// removeCall removes a waiting call. Its cost is proportional to position, which is usually zero.
 func (g *grain) removeCall(position int) {
 	copy(g.calls[1:], g.calls[:position])
 	g.calls[0] = nil

@@ -9,54 +9,56 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 )
 
-// A turn that is running when its leader ends runs again in the next leader, and repeats its calls
-// to the outside. So before a planned handover, the leader brings its turns to an end, in three
+// If a turn is running when its leader stops, the next leader runs it again, which repeats its
+// calls to external systems. So before a planned handover, the leader drains its turns in three
 // steps:
 //
-//  1. It begins no turn for a letter, and waits for the turns that were running and for the
-//     callbacks that were pending. Calls go on, so a grain that hangs holds up no caller. So do the
-//     grains' own turns (own.go).
-//  2. It holds the calls and the events, too, and waits for the turns that have begun meanwhile.
-//     Callbacks and other follow-ups may ask for further ones for ever, so they get followUpTime.
-//  3. It begins no turn at all, and waits for the commit of all turns.
+//  1. It stops starting letters, and waits for the turns that were running and the callbacks that
+//     were pending. Calls continue, so a grain that hangs delays no other grain's callers. The
+//     grains' own messages (own.go) continue, too.
+//  2. It also holds calls and events, and waits for the turns that have begun meanwhile. Callbacks
+//     and other follow-ups could trigger each other forever, so they may run only for followUpTime.
+//  3. It starts no more calls, letters or follow-ups, and waits until all turns are committed.
 //
-// The callers repeat the held calls at the next leader. A turn that has begun Config.Patience ago
-// is not waited for, and neither are its callbacks.
+// The callers retry the held calls at the next leader. The handover does not wait for a turn that
+// began more than Config.Patience ago, nor for that turn's callbacks.
 //
 // A running turn may itself wait for a call. That call is marked (package chain), and is not held.
-// But the mark is missing in two cases, so the leader now and then releases held calls:
+// But the mark is missing in two cases, so the leader periodically releases held calls:
 //
-//   - The turn uses a pool of goroutines. The leader releases the calls of the processes that
-//     prepare a handover.
-//   - The turn calls a grain that is already waiting for a held call. The leader releases the calls
-//     of all turns, but only when the second step has taken longer than the first. The first step
-//     held no call, so it shows how long the turns take by themselves.
+//   - The turn calls through a pool of goroutines. For this case, the leader releases the calls
+//     from processes that are preparing a handover.
+//   - The turn calls a grain that is already waiting for a held call. For this case, the leader
+//     releases the calls from all turns, but only once step 2 has taken longer than step 1. Step 1
+//     held no calls, so it shows how long the turns take when nothing blocks them.
 //
-// Released calls begin new turns, so the pauses double, until one is long enough for all turns to
-// end.
+// Released calls start new turns, so the interval between releases doubles, until it is long enough
+// for all turns to end.
 
 const (
-	// stopPause is the time between two looks at a leader of a process that stops.
+	// stopPause is the interval at which Service.Stop polls the handover.
 	stopPause = 5 * time.Millisecond
 	// firstRelease is the time after which held calls are first released.
 	firstRelease = 100 * time.Millisecond
-	// followUpTime is the time for which follow-ups go on after the last call of the first step.
+	// followUpTime is how long follow-ups may still run after the last call from step 1 has ended.
 	// Callers wait meanwhile, so it is far below their usual timeout.
 	followUpTime = time.Second
 )
 
-// handover is the progress of a leader towards a handover. The leader's lock guards it.
+// A handover tracks a leader's progress through the three steps. The leader's lock guards it.
 type handover struct {
-	// lasting ends with the preparation: when the leader resumes its work, or ends.
+	// lasting is canceled when the handover ends, because the leader resumes its work or stops.
 	lasting context.Context
 	end     context.CancelFunc
-	// lastTurn is the last one that has begun before the first step, and later before the second.
+	// lastTurn is the number of the last turn that began before step 1. From step 2 on, it is the
+	// last turn that began before step 2.
 	lastTurn uint32
 	// since, heldSince and quietSince are the beginnings of the three steps, or zero.
 	since, heldSince, quietSince time.Time
 	// followUpsUntil is the time from which follow-ups are held, or zero in the first step.
 	followUpsUntil time.Time
-	// extensions has a later time for each grain that has had a call in the second step.
+	// extensions contains a later deadline for the follow-ups of each grain that has run a call in
+	// step 2.
 	extensions map[*grain]time.Time
 	// releasedAfter is the time from heldSince to the last release.
 	releasedAfter time.Duration
@@ -86,8 +88,8 @@ func (pl *partitionLeader) followUpDeadline() time.Time {
 	return time.Now().Add(min(followUpTime, pl.service.Patience/2))
 }
 
-// extendFollowUps gives a call that has run in the second step the time for its follow-ups. Other
-// grains get no more time, or a timer whose turns make calls would prolong the step for ever.
+// extendFollowUps extends the follow-up deadline of a grain that has run a call in step 2. Other
+// grains get no extension, or a timer whose turns make calls would prolong the step forever.
 func (pl *partitionLeader) extendFollowUps(g *grain) {
 	if pl.handover.holdsCalls() {
 		pl.handover.extensions[g] = pl.followUpDeadline()
@@ -133,7 +135,8 @@ func (m machine) Resume() {
 	pl.pending.Wake()
 }
 
-// Stop lets the running turns of a partition commit, and has no later one begin in this process.
+// Stop prepares a final handover of a partition, for a shutdown. It waits until the running turns
+// are committed, the handover times out, or ctx ends.
 func (s *Service) Stop(ctx context.Context, partition int) {
 	slot := &s.slots[partition]
 	slot.isStopping.Store(true)
@@ -142,8 +145,8 @@ func (s *Service) Stop(ctx context.Context, partition int) {
 	}
 }
 
-// publish makes a new leader that of its slot. The handover may have begun without a leader, and
-// then does not wait for this one.
+// publish stores a new leader in its slot. A handover that began while the slot was empty does not
+// wait for this leader, so the leader then starts draining at once.
 func (pl *partitionLeader) publish(s *slot) {
 	pl.mu.Lock()
 	defer pl.mu.Unlock()
@@ -153,14 +156,14 @@ func (pl *partitionLeader) publish(s *slot) {
 	}
 }
 
-// prepareHandover takes the next steps, and reports whether all are done.
+// prepareHandover advances the handover, and reports whether it has completed all steps.
 func (pl *partitionLeader) prepareHandover() bool {
 	pl.mu.Lock()
 	defer pl.mu.Unlock()
 	return pl.continueHandover()
 }
 
-// continueHandover is called with mu held.
+// continueHandover is prepareHandover for a caller that holds mu.
 func (pl *partitionLeader) continueHandover() bool {
 	if pl.running.Err() != nil {
 		return true
@@ -187,7 +190,8 @@ func (pl *partitionLeader) continueHandover() bool {
 		if h.followUpsUntil.IsZero() || pl.hasCallThrough(h.lastTurn) {
 			h.followUpsUntil = pl.followUpDeadline()
 		}
-		// Nested calls of other partitions could keep this one busy for ever.
+		// The wait is limited, because nested calls from other partitions could keep this partition
+		// busy forever.
 		if pl.hasWorkThrough(pl.lastTurn) && time.Since(h.heldSince) < 3*pl.service.Patience/2 {
 			pl.releaseCalls()
 			return false
@@ -204,8 +208,9 @@ func (pl *partitionLeader) continueHandover() bool {
 	return h.isCommitted || time.Since(h.quietSince) >= pl.service.Patience/3
 }
 
-// releaseCalls releases the held calls for which a turn may be waiting, if that is due. It does so
-// only while their turns can still have the time of Patience.
+// releaseCalls releases the held calls that a turn may be waiting for, if a release is due. The
+// last release is at half of Patience, so that the released turns still get a full Patience before
+// step 2 times out.
 func (pl *partitionLeader) releaseCalls() {
 	h := pl.handover
 	held := time.Since(h.heldSince)
@@ -214,7 +219,8 @@ func (pl *partitionLeader) releaseCalls() {
 		return
 	}
 	h.releasedAfter = held
-	// The turns of further chains may need a later release themselves.
+	// The last release skips calls from unmarked turns. They may start further call chains, which
+	// could need a later release.
 	isOverdue := held > min(h.heldSince.Sub(h.since), last/2) && held < last
 	for _, c := range pl.calls {
 		mayBeAwaited := c.origin == wire.Call_YIELDING_PROCESS ||
@@ -226,7 +232,8 @@ func (pl *partitionLeader) releaseCalls() {
 	}
 }
 
-// hasWorkThrough reports whether an awaited turn runs, or has a callback that may still run.
+// hasWorkThrough reports whether a turn that isAwaited is running, or has a callback that may still
+// run.
 func (pl *partitionLeader) hasWorkThrough(last uint32) bool {
 	for _, t := range pl.turns {
 		if pl.isAwaited(t, last) {
@@ -241,7 +248,7 @@ func (pl *partitionLeader) hasWorkThrough(last uint32) bool {
 	return false
 }
 
-// hasCallThrough reports whether the awaited turn of a call runs.
+// hasCallThrough reports whether a turn that isAwaited is running a call.
 func (pl *partitionLeader) hasCallThrough(last uint32) bool {
 	for _, t := range pl.turns {
 		if t.call != nil && pl.isAwaited(t, last) {
@@ -251,12 +258,12 @@ func (pl *partitionLeader) hasCallThrough(last uint32) bool {
 	return false
 }
 
-// isAwaited reports whether a turn is among those up to a number, and is not stuck.
+// isAwaited reports whether a turn began no later than turn number last, and is not stuck.
 func (pl *partitionLeader) isAwaited(t *turn, last uint32) bool {
 	return int32(t.number-last) <= 0 && time.Since(t.began) < pl.service.Patience
 }
 
-// endHandover is called with mu held.
+// endHandover ends the handover, if there is one. The caller holds mu.
 func (pl *partitionLeader) endHandover() {
 	if pl.handover == nil {
 		return

@@ -19,11 +19,11 @@ import (
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
-// raftctl reads the rows of a partition, and runs no code of a grain. So it also sees a grain that
-// cannot start. The leader's lock is held in all its methods of this file.
+// raftctl inspects grains by reading the partition's rows. No grain code runs, so this works even
+// for a grain that cannot start. All of the leader's methods in this file need its lock.
 
-// A report takes no further row when it has reportRows, or when the search has passed searchedRows
-// or decoded pageBytes. So it holds the leader's lock only briefly.
+// A report ends after reportRows results, or when the search has visited searchedRows rows or
+// decoded pageBytes. This keeps the time under the leader's lock short.
 const reportRows, searchedRows = 128, 16 << 10
 
 // Inspect implements [grainadmin.Server].
@@ -38,9 +38,9 @@ func (s *Service) Inspect(group string, i grainadmin.Inspection) (grainadmin.Rep
 	})
 }
 
-// operate calls a function with the lock of a group's leader, and waits until all that the function
-// has seen or written is committed. The function may select the state of the one grain in its
-// report, which is then read without the lock.
+// operate calls f with the lock of a group's leader held, and waits until everything that f has
+// read or written is committed. If f's report is about one grain, f may set its State argument.
+// operate then reads that state without the lock, and adds it to the report.
 func (s *Service) operate(
 	group string, f func(*partitionLeader, *store.State) (grainadmin.Report, error),
 ) (grainadmin.Report, error) {
@@ -213,7 +213,8 @@ func (pl *partitionLeader) describeLetter(
 	return m
 }
 
-// placeID identifies a letter by its place in the queue, because only a failing one has a number.
+// placeID returns an ID that is derived from a letter's queue key. It is needed because only a
+// failing letter has a number.
 func (pl *partitionLeader) placeID(key store.LetterKey) string {
 	return fmt.Sprintf("%s-%08x", failureID(pl.partition, key.Due()),
 		crc32.ChecksumIEEE([]byte(key)))
@@ -225,7 +226,7 @@ func (pl *partitionLeader) findLetter(
 ) (key store.LetterKey, r grainadmin.Report, err error) {
 	_, rest, _ := strings.Cut(id, "-")
 	digits, _, _ := strings.Cut(rest, "-")
-	n, _ := strconv.ParseUint(digits, 36, 64) // a wrong ID equals none below
+	n, _ := strconv.ParseUint(digits, 36, 64) // an invalid ID matches nothing below
 	var keys []store.LetterKey
 	if id == failureID(pl.partition, n) {
 		keys = append(keys, pl.pending.Failure(n))

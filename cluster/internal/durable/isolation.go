@@ -7,27 +7,31 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// A crash proves something about a letter only if no other one ran in its process. So a suspect
-// waits until the admitted grains of all partitions have finished, and no other grain is admitted
-// until its own turn is committed. Calls go on, because their callers cannot wait.
+// A crash incriminates a letter only if no other letter was running in the process. So a suspect
+// letter (crashes.go) waits until the admitted grains of all partitions have finished, and no other
+// grain is admitted until the suspect's turn is committed. Calls continue, because their callers
+// cannot wait.
 //
-// A turn that hangs must not hold up all letters for ever, so both waits are limited. The suspect
-// then runs beside others, a crash blames none of them, and the limit doubles for the next attempt.
+// A turn that hangs must not block all letters forever, so both waits have a time limit. After it,
+// the suspect runs concurrently with other letters. A crash then blames none of them, and the limit
+// doubles for the next attempt.
 //
-// After each such suspect, the letters that it has held up get as much time as they have waited.
+// After each suspect, the letters that it has delayed may run for as long as they have waited.
 //
-// A crash during a billing run may leave a thousand suspects, whose turns would take a quarter of
-// an hour if each waited for the last. The suspects of such a crowd first only begin one at a time.
-// That costs one more crash, and leaves the few that were running then.
+// A crash during a billing run may leave a thousand suspects, and running them one by one could
+// take a quarter of an hour. Such a large set is called a crowd. At first, its suspects only start
+// one after another, and may overlap. That costs one more crash, but leaves as suspects only the
+// few that were running at that moment.
 
 const (
-	// crowdMin is the length of a line from which on its suspects are a crowd.
+	// crowdMin is the number of grains waiting in a lane at which its suspects count as a crowd.
 	crowdMin = 4
-	// crowdInterval is the time after which the next suspect of a crowd begins beside the others.
+	// crowdInterval is how long the next suspect of a crowd waits before it starts anyway.
 	crowdInterval = 2 * slowTurn
-	// isolationDoublings limits the growth of the waits, which begin at Config.Patience.
+	// isolationDoublings limits how often the time limit doubles. It starts at Config.Patience.
 	isolationDoublings = 4
-	// requestTime is the time for which a suspect's request holds. Its lane repeats it much sooner.
+	// requestTime is how long a suspect's request to run alone stays valid. Its lane renews the
+	// request much sooner.
 	requestTime = 10 * slowTurn
 )
 
@@ -35,20 +39,22 @@ const (
 // A leader that is refused asks again after slowTurn.
 type isolation struct {
 	mu sync.Mutex // guards all fields
-	// admitted counts the grains of each leader that runs.
+	// admitted counts the admitted grains of each running leader.
 	admitted map[*partitionLeader]int
 	// owner is the leader whose suspect runs alone, or nil.
 	owner *partitionLeader
-	// A suspect has been waiting for the admitted grains from requestedAt until repeatedAt.
+	// requestedAt is when a suspect began to wait for the admitted grains, and repeatedAt is when
+	// it last renewed its request.
 	requestedAt, repeatedAt time.Time
-	// crowdAt is the time at which the last suspect of a crowd has entered.
+	// crowdAt is when a suspect of a crowd was last admitted.
 	crowdAt time.Time
-	// Other grains have been held up since heldAt, if that is not zero. No suspect holds them up
+	// heldAt is when a suspect began to delay other grains, or zero. No suspect may delay them
 	// again before sharedUntil.
 	heldAt, sharedUntil time.Time
 }
 
-// enter reports whether a leader may admit a grain beside others, and counts it if so.
+// enter reports whether a leader may admit a grain that need not run alone, and counts the grain if
+// so.
 func (i *isolation) enter(pl *partitionLeader, isOfCrowd bool) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -68,7 +74,8 @@ func (i *isolation) enter(pl *partitionLeader, isOfCrowd bool) bool {
 	return true
 }
 
-// enterAlone is enter for a suspect. It gives up on running alone after some patience.
+// enterAlone is like enter, for a suspect. After waiting for patience, it admits the suspect even
+// though other grains are still running.
 func (i *isolation) enterAlone(
 	pl *partitionLeader, patience time.Duration,
 ) (hasEntered, isAlone bool) {
@@ -96,7 +103,8 @@ func (i *isolation) enterAlone(
 	return true, isAlone
 }
 
-// share gives the grains that were held up their time, in which each leader asks at least once.
+// share starts a period in which the delayed grains may run. The period is long enough for each
+// leader to ask at least once.
 func (i *isolation) share() {
 	if !i.heldAt.IsZero() {
 		i.sharedUntil = time.Now().Add(max(time.Since(i.heldAt), 2*slowTurn))
@@ -104,7 +112,8 @@ func (i *isolation) share() {
 	}
 }
 
-// isActive reports whether suspects are taking turns with the other grains.
+// isActive reports whether a suspect is running alone, is waiting to, or has recently delayed other
+// grains.
 func (i *isolation) isActive() bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -124,7 +133,7 @@ func (i *isolation) isRequested() bool {
 	return !i.repeatedAt.IsZero() && time.Since(i.repeatedAt) < requestTime
 }
 
-// leave follows each entry.
+// leave undoes one successful enter or enterAlone.
 func (i *isolation) leave(pl *partitionLeader) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -133,7 +142,7 @@ func (i *isolation) leave(pl *partitionLeader) {
 	}
 }
 
-// open lets other grains enter after a suspect of a leader.
+// open ends the isolation of pl's suspect, if there is one, so that other grains can enter.
 func (i *isolation) open(pl *partitionLeader) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -143,7 +152,7 @@ func (i *isolation) open(pl *partitionLeader) {
 	}
 }
 
-// forget follows the end of a leader.
+// forget removes a leader that has stopped.
 func (i *isolation) forget(pl *partitionLeader) {
 	i.open(pl)
 	i.mu.Lock()
@@ -175,7 +184,8 @@ func (pl *partitionLeader) enter(l *lane, g *grain, letter *wire.Letter) bool {
 	return hasEntered
 }
 
-// endIsolation admits other grains when the log no longer shows that a grain runs alone.
+// endIsolation ends a grain's isolation. Other grains are admitted only after a commit, when the
+// stored mark no longer claims that the grain runs alone.
 func (pl *partitionLeader) endIsolation(g *grain) {
 	if g.aloneUntil != nil {
 		g.aloneUntil.Stop()

@@ -6,7 +6,7 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 )
 
-// intercept returns the error of a turn whose code has run, or one that the test kit has chosen.
+// intercept lets the test kit replace the error of a turn whose code has run.
 func (a *activation) intercept(err error) error {
 	kit, t := a.leader.service.kit, a.turn
 	if kit == nil || t.letter == nil {
@@ -18,8 +18,9 @@ func (a *activation) intercept(err error) error {
 	})
 }
 
-// putBack leaves the message of a turn to the next activation, as a crash does: it keeps its place,
-// and has not failed. A letter is still the grain's first one. The caller holds the leader's lock.
+// putBack leaves the turn's message for the next activation, as a crash would: the message keeps
+// its position, and does not count as failed. A letter needs no action, because it is still the
+// grain's first. The caller holds the leader's lock.
 func (t *turn) putBack() {
 	if t.call != nil {
 		t.grain.calls = slices.Insert(t.grain.calls, 0, t.call)

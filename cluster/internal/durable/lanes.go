@@ -3,22 +3,22 @@ package durable
 import "time"
 
 // A million reminders may be due at once. If all their grains ran, calls would wait seconds for a
-// processor. So a grain with letters lines up in the lane of its kind, and is admitted for one
-// letter at a time. A grain whose turn lasts long is waiting for something, and needs no processor:
-// it leaves its place to the next one. Each kind has a lane, so that a slow service which holds up
-// all grains of one kind delays no other kind.
+// CPU. So a grain with letters waits in a lane, and is admitted for one letter at a time. A grain
+// whose turn takes long is presumably blocked and needs no CPU, so it stops counting against
+// runningMax. Each kind has its own lane, so that a slow service that blocks all grains of one kind
+// does not delay other kinds.
 
 const (
 	// runningMax limits the admitted grains of a lane that are not slow.
 	runningMax = 64
-	// slowTurn is the duration from which on a turn is slow.
+	// slowTurn is the duration after which a turn counts as slow.
 	slowTurn = 50 * time.Millisecond
 	// admittedMax limits the admitted grains of a kind in all partitions together, because each has
 	// a goroutine.
 	admittedMax = 16 << 10
 )
 
-// An admission is the place of a grain in its lane.
+// An admission is the status of a grain in its lane.
 type admission uint8
 
 const (
@@ -36,8 +36,8 @@ type lanes struct {
 }
 
 type lane struct {
-	// line has the grains that wait for their admission, in order. From its head, those whose
-	// letter is suspected of a crash move on to suspects, so that the others can pass them.
+	// line lists the grains that wait for admission, in order. When a grain with a suspect letter
+	// reaches the head, it moves to suspects, so that the others can overtake it.
 	line, suspects []*grain
 	// admitted includes slow.
 	admitted, slow int
@@ -45,7 +45,7 @@ type lane struct {
 
 func (l *lane) waiting() int { return len(l.line) + len(l.suspects) }
 
-// lineUp has a grain with letters wait for its admission, unless it has a place, or pauses.
+// lineUp appends a grain with letters to its lane, unless it is already there or is paused.
 func (pl *partitionLeader) lineUp(g *grain) {
 	if g.admission != absent || g.pause != nil {
 		return
@@ -58,7 +58,8 @@ func (pl *partitionLeader) lineUp(g *grain) {
 	g.admission, l.line = inLine, append(l.line, g)
 }
 
-// release ends the admission of a grain, if it has one. With further letters, it lines up again.
+// release ends a grain's admission, if it is admitted. If the grain has more letters, it goes to
+// the back of its lane.
 func (pl *partitionLeader) release(g *grain) {
 	if g.admission < admitted {
 		return
@@ -77,7 +78,8 @@ func (pl *partitionLeader) release(g *grain) {
 	pl.admit(l)
 }
 
-// admit admits no grain while the writes outrun the commits.
+// admit admits waiting grains up to the lane's limit. It admits none during a handover, or while
+// writes arrive faster than they are committed.
 func (pl *partitionLeader) admit(l *lane) {
 	limit := min(runningMax+l.slow, max(admittedMax/len(pl.service.slots), runningMax))
 	for l.admitted < limit && !pl.pending.IsBacklogged() && pl.handover == nil {
@@ -87,13 +89,14 @@ func (pl *partitionLeader) admit(l *lane) {
 	}
 }
 
-// advance reports whether the first grain has left one of the lines of a lane.
+// advance tries to admit the first grain of line, which is l.line or l.suspects. It reports whether
+// that grain has left line.
 func (pl *partitionLeader) advance(l *lane, line *[]*grain) bool {
 	if len(*line) == 0 {
 		return false
 	}
 	g := (*line)[0]
-	if err := pl.service.checkDurable(g.Kind); err != nil { // its code would use the letter up
+	if err := pl.service.checkDurable(g.Kind); err != nil { // a turn would consume the letter
 		pl.failFirstLetter(g, textOf(err))
 	}
 	switch _, letter := pl.firstLetter(g); {
@@ -114,7 +117,7 @@ func (pl *partitionLeader) advance(l *lane, line *[]*grain) bool {
 	return true
 }
 
-// admitAll fills the places of all lanes. It returns the time after which it may find further ones.
+// admitAll calls admit for all lanes, and returns the time after which to call it again.
 func (pl *partitionLeader) admitAll() (pause time.Duration) {
 	pause = pl.service.idle.Stretch(idlePause)
 	for _, l := range pl.lanes.byKind {

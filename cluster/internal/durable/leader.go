@@ -25,22 +25,23 @@ type partitionLeader struct {
 	leadership *leadership
 	client     *raft.Client
 	clock      clock
-	// running ends with the leader.
+	// running is canceled when the leader stops.
 	running context.Context
-	// caller is the sender that grains see in a call. Its RequestId is that of the turn.
+	// caller is the sender that grains see in a call. Each turn uses a copy whose RequestId is the
+	// turn's number.
 	caller    *actor.PID
 	suspicion suspicion
 
 	mu      sync.Mutex // guards the fields below, and the grains
 	pending *store.Pending
-	// grains have an activation, or work.
+	// grains contains the grains that have an activation or waiting work.
 	grains map[store.Name]*grain
-	// turns are those that run, by their numbers.
+	// turns contains the running turns, by number.
 	turns    map[uint32]*turn
 	lastTurn uint32
-	// callbacks counts the pending callbacks of values, by the turns that have asked for them.
+	// callbacks counts the pending callbacks of replicated values, by the turn that requested them.
 	callbacks map[*turn]int
-	// calls wait for their turn, or have it, by their keys.
+	// calls contains the waiting and running calls.
 	calls     map[store.CallKey]*call
 	queue     queue
 	outboxes  []outbox
@@ -48,7 +49,7 @@ type partitionLeader struct {
 	residents residents
 	// handover is nil unless the leader prepares a handover.
 	handover *handover
-	// memories are the last reports of the processes with little budget, by their addresses.
+	// memories contains the latest report of each process that is short of space, by address.
 	memories     map[string]memory
 	failedStarts map[store.Name]failedStart
 	commitTime   estimate
@@ -56,7 +57,7 @@ type partitionLeader struct {
 	turnCount, discardedCount int64
 }
 
-// lead runs a leader of a partition, and returns the reason for its end.
+// lead creates and runs the leader of a partition, and returns the reason why it stopped.
 func (s *Service) lead(partition int, t *store.Table, client *raft.Client, l *leadership) error {
 	slot, sent := &s.slots[partition], time.Now()
 	slot.isHandingOver.Store(false) // during a transfer, the leader accepts no command
@@ -95,7 +96,8 @@ func (s *Service) lead(partition int, t *store.Table, client *raft.Client, l *le
 	return pl.commitBatches(ctx)
 }
 
-// stopGrains leaves the waiting calls unanswered. Their callers repeat them at the next leader.
+// stopGrains stops all activations. It leaves the waiting calls unanswered: their callers retry
+// them at the next leader.
 func (pl *partitionLeader) stopGrains() {
 	pl.mu.Lock()
 	defer pl.mu.Unlock()
@@ -113,7 +115,7 @@ func (pl *partitionLeader) stopGrains() {
 	}
 }
 
-// A requester is an attempt that waits for a reply.
+// A requester identifies the sender and the attempt to which a reply goes.
 type requester struct {
 	pid     *actor.PID
 	attempt uint64
@@ -134,7 +136,7 @@ func (pl *partitionLeader) handle(request *wire.Request, from *actor.MessageEnve
 		pl.onSkip(body.Skip, by)
 	case *wire.Request_List:
 		pl.onList(body.List, by)
-	case *wire.Request_GetUsage: // it answers also while no commit succeeds
+	case *wire.Request_GetUsage: // answered at once, even if commits are stuck
 		pl.service.root.Send(by.pid,
 			&wire.Reply{Attempt: by.attempt, Outcome: outcomeOf(pl.usage()), IsFinal: true})
 	case *wire.Request_Memory:
@@ -154,7 +156,8 @@ func (pl *partitionLeader) reply(to requester, outcome *wire.Outcome, isFinal bo
 	})
 }
 
-// refuse needs no commit, because it promises nothing about other attempts.
+// refuse rejects one attempt at once. That needs no commit, because a rejection promises nothing
+// about other attempts.
 func (pl *partitionLeader) refuse(to requester, why wire.Reply_Refusal) {
 	pl.service.root.Send(to.pid,
 		&wire.Reply{Attempt: to.attempt, Time: pl.clock.now(), Refusal: why})

@@ -11,11 +11,11 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// A page takes no further grain when it has pageGrains or pageBytes. So it holds the leader's lock
-// only briefly, and fits into a frame of remoting.
+// A page ends when it reaches pageGrains or pageBytes. This keeps the time under the leader's lock
+// short, and makes the page fit into one frame of remoting.
 const pageGrains, pageBytes = 2048, 256 << 10
 
-// onList reads the states of a page without mu, which the caller holds.
+// onList answers a List request. The caller holds mu, so a new goroutine reads the states.
 func (pl *partitionLeader) onList(list *wire.List, by requester) {
 	page := pl.page(list, pageGrains)
 	states := make([]store.State, len(page.Identities))
@@ -59,8 +59,8 @@ type Listed struct {
 	State    []byte
 }
 
-// List returns the grains of a kind, and has one page in memory at a time. Each page has a timeout.
-// An error ends the list.
+// List yields the grains of a kind, and keeps only one page in memory at a time. The timeout
+// applies to each page. An error ends the sequence.
 func (s *Service) List(
 	ctx context.Context, kind string, timeout time.Duration,
 ) iter.Seq2[Listed, error] {

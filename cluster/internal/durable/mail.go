@@ -9,22 +9,23 @@ import (
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
-// A message for a grain of another partition is committed to an outbox, with a number that grows.
-// The leader sends each outbox in order, and again until the receiver has committed it. The
-// receiver stores the highest number from each partition, by which it recognizes repetitions for
-// ever.
+// A letter for a grain in a different partition is committed to an outbox, with an increasing
+// number. The leader sends each outbox in order, and retries until the receiver has committed the
+// letters. The receiver stores the highest number from each partition, so it detects a duplicate
+// however late it arrives.
 //
-// The numbers are times. So a partition that has lost its last commands, in a recovery, gives no
-// new letter a number that the receiver has seen.
+// The numbers are timestamps. Even if a partition loses its last commands in a disaster recovery,
+// it therefore does not reuse a number that the receiver has seen.
 
 const (
-	// mailBytes is the size at which a Mail takes no further letter.
+	// mailBytes is the size at which a Mail is full.
 	mailBytes = 64 << 10
 	// outboxBytesMax limits the letters that wait for one partition.
 	outboxBytesMax = 16 << 20
 )
 
-// An outbox is what a leader knows of the letters for a partition. The leader's lock guards it.
+// An outbox is the leader's in-memory state for its letters to one partition. The leader's lock
+// guards it.
 type outbox struct {
 	// bytes includes the letters that are not committed yet.
 	bytes int
@@ -32,7 +33,7 @@ type outbox struct {
 	confirmed uint64
 	// overdraftLevel is the highest level of the letters since the outbox was last empty.
 	overdraftLevel uint32
-	// isPosting: a goroutine sends the letters.
+	// isPosting is true while a goroutine sends the letters.
 	isPosting bool
 }
 
@@ -68,7 +69,8 @@ func (pl *partitionLeader) checkOutbox(letter *wire.Letter) error {
 	return nil
 }
 
-// post has a letter sent when it is committed. The caller holds mu.
+// post adds a letter to this partition's queue, or to an outbox, which sends it after the commit.
+// The caller holds mu.
 func (pl *partitionLeader) post(letter *wire.Letter) {
 	to := pl.partitionOf(letter)
 	if to == pl.partition {
@@ -83,7 +85,8 @@ func (pl *partitionLeader) post(letter *wire.Letter) {
 	})
 }
 
-// startPosting is called with mu held.
+// startPosting starts the goroutine that sends an outbox, unless it is running. The caller holds
+// mu.
 func (pl *partitionLeader) startPosting(to int) {
 	if pl.outboxes[to].isPosting {
 		return
@@ -107,7 +110,8 @@ type outgoingMail struct {
 
 func (m outgoingMail) partitionIn(int) int { return m.to }
 
-// fill reads the outbox's level for each attempt, because it may rise while the receiver refuses.
+// fill reads the outbox's overdraft level anew for each attempt, because the level may rise while
+// the receiver rejects the mail.
 func (m outgoingMail) fill(request *wire.Request, _ *clock) (mayRun bool) {
 	m.from.mu.Lock()
 	defer m.from.mu.Unlock()
@@ -118,8 +122,8 @@ func (m outgoingMail) fill(request *wire.Request, _ *clock) (mayRun bool) {
 	return true
 }
 
-// nextMail removes the letters of a confirmed Mail, which may be nil. It returns the next committed
-// ones, or nil at the end of the posting.
+// nextMail removes the letters in confirmed, which may be nil, from the outbox. It returns the next
+// committed letters. If there are none, it clears isPosting and returns nil.
 func (pl *partitionLeader) nextMail(to int, confirmed *wire.Mail) *wire.Mail {
 	pl.mu.Lock()
 	defer pl.mu.Unlock()

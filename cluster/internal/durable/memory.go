@@ -16,32 +16,33 @@ import (
 	"example.com/raftactor/internal/platform/idle"
 )
 
-// Each copy of a partition is in memory, and a process that runs out of memory dies again at each
-// start. So the copies of a process have a share of its limit, their budget. A leader discards the
-// turns that would make its partition grow while the budget of any copy is full. It knows the
-// budget of its own process, and each other process reports when it has little left. A soft limit
-// ends no process, so it leads only to the warning.
+// The replicas of partitions are kept in memory, and a process that runs out of memory would die
+// again at each restart. So the replicas of a process may use only a share of its memory limit: the
+// budget. While the budget of any replica's process is full, the leader discards turns that would
+// make the partition grow. The leader checks its own process directly, and the other processes send
+// reports when they run short. Exceeding a soft limit does not kill a process, so a soft limit only
+// causes a warning.
 
 const (
 	// The budget is the limit divided by budgetDivisor. The rest is for active grains, the newest
 	// entries of the logs, snapshots, garbage and the program.
 	budgetDivisor = 4
-	// warningPercent is the share of the budget from which on a process has little left.
+	// warningPercent is the share of the budget at which a process counts as short of memory.
 	warningPercent = 60
-	// A process with little budget reports that after each memoryPause. A report is valid for
+	// A process that is short of memory sends a report every memoryPause. A report is valid for
 	// memoryLifetime.
 	memoryPause, memoryLifetime = 500 * time.Millisecond, 2 * time.Second
-	// queuedBytesWhenFull limits the mail that a partition without budget accepts. It accepts some,
-	// because a message may have its grain delete data.
+	// queuedBytesWhenFull limits the mail that a partition accepts while the budget is full. It
+	// accepts some, because a message may make its grain delete data.
 	queuedBytesWhenFull = 1 << 20
 )
 
-// memory compares the copies of a process with its limits.
+// memory describes the size of a process's replicas, and its limits.
 type memory struct {
 	memlimit.Limits
-	// stored is the size of the replicas. Waiting messages take the part messages.
+	// stored is the size of the replicas. It includes messages, the size of the waiting messages.
 	stored, messages int64
-	// isVolumeShort: the process keeps states on disk, and has no space for more.
+	// isVolumeShort is true if the process keeps states on disk, and has no space for more.
 	isVolumeShort bool
 	reportedAt    time.Time
 }
@@ -50,18 +51,19 @@ func (m memory) budget() int64 { return m.Lowest() / budgetDivisor }
 
 func (m memory) isFull() bool { return m.Hard > 0 && m.stored >= m.Hard/budgetDivisor }
 
-// refusesGrowth reports whether the process has no place for further data.
+// refusesGrowth reports whether the process has no space for more data.
 func (m memory) refusesGrowth() bool { return m.isFull() || m.isVolumeShort }
 
-// refusesStates reports whether the process cannot even replace a state. On a short volume, the new
-// state may have to stay in memory.
+// refusesStates reports whether the process cannot even replace a state. If the volume is short of
+// space, the new state may have to stay in memory.
 func (m memory) refusesStates() bool { return m.isFull() && m.isVolumeShort }
 
 func (m memory) isShort() bool {
 	return m.Lowest() > 0 && m.stored >= m.budget()/100*warningPercent
 }
 
-// problem returns the same text while the situation stays the same, or "" if there is budget.
+// problem describes the shortage, or returns "" if there is none. The text does not change while
+// the situation stays the same.
 func (m memory) problem(process string) string {
 	const budget = "%d MiB of space, a quarter of its limit on memory"
 	remedy := ": raise that limit, add processes, or delete grains"
@@ -94,14 +96,14 @@ func (s *Service) memory() memory {
 	return m
 }
 
-// Stored returns the size of the copies in this process, and their budget. That is zero if the
-// process has no limit on memory.
+// Stored returns the size of the replicas in this process, and their budget. The budget is zero if
+// the process has no memory limit.
 func (s *Service) Stored() (bytes, budget int64) {
 	m := s.memory()
 	return m.stored, m.budget()
 }
 
-// CheckBudget returns an error if this process has no place for further data.
+// CheckBudget returns an error if this process has no space for more data.
 func (s *Service) CheckBudget() error { return s.check(memory.refusesGrowth) }
 
 func (s *Service) check(refuses func(memory) bool) error {
@@ -125,7 +127,7 @@ func (s *Service) Run(ctx context.Context) {
 	loops.Wait()
 }
 
-// watchMemory reports a shortage to the leaders of this process's copies, and stops idle grains
+// watchMemory reports a shortage to the leaders of this process's replicas, and stops idle grains
 // that fill the heap, until ctx ends.
 func (s *Service) watchMemory(ctx context.Context) {
 	ticker := time.NewTicker(memoryPause)
@@ -171,13 +173,15 @@ func (s *Service) reportMemory(m memory) {
 	}
 }
 
-// onMemory is called with mu held, as the other methods of the leader in this file are.
+// onMemory records a process's report. The caller holds mu, as for the leader's other methods in
+// this file.
 func (pl *partitionLeader) onMemory(report *wire.Memory) {
 	limits := memlimit.Limits{Hard: report.Limit, Soft: report.SoftLimit}
 	pl.memories[report.Address] = memory{
 		limits, report.Stored, report.Messages, report.IsVolumeShort, time.Now(),
 	}
-	// The outcomes of old calls leave only with other writes, and there may be none any more.
+	// Expired outcomes are removed only together with other writes, and a full partition may have
+	// none. Force a write.
 	if pl.pending.HasExpiredOutcomes(pl.clock.now()) {
 		pl.stamp()
 	}
@@ -189,8 +193,8 @@ func (pl *partitionLeader) forgetOldMemories() {
 	})
 }
 
-// checkBudget returns an error if a turn would make the partition grow, and a copy has no budget. A
-// grain with a state may always start, so that it can be read and deleted.
+// checkBudget returns an error if a replica has no space for a turn's writes. A grain with a stored
+// state may always start, so that it can be read and deleted.
 func (pl *partitionLeader) checkBudget(t *turn) error {
 	switch {
 	case t.hasDeleted:
@@ -221,7 +225,7 @@ func (pl *partitionLeader) hasBudgetForMail(mail *wire.Mail) bool {
 		pl.checkCopies(memory.refusesGrowth) == nil
 }
 
-// shortages returns the problems of the processes with little budget.
+// shortages describes the problem of each process that is short of space.
 func (pl *partitionLeader) shortages() (problems []string) {
 	pl.forgetOldMemories()
 	for _, address := range slices.Sorted(maps.Keys(pl.memories)) {

@@ -9,18 +9,20 @@ import (
 // message on to several grains first needs more memory. If all such turns were discarded, the
 // backlog would never drain.
 //
-// So the messages of such a turn may overdraw the budget, by a small amount in each partition. One
-// shared amount could again fill up with messages whose turns need more. Therefore each message
-// has a level, one above the level of its cause, and each level has its own amount. The highest
-// level that has messages can always send, so the backlog drains from there.
+// Such a turn may therefore overdraw the budget with its messages, by a small allowance per
+// partition. A single allowance could again fill up with messages whose turns need more. So each of
+// these messages has a level, one above the message that caused it, and each level has its own
+// allowance. Turns of the highest occupied level can send into the empty level above, so the
+// backlog drains from there. Levels end at store.OverdraftLevelMax, whose turns send into their own
+// level.
 
-// overdraftBytesMax is the size of one level's messages at which a partition takes no further ones.
+// overdraftBytesMax is the allowance of one level in one partition.
 const overdraftBytesMax = 512 << 10
 
 // mayOverdraw reports whether a turn may commit although the budget is full, and then sets the
 // level of its messages. The caller holds mu, as for the other methods of this file.
 func (pl *partitionLeader) mayOverdraw(t *turn) bool {
-	if t.isStart && pl.mayTakeLetter(t.grain) { // it may add what the letter's turn will free
+	if t.isStart && pl.mayTakeLetter(t.grain) { // the letter's turn will free this growth
 		_, letter := pl.firstLetter(t.grain)
 		return t.growth < store.LetterBytes(letter)
 	}
@@ -33,8 +35,8 @@ func (pl *partitionLeader) mayOverdraw(t *turn) bool {
 	return true
 }
 
-// acceptsOverdraft reports whether mail may exceed a full budget. The level of the mail is the
-// highest one in its outbox, because letters of that level cannot overtake the others.
+// acceptsOverdraft reports whether mail may exceed a full budget. The mail carries the highest
+// level in the sender's outbox, because letters of that level cannot overtake earlier letters.
 func (pl *partitionLeader) acceptsOverdraft(mail *wire.Mail) bool {
 	level := mail.OverdraftLevel
 	return level > 0 && pl.pending.OverdraftBytes(level) < overdraftBytesMax

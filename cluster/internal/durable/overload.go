@@ -6,26 +6,27 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// The line of a grain that gets too many calls grows until each call waits for its whole timeout.
-// The grain would then work only for callers that have given up. So the leader fails a call whose
-// reply would be late, if another call can have the turn.
+// If a grain gets too many calls, its queue grows until each call waits for its whole timeout. The
+// grain would then work only for callers that have given up. So the leader fails a call whose reply
+// would be late, provided that another call is waiting to run instead.
 //
-// The length of a turn is only a guess, which is wrong for quick calls that wait after a slow one.
-// So no call fails until the guess has proved right, and that proof ends when the line is empty.
+// The duration of a turn is only an estimate, which is wrong for fast calls that wait behind a slow
+// one. So the leader fails calls only after a call that was predicted to be late really was late,
+// and only until the queue is empty.
 
 // replySlack is for the delays of a reply that the leader does not measure.
 const replySlack = 10 * time.Millisecond
 
-// An estimate is near the longest of some recent durations.
+// An estimate approximates the maximum of recent durations.
 type estimate struct{ time.Duration }
 
-// add limits the rise, so that a single slow turn fails no call.
+// add records a sample. The estimate rises only gradually, so that one slow turn fails no call.
 func (e *estimate) add(sample time.Duration) {
 	e.Duration = max(e.Duration-e.Duration/16, min(sample, 4*e.Duration+replySlack))
 }
 
-// sheds reports whether a call has waited too long for its turn, and then fails it. The caller
-// holds mu, and has taken the call from the grain.
+// sheds fails a call if it has waited too long, and reports whether it did. The caller holds mu,
+// and has removed the call from g.calls.
 func (pl *partitionLeader) sheds(g *grain, c *call) bool {
 	if len(g.calls) == 0 {
 		return false
@@ -41,7 +42,8 @@ func (pl *partitionLeader) sheds(g *grain, c *call) bool {
 	return true
 }
 
-// measureCall follows the turn of a call. The caller holds mu, as for the next two methods.
+// measureCall updates a grain's overload state after the turn of a call. The caller holds mu, as
+// for the next two methods.
 func (pl *partitionLeader) measureCall(t *turn) {
 	g, wasLate := t.grain, t.call.seemsLate && pl.timeLeft(t.call) < pl.replyTime()
 	g.callTime.add(time.Since(t.began))
@@ -53,7 +55,8 @@ func (pl *partitionLeader) timeLeft(c *call) time.Duration {
 	return time.Duration(c.Deadline-pl.clock.now()) - deadlineMargin
 }
 
-// replyTime allows for the commit that is in flight, and then for that of the reply.
+// replyTime estimates the time from the end of a turn to its reply: the commit in flight, and then
+// the turn's own commit.
 func (pl *partitionLeader) replyTime() time.Duration {
 	return 2*pl.commitTime.Duration + replySlack
 }

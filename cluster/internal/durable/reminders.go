@@ -16,10 +16,10 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// presentTime is the age up to which the start of a period counts as now.
+// presentTime is how far in the past the start of a periodic reminder still counts as now.
 const presentTime = time.Second
 
-// A Reminder is a message that a grain gets at a time, and with a Period again and again.
+// A Reminder is a message that a grain receives at the time At, and then every Period, if set.
 type Reminder struct {
 	Name    string
 	At      time.Time
@@ -33,8 +33,8 @@ type reminder struct {
 	due    uint64
 }
 
-// Remind adds a reminder to the turn, which is due at a time after the turn's end. A nil message
-// only cancels the one of this name.
+// Remind adds a reminder to the turn. The delay counts from the end of the turn. A nil message
+// cancels the reminder with this name.
 func Remind(ctx actor.Context, name string, after time.Duration, message proto.Message) {
 	a := activationOf("Remind", ctx)
 	pl := a.leader
@@ -42,7 +42,7 @@ func Remind(ctx actor.Context, name string, after time.Duration, message proto.M
 	a.replaceReminder(name, r, func() uint64 { return pl.timeAfter(after) })
 }
 
-// SetReminder is Remind for an instant, or with a period.
+// SetReminder is like Remind, but takes an absolute time and an optional period.
 func SetReminder(ctx actor.Context, wanted Reminder) {
 	const operation = "SetReminder"
 	a := activationOf(operation, ctx)
@@ -59,9 +59,10 @@ func SetReminder(ctx actor.Context, wanted Reminder) {
 	a.replaceReminder(wanted.Name, r, func() uint64 { return r.due })
 }
 
-// planTicks returns the start of a period that a grain sets, and the time of its next tick. A start
-// of zero is one period from now. A grain may set its period in each start and in each tick, so
-// that must neither add a tick nor move one. But a period that has not begun can begin earlier.
+// planTicks returns the start time and the next tick for a periodic reminder that a grain sets. A
+// p.Start of zero means one period from now. A grain may set the same reminder at each start and in
+// each tick, so doing that must neither add nor move a tick. However, a reminder whose start is
+// more than a period away can be brought forward to now, except while the grain starts.
 func planTicks(p *wire.Periodic, former reminder, now uint64, isStart bool) (start, due uint64) {
 	kept := periodicIn(former.letter)
 	isNow := p.Start <= now && now-p.Start <= uint64(presentTime)
@@ -81,7 +82,7 @@ func planTicks(p *wire.Periodic, former reminder, now uint64, isStart bool) (sta
 	return p.Start, nextTick(p, now)
 }
 
-// Reminders returns the reminders that the grain has if its turn commits, by their names.
+// Reminders returns the reminders that the grain will have if its turn commits, sorted by name.
 func Reminders(ctx actor.Context) (all []Reminder) {
 	a := activationOf("Reminders", ctx)
 	a.leader.mu.Lock()
@@ -122,7 +123,7 @@ func (a *activation) newReminder(operation, name string, message proto.Message) 
 	return letter
 }
 
-// reminder returns the reminder of a name as the turn has left it so far.
+// reminder returns the named reminder, including the changes of the current turn.
 func (a *activation) reminder(name string) reminder {
 	pl, t := a.leader, a.turn
 	if r, isSet := t.reminders[name]; isSet || t.hasDeleted {
@@ -142,8 +143,9 @@ func (a *activation) reminder(name string) reminder {
 // replaceReminder adds the change of a reminder to the turn. due is called at the turn's end.
 func (a *activation) replaceReminder(name string, r reminder, due func() uint64) {
 	pl, t, former := a.leader, a.turn, a.reminder(name)
-	// A reminder that is due has started the grain, or waits for it. If each start postponed it, a
-	// grain that is idle between its reminders would never get one.
+	// A start does not postpone a reminder that is already due, and may have caused the start.
+	// Otherwise, a grain that sets its reminder at each start, and is stopped between reminders,
+	// would never receive one.
 	if _, isOwn := t.reminders[name]; t.isStart && !isOwn && r.letter != nil && pl.isDue(former) {
 		if !changesPeriod(former.letter, r.letter) {
 			return
@@ -163,24 +165,25 @@ func (a *activation) replaceReminder(name string, r reminder, due func() uint64)
 	})
 }
 
-// changesPeriod reports whether a letter adds, removes or changes the period of a reminder, or the
-// message of its ticks. A tick that fails keeps its message, and with it its pause and its ID.
+// changesPeriod reports whether next adds, removes or changes the period of a reminder, or changes
+// the message of its ticks. For a failing tick, only the period counts, so that the tick keeps its
+// message, its backoff and its ID.
 func changesPeriod(former, next *wire.Letter) bool {
 	a, b := periodicIn(former), periodicIn(next)
 	return a.GetPeriod() != b.GetPeriod() || former.Failure == nil && !proto.Equal(a, b)
 }
 
-// isDue reports whether the time of a reminder has come. One that has failed was due before.
+// isDue reports whether a reminder is due. A reminder that waits for a retry counts as due.
 func (pl *partitionLeader) isDue(r reminder) bool {
 	return r.letter != nil && (r.letter.Failure != nil || r.due <= pl.clock.latest())
 }
 
-// cancelReminder is called with mu held, as the next two methods are.
+// cancelReminder removes a reminder. The caller holds mu, as for the next two methods.
 func (pl *partitionLeader) cancelReminder(of store.Name, reminder string) {
 	pl.pending.Dequeue(pl.pending.Reminder(of, reminder))
 }
 
-// repeat sets the next tick of a turn's reminder, if that has a period.
+// repeat queues the next tick if the turn handles a periodic reminder.
 func (pl *partitionLeader) repeat(t *turn) {
 	if t.periodic != nil {
 		next := pl.successorOf(t)
@@ -209,7 +212,7 @@ func nextTick(p *wire.Periodic, after uint64) uint64 {
 	return after - (after-p.Start)%p.Period + p.Period
 }
 
-// periodicIn returns nil unless a letter is a reminder with a period.
+// periodicIn returns the Periodic in a letter, or nil if the letter is not a periodic reminder.
 func periodicIn(letter *wire.Letter) *wire.Periodic {
 	if letter.GetReminder() == "" {
 		return nil
@@ -229,5 +232,5 @@ func messageIn(letter *wire.Letter) *anypb.Any {
 	return letter.GetMessage()
 }
 
-// timeOf returns the time of a partition for an instant, or the nearest one that there is.
+// timeOf converts at to partition time, clamped to the representable range.
 func timeOf(at time.Time) uint64 { return uint64(max(at.Sub(time.Unix(0, 0)), 0)) }

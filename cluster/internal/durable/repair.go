@@ -9,9 +9,9 @@ import (
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
-// An operator's change must not wait for a turn, which may hang for ever. Go cannot end that turn's
-// goroutine, so the leader abandons its activation: whatever that does later has no effect, and the
-// next work starts a new one. The leader's lock is held in all its methods of this file.
+// An operator's change must not wait for a turn, which may hang forever. Go cannot kill the turn's
+// goroutine, so the leader abandons the activation: its later turns are not committed, and the next
+// call or letter starts a new activation. All of the leader's methods in this file need its lock.
 
 // Change implements [grainadmin.Server].
 func (s *Service) Change(group string, c grainadmin.Change) (grainadmin.Report, error) {
@@ -89,8 +89,8 @@ func (pl *partitionLeader) changeLetter(
 	return report, nil
 }
 
-// abandon ends the activation of a grain, if it has one. The call of its turn fails, and the letter
-// of its turn stays the grain's first.
+// abandon ends a grain's activation, if there is one. A running call fails. A running letter
+// remains the grain's first letter.
 func (pl *partitionLeader) abandon(g *grain) {
 	a := g.activation
 	if a == nil {

@@ -16,7 +16,7 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// compactionPause is the time between two looks for garbage in the scratch files.
+// compactionPause is the time between two checks for garbage in the scratch files.
 const compactionPause = 500 * time.Millisecond
 
 // A replica is this process's member of a partition, from its start to its end.
@@ -25,11 +25,12 @@ type replica struct {
 	partition int
 	// table is nil until the member has created its state machine.
 	table atomic.Pointer[store.Table]
-	// unreadable gets the error of a table whose scratch files are corrupted.
+	// unreadable receives the error if the table cannot read its scratch files.
 	unreadable chan error
 }
 
-// Open opens this process's member of a partition, which runs the grains whenever it leads.
+// Open opens this process's member of a partition. The member runs the partition's grains whenever
+// it is the Raft leader.
 func (s *Service) Open(
 	partition int, group string, o raftactor.Options,
 ) (*raftactor.Member, error) {
@@ -96,7 +97,8 @@ func (r *replica) watch(m *raftactor.Member) {
 	r.closeTable()
 }
 
-// lead runs one leader. After its return, the member starts the next one if it still leads.
+// lead runs one partitionLeader. After lead returns, the member starts a new one if it is still the
+// Raft leader.
 func (r *replica) lead(client *raft.Client, l *leadership) {
 	t := r.table.Load()
 	err := r.service.lead(r.partition, t, client, l)
@@ -109,7 +111,7 @@ func (r *replica) lead(client *raft.Client, l *leadership) {
 	}
 }
 
-// compact does the background work of the tables, for one at a time, until ctx ends.
+// compact compacts the scratch files of the tables, one table at a time, until ctx ends.
 func (s *Service) compact(ctx context.Context) {
 	for {
 		select {

@@ -8,17 +8,18 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// Remoting copies, encodes and decodes each PID once for a batch of messages, so a sender for each
-// request would cost that for each call and each reply. All requests of a process therefore have
-// one sender. A leader repeats the number of an attempt in its reply, and only compares those of
-// one request. So that number has the ID of the exchange in its low bits, and counts in the others.
+// Remoting copies, encodes and decodes each distinct PID once per batch of messages. With a
+// separate sender PID for each request, every call and reply would pay that cost. All requests of a
+// process therefore share one sender, and the attempt number routes the reply. The leader echoes
+// this number, and compares it only between attempts of the same request. Its low bits are the ID
+// of the exchange, and its high bits count the attempts.
 
-// attemptStep is the difference between two attempts of an exchange, and above all IDs.
+// attemptStep is the difference between consecutive attempt numbers. All exchange IDs are below it.
 const attemptStep = 1 << 40
 
 // replies passes each reply to the exchange that waits for it. It is safe for concurrent use.
 type replies struct {
-	// name is the ID of the sender.
+	// name is the ID of the shared sender PID.
 	name string
 
 	mu      sync.Mutex // guards the fields below
@@ -26,7 +27,7 @@ type replies struct {
 	lastID  uint64
 }
 
-// add returns the ID for the attempts whose replies go to an inbox.
+// add registers an inbox, and returns the exchange ID that routes replies to it.
 func (r *replies) add(inbox chan<- any) (id uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -45,7 +46,8 @@ func (r *replies) remove(id uint64) {
 	delete(r.inboxes, id)
 }
 
-// receive drops a reply whose exchange has ended, or whose inbox is full.
+// receive passes a reply to its exchange. It drops the reply if the exchange has ended, or if its
+// inbox is full.
 func (r *replies) receive(_ *actor.PID, message any) {
 	reply, ok := actor.UnwrapEnvelopeMessage(message).(*wire.Reply)
 	if !ok {

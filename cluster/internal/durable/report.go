@@ -8,14 +8,14 @@ import (
 	"example.com/raftactor/cluster/internal/durable/store"
 )
 
-// Limits of a report, which every process of the cluster gets.
+// These constants keep a report small, because every process in the cluster receives it.
 const failuresMax, stuckMax = 10, 3
 
-// Waiting messages are a problem from this age on, or from this size on in one partition.
+// A partition reports a backlog when its waiting messages reach this age or this total size.
 const backlogAge, backlogBytes = time.Minute, 16 << 20
 
-// A Report has what an operator must know of a partition. It stays the same while nothing new
-// happens.
+// A Report contains what an operator needs to know about a partition. It does not change unless
+// something new happens.
 type Report struct {
 	Route Route
 	// Failures are the oldest of the messages and reminders whose last turn was discarded.
@@ -24,7 +24,7 @@ type Report struct {
 	Problems        []string  `json:",omitzero"`
 }
 
-// A Failure is a message or a reminder that is tried again. Its texts may be shortened.
+// A Failure describes a message or reminder that is being retried. Its texts may be truncated.
 type Failure struct{ ID, Kind, Identity, Type, Reminder, Cause string }
 
 // Equal reports whether two reports are the same.
@@ -100,7 +100,7 @@ func (pl *partitionLeader) fullOutboxes() (problems []string) {
 	return problems
 }
 
-// backlogs reports messages and reminders that come faster than their grains work.
+// backlogs reports a problem if letters arrive faster than their grains handle them.
 func (pl *partitionLeader) backlogs() []string {
 	key := pl.pending.FirstLetter()
 	var excess string

@@ -15,37 +15,39 @@ import (
 )
 
 const (
-	// deadlineMargin covers the age of a caller's knowledge of a partition's time.
+	// deadlineMargin is added to a deadline, because the caller's estimate of the partition's time
+	// may lag.
 	deadlineMargin = time.Second
 	// retentionMax limits the time for which an outcome is stored, whatever the timeout is.
 	retentionMax = 10 * time.Minute
 )
 
-// A Call is a request to a durable grain that has begun. Its owner calls Await exactly once.
+// A Call is a request in progress to a durable grain. Its owner must call Await exactly once.
 type Call struct {
 	exchange exchange
-	// pid is the call's own. Its ID identifies the call at the leader.
+	// pid belongs to this call alone. Its ID identifies the call at the leader.
 	pid *actor.PID
 	to  store.Name
 	// One of letter and answer is set when the message has passed the caller's middleware.
 	letter *wire.Letter
 	answer *middlewareReply
-	// deadline is that of the attempts, in the partition's time.
+	// deadline is the deadline that the attempts carry, in the partition's time.
 	deadline uint64
 	origin   wire.Call_Origin
-	// parent has the caller's span, or is nil if the headers of the message decide.
+	// parent contains the caller's span. If it is nil, the span comes from the message's headers.
 	parent context.Context
 }
 
-// All attempts need the headers that the caller's middleware adds. So the message first passes the
-// middleware to the call itself. Its sender there is the call, too, with
-// middlewareRequestID, because the middleware may answer in place of the grain.
+// Every attempt needs the headers that the caller's middleware adds. So Begin first sends the
+// message through the middleware to the call's own PID. The middleware may also answer in place of
+// the grain, so the sender is the same PID. middlewareRequestID in the sender distinguishes such an
+// answer from the message.
 const middlewareRequestID = 1
 
 type middlewareReply struct{ message any }
 
-// Begin sends a message to a grain. from is not used after its return. parent has the caller's
-// span, or is nil.
+// Begin sends a message to a grain. It does not use from after it returns. parent contains the
+// caller's span, or is nil.
 func (s *Service) Begin(
 	parent context.Context, from actor.SenderContext, kind, identity string, message any,
 	timeout time.Duration,
@@ -103,8 +105,9 @@ func (c *Call) onMiddleware(output any) (err error) {
 
 func (c *Call) partitionIn(count int) int { return partitionOf(c.to.Identity, count) }
 
-// fill gives the call a new deadline while no attempt can run. Before the first reply of a
-// partition, its time is unknown. The leader then refuses the attempt, with the time.
+// fill computes a new deadline unless an earlier attempt may still run. The partition's time is
+// unknown before its first reply, so the deadline is then zero. The leader rejects that attempt,
+// and its reply contains the time.
 func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 	isRepeated := len(c.exchange.unansweredAttempts) > 0
 	if !isRepeated {
@@ -148,10 +151,10 @@ func (c *Call) Await(ctx context.Context) (result any, err error) {
 	return response, nil
 }
 
-// Header returns the headers that the caller's middleware has given the message. It follows Await.
+// Header returns the headers that the caller's middleware has added. Call it after Await.
 func (c *Call) Header() map[string]string { return c.exchange.header }
 
-// awaitMiddleware is for a middleware that passes the message on later, or answers later.
+// awaitMiddleware waits for a middleware that forwards or answers the message asynchronously.
 func (c *Call) awaitMiddleware(ctx context.Context) error {
 	ctx, cancel := context.WithDeadlineCause(ctx, c.exchange.end, actor.ErrTimeout)
 	defer cancel()
@@ -177,7 +180,7 @@ func (r repeatable) fill(request *wire.Request, _ *clock) (mayRun bool) {
 	return true
 }
 
-// request has a partition answer a request that can be repeated.
+// request sends a request that is safe to retry to a partition, and waits for the outcome.
 func (s *Service) request(
 	ctx context.Context, partition int, body *wire.Request,
 ) (*wire.Outcome, error) {
@@ -192,7 +195,7 @@ func (s *Service) exchange(ctx context.Context, about subject) (*wire.Outcome, e
 	return e.await(ctx)
 }
 
-// sendMail reports whether a partition has committed a Mail before the end of ctx.
+// sendMail sends mail until the receiver has committed it. It returns false if ctx ends first.
 func (s *Service) sendMail(ctx context.Context, mail outgoingMail) bool {
 	for {
 		_, err := s.exchange(ctx, mail)
@@ -217,13 +220,14 @@ func (s *Service) Drop(ctx context.Context, id string) error {
 	return s.requestDrop(ctx, id, drop, &wire.Request{Body: &wire.Request_Drop{Drop: drop}})
 }
 
-// Skip is Drop, but a reminder with a period goes on with its next tick.
+// Skip is like Drop, but a periodic reminder continues with its next tick.
 func (s *Service) Skip(ctx context.Context, id string) error {
 	skip := &wire.Drop{}
 	return s.requestDrop(ctx, id, skip, &wire.Request{Body: &wire.Request_Skip{Skip: skip}})
 }
 
-// requestDrop sets the number in the body of a request, and sends it to the partition of the ID.
+// requestDrop parses a failure ID, stores its number in body, and sends request to its partition.
+// body must be part of request.
 func (s *Service) requestDrop(
 	ctx context.Context, id string, body *wire.Drop, request *wire.Request,
 ) error {

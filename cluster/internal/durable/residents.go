@@ -13,35 +13,36 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// With states on disk, the states of all grains do not fit into memory. So the active grains of a
-// process have a budget of their own. Beyond three eighths of it, the grains that have been idle
-// for the longest time are stopped. A grain that finds no space waits for its start.
+// With StatesOnDisk, the states of all grains need not fit into memory. So the active grains of a
+// process have a separate memory budget. When more than three eighths of it are used, the grains
+// that have been idle longest are stopped. If there is no space for a grain, its start waits.
 //
-// Active grains may be waiting for a call to a grain that is not active. So that this grain can
-// start, each priority may fill a larger part of the budget than the one below it.
+// Active grains may be waiting for a call to an inactive grain, which must be able to start. Each
+// priority may therefore fill a larger part of the budget than the priority below it.
 
 const (
 	// The budget is the memory limit divided by activeDivisor. A process without a limit counts as
 	// having assumedLimitBytes.
 	activeDivisor, assumedLimitBytes = 4, 4 << 30
-	// stateCopies is the memory of an active grain in relation to its encoded state: the decoded
-	// state, its last encoding, and the next one.
+	// stateCopies is the ratio of an active grain's memory to the size of its encoded state. The
+	// grain holds the decoded state, the last encoding, and the next encoding.
 	stateCopies = 3
 )
 
-// A priority is that of a grain's most urgent work. Zero means none.
+// A priority ranks the starts of grains by their most urgent work. Zero means none.
 type priority uint8
 
 const (
 	forLetter priority = iota + 1
 	forCall
-	// forNestedCall is for a call from a turn. A caller tells that only when it repeats the call.
+	// forNestedCall is for a call from a turn. Callers usually reveal that only in a retry.
 	forNestedCall
 )
 
 // activeBudget counts the memory of a process's active grains. It is safe for concurrent use.
 type activeBudget struct {
-	// bytes is the size of the budget. used includes stopping, the part of the evicted grains.
+	// bytes is the size of the budget. used includes stopping, the memory of evicted grains that
+	// have not stopped yet.
 	bytes, used, stopping atomic.Int64
 	// woken wakes the goroutine of limitActivations.
 	woken chan struct{}
@@ -51,7 +52,8 @@ func (b *activeBudget) setLimit(memoryLimit int64) {
 	b.bytes.Store(cmp.Or(memoryLimit, assumedLimitBytes) / activeDivisor)
 }
 
-// hasSpace reports whether less is used than half, three quarters or all of the budget.
+// hasSpace reports whether a grain of priority p may start. The three priorities may fill half,
+// three quarters, and all of the budget.
 func (b *activeBudget) hasSpace(p priority) bool {
 	return b.used.Load() < b.bytes.Load()/4*int64(p+1)
 }
@@ -67,26 +69,27 @@ func (b *activeBudget) wake() {
 	}
 }
 
-// residents is a partition's part in the activeBudget. The leader's lock guards it, and is held in
-// all methods of the leader in this file, except for startOrEvict.
+// residents tracks a partition's grains for the activeBudget. The leader's lock guards it. All of
+// the leader's methods in this file need that lock, except startOrEvict.
 type residents struct {
-	// idle has the activations without a turn. The first one has been idle for the longest time.
+	// idle lists the activations that have no running turn, the longest idle first.
 	idle list.List
-	// waiting has the grains that wait for their start, in order. An entry is outdated unless the
-	// grain's awaitedStart has its priority.
+	// waiting lists the grains that wait to start, in order, for each priority. An entry is stale
+	// if the grain's awaitedStart is no longer that priority.
 	waiting [forNestedCall + 1][]*grain
 }
 
-// A charge is the part of an activation in the activeBudget. The leader's lock guards it.
+// A charge is an activation's share of the activeBudget. The leader's lock guards it.
 type charge struct {
 	bytes int64
-	// idle is nil unless the activation is in that list.
+	// idle is the activation's element in residents.idle, or nil.
 	idle *list.Element
-	// isEstimate: the grain is new, and has not had its first message.
+	// isEstimate is true while bytes is a guess, because the grain is new and has not handled its
+	// first message.
 	isEstimate, isEvicted bool
 }
 
-// limitActivations starts and evicts the grains of all partitions in turn, until ctx ends.
+// limitActivations starts and evicts grains, round-robin over the partitions, until ctx ends.
 func (s *Service) limitActivations(ctx context.Context) {
 	for next := 0; ; {
 		select {
@@ -141,13 +144,14 @@ func (pl *partitionLeader) startWaiting() bool {
 	return false
 }
 
-// hasSpaceToStart also waits for the commits, because the state of a stopped grain stays in memory
-// until then.
+// hasSpaceToStart reports whether a grain of priority p may start. It is false while commits lag,
+// because a stopped grain's state stays in memory until it is committed.
 func (pl *partitionLeader) hasSpaceToStart(p priority) bool {
 	return pl.service.active.hasSpace(p) && !pl.pending.IsBacklogged()
 }
 
-// mustWaitToStart reports whether a grain with work cannot start now, and then lines it up.
+// mustWaitToStart reports whether a grain with work cannot start now. If so, it adds the grain to
+// residents.waiting.
 func (pl *partitionLeader) mustWaitToStart(g *grain) bool {
 	if !pl.service.StatesOnDisk || g.mayStart {
 		return false
@@ -176,7 +180,7 @@ func (g *grain) priority() priority {
 	return forLetter
 }
 
-// wakeForWaiting follows a commit.
+// wakeForWaiting wakes limitActivations after a commit, if grains are waiting to start.
 func (pl *partitionLeader) wakeForWaiting() {
 	hasGrains := func(line []*grain) bool { return len(line) > 0 }
 	if slices.ContainsFunc(pl.residents.waiting[:], hasGrains) {
@@ -184,8 +188,8 @@ func (pl *partitionLeader) wakeForWaiting() {
 	}
 }
 
-// chargeStart counts a new activation. The state of a new grain is expected to be like the recent
-// ones of its kind, or, before the first of these, as large as possible.
+// chargeStart charges a new activation to the budget. For a grain without a stored state, it
+// assumes the size of recent new states of the kind, or the maximum size if there are none yet.
 func (pl *partitionLeader) chargeStart(a *activation) {
 	if !pl.service.StatesOnDisk {
 		return
@@ -197,8 +201,8 @@ func (pl *partitionLeader) chargeStart(a *activation) {
 	pl.setCharge(a, activationBytes+stateCopies*stateBytes)
 }
 
-// markIdle follows each turn, and each look for work that finds none. The goroutine of the
-// activation's mailbox calls it.
+// markIdle makes an activation evictable, and updates its charge. The mailbox's goroutine calls it
+// after each committed turn, and when it finds no work.
 func (pl *partitionLeader) markIdle(a *activation) {
 	c := &a.charge
 	if c.bytes == 0 || c.isEvicted {
@@ -226,7 +230,7 @@ func (pl *partitionLeader) markBusy(a *activation) {
 	}
 }
 
-// discharge ends the charge of an activation, if it has one.
+// discharge returns an activation's charge to the budget.
 func (pl *partitionLeader) discharge(a *activation) {
 	if a.charge.bytes == 0 {
 		return

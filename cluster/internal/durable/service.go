@@ -27,7 +27,8 @@ const serviceName = "raftcluster-durable"
 
 // Config describes the durable grains of a process.
 type Config struct {
-	// Kinds are those that the process can run, in so many Partitions.
+	// Kinds lists the durable kinds that the process can run. Partitions is the number of
+	// partitions.
 	Kinds      []string
 	Partitions int
 	// Patience is the time after which a turn counts as stuck.
@@ -39,13 +40,14 @@ type Config struct {
 	StatesOnDisk bool
 	// MemoryLimits returns the present limits of the process.
 	MemoryLimits func() memlimit.Limits
-	// IsOrdinary reports whether the grains of a kind run outside of the partitions at present.
+	// IsOrdinary reports whether a kind currently runs as ordinary, non-durable grains.
 	IsOrdinary func(kind string) bool
 	// GroupName returns the name of the raft group of a partition, one of count.
 	GroupName func(partition, count int) string
 }
 
-// A Service has the leaders of a process, and makes its requests. It is safe for concurrent use.
+// A Service contains the partition leaders of a process, and sends the process's requests. It is
+// safe for concurrent use.
 type Service struct {
 	Config
 	// Chains also serves the ordinary grains of the process.
@@ -59,14 +61,15 @@ type Service struct {
 	routes  atomic.Pointer[routes]
 	lastID  atomic.Uint64
 	replies replies
-	// activations counts those that have not stopped.
+	// activations counts the activations that have not stopped.
 	activations atomic.Int64
-	// stateless has the kinds of which a grain has had a turn without a state.
+	// stateless is the set of kinds for which warnOfNoState has logged its warning.
 	stateless sync.Map
 	// kinds has an entry for each of Kinds.
 	kinds     map[string]*kind
 	isolation isolation
-	// active is used only with StatesOnDisk. scratch is nil until such a replica has started.
+	// active is used only with StatesOnDisk. scratch is nil until a replica with that option has
+	// started.
 	active  activeBudget
 	scratch atomic.Pointer[hooks.Scratch]
 	// hardLimit and softLimit are the last result of MemoryLimits.
@@ -81,28 +84,29 @@ type Service struct {
 type kind struct {
 	// turns includes discardedTurns.
 	turns, discardedTurns atomic.Int64
-	// fieldWarnings counts the warnings about unknown fields, also the repeated ones that are not
+	// fieldWarnings counts the warnings about unknown fields, including repeats that are not
 	// logged.
 	fieldWarnings atomic.Int64
 	// unfitState is the reason why the type of the state cannot be saved, or nil.
 	unfitState     atomic.Pointer[error]
 	areRisksLogged atomic.Bool
-	// firstStateBytes is near the largest state that new grains have recently had after their first
-	// message, or zero before the first such message.
+	// firstStateBytes approximates the largest state that recent new grains had after their first
+	// message. It is zero until a new grain has handled a message.
 	firstStateBytes atomic.Int64
 }
 
-// A slot is the place of a partition's leader in this process.
+// A slot holds this process's current leader and table for one partition.
 type slot struct {
 	// leader is nil unless the process leads.
 	leader  atomic.Pointer[partitionLeader]
 	changed chan struct{}
-	// table is nil unless the process has a copy.
+	// table is nil unless the process has a replica.
 	table atomic.Pointer[store.Table]
-	// isStopping: the process stops in order, so a leader begins no more turns.
+	// isStopping is true once the process shuts down gracefully. The leader then does not resume
+	// its work after a handover.
 	isStopping atomic.Bool
-	// isHandingOver: the leader prepares a transfer, or makes it. A leader that starts now begins
-	// no turn.
+	// isHandingOver is true while a leadership transfer is being prepared or is in progress. A
+	// leader that starts during that time begins its handover at once.
 	isHandingOver atomic.Bool
 }
 
@@ -113,18 +117,19 @@ func (s *slot) notify() {
 	}
 }
 
-// A Route leads to the leader of a partition. It is only a hint: no promise rests on it.
+// A Route locates the leader of a partition. It is only a hint: correctness never depends on it.
 type Route struct {
-	// Address is that of remoting, or empty.
+	// Address is the leader's remoting address, or empty.
 	Address string
 	Epoch   uint64
 }
 
-// routes never change, except for the clocks.
+// routes is an immutable routing table. Only its clocks change.
 type routes struct {
 	kinds   []string
 	leaders []Route
-	// services are the PIDs of the leaders. A PID remembers its process, which saves a lookup.
+	// services are the PIDs of the leaders' services. A PID caches its process, which saves a
+	// lookup.
 	services []*actor.PID
 	// sender gets the replies. Its address is known only when remoting has started.
 	sender *actor.PID
@@ -204,7 +209,8 @@ func (s *Service) warnOfNoState(kind string) {
 	}
 }
 
-// Changed is ready after a leader of the partition has begun or ended. It has one receiver.
+// Changed receives a value after a leader of the partition has started or stopped in this process.
+// Only one goroutine may receive from it.
 func (s *Service) Changed(partition int) <-chan struct{} { return s.slots[partition].changed }
 
 func (s *Service) receive(_ *actor.PID, message any) {
@@ -232,13 +238,14 @@ func (s *Service) leaderOf(partition int) *partitionLeader {
 	return s.slots[partition].leader.Load()
 }
 
-// newID returns a name that no process uses again.
+// newID returns an ID that is unique across all processes and restarts.
 func (s *Service) newID() string {
 	var digits [16]byte
 	return s.system.ID + "/" + string(strconv.AppendUint(digits[:0], s.lastID.Add(1), 36))
 }
 
-// A receiver is an [actor.Process] without a mailbox. No other system can stop it.
+// A receiver is an [actor.Process] without a mailbox. It ignores system messages, so a remote actor
+// system cannot stop it.
 type receiver func(to *actor.PID, message any)
 
 func (r receiver) SendUserMessage(to *actor.PID, message any) { r(to, message) }

@@ -10,12 +10,12 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// If a grain cannot start, none of its letters is to blame, and they must keep their order. So they
-// stay at their places in the queue, and the grain pauses. Only the first letter gets the failure,
-// which the status shows. The leader's lock is held in all methods of this file.
+// If a grain cannot start, none of its letters is at fault, and they must keep their order. So they
+// stay in place in the queue, and the grain pauses. The failure is recorded only in the first
+// letter, which the status shows. The leader's lock is held in all methods of this file.
 
-// A leader reports up to failedStartsMax grains whose calls have failed with their start. It
-// forgets each when it starts, or has had no call for failedStartAge.
+// A leader reports up to failedStartsMax grains whose calls failed because the grain could not
+// start. It forgets a grain when it starts, or after failedStartAge without a call.
 const failedStartsMax, failedStartAge = 3, time.Minute
 
 type failedStart struct {
@@ -39,13 +39,14 @@ func (pl *partitionLeader) onFailedStart(g *grain, cause string) {
 	pl.release(g)
 }
 
-// onStarted follows a start after which the grain can work.
+// onStarted clears a grain's start failure and its pause after a successful start.
 func (pl *partitionLeader) onStarted(g *grain) {
 	delete(pl.failedStarts, g.Name)
 	pl.resumeLetters(g)
 }
 
-// failFirstLetter pauses the letters of a grain, unless they pause already.
+// failFirstLetter records a failure in a grain's first letter, and pauses its letters. It does
+// nothing if they are already paused.
 func (pl *partitionLeader) failFirstLetter(g *grain, cause string) {
 	if key, letter := pl.firstLetter(g); letter != nil && g.pause == nil {
 		pl.pending.BeginWrites()
@@ -72,7 +73,8 @@ func (pl *partitionLeader) resumeLetters(g *grain) {
 	}
 }
 
-// recordFailedStart keeps the first cause, because each change of a report costs a command.
+// recordFailedStart records a failed start for the report. It keeps the grain's first cause,
+// because each change of the report costs a Raft command.
 func (pl *partitionLeader) recordFailedStart(of store.Name, cause string) {
 	if known, ok := pl.failedStarts[of]; ok {
 		pl.failedStarts[of] = failedStart{known.cause, time.Now()}

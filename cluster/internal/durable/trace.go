@@ -17,10 +17,10 @@ import (
 	"example.com/raftactor/internal/engine/tracing"
 )
 
-// A call has a span at its caller, and each of its turns has one below that, by the conventions for
-// remote calls. A message of Tell or a reminder may run a month after its sender, and may cause
-// further ones for ever. Its turn therefore begins a new trace, with a link to the sender's turn,
-// by the conventions for messaging. The letter stores the sender's span.
+// Calls follow OpenTelemetry's conventions for RPCs: a call has a span at its caller, and each of
+// its turns has a child span. Letters follow the conventions for messaging, because a letter may
+// run a month after it was sent, and may cause further letters forever. A letter's turn therefore
+// starts a new trace, with a link to the sender's turn. The letter stores the sender's span.
 
 const (
 	identityKey = attribute.Key("raftactor.grain.identity")
@@ -32,7 +32,7 @@ const (
 // The types of errors that only durable grains have.
 const discardedType, leaderChangeType = "discarded", "leader_change"
 
-// encodeSpan returns the trace of a letter. span may be nil.
+// encodeSpan encodes a span for wire.Letter.Trace. It returns nil if span is nil or not sampled.
 func encodeSpan(span trace.Span) map[string]string {
 	if span == nil || !span.SpanContext().IsSampled() {
 		return nil
@@ -86,13 +86,13 @@ func (c *Call) endSpan(response any, err error) {
 	}
 }
 
-// recordRoute records that the partition has another leader, or none.
+// recordRoute records in the span that the partition's leader has changed, or is gone.
 func (e *exchange) recordRoute() {
 	e.span.AddEvent(tracing.LeaderChangeEvent,
 		trace.WithAttributes(addressKey.String(e.route.Address)))
 }
 
-// recordRetry is called before another attempt.
+// recordRetry records in the span why the next attempt is needed.
 func (e *exchange) recordRetry() {
 	cause := e.refusal.String()
 	if n := len(e.unansweredAttempts); n > 0 && e.unansweredAttempts[n-1] == e.attempt {
@@ -156,7 +156,8 @@ func (t *turn) trace() context.Context {
 // TraceOf returns a context with the span of the turn, if it has one.
 func TraceOf(ctx actor.Context) context.Context { return activationOf("TraceOf", ctx).turn.trace() }
 
-// endSpanAtCommit is called with mu held, after the writes of a turn.
+// endSpanAtCommit ends a turn's span when the turn is committed, or when the leader stops. Call it
+// after the turn's writes, with mu held.
 func (pl *partitionLeader) endSpanAtCommit(t *turn) {
 	span := t.span
 	if span == nil {
@@ -176,7 +177,7 @@ func (pl *partitionLeader) endSpanAtCommit(t *turn) {
 	})
 }
 
-// endDiscardedSpan is for a turn that has failed, or whose leader no longer runs.
+// endDiscardedSpan ends the span of a turn that has failed, or whose leader has stopped.
 func (t *turn) endDiscardedSpan(isRunning bool) {
 	switch {
 	case t.span == nil:

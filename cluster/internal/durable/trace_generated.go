@@ -16,10 +16,11 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// The client of a generated grain sends one type of message for all methods, with the index of the
-// method. The kind has the name of the protobuf service, whose descriptor has the method's name.
+// The client of a generated grain sends the same message type for all methods, with only the
+// method's index. To find the method's name, this file uses the descriptor of the protobuf service,
+// which has the same name as the kind.
 
-// servicesByName has the protobuf services of the program, by the result of foldName.
+// servicesByName returns the program's protobuf services, keyed by the result of foldName.
 var servicesByName = sync.OnceValue(func() map[string][]protoreflect.ServiceDescriptor {
 	services := map[string][]protoreflect.ServiceDescriptor{}
 	for file := range protoregistry.GlobalFiles.RangeFiles {
@@ -35,7 +36,8 @@ var servicesByName = sync.OnceValue(func() map[string][]protoreflect.ServiceDesc
 // foldName removes the differences between a name in protobuf and in Go.
 func foldName(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
 
-// methodOf returns the method of a generated grain, and otherwise the type of the message.
+// methodOf returns the method name for a call to a generated grain, and otherwise the message's
+// type.
 func methodOf(call *wire.Letter) string {
 	request := &cluster.GrainRequest{}
 	if !call.Message.MessageIs(request) || call.Message.UnmarshalTo(request) != nil {

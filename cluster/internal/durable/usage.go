@@ -49,7 +49,7 @@ func (pl *partitionLeader) waitingAge() (age time.Duration) {
 	return age
 }
 
-// ageOf returns zero for a time that has not come.
+// ageOf returns the time elapsed since a partition time, or zero if that time is in the future.
 func (pl *partitionLeader) ageOf(since uint64) time.Duration {
 	now := pl.clock.now()
 	return time.Duration(now - min(since, now))
@@ -77,13 +77,14 @@ func (s *Service) LeaderUsage(partition int) *wire.Usage {
 	return pl.usage()
 }
 
-// CountTurns returns the turns that the grains of one of Config.Kinds have had in this process.
+// CountTurns returns the number of turns of a kind in this process. kind must be in Config.Kinds.
 func (s *Service) CountTurns(kind string) (all, discarded int64) {
 	k := s.kinds[kind]
 	return k.turns.Load(), k.discardedTurns.Load()
 }
 
-// CountFieldWarnings returns how often such grains may have lost or misplaced an unknown field.
+// CountFieldWarnings returns how often a kind's grains may have lost or misplaced an unknown field.
+// kind must be in Config.Kinds.
 func (s *Service) CountFieldWarnings(kind string) int64 {
 	return s.kinds[kind].fieldWarnings.Load()
 }

@@ -1,21 +1,22 @@
 // Package chain finds the calls of grains that a handover must not hold back.
 //
-// A handover holds new calls, and waits for the running turns. Such a turn may call a second grain,
-// which calls a third one in the first partition. If that call were held, all three would wait
-// until a timeout.
+// A handover holds new calls, and waits for the running turns. One of these turns may call a second
+// grain, which calls a third grain back in the first partition. If that last call were held, all
+// three would wait until a timeout.
 //
-// So the calls of an awaited turn carry a mark, and no leader holds a marked call. A turn is
-// awaited if its leader prepares a handover, or if a marked call waits for it. The mark thus
-// follows a chain of any length, through durable and ordinary grains in any process. Other chains
-// are held, so the turns do come to an end.
+// The calls of an awaited turn therefore carry a mark, and a leader does not hold marked calls
+// while it waits for turns. A turn is awaited if its leader is preparing a handover, or if a marked
+// call waits for it. The mark thus follows a call chain of any length, through durable and ordinary
+// grains in any process. All other chains are held, so the turns eventually end.
 //
-// Cluster.Request takes no context of an actor unless the program passes one. Only the stack shows
-// which kind of turn makes a call. The mark also passes to the goroutines that a turn starts, such
-// as that of an idle child's mailbox, but not to a pool. Outside a handover, no call reads its
-// stack until it has waited for a second.
+// Cluster.Request receives no actor context unless the application passes one, so only the stack
+// shows which kind of turn is making a call. Goroutines that a turn starts inherit the mark, for
+// example the mailbox goroutine of an idle child. Goroutines of a pool do not. Outside a handover,
+// a call inspects its stack only when it is retried, usually after a second.
 //
-// The turn of an ordinary grain has no mark if it began before the handover. Its calls are held
-// until the handover finds them overdue, which takes longer after a slow turn in their partition.
+// An ordinary grain's turn is not marked if it began before the handover. Its calls are held until
+// the handover considers them overdue, which takes longer if their partition has just had a slow
+// turn.
 package chain
 
 import (
@@ -28,7 +29,7 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// framesMax limits the depth at which a call finds its turn on the stack.
+// framesMax limits the number of stack frames that a call searches for its turn.
 const framesMax = 256
 
 // A Tracker passes the mark from the turns of a process to their calls. It is safe for concurrent
@@ -36,10 +37,10 @@ const framesMax = 256
 type Tracker struct {
 	// awaitedTurns counts the running turns that were awaited at their beginning.
 	awaitedTurns atomic.Int64
-	// goroutines has the goroutineID of each of these turns as a key.
+	// goroutines is the set of the goroutineIDs of these turns.
 	goroutines sync.Map
-	// Handovers counts the partitions of the process that prepare a handover. InFirstStep counts
-	// those that still wait for the turns from before their handover.
+	// Handovers counts the partitions in this process that are preparing a handover. InFirstStep
+	// counts those that still wait for turns that began before their handover.
 	Handovers, InFirstStep atomic.Int64
 }
 
@@ -80,7 +81,8 @@ func (t *Tracker) runAwaitedTurn(turn func()) {
 // IsAwaited reports whether a call of this goroutine carries the mark.
 func (t *Tracker) IsAwaited() bool { return t.OriginOfCall() == wire.Call_TURN }
 
-// OriginOfCall describes the calling goroutine, as far as a handover is known to depend on it.
+// OriginOfCall returns the origin for a call from this goroutine, which tells the receiver whether
+// a handover may be waiting for the call.
 func (t *Tracker) OriginOfCall() wire.Call_Origin {
 	isHandingOver := t.Handovers.Load() > 0
 	if !isHandingOver && t.awaitedTurns.Load() == 0 {

@@ -6,12 +6,13 @@ import (
 	"runtime/debug"
 )
 
-// A goroutineID is the number of a goroutine in a stack trace. Only that text shows which goroutine
-// has started another. Writing it takes microseconds, so only a handover does. If Go changes the
-// text, the IDs are empty, and a handover holds the calls of a turn's further goroutines.
+// A goroutineID is a goroutine's number in a stack trace. Only a stack trace shows which goroutine
+// started which. Formatting one takes microseconds, so it is done only during a handover. If Go
+// changes the format, the IDs are empty, and a handover holds the calls from goroutines that a turn
+// has started.
 type goroutineID string
 
-// ownGoroutine reads the first line of the trace, such as "goroutine 7 [running]:".
+// ownGoroutine parses the first line of the stack trace, such as "goroutine 7 [running]:".
 func ownGoroutine() goroutineID {
 	var start [40]byte
 	return idAfter(start[:runtime.Stack(start[:], false)], "goroutine ")

@@ -29,15 +29,16 @@ func Apply(option int64) Limits {
 	return limitsOf(system, debug.SetMemoryLimit(-1), option)
 }
 
-// ownLimit is the runtime's limit as this package has left it, or zero once the program has chosen.
+// ownLimit is the runtime's memory limit as this package last left it, or zero once the application
+// has set its own.
 var ownLimit = struct {
 	sync.Mutex
 	bytes int64
 }{bytes: math.MaxInt64}
 
-// setRuntimeLimit passes the limit of the operating system to Go's runtime, which knows nothing of
-// it, also after a container was resized. A choice of the program stays, whether it comes earlier
-// or later, and even if it is "off".
+// setRuntimeLimit derives Go's memory limit from the operating system's limit, which the runtime
+// does not know, and which changes when a container is resized. It never overrides a limit that the
+// application has set, whether earlier or later, even GOMEMLIMIT=off.
 func setRuntimeLimit(system int64) {
 	ownLimit.Lock()
 	defer ownLimit.Unlock()
@@ -56,7 +57,7 @@ func limitsOf(system, runtime, option int64) (l Limits) {
 	if runtime < math.MaxInt64 {
 		l.Soft = runtime
 	}
-	if system < math.MaxInt64 { // a higher soft limit states that Go may use more of it
+	if system < math.MaxInt64 { // a higher soft limit lets Go use more of the system limit
 		l.Hard = min(max(system/100*softLimitPercent, l.Soft), system)
 	}
 	l.Hard = lowerLimit(l.Hard, option)

@@ -7,8 +7,8 @@ import (
 	auto "github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// unusedDataBytes is about the memory that counts for RLIMIT_DATA without being used, such as the
-// stacks of threads.
+// unusedDataBytes estimates the memory that counts against RLIMIT_DATA without being used, such as
+// thread stacks.
 const unusedDataBytes = 256 << 20
 
 // systemMemoryLimit returns the lowest present limit of the process and its control group, or

@@ -4,5 +4,5 @@ package memlimit
 
 import "math"
 
-// systemMemoryLimit knows no limit.
+// systemMemoryLimit returns math.MaxInt64, because limits are detected only on Linux.
 func systemMemoryLimit() int64 { return math.MaxInt64 }

@@ -6,15 +6,17 @@ import (
 	"slices"
 )
 
-// An overwritten state stays in its file as garbage. The compaction moves the other states of the
-// file with the most garbage to the newest file, until it can delete the old one. It runs in the
-// background when three sevenths of the bytes are garbage. From one half on, each command also
-// does some of that work before it returns, which slows the writes down and bounds the files.
+// An overwritten state stays in its file as garbage. Compaction picks the file with the largest
+// share of garbage, and moves its live states to the newest file, until the old file can be
+// deleted. It runs in the background once about three sevenths of the bytes are garbage. From about
+// one half on, each command also compacts before it returns, which slows down writes and bounds the
+// size of the files.
 
 const (
 	// stepBytes is about the amount that one step reads and writes.
 	stepBytes = 1 << 20
-	// stepsPerCommand frees more than a command can write, if half of each step is garbage.
+	// stepsPerCommand is enough steps to free more than a command can write, if half of each step
+	// is garbage.
 	stepsPerCommand = 4
 )
 
@@ -29,8 +31,8 @@ func (t *Table) isCompactionLagging() bool {
 	return t.garbageBytes() > t.counts.OnDiskBytes+2*t.fullFileBytes()
 }
 
-// updateClaim tells the store how much the files may still grow by overwrites alone. A file that is
-// being compacted can add twice its size to the garbage.
+// updateClaim tells the Raft storage how much the files may still grow through overwrites alone. A
+// file that is being compacted can add twice its size to the garbage.
 func (t *Table) updateClaim() {
 	var claim int64
 	if t.fileBytes > 0 {
@@ -54,7 +56,7 @@ func (t *Table) Compact(ctx context.Context) {
 	t.moveOutRemaining(ctx)
 }
 
-// keepUp follows each command.
+// keepUp runs a few compaction steps after a command, if the background compaction lags.
 func (t *Table) keepUp() {
 	for range stepsPerCommand {
 		if !t.compactSome((*Table).isCompactionLagging) {
@@ -63,7 +65,7 @@ func (t *Table) keepUp() {
 	}
 }
 
-// compactSome takes one step if isDue, and reports whether it has succeeded.
+// compactSome runs one compaction step if isDue, and reports whether a step succeeded.
 func (t *Table) compactSome(isDue func(*Table) bool) bool {
 	f, places := t.takeStep(isDue)
 	if f == nil {
@@ -90,8 +92,8 @@ func (t *Table) compactSome(isDue func(*Table) bool) bool {
 	return false
 }
 
-// takeStep acquires the file with the largest share of garbage, and removes its first live places.
-// It returns nil if there is nothing to do.
+// takeStep acquires the file with the largest share of garbage, and takes the live places in the
+// next stepBytes off its list. It returns nil if there is nothing to do.
 func (t *Table) takeStep(isDue func(*Table) bool) (victim *file, places []*place) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -124,7 +126,7 @@ func (t *Table) takeStep(isDue func(*Table) bool) (victim *file, places []*place
 
 func (t *Table) isLive(p *place) bool { return t.rows.value(p.key).place == p }
 
-// moveOutRemaining moves the states that have stayed in memory after failed writes.
+// moveOutRemaining retries writing the states that stayed in memory after failed writes.
 func (t *Table) moveOutRemaining(ctx context.Context) {
 	if t.Counts().movableBytes < stepBytes || t.scratch == nil {
 		return

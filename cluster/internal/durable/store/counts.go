@@ -5,14 +5,15 @@ import "strings"
 const (
 	// rowMemoryBytes is about the memory that a row needs besides its key and its value.
 	rowMemoryBytes = 64
-	// placeMemoryBytes is about the memory for the place of a state, and for one that is garbage.
+	// placeMemoryBytes estimates the memory for a state's place, plus one place that is garbage.
 	placeMemoryBytes = 112
 )
 
 // Counts summarizes the rows of a table.
 type Counts struct {
-	// Bytes is about the memory that all rows would need without scratch files. MemoryBytes is the
-	// memory that they do need, and OnDiskBytes is the size of the states in those files.
+	// Bytes estimates the memory that all rows would need without scratch files. MemoryBytes
+	// estimates the memory that they actually need. OnDiskBytes is the size of the live states in
+	// scratch files.
 	Bytes, MemoryBytes, OnDiskBytes int64
 	// Grains is the number of grains that have a state.
 	Grains int64

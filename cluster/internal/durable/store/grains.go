@@ -8,18 +8,17 @@ import (
 // A Name identifies a grain.
 type Name struct{ Kind, Identity string }
 
-// Key returns the name in a form that sorts like the rows. No key is a prefix of another.
+// Key encodes the grain's name for a row key. No encoded name is a prefix of another.
 func (n Name) Key() string { return string(appendText(appendText(nil, n.Kind), n.Identity)) }
 
-// cutName returns the name whose key is at the start of a text.
+// cutName decodes the result of Key at the start of text.
 func cutName(text string) (n Name, rest string) {
 	kind, rest, _ := cutText(text)
 	identity, rest, _ := cutText(rest)
 	return Name{kind, identity}, rest
 }
 
-// A StateKey identifies the state of a grain. A grain that keeps its key saves an allocation in
-// each turn.
+// A StateKey identifies the state of a grain. Caching it saves an allocation in each turn.
 type StateKey struct{ key string }
 
 // StateKey returns the key of the grain's state.
@@ -52,15 +51,15 @@ func (p *Pending) IsStateCommitted(k StateKey) bool { return p.isCommitted(k.key
 // HasState reports whether a grain has a committed state.
 func (t *Table) HasState(k StateKey) bool { return t.value(k.key).size() > 0 }
 
-// Cursor returns the position in [Pending.Grains] that follows the grain. It sorts after the keys
-// of the grain's reminders, because their names are UTF-8, and cannot begin with this byte.
+// Cursor returns the position in [Pending.Grains] just after the grain. It sorts after the keys of
+// the grain's reminders, because their names are UTF-8, which never contains 0xff.
 func (n Name) Cursor() []byte { return []byte(n.Key() + "\xff") }
 
 // Grains yields the grains of a kind that have a state or a reminder. It begins at a cursor, which
 // is empty for the first grain.
 func (p *Pending) Grains(kind string, cursor []byte) iter.Seq[Name] {
 	prefix := string(appendText(nil, kind))
-	// firstIn returns the first grain from the cursor on that has a certain kind of row.
+	// firstIn returns the first grain at or after cursor that has a row of the given kind.
 	firstIn := func(row string, cursor []byte) (Name, bool) {
 		key, _ := p.rows.first(row+prefix, row+string(cursor))
 		if key == "" {

@@ -69,5 +69,5 @@ func (p *Pending) Received(from uint32) uint64 {
 // SetReceived stores the highest number of the letters from a partition.
 func (p *Pending) SetReceived(from uint32, n uint64) { p.put(receivedRow+number(from), number(n)) }
 
-// HeldUntil returns the time until which a backup keeps the partition from accepting mail, or zero.
+// HeldUntil returns the time until which the partition rejects mail because of a backup, or zero.
 func (t *Table) HeldUntil() uint64 { return numberIn(t.get(holdRow)) }

@@ -67,10 +67,10 @@ func (t *Table) Marks() iter.Seq2[LetterKey, Mark] {
 // Began returns the time that [Pending.SetBegan] has stored, or zero.
 func (p *Pending) Began() uint64 { return numberIn(p.rows.get(beganRow)) }
 
-// SetBegan stores the time at which a leader has begun while letters were due.
+// SetBegan stores the time at which a leader started and found due letters.
 func (p *Pending) SetBegan(time uint64) { p.put(beganRow, number(time)) }
 
-// ClearBegan removes that time, if there is one.
+// ClearBegan removes the time that SetBegan has stored, if any.
 func (p *Pending) ClearBegan() {
 	if p.rows.get(beganRow) != "" {
 		p.put(beganRow, "")

@@ -9,10 +9,10 @@ import (
 // OverdraftLevelMax is the highest value of a letter's OverdraftLevel that is counted separately.
 const OverdraftLevelMax = 8
 
-// overdraftLevelField is the number of that field in a wire.Letter.
+// overdraftLevelField is the protobuf field number of wire.Letter.OverdraftLevel.
 const overdraftLevelField = 8
 
-// overdrafts has the size of the letters in the queue and in the outboxes, by their levels.
+// overdrafts contains the total size of the letters in the queue and the outboxes, for each level.
 type overdrafts [OverdraftLevelMax + 1]int64
 
 // add counts a row if sign is 1, and uncounts it if sign is -1.
@@ -22,8 +22,8 @@ func (o *overdrafts) add(key, value string, sign int64) {
 	}
 }
 
-// overdraftLevelIn reads one field of an encoded letter. Each replica does that for each letter, so
-// it skips the other fields without decoding or copying them.
+// overdraftLevelIn returns the overdraft level of an encoded letter. Every replica calls it for
+// every letter, so it skips the other fields without decoding or copying them.
 func overdraftLevelIn(letter string) uint32 {
 	for letter != "" {
 		tag, rest := cutVarint(letter)

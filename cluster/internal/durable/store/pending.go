@@ -7,10 +7,10 @@ const (
 	// further turns only below batchBytes, so the sum stays below the size limit of a command.
 	TurnBytesMax = 512 << 10
 	batchBytes   = 256 << 10
-	// rowOverheadBytes is above the bytes that a command needs for the two lengths of a row.
+	// rowOverheadBytes is an upper bound for the two length prefixes of a row in a command.
 	rowOverheadBytes = 8
-	// unsharedBytesMax is the amount of committed writes after which a Pending copies its table
-	// again, so that both share their memory. With scratch files it does so after batchBytes.
+	// unsharedBytesMax is the amount of committed writes after which a Pending copies its table's
+	// rows again, so that the two share memory. With scratch files, the limit is batchBytes.
 	unsharedBytesMax = 4 << 20
 )
 
@@ -50,7 +50,7 @@ type Pending struct {
 	table      *Table
 	rows       rows
 	overdrafts overdrafts
-	// batches wait for their commit. The first may be in flight, and the last takes the writes.
+	// batches wait to be committed. The first may be in flight, and new writes go to the last.
 	batches       []*Batch
 	unsharedBytes int
 	woken         chan struct{}
@@ -73,10 +73,10 @@ func (p *Pending) BeginWrites() {
 
 func (p *Pending) last() *Batch { return p.batches[len(p.batches)-1] }
 
-// IsBacklogged reports whether the writes outrun the commits.
+// IsBacklogged reports whether writes arrive faster than they are committed.
 func (p *Pending) IsBacklogged() bool { return len(p.batches) > 2 }
 
-// IsEmpty reports whether no write and no function waits for a commit.
+// IsEmpty reports whether no write and no AfterCommit callback waits for a commit.
 func (p *Pending) IsEmpty() bool { return len(p.batches) == 1 && p.last().isEmpty() }
 
 // put writes a row. An empty value deletes it.
@@ -107,8 +107,8 @@ func (p *Pending) isCommitted(key string) bool {
 	})
 }
 
-// AfterCommit has [Batch.Notify] call f when all writes so far are committed, and no other leader
-// can have begun before this call.
+// AfterCommit registers f for [Batch.Notify]. f runs once all writes so far are committed, and it
+// is confirmed that no newer leader had started when AfterCommit was called.
 func (p *Pending) AfterCommit(f func()) {
 	b := p.last()
 	b.after = append(b.after, f)

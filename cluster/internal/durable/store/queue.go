@@ -9,8 +9,8 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// A LetterKey is the place of a letter in the queue, which is ordered by the times at which its
-// letters are due. The empty key is before all letters, and names none.
+// A LetterKey is the position of a letter in the queue, which is ordered by due time. The empty key
+// sorts before all letters, and identifies none.
 type LetterKey string
 
 // Due returns the time at which the letter is due, or zero for the empty key.
@@ -34,8 +34,8 @@ func (k LetterKey) IsReminder() bool {
 // Successor returns the lowest possible key above k.
 func (k LetterKey) Successor() LetterKey { return k + "\x00" }
 
-// letterRowsBytes is above the size of the rows that add or remove a letter, without the names in
-// their keys and without the letter itself.
+// letterRowsBytes is an upper bound for the rows that add or remove a letter, excluding the names
+// in their keys and the letter itself.
 const letterRowsBytes = 80
 
 // LetterBytes returns an upper bound for the size of the rows of a letter, or zero for nil.
@@ -61,8 +61,8 @@ func (p *Pending) Stamp() uint64 { return numberIn(p.rows.get(stampRow)) }
 // SetStamp stores the latest time that a leader has used as a unique number.
 func (p *Pending) SetStamp(stamp uint64) { p.put(stampRow, number(stamp)) }
 
-// Enqueue adds a letter that is due at a time. If the same grain has a message at that time, the
-// letter gets the next free nanosecond.
+// Enqueue adds a letter with a due time. If that key is taken by another letter for the same grain,
+// the new letter gets the next free nanosecond.
 func (p *Pending) Enqueue(letter *wire.Letter, due uint64) {
 	address := Name{letter.Kind, letter.Identity}.Key() + letter.Reminder
 	key := queueRow + number(due) + address
@@ -100,7 +100,7 @@ func (p *Pending) Dequeue(k LetterKey) *wire.Letter {
 	return letter
 }
 
-// Letter returns nil if the queue has no such key.
+// Letter returns the letter with a key, or nil.
 func (p *Pending) Letter(k LetterKey) *wire.Letter {
 	value := p.rows.get(string(k))
 	if value == "" {
@@ -144,7 +144,7 @@ func (p *Pending) letters(prefix string, from LetterKey) iter.Seq2[LetterKey, in
 	}
 }
 
-// Failure returns the key of the letter whose failure has a number, or the empty key.
+// Failure returns the key of the letter with failure number n, or the empty key.
 func (p *Pending) Failure(n uint64) LetterKey {
 	return LetterKey(p.rows.get(failureRow + number(n)))
 }

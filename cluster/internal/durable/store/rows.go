@@ -31,10 +31,10 @@ const nonEmpty = "="
 
 const numberBytes = 8
 
-// rows is an ordered map whose copy takes constant time. It has no empty values.
+// rows is an ordered map that can be copied in constant time. It contains no empty values.
 type rows struct{ tree *btree.Map[string, value] }
 
-// A value has either the text of a row, or the place of a state in a scratch file.
+// A value contains either the text of a row, or the place of a state in a scratch file.
 type value struct {
 	text  string
 	place *place
@@ -102,7 +102,7 @@ func numberIn(text string) uint64 {
 	return binary.BigEndian.Uint64(bytes[:])
 }
 
-// appendText appends a text after its length.
+// appendText appends text with a length prefix.
 func appendText(data []byte, text string) []byte {
 	return append(binary.AppendUvarint(data, uint64(len(text))), text...)
 }
@@ -116,7 +116,7 @@ func cutText[T string | []byte](data T) (text, rest T, ok bool) {
 	return data[size : size+int(length)], data[size+int(length):], true
 }
 
-// cutVarint returns zero and an empty rest if the text begins with no varint.
+// cutVarint decodes the varint at the start of text. It returns 0, "" if there is none.
 func cutVarint(text string) (n uint64, rest string) {
 	n, size := binary.Uvarint([]byte(text[:min(len(text), binary.MaxVarintLen64)]))
 	if size <= 0 {

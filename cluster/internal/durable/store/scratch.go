@@ -12,20 +12,21 @@ import (
 	"example.com/raftactor/internal/engine/hooks"
 )
 
-// A table can move its larger states to scratch files, and keep only their places in memory. The
-// log and the snapshots remain the truth, and each start writes the files anew. So a state that
-// cannot be written stays in memory, and a file that cannot be read only costs a reload.
+// A table can move its larger states to scratch files, and keep only their locations in memory. The
+// log and the snapshots remain the source of truth, and the files are rebuilt at each start. So a
+// state that cannot be written simply stays in memory, and an unreadable file only costs a reload.
 //
 // States are appended to the newest file, and never change there. A file is deleted when no row and
 // no reader needs it. compaction.go moves the remaining states out of files that are mostly
 // garbage.
 //
-// The raft actor takes the locks of the leader and of the table, so neither is held for I/O.
+// The Raft actor takes the leader's lock and the table's lock, so neither may be held during I/O.
 
 const (
-	// movedBytesMin is the size from which a state is worth a read. Its row stays in memory anyway.
+	// movedBytesMin is the smallest state that is worth moving to a file. A moved state costs a
+	// disk read, and its row stays in memory anyway.
 	movedBytesMin = 512
-	// A file is full at an eighth of the table's states, within these limits.
+	// A file is full when it reaches an eighth of the table's states on disk, within these limits.
 	fileBytesMin, fileBytesMax = 2 << 20, 256 << 20
 )
 
@@ -36,7 +37,7 @@ var (
 	errClosed    = errors.New("the replica has stopped")
 )
 
-// A place is where a file has the state of a row. It never changes.
+// A place is the location of a row's state in a scratch file. It is immutable once installed.
 type place struct {
 	key       string
 	file      *file
@@ -47,14 +48,15 @@ type place struct {
 // A file is one scratch file of a table.
 type file struct {
 	hooks.ScratchFile
-	// users counts the readers, and the table for as long as it lists the file.
+	// users is a reference count: one for each reader, and one while the table lists the file.
 	users atomic.Int64
 
 	// The table's lock guards the other fields.
 
 	// size includes liveBytes, the size of the states that rows refer to.
 	size, liveBytes int64
-	// places includes those that are garbage, until the compaction has passed them.
+	// places lists the file's states by offset. It includes garbage that compaction has not
+	// reached.
 	places []*place
 }
 
@@ -66,16 +68,16 @@ func (f *file) release() {
 	}
 }
 
-// UseScratch makes the table keep its larger states in files. It precedes all other calls that
-// change the table. Call [Table.Compact] regularly from then on, and [Table.Close] at the end.
+// UseScratch makes the table keep its larger states in files. Call it before any method that
+// changes the table. Afterwards, call [Table.Compact] regularly, and [Table.Close] at the end.
 func (t *Table) UseScratch(scratch hooks.Scratch, logger *slog.Logger) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.scratch, t.logger = scratch, logger
 }
 
-// Intact ends when a state could not be read, and its cause is the error. The table is then of no
-// further use.
+// Intact returns a context that is canceled when a state cannot be read, with the read error as its
+// cause. The table is unusable from then on.
 func (t *Table) Intact() context.Context { return t.intact }
 
 // Close deletes the files when their readers have finished.
@@ -95,7 +97,7 @@ func (t *Table) dropFiles() {
 	t.updateClaim()
 }
 
-// dropIfUnused deletes a file that is full of garbage.
+// dropIfUnused drops a file that contains only garbage, unless it is the newest file.
 func (t *Table) dropIfUnused(f *file) {
 	if f.liveBytes > 0 || f == t.newest {
 		return
@@ -128,7 +130,7 @@ func isMovable(key string, v value) bool {
 	return len(v.text) >= movedBytesMin && isStateKey(key)
 }
 
-// moveOut moves states from memory. If that fails, they stay there.
+// moveOut moves states from memory to the newest file. If that fails, they stay in memory.
 func (t *Table) moveOut(moves []move, isUrgent bool) error {
 	bytes := 0
 	for _, m := range moves {
@@ -201,7 +203,8 @@ func (t *Table) acquireNewest() (*file, error) {
 	return f, nil
 }
 
-// install gives the rows their places at the end of a file.
+// install records states that were just appended to f, and points their rows at them, unless a row
+// has changed meanwhile.
 func (t *Table) install(f *file, moves []move, places []*place) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -219,8 +222,8 @@ func (t *Table) install(f *file, moves []move, places []*place) {
 	t.updateClaim()
 }
 
-// read fills data with the bytes of a file from the first of some places on, and checks the states
-// of those places. The caller has acquired the file.
+// read fills data from the file, starting at the offset of places[0], and verifies the checksums of
+// all places. The caller has acquired the file.
 func (t *Table) read(data []byte, isBackground bool, places ...*place) error {
 	first := places[0]
 	err := first.file.Read(data, first.offset, isBackground)

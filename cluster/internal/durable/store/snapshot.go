@@ -11,7 +11,8 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// rowBytesMax is above the size of any key or value. It limits the harm of a corrupted snapshot.
+// rowBytesMax exceeds the size of any key or value. It limits what a corrupted snapshot can make
+// Restore allocate.
 const rowBytesMax = 16 << 20
 
 // Snapshot implements [raft.Machine].
@@ -89,8 +90,8 @@ func (t *Table) Restore(state io.Reader) error {
 	return nil
 }
 
-// load fills a new table that no other goroutine knows. It fails if the states cannot be moved out,
-// because they need not fit into memory.
+// load fills a new table that no other goroutine uses yet. It fails if states cannot be written to
+// the scratch files, because they may not fit into memory.
 func (t *Table) load(r *bufio.Reader) error {
 	var moves []move
 	for {

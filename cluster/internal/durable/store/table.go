@@ -42,7 +42,7 @@ type Table struct {
 
 	// appending is held during a write to the newest file, and is taken before mu.
 	appending locks.Mutex
-	// isFailing: the last write has failed. Guarded by appending.
+	// isFailing is true if the last write failed. Guarded by appending.
 	isFailing bool
 
 	mu sync.Mutex
@@ -50,10 +50,11 @@ type Table struct {
 
 	rows   rows
 	counts Counts
-	// files includes newest, which takes the next states. That is nil after a file has filled up.
+	// files includes newest, to which states are appended. newest is nil if the next append has to
+	// create a file.
 	files  []*file
 	newest *file
-	// fileBytes is the size of the files, and claim their growth that the store expects.
+	// fileBytes is the size of the files. claim is the growth that updateClaim has announced.
 	fileBytes, claim int64
 	isClosed         bool
 }
@@ -75,7 +76,7 @@ func (t *Table) Apply(c raft.Command) ([]byte, error) {
 	return result, nil
 }
 
-// apply also returns the new states that belong into a file.
+// apply applies a command, and also returns the new states that should move to a file.
 func (t *Table) apply(c raft.Command) (result []byte, moves []move) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -127,7 +128,9 @@ func (t *Table) write(batch []byte) (moves []move) {
 	return moves
 }
 
-// hold returns a result that changes whenever the partition accepts mail.
+// hold makes the partition reject mail for duration, in milliseconds. Its result contains the
+// highest number received from each partition, so a backup can tell whether mail was accepted
+// between two holds.
 func (t *Table) hold(now uint64, duration string) []byte {
 	milliseconds, err := strconv.ParseUint(duration, 10, 32)
 	if err != nil {

@@ -25,7 +25,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A handover may be waiting for a turn that waits for this call.
+// Origin tells whether a handover may be waiting for a turn that waits for this call.
 type Call_Origin int32
 
 const (
@@ -89,9 +89,9 @@ const (
 	Reply_REFUSAL_UNSPECIFIED Reply_Refusal = 0
 	// The process does not lead the partition.
 	Reply_NOT_HOSTED Reply_Refusal = 1
-	// The deadline of the call is over.
+	// The deadline of the call has passed.
 	Reply_EXPIRED Reply_Refusal = 2
-	// The partition accepts no mail during a backup, or for lack of memory.
+	// The partition accepts no mail, because of a backup or for lack of space.
 	Reply_HELD Reply_Refusal = 3
 )
 
@@ -138,7 +138,7 @@ func (Reply_Refusal) EnumDescriptor() ([]byte, []int) {
 	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{12, 0}
 }
 
-// A Letter is a message with the grain that gets it.
+// A Letter is a message together with the grain that receives it.
 type Letter struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Kind     string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -146,12 +146,13 @@ type Letter struct {
 	Message  *anypb.Any             `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	// The name of a reminder. It is empty for other messages.
 	Reminder string `protobuf:"bytes,4,opt,name=reminder,proto3" json:"reminder,omitempty"`
-	// It is set after a turn with this letter was discarded.
+	// Set once an attempt to deliver this letter has failed.
 	Failure *Failure `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`
-	// The span of the call, or of the turn that has sent the letter, in the headers of W3C's Trace
-	// Context. It is empty outside of a trace. Release 0.4 ignores it.
+	// The span of the call, or of the turn that sent the letter, as W3C Trace Context headers. It is
+	// empty outside of a trace. Release 0.4 ignores it.
 	Trace map[string]string `protobuf:"bytes,6,rep,name=trace,proto3" json:"trace,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The watched turns with this letter in which their host has ended. Release 0.5 ignores it.
+	// The number of watched turns of this letter during which the leader stopped, as in a crash.
+	// Release 0.5 ignores it.
 	LostTurns uint32 `protobuf:"varint,7,opt,name=lost_turns,json=lostTurns,proto3" json:"lost_turns,omitempty"`
 	// The number of consecutive turns before this letter that have sent messages although the memory
 	// budget was full. Release 0.9 ignores it.
@@ -246,8 +247,8 @@ func (x *Letter) GetOverdraftLevel() uint32 {
 	return 0
 }
 
-// Periodic is the message in the Letter of a reminder with a period. Release 0.4 lacks this type,
-// so its hosts keep such a reminder as one that fails, instead of delivering it once and for all.
+// Periodic wraps the message in the Letter of a periodic reminder. Release 0.4 lacks this type, so
+// its leaders keep the reminder as a failing one, instead of delivering it once and deleting it.
 type Periodic struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Message *anypb.Any             `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
@@ -311,7 +312,7 @@ func (x *Periodic) GetPeriod() uint64 {
 
 type Failure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// It identifies the letter within its partition.
+	// Identifies the letter within its partition.
 	Number uint64 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
 	Count  uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	// The cause of the last failure.
@@ -371,11 +372,11 @@ func (x *Failure) GetCause() string {
 	return ""
 }
 
-// A Request goes to the host of a partition, which sends at most one Reply.
+// A Request goes to the leader of a partition, which sends at most one Reply.
 type Request struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Partition uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
-	// It grows with each copy of this request, and has no other meaning for the host.
+	// Increases with each retry of this request. It has no other meaning for the leader.
 	Attempt uint64 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// Types that are valid to be assigned to Body:
 	//
@@ -534,7 +535,7 @@ type Request_Memory struct {
 }
 
 type Request_Skip struct {
-	// It keeps the later ticks of a period. Release 0.5 answers it with a failure.
+	// Like drop, but a periodic reminder keeps its later ticks. Release 0.5 answers with a failure.
 	Skip *Drop `protobuf:"bytes,9,opt,name=skip,proto3,oneof"`
 }
 
@@ -631,14 +632,14 @@ func (x *Call) GetOrigin() Call_Origin {
 	return Call_ORIGIN_UNSPECIFIED
 }
 
-// Mail has letters from the outbox of another partition.
+// Mail carries letters from the outbox of a different partition.
 type Mail struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	From  uint32                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
-	// The encoded letters, and a growing number for each.
+	// The encoded letters, and an increasing number for each.
 	Letters [][]byte `protobuf:"bytes,2,rep,name=letters,proto3" json:"letters,omitempty"`
 	Numbers []uint64 `protobuf:"varint,3,rep,packed,name=numbers,proto3" json:"numbers,omitempty"`
-	// The highest overdraft_level in the sender's outbox, including the letters behind these.
+	// The highest overdraft_level in the sender's outbox, including the letters after these.
 	OverdraftLevel uint32 `protobuf:"varint,4,opt,name=overdraft_level,json=overdraftLevel,proto3" json:"overdraft_level,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -751,7 +752,7 @@ func (x *Drop) GetNumber() uint64 {
 type List struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	// It is empty for the first page, and otherwise Page.next.
+	// Empty for the first page, and otherwise the previous Page.next.
 	From          []byte `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -806,9 +807,9 @@ type Page struct {
 	// A state is empty for a grain that has only reminders.
 	Identities []string `protobuf:"bytes,1,rep,name=identities,proto3" json:"identities,omitempty"`
 	States     [][]byte `protobuf:"bytes,2,rep,name=states,proto3" json:"states,omitempty"`
-	// It is empty in the last page.
+	// The List.from for the next page. It is empty in the last page.
 	Next []byte `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`
-	// The number of all partitions.
+	// The total number of partitions.
 	Partitions    uint32 `protobuf:"varint,4,opt,name=partitions,proto3" json:"partitions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -916,7 +917,7 @@ type Usage struct {
 	// The messages and the reminders that are due, and the age of the oldest in nanoseconds.
 	Waiting    int64 `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	WaitingAge int64 `protobuf:"varint,4,opt,name=waiting_age,json=waitingAge,proto3" json:"waiting_age,omitempty"`
-	// The turns since the host has begun.
+	// The number of turns since the leader started.
 	Turns          int64 `protobuf:"varint,5,opt,name=turns,proto3" json:"turns,omitempty"`
 	DiscardedTurns int64 `protobuf:"varint,6,opt,name=discarded_turns,json=discardedTurns,proto3" json:"discarded_turns,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -995,11 +996,12 @@ func (x *Usage) GetDiscardedTurns() int64 {
 	return 0
 }
 
-// Memory comes from a process that has a copy of the partition, and little room. It gets no Reply.
+// Memory is a report from a process that has a replica of the partition, and is short of space or
+// has just recovered. Its sender expects no Reply.
 type Memory struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Address string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
-	// The size of all copies in the process, and its hard and soft limits on memory, or 0.
+	// The size of all replicas in the process, and its hard and soft memory limits. 0 means no limit.
 	Stored    int64 `protobuf:"varint,2,opt,name=stored,proto3" json:"stored,omitempty"`
 	Limit     int64 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
 	SoftLimit int64 `protobuf:"varint,4,opt,name=soft_limit,json=softLimit,proto3" json:"soft_limit,omitempty"`
@@ -1090,7 +1092,7 @@ type Reply struct {
 	Time    uint64        `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"`
 	Refusal Reply_Refusal `protobuf:"varint,3,opt,name=refusal,proto3,enum=raftactor.durable.Reply_Refusal" json:"refusal,omitempty"`
 	Outcome *Outcome      `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"`
-	// No other attempt can have another outcome.
+	// True if no other attempt of this request can have a different outcome.
 	IsFinal       bool `protobuf:"varint,5,opt,name=is_final,json=isFinal,proto3" json:"is_final,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
