@@ -13,18 +13,20 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-// A pipeline passes a large order from the account "0" through stages, each of which sends it on to
+// A pipeline passes a large order through stages, each of which sends it on to
 // several accounts. The last stage only counts. The first one is slow, so a backlog builds up.
 type pipeline struct {
 	// fanOut has the number of receivers of each stage.
 	fanOut []int
+	// heads is the number of further accounts in the first stage.
+	heads int
 	// isDelayed makes the orders wait as reminders instead of messages.
 	isDelayed bool
 	// hasNewReceivers sends each order to new accounts, whose start sets a reminder.
 	hasNewReceivers bool
 }
 
-const orderBytes = 16 << 10
+const orderBytes, budget = 16 << 10, 1 << 20
 
 func (p pipeline) receive(ctx actor.Context) (isPassedOn bool) {
 	self := cluster.GetClusterIdentity(ctx).Identity
@@ -41,13 +43,14 @@ func (p pipeline) receive(ctx actor.Context) (isPassedOn bool) {
 		Remind(ctx, name, time.Minute, order)
 		ctx.Respond(wrapperspb.String("{}"))
 	case ctx.Sender() != nil:
-		Tell(ctx, "account", "0", order)
+		number, _ := strconv.Atoi(name)
+		Tell(ctx, "account", fmt.Sprint("0-", number%(1+p.heads)), order)
 		ctx.Respond(wrapperspb.String("{}"))
 	case stage == len(p.fanOut):
 		Tell(ctx, "account", "total", wrapperspb.String("add 1"))
 	default:
 		if stage == 0 {
-			time.Sleep(100 * time.Millisecond)
+			time.Sleep(time.Duration(1+p.heads) * 100 * time.Millisecond)
 		}
 		for k := range p.fanOut[stage] {
 			to := fmt.Sprint(stage+1, "-", k)
@@ -62,20 +65,26 @@ func (p pipeline) receive(ctx actor.Context) (isPassedOn bool) {
 
 func TestABacklogThatFillsTheBudgetDrains(t *testing.T) {
 	for name, p := range map[string]pipeline{
-		"two receivers":   {fanOut: []int{2}},
-		"three stages":    {fanOut: []int{4, 3, 2}},
-		"reminders":       {fanOut: []int{3}, isDelayed: true},
-		"starts add data": {fanOut: []int{1}, hasNewReceivers: true},
+		"two receivers":     {fanOut: []int{2}},
+		"three stages":      {fanOut: []int{4, 3, 2}},
+		"across partitions": {fanOut: []int{16}, heads: 7},
+		"reminders":         {fanOut: []int{3}, isDelayed: true},
+		"starts add data":   {fanOut: []int{1}, hasNewReceivers: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulateWith(t, 1, durableOptions, func(e *estate) {
 				e.account.set(p.receive)
-				e.limitMemory(e.machines[0], 4<<20)
+				e.limitMemory(e.machines[0], 4*budget)
 				want := sendOrdersUntilRefused(e, e.machines[0].node, p.isDelayed)
 				for _, receivers := range p.fanOut {
 					want *= receivers
 				}
-				time.Sleep(5 * time.Minute)
+				for began := time.Now(); e.call("total", "").Balance < want; time.Sleep(10 * time.Second) {
+					stored := e.machines[0].node.provider.Status(e.Context()).StoredBytes
+					if stored > 8*budget || time.Since(began) > 20*time.Minute {
+						e.Fatalf("got %v of %d, with %d bytes", e.call("total", ""), want, stored)
+					}
+				}
 				e.expectAccount("total", want)
 				e.awaitHealth()
 			})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -121,7 +122,7 @@ func TestWakingAllGrainsKeepsFewActive(t *testing.T) {
 				peak := e.countActive(func(actor.Context) {})
 				wake(e)
 				time.Sleep(10 * time.Second)
-				if got := peak.Load(); got > fitting || got < fitting/2 {
+				if got := peak.Load(); got > fitting+1 || got < fitting/2 {
 					e.Errorf("%d grains were active at once, and %d fit", got, fitting)
 				}
 				e.expectLargeAccounts(count, map[string]int{"messages": 2}[name])
@@ -130,29 +131,80 @@ func TestWakingAllGrainsKeepsFewActive(t *testing.T) {
 	}
 }
 
-// The callers take all the space that calls from outside get.
-func TestGrainsThatFillTheMemoryCanCallFurtherOnes(t *testing.T) {
-	const count = 40
+// The first grains of the chains take all the space that calls get in their order.
+func TestChainsOfCallsThatFillTheMemoryFinish(t *testing.T) {
+	const chains, depth = 20, 3
+	simulateWith(t, 1, statesOnDisk, func(e *estate) {
+		e.growAccounts(chains * depth)
+		e.limitMemory(e.machines[0], 8<<20)
+		n := e.machines[0].node
+		call := func(account int) {
+			if _, err := n.call(fmt.Sprint(account), "", cluster.WithTimeout(10*time.Second)); err != nil {
+				e.Error(err)
+			}
+		}
+		e.account.set(func(ctx actor.Context) bool {
+			self, _ := strconv.Atoi(cluster.GetClusterIdentity(ctx).Identity)
+			if ctx.Sender() != nil && self+chains < chains*depth {
+				call(self + chains)
+			}
+			return true
+		})
+		var callers sync.WaitGroup
+		for k := range chains {
+			callers.Go(func() { call(k) })
+		}
+		callers.Wait()
+	})
+}
+
+func TestGrainsThatAlwaysHaveWorkLetOthersStart(t *testing.T) {
+	const count = 20
 	simulateWith(t, 1, statesOnDisk, func(e *estate) {
 		e.growAccounts(count)
 		e.limitMemory(e.machines[0], 8<<20)
-		n := e.machines[0].node
+		var hasWorked [count]atomic.Bool
+		end := time.Now().Add(10 * time.Second)
 		e.countActive(func(ctx actor.Context) {
-			if to := ctx.Message().(*wrapperspb.StringValue).Value; to != "" {
-				if _, err := n.call(to, ""); err != nil {
-					e.Error(err)
-				}
+			self := cluster.GetClusterIdentity(ctx).Identity
+			if k, _ := strconv.Atoi(self); time.Now().Before(end) {
+				hasWorked[k].Store(true)
+				Tell(ctx, "account", self, wrapperspb.String(""))
 			}
 		})
-		var callers sync.WaitGroup
-		for k := range count / 2 {
-			callers.Go(func() {
-				if _, err := n.call(fmt.Sprint(k), fmt.Sprint(k+count/2)); err != nil {
-					e.Error(err)
-				}
-			})
+		var script strings.Builder
+		for k := range 3 * count {
+			fmt.Fprintf(&script, "tell %d;", k%count)
 		}
-		callers.Wait()
+		e.call("sender", script.String())
+		time.Sleep(15 * time.Second)
+		for k := range hasWorked {
+			if !hasWorked[k].Load() {
+				e.Errorf("grain %d has had no turn", k)
+			}
+		}
+	})
+}
+
+// Each end of a leader has to return the memory of its grains, or none could start in the end.
+func TestGrainsStartAfterManyChangesOfTheLeader(t *testing.T) {
+	const count = 10
+	o := statesOnDisk
+	o.Partitions = 1
+	simulateWith(t, 3, o, func(e *estate) {
+		e.awaitHealth()
+		e.growAccounts(count)
+		for _, m := range e.machines {
+			e.limitMemory(m, 8<<20)
+		}
+		for range 12 {
+			e.expectLargeAccounts(count/2, 0)
+			old := e.leaderOf("0")
+			old.Silence()
+			time.Sleep(5 * time.Second)
+			old.Heal()
+			e.awaitHealth()
+		}
 	})
 }
 
@@ -219,6 +271,34 @@ func TestShutdownWaitsForASlowTransferThatAdvances(t *testing.T) {
 		if p := e.partitions()[0]; len(p.Copies) != 3 || strings.Contains(
 			strings.Join(p.Copies, " "), leaving.Address) {
 			e.Errorf("got the replicas %v, want three without %s", p.Copies, leaving.Address)
+		}
+	})
+}
+
+func TestShutdownGivesUpOnACopyThatCannotCatchUp(t *testing.T) {
+	o := statesOnDisk
+	o.Partitions, o.DrainTimeout = 1, 2*time.Second
+	simulateWith(t, 3, o, func(e *estate) {
+		e.awaitHealth()
+		e.growAccounts(40)
+		successor, leader := e.grow(e.machines...), e.leaderOf("0")
+		successor.SetLink(simtest.Link{BytesPerSecond: 200_000})
+		leaving, ended := e.besides(leader), make(chan struct{})
+		go func() {
+			defer close(ended)
+			e.stop(leaving)
+		}()
+		for began := time.Now(); wait(e.Context(), 150*time.Millisecond, ended); {
+			select {
+			case <-ended:
+				return
+			default:
+			}
+			if _, _ = leader.node.call("sender", "tell 1 add 1"); time.Since(began) > 30*time.Second {
+				e.Error("Shutdown still waits")
+				successor.SetLink(simtest.Link{})
+				<-ended
+			}
 		}
 	})
 }

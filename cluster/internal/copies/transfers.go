@@ -1,7 +1,10 @@
 package copies
 
 import (
+	"cmp"
 	"context"
+	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -9,7 +12,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // A transferWatch notices whether new copies of a process's partitions are receiving data. Only the
@@ -17,27 +19,35 @@ import (
 type transferWatch struct {
 	process *Process
 	client  *raft.Client
-	// seen has the progress of each partition at askedAt.
-	seen    []progress
-	askedAt time.Time
+	// smallest has the smallest gap that each partition has had until askedAt.
+	smallest []gap
+	askedAt  time.Time
 }
 
-// progress changes while a new copy receives a snapshot, or catches up with the log.
-type progress struct {
-	snapshotBytes int64
-	entries       uint64
+// A gap is what the new copies of a partition lack. Only a gap that is smaller than ever counts as
+// progress, because a copy on a slow link may receive data for ever, and never catch up.
+type gap struct{ snapshotBytes, entries uint64 }
+
+// shrinkTo reports whether a part of the gap has become smaller. It ignores parts that are zero,
+// because a transfer may not have begun.
+func (g *gap) shrinkTo(now gap) bool {
+	former := *g
+	g.snapshotBytes = min(g.snapshotBytes, cmp.Or(now.snapshotBytes, math.MaxUint64))
+	g.entries = min(g.entries, cmp.Or(now.entries, math.MaxUint64))
+	return *g != former
 }
 
 func newTransferWatch(p *Process) *transferWatch {
 	return &transferWatch{
-		process: p, client: raft.NewClient(p.System), seen: make([]progress, len(p.keepers)),
+		process: p, client: raft.NewClient(p.System),
+		smallest: slices.Repeat([]gap{{math.MaxUint64, math.MaxUint64}}, len(p.keepers)),
 	}
 }
 
 func (w *transferWatch) close() { w.client.Close() }
 
-// haveAdvanced reports whether a copy has received data since the last call. It asks the leaders at
-// most once in each idlePause.
+// haveAdvanced reports whether a copy has come closer to its leader since the last call. It asks
+// the leaders at most once in each idlePause.
 func (w *transferWatch) haveAdvanced(ctx context.Context) bool {
 	if time.Since(w.askedAt) < idlePause {
 		return false
@@ -49,11 +59,8 @@ func (w *transferWatch) haveAdvanced(ctx context.Context) bool {
 	var asking sync.WaitGroup
 	for _, k := range w.process.keepers {
 		asking.Go(func() {
-			if now := progressIn(w.leaderStatus(ctx, k)); now != (progress{}) {
-				if now != w.seen[k.partition] {
-					hasAdvanced.Store(true)
-				}
-				w.seen[k.partition] = now
+			if w.smallest[k.partition].shrinkTo(gapIn(w.leaderStatus(ctx, k))) {
+				hasAdvanced.Store(true)
 			}
 		})
 	}
@@ -77,15 +84,14 @@ func (w *transferWatch) leaderStatus(ctx context.Context, k *keeper) *raft.Statu
 	return status
 }
 
-// progressIn ignores a learner that is up to date, because its log grows with each command.
-func progressIn(leader *raft.Status) (p progress) {
+func gapIn(leader *raft.Status) (g gap) {
 	for _, transfer := range leader.GetTransfers() {
-		p.snapshotBytes += transfer.ReceivedBytes
+		g.snapshotBytes += uint64(transfer.TotalBytes - transfer.ReceivedBytes)
 	}
 	for _, m := range leader.GetMembers() {
-		if !m.Voter && !raftstatus.IsUpToDate(leader, m) {
-			p.entries += m.MatchIndex
+		if !m.Voter {
+			g.entries += m.Lag
 		}
 	}
-	return p
+	return g
 }

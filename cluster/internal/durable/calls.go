@@ -45,9 +45,6 @@ func (pl *partitionLeader) onCall(c *wire.Call, header map[string]string, by req
 			known.by = by
 		}
 		known.origin = cmp.Or(known.origin, c.Origin)
-		if g := pl.grains[receiverOf(c.Letter)]; g != nil && g.awaitedStart != 0 {
-			pl.schedule(g) // the origin may raise its priority
-		}
 		return
 	}
 	if outcome := pl.pending.Outcome(key); outcome != nil {

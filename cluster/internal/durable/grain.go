@@ -22,7 +22,7 @@ type grain struct {
 	activation *activation
 	admission  admission
 	// awaitedStart is the priority with which the grain waits for memory to start, or zero.
-	// mayStart is true while startWaiting starts the grain.
+	// mayStart is true while endWait starts the grain.
 	awaitedStart priority
 	mayStart     bool
 	// aloneUntil is set while the grain runs a suspect letter alone in its process. The timer ends

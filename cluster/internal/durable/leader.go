@@ -102,6 +102,7 @@ func (pl *partitionLeader) stopGrains() {
 	pl.mu.Lock()
 	defer pl.mu.Unlock()
 	pl.endHandover()
+	pl.dropWaiting()
 	for _, g := range pl.grains {
 		if g.pause != nil {
 			g.pause.Stop()

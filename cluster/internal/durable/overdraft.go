@@ -14,7 +14,7 @@ import (
 // these messages has a level, one above the message that caused it, and each level has its own
 // allowance. Turns of the highest occupied level can send into the empty level above, so the
 // backlog drains from there. Levels end at store.OverdraftLevelMax, whose turns send into their own
-// level.
+// level, so a longer chain of growing turns can still stop.
 
 // overdraftBytesMax is the allowance of one level in one partition.
 const overdraftBytesMax = 512 << 10
@@ -28,7 +28,8 @@ func (pl *partitionLeader) mayOverdraw(t *turn) bool {
 	}
 	freesMemory := t.key != "" && t.growth-t.sentBytes < 0
 	level := min(t.letter.GetOverdraftLevel()+1, store.OverdraftLevelMax)
-	if !freesMemory || pl.pending.OverdraftBytes(level) >= overdraftBytesMax {
+	queue, outboxes := pl.pending.OverdraftBytes(level)
+	if !freesMemory || queue+outboxes >= overdraftBytesMax {
 		return false
 	}
 	t.overdraftLevel = level
@@ -36,8 +37,10 @@ func (pl *partitionLeader) mayOverdraw(t *turn) bool {
 }
 
 // acceptsOverdraft reports whether mail may exceed a full budget. The mail carries the highest
-// level in the sender's outbox, because letters of that level cannot overtake earlier letters.
+// level in the sender's outbox, because letters of that level cannot overtake earlier letters. The
+// receiver's own outboxes do not count, or two partitions with full outboxes would refuse each
+// other.
 func (pl *partitionLeader) acceptsOverdraft(mail *wire.Mail) bool {
-	level := mail.OverdraftLevel
-	return level > 0 && pl.pending.OverdraftBytes(level) < overdraftBytesMax
+	queue, _ := pl.pending.OverdraftBytes(mail.OverdraftLevel)
+	return mail.OverdraftLevel > 0 && queue < overdraftBytesMax
 }

@@ -6,19 +6,21 @@ import (
 	"context"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/cluster/internal/durable/store"
-	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
 // With StatesOnDisk, the states of all grains need not fit into memory. So the active grains of a
 // process have a separate memory budget. When more than three eighths of it are used, the grains
 // that have been idle longest are stopped. If there is no space for a grain, its start waits.
 //
-// Active grains may be waiting for a call to an inactive grain, which must be able to start. Each
-// priority may therefore fill a larger part of the budget than the priority below it.
+// Active grains may be waiting for a call to an inactive grain, which must be able to start. Starts
+// for letters may therefore fill only half of the budget, and starts for calls three quarters. The
+// last quarter goes to the newest call, one at a time. If chains of nested calls have filled the
+// budget, that call is the deepest one, and its end lets its whole chain finish.
 
 const (
 	// The budget is the memory limit divided by activeDivisor. A process without a limit counts as
@@ -27,6 +29,11 @@ const (
 	// stateCopies is the ratio of an active grain's memory to the size of its encoded state. The
 	// grain holds the decoded state, the last encoding, and the next encoding.
 	stateCopies = 3
+	// newestPause is the time between two starts in the last quarter. It lets the first grain make
+	// its own call.
+	newestPause = 2 * time.Millisecond
+	// sharedAfter is the age at which an active grain with work gives way to grains that wait.
+	sharedAfter = time.Second
 )
 
 // A priority ranks the starts of grains by their most urgent work. Zero means none.
@@ -35,8 +42,7 @@ type priority uint8
 const (
 	forLetter priority = iota + 1
 	forCall
-	// forNestedCall is for a call from a turn. Callers usually reveal that only in a retry.
-	forNestedCall
+	forNewestCall
 )
 
 // activeBudget counts the memory of a process's active grains. It is safe for concurrent use.
@@ -44,12 +50,18 @@ type activeBudget struct {
 	// bytes is the size of the budget. used includes stopping, the memory of evicted grains that
 	// have not stopped yet.
 	bytes, used, stopping atomic.Int64
+	// waiting counts the entries in the residents.waiting of all partitions, and arrivals all
+	// entries that they have ever had.
+	waiting, arrivals atomic.Int64
 	// woken wakes the goroutine of limitActivations.
 	woken chan struct{}
 }
 
 func (b *activeBudget) setLimit(memoryLimit int64) {
-	b.bytes.Store(cmp.Or(memoryLimit, assumedLimitBytes) / activeDivisor)
+	bytes := cmp.Or(memoryLimit, assumedLimitBytes) / activeDivisor
+	if b.bytes.Swap(bytes) != bytes {
+		b.wake()
+	}
 }
 
 // hasSpace reports whether a grain of priority p may start. The three priorities may fill half,
@@ -70,18 +82,25 @@ func (b *activeBudget) wake() {
 }
 
 // residents tracks a partition's grains for the activeBudget. The leader's lock guards it. All of
-// the leader's methods in this file need that lock, except startOrEvict.
+// the leader's methods in this file need that lock, except those that take it.
 type residents struct {
 	// idle lists the activations that have no running turn, the longest idle first.
 	idle list.List
 	// waiting lists the grains that wait to start, in order, for each priority. An entry is stale
 	// if the grain's awaitedStart is no longer that priority.
-	waiting [forNestedCall + 1][]*grain
+	waiting [forCall + 1][]waiter
+}
+
+type waiter struct {
+	*grain
+	// arrival orders the waiters of all partitions.
+	arrival int64
 }
 
 // A charge is an activation's share of the activeBudget. The leader's lock guards it.
 type charge struct {
 	bytes int64
+	since time.Time
 	// idle is the activation's element in residents.idle, or nil.
 	idle *list.Element
 	// isEstimate is true while bytes is a guess, because the grain is new and has not handled its
@@ -91,9 +110,13 @@ type charge struct {
 
 // limitActivations starts and evicts grains, round-robin over the partitions, until ctx ends.
 func (s *Service) limitActivations(ctx context.Context) {
+	var newestDue <-chan time.Time
 	for next := 0; ; {
+		isNewestDue := false
 		select {
 		case <-s.active.woken:
+		case <-newestDue:
+			newestDue, isNewestDue = nil, true
 		case <-ctx.Done():
 			return
 		}
@@ -103,6 +126,41 @@ func (s *Service) limitActivations(ctx context.Context) {
 			}
 			next = (next + 1) % len(s.slots)
 		}
+		if newestDue != nil || s.active.waiting.Load() == 0 || !s.active.hasSpace(forNewestCall) {
+			continue
+		}
+		if pl := s.leaderOfNewestCall(); pl != nil {
+			if newestDue = time.After(newestPause); isNewestDue {
+				pl.startNewest()
+			}
+		}
+	}
+}
+
+// leaderOfNewestCall returns the leader whose grain has last begun to wait with a call, or nil.
+func (s *Service) leaderOfNewestCall() (newest *partitionLeader) {
+	var arrival int64
+	for k := range s.slots {
+		if pl := s.leaderOf(k); pl != nil {
+			pl.mu.Lock()
+			line := pl.residents.waiting[forCall]
+			if len(line) > 0 && line[len(line)-1].arrival > arrival && !pl.pending.IsBacklogged() {
+				newest, arrival = pl, line[len(line)-1].arrival
+			}
+			pl.mu.Unlock()
+		}
+	}
+	return newest
+}
+
+func (pl *partitionLeader) startNewest() {
+	pl.mu.Lock()
+	defer pl.mu.Unlock()
+	if line := &pl.residents.waiting[forCall]; len(*line) > 0 {
+		last := len(*line) - 1
+		g := (*line)[last].grain
+		*line = slices.Delete(*line, last, last+1)
+		pl.endWait(g, forCall)
 	}
 }
 
@@ -110,38 +168,56 @@ func (s *Service) limitActivations(ctx context.Context) {
 func (pl *partitionLeader) startOrEvict() bool {
 	pl.mu.Lock()
 	defer pl.mu.Unlock()
-	hasEvicted := pl.service.active.needsEviction() && pl.evict()
+	hasEvicted := pl.service.active.needsEviction() && pl.evictIdle()
 	return pl.startWaiting() || hasEvicted
 }
 
-func (pl *partitionLeader) evict() bool {
+func (pl *partitionLeader) evictIdle() bool {
 	for first := pl.residents.idle.Front(); first != nil; first = pl.residents.idle.Front() {
 		a := first.Value.(*activation)
 		pl.markBusy(a)
 		if len(a.grain.calls) == 0 && a.grain.admission < admitted {
-			a.charge.isEvicted = true
-			pl.service.active.stopping.Add(a.charge.bytes)
-			a.mailbox.PostSystemMessage(&actor.Stop{})
+			pl.evict(a)
 			return true
 		}
 	}
 	return false
 }
 
+func (pl *partitionLeader) evict(a *activation) {
+	a.charge.isEvicted = true
+	pl.service.active.stopping.Add(a.charge.bytes)
+	a.mailbox.PostSystemMessage(&actor.Stop{})
+}
+
 func (pl *partitionLeader) startWaiting() bool {
-	for p := forNestedCall; p >= forLetter; p-- {
-		for line := &pl.residents.waiting[p]; len(*line) > 0 && pl.hasSpaceToStart(p); {
-			g := (*line)[0]
-			(*line)[0], *line = nil, (*line)[1:]
-			if g.awaitedStart == p {
-				g.awaitedStart, g.mayStart = 0, true
-				pl.schedule(g)
-				g.mayStart = false
-				return true
-			}
+	for p := forCall; p >= forLetter; p-- {
+		if line := &pl.residents.waiting[p]; len(*line) > 0 && pl.hasSpaceToStart(p) {
+			g := (*line)[0].grain
+			(*line)[0], *line = waiter{}, (*line)[1:]
+			pl.endWait(g, p)
+			return true
 		}
 	}
 	return false
+}
+
+// endWait starts a grain whose entry has left residents.waiting, unless that entry was stale.
+func (pl *partitionLeader) endWait(g *grain, p priority) {
+	pl.service.active.waiting.Add(-1)
+	if g.awaitedStart == p {
+		g.awaitedStart, g.mayStart = 0, true
+		pl.schedule(g)
+		g.mayStart = false
+	}
+}
+
+// dropWaiting follows the end of the leader.
+func (pl *partitionLeader) dropWaiting() {
+	for p, line := range pl.residents.waiting {
+		pl.service.active.waiting.Add(-int64(len(line)))
+		pl.residents.waiting[p] = nil
+	}
 }
 
 // hasSpaceToStart reports whether a grain of priority p may start. It is false while commits lag,
@@ -156,70 +232,69 @@ func (pl *partitionLeader) mustWaitToStart(g *grain) bool {
 	if !pl.service.StatesOnDisk || g.mayStart {
 		return false
 	}
-	p := g.priority()
+	p, budget := forLetter, &pl.service.active
+	if len(g.calls) > 0 {
+		p = forCall
+	}
 	line := &pl.residents.waiting[p]
 	if len(*line) == 0 && pl.hasSpaceToStart(p) {
 		g.awaitedStart = 0
 		return false
 	}
 	if g.awaitedStart != p {
-		g.awaitedStart, *line = p, append(*line, g)
-		pl.service.active.wake()
+		g.awaitedStart, *line = p, append(*line, waiter{g, budget.arrivals.Add(1)})
+		budget.waiting.Add(1)
+		budget.wake()
 	}
 	return true
 }
 
-func (g *grain) priority() priority {
-	isNested := func(c *call) bool { return c.origin != wire.Call_ORIGIN_UNSPECIFIED }
-	switch {
-	case slices.ContainsFunc(g.calls, isNested):
-		return forNestedCall
-	case len(g.calls) > 0:
-		return forCall
-	}
-	return forLetter
-}
-
 // wakeForWaiting wakes limitActivations after a commit, if grains are waiting to start.
 func (pl *partitionLeader) wakeForWaiting() {
-	hasGrains := func(line []*grain) bool { return len(line) > 0 }
-	if slices.ContainsFunc(pl.residents.waiting[:], hasGrains) {
+	if pl.service.active.waiting.Load() > 0 {
 		pl.service.active.wake()
 	}
 }
 
-// chargeStart charges a new activation to the budget. For a grain without a stored state, it
-// assumes the size of recent new states of the kind, or the maximum size if there are none yet.
+// chargeStart charges a new activation to the budget. One turn can send letters to thousands of new
+// grains, so for those it assumes the size of the kind's recent new states, or the maximum size if
+// there are none yet. The number of calls is limited by their callers.
 func (pl *partitionLeader) chargeStart(a *activation) {
 	if !pl.service.StatesOnDisk {
 		return
 	}
-	stateBytes := int64(pl.pending.StateBytes(a.grain.stateKey))
-	if k := pl.service.kinds[a.grain.Kind]; stateBytes == 0 && k != nil {
+	g, stateBytes := a.grain, int64(pl.pending.StateBytes(a.grain.stateKey))
+	if k := pl.service.kinds[g.Kind]; stateBytes == 0 && len(g.calls) == 0 && k != nil {
 		stateBytes, a.charge.isEstimate = cmp.Or(k.firstStateBytes.Load(), store.TurnBytesMax), true
 	}
+	a.charge.since = time.Now()
 	pl.setCharge(a, activationBytes+stateCopies*stateBytes)
 }
 
 // markIdle makes an activation evictable, and updates its charge. The mailbox's goroutine calls it
 // after each committed turn, and when it finds no work.
 func (pl *partitionLeader) markIdle(a *activation) {
-	c := &a.charge
+	c, budget := &a.charge, &pl.service.active
 	if c.bytes == 0 || c.isEvicted {
 		return
+	}
+	bytes := c.bytes // it stays until the first message, because a grain may call Keep only then
+	if a.hasWorked {
+		bytes = activationBytes + stateCopies*int64(a.storedBytes)
 	}
 	if c.isEstimate && a.hasWorked {
 		recent := &pl.service.kinds[a.grain.Kind].firstStateBytes
 		recent.Store(max(int64(a.storedBytes), recent.Load()/16*15, 1))
 		c.isEstimate = false
 	}
-	if c.idle == nil {
+	pl.setCharge(a, bytes)
+	switch {
+	case a.hasWorked && budget.waiting.Load() > 0 && budget.needsEviction() &&
+		time.Since(c.since) > sharedAfter: // a grain that always has work would never be idle
+		pl.markBusy(a)
+		pl.evict(a)
+	case c.idle == nil:
 		c.idle = pl.residents.idle.PushBack(a)
-	}
-	if c.isEstimate {
-		pl.setCharge(a, c.bytes)
-	} else {
-		pl.setCharge(a, activationBytes+stateCopies*int64(a.storedBytes))
 	}
 }
 

@@ -82,7 +82,9 @@ func (t *Table) compactSome(isDue func(*Table) bool) bool {
 		states = append(states, data[p.offset-first.offset:][:p.size]...)
 		moves[k] = move{p.key, value{place: p}}
 	}
-	if t.append(moves, states, true) == nil {
+	// The step may use the reserve only if it leads to free space, and no snapshot needs the
+	// reserve.
+	if t.append(moves, states, t.views.Load() == 0) == nil {
 		return true
 	}
 	t.mu.Lock()

@@ -12,13 +12,16 @@ const OverdraftLevelMax = 8
 // overdraftLevelField is the protobuf field number of wire.Letter.OverdraftLevel.
 const overdraftLevelField = 8
 
-// overdrafts contains the total size of the letters in the queue and the outboxes, for each level.
-type overdrafts [OverdraftLevelMax + 1]int64
+// overdrafts contains the total size of the letters of each level.
+type overdrafts struct{ queue, outboxes [OverdraftLevelMax + 1]int64 }
 
 // add counts a row if sign is 1, and uncounts it if sign is -1.
 func (o *overdrafts) add(key, value string, sign int64) {
-	if strings.HasPrefix(key, queueRow) || strings.HasPrefix(key, outboxRow) {
-		o[overdraftLevelIn(value)] += sign * int64(len(value))
+	switch {
+	case strings.HasPrefix(key, queueRow):
+		o.queue[overdraftLevelIn(value)] += sign * int64(len(value))
+	case strings.HasPrefix(key, outboxRow):
+		o.outboxes[overdraftLevelIn(value)] += sign * int64(len(value))
 	}
 }
 
@@ -43,6 +46,7 @@ func overdraftLevelIn(letter string) uint32 {
 }
 
 // OverdraftBytes returns the size of the letters of a level, in the queue and in the outboxes.
-func (p *Pending) OverdraftBytes(level uint32) int64 {
-	return p.overdrafts[min(level, OverdraftLevelMax)]
+func (p *Pending) OverdraftBytes(level uint32) (queue, outboxes int64) {
+	level = min(level, OverdraftLevelMax)
+	return p.overdrafts.queue[level], p.overdrafts.outboxes[level]
 }

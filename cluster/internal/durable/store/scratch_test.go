@@ -178,6 +178,54 @@ func TestScratchFilesStayBoundedUnderConstantOverwriting(t *testing.T) {
 	}
 }
 
+func TestAnOldPendingFindsStatesThatHaveMoved(t *testing.T) {
+	table, _ := newTableOnDisk(t)
+	state := strings.Repeat("x", 100<<10)
+	for grain := range 60 {
+		putState(t, grain, state, table)
+	}
+	p := NewPending(table)
+	for grain := range 60 {
+		if grain%20 != 0 {
+			putState(t, grain, "", table)
+		}
+	}
+	table.Compact(t.Context())
+	for grain := 0; grain < 60; grain += 20 {
+		if got, err := p.State(keyOf(grain)).Read(); got != state || !p.IsStateCommitted(keyOf(grain)) {
+			t.Fatalf("grain %d has %d bytes: %v", grain, len(got), err)
+		}
+	}
+	if p.PutState(keyOf(0), "new"); p.IsStateCommitted(keyOf(0)) {
+		t.Error("a pending state counts as committed")
+	}
+}
+
+func TestARestoreMovesStatesOutAsItReadsThem(t *testing.T) {
+	plain := NewTable()
+	for grain := range 60 {
+		putState(t, grain, strings.Repeat("x", 100<<10), plain)
+	}
+	table, scratch := newTableOnDisk(t)
+	data := snapshotOf(t, plain)
+	var written int64
+	atEnd := readerFunc(func() { written = scratch.Size() })
+	if err := table.Restore(io.MultiReader(strings.NewReader(data), atEnd)); err != nil {
+		t.Fatal(err)
+	}
+	if written < int64(len(data))-2*stepBytes {
+		t.Errorf("only %d of %d bytes were written at the end of the snapshot", written, len(data))
+	}
+}
+
+// A readerFunc is an empty reader that calls itself.
+type readerFunc func()
+
+func (f readerFunc) Read([]byte) (int, error) {
+	f()
+	return 0, io.EOF
+}
+
 func TestACorruptedFileYieldsNoState(t *testing.T) {
 	for name, read := range map[string]func(*Table) error{
 		"a grain": func(table *Table) error {

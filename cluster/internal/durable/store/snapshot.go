@@ -25,6 +25,7 @@ func (t *Table) Snapshot() (raft.View, error) {
 	for _, f := range t.files {
 		f.acquire()
 	}
+	t.views.Add(1)
 	return &snapshot{t, t.rows.copy(), slices.Clone(t.files)}, nil
 }
 
@@ -40,6 +41,7 @@ func (s *snapshot) Release() {
 		f.release()
 	}
 	s.files = nil
+	s.table.views.Add(-1)
 }
 
 // WriteTo implements [raft.View].

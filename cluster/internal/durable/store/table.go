@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -42,6 +43,8 @@ type Table struct {
 
 	// appending is held during a write to the newest file, and is taken before mu.
 	appending locks.Mutex
+	// views counts the snapshots that are being written. They keep files that are all garbage.
+	views atomic.Int64
 	// isFailing is true if the last write failed. Guarded by appending.
 	isFailing bool
 
