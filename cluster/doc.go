@@ -237,7 +237,7 @@ package raftcluster
 //   - Overloaded durable grains: internal/durable/overload.go.
 //   - The deployment of the first durable kind: durable_rollout.go.
 //   - What "raftctl grains" sees: internal/durable/inspect.go.
-//   - What "raftctl grains" changes: internal/durable/mend.go.
+//   - What "raftctl grains" changes: internal/durable/repair.go.
 //   - The turns of durable grains before a handover: internal/durable/handover.go,
 //     internal/durable/own.go, internal/durable/chain.go, /internal/engine/dispatch/handover.go.
 //   - Calls and turns that the test kit fails: kit.go, internal/durable/kit.go.

@@ -92,7 +92,7 @@ func TestTheAuditFindsRepetitions(t *testing.T) {
 func runAudit(t *testing.T, seed uint64, faults int, tamper func(*wire.Request)) (violations []string) {
 	o := durableOptions
 	o.ReplaceAfter, o.Raft.TLS = 20*time.Second, "issued by the estate"
-	place := cmp.Or(*states, []string{"mixed", "memory", "disk"}[seed%3])
+	place := cmp.Or(*states, []string{"memory", "mixed", "disk"}[seed%3])
 	o.StatesOnDisk = place != "memory"
 	simulateWith(t, 3, o, func(e *estate) {
 		if choice := rand.New(rand.NewPCG(seed, 1)); place == "mixed" {
