@@ -230,8 +230,10 @@ package raftcluster
 //     internal/copies/leave.go, members.go.
 //   - The reminders of durable grains: internal/durable/reminders.go.
 //   - Which reminder runs next: internal/durable/queue.go, internal/durable/lanes.go.
-//   - The memory of reminders: internal/durable/memory.go.
-//   - The list of reminders: internal/durable/list.go.
+//   - The memory budget: internal/durable/memory.go, internal/durable/overdraft.go.
+//   - The stored rows, and states on disk: internal/durable/store/doc.go.
+//   - The active grains with states on disk: internal/durable/residents.go.
+//   - The list of durable grains: internal/durable/list.go.
 //   - Durable grains that cannot start: internal/durable/starts.go.
 //   - Durable grains that end their process: internal/durable/crashes.go.
 //   - Overloaded durable grains: internal/durable/overload.go.
@@ -239,5 +241,6 @@ package raftcluster
 //   - What "raftctl grains" sees: internal/durable/inspect.go.
 //   - What "raftctl grains" changes: internal/durable/repair.go.
 //   - The turns of durable grains before a handover: internal/durable/handover.go,
-//     internal/durable/own.go, internal/durable/chain.go, /internal/engine/dispatch/handover.go.
+//     internal/durable/own.go, internal/durable/chain/chain.go,
+//     /internal/engine/dispatch/handover.go.
 //   - Calls and turns that the test kit fails: kit.go, internal/durable/kit.go.
