@@ -17,10 +17,10 @@ import (
 const (
 	// tokensPerProcessor is above one, so that a few state machines that wait for a database
 	// between their writes do not slow the others down.
-	tokensPerProcessor = 4
+	tokensPerProcessor = 2
 	// tokenLease is the time after which a state machine loses its token, because it waits or
 	// hangs.
-	tokenLease = 20 * time.Millisecond
+	tokenLease = 100 * time.Millisecond
 )
 
 // cpuTokens is a semaphore: it contains an element for each token in use.

@@ -16,6 +16,8 @@ type slowVolume struct {
 	vfs.FS
 	mu             sync.Mutex
 	inflight, most volumeLoad // guarded by mu
+	// cache records the writes, which reach the volume only with a sync. It may be nil.
+	cache *slowVolume
 }
 
 type volumeLoad struct{ operations, bytes int }
@@ -45,7 +47,9 @@ type slowFile struct {
 }
 
 func (f *slowFile) WriteAt(p []byte, off int64) (int, error) {
-	f.unsynced += len(p)
+	if f.unsynced += len(p); f.volume.cache != nil {
+		f.volume.cache.serve(len(p))
+	}
 	return f.File.WriteAt(p, off)
 }
 
@@ -65,6 +69,25 @@ func newSlowDir(t *testing.T) (*Dir, *slowVolume) {
 	d := NewDir(volume, "/snapshots", 99, nil)
 	mustDo(t, d.Init())
 	return d, volume
+}
+
+func TestFewSnapshotsWriteIntoThePageCacheAtOnce(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		d, volume := newSlowDir(t)
+		volume.cache = &slowVolume{}
+		var members sync.WaitGroup
+		for range 12 {
+			members.Go(func() {
+				if _, err := writeSnapshot(d, 300<<10); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		members.Wait()
+		if got := volume.cache.most.operations; got != iobudget.OperationsMax {
+			t.Errorf("got %d writes at once, want %d", got, iobudget.OperationsMax)
+		}
+	})
 }
 
 func TestManySnapshotsLoadTheVolumeLikeOne(t *testing.T) {

@@ -43,6 +43,9 @@ type Dir struct {
 	// Writes is the I/O budget for syncing and verifying new snapshots. The store also uses it for
 	// the syncs of its scratch files.
 	Writes *iobudget.Budget
+	// copies bounds the writes into the page cache. Each occupies a thread in the kernel, and a
+	// hundred of them would leave the members' own threads little CPU time.
+	copies *iobudget.Budget
 	// syncBytes is iobudget.BytesMax, or less in a test.
 	syncBytes int64
 }
@@ -59,6 +62,7 @@ func NewDir(fs vfs.FS, dir string, storeID uint64, onFailure func(error)) *Dir {
 	return &Dir{
 		fs: fs, dir: dir, storeID: storeID, onFailure: onFailure, Random: rand.Uint64,
 		syncBytes: iobudget.BytesMax, Writes: iobudget.New(), Reads: iobudget.New(),
+		copies: iobudget.New(),
 	}
 }
 

@@ -87,8 +87,10 @@ func (w *writer) write(b []byte) {
 			return fmt.Errorf("%w, except for the reserve of the log", syscall.ENOSPC)
 		}
 		return w.dir.retry(func() error {
-			_, err := w.file.WriteAt(b, w.offset)
-			return err
+			return w.dir.copies.Run(0, func() error {
+				_, err := w.file.WriteAt(b, w.offset)
+				return err
+			})
 		})
 	})
 	w.offset += int64(len(b))
