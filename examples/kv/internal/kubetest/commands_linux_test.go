@@ -78,7 +78,7 @@ func TestTheCommandsOfTheManifests(t *testing.T) {
 func (u *user) expectKnownFlags() {
 	calls := regexp.MustCompile(`\braftctl ([^;)\n]+)`)
 	expanded := strings.NewReplacer("\\\n", "", "$same", "--without DIVERGED",
-		"$(printf %s.kv:7001, $pods)", "kv-3.kv:7001")
+		"$excepted", "--except kv", "$(printf %s.kv:7001, $pods)", "kv-3.kv:7001")
 	for _, script := range blocks(u.t, "kubernetes.md", "kubernetes") {
 		script = expanded.Replace(script)
 		for _, call := range calls.FindAllStringSubmatch(script, -1) {
