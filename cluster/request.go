@@ -58,8 +58,9 @@ const backoffMin, backoffMax = time.Millisecond, 50 * time.Millisecond
 // counts from the start of the request, or from the last join if that is later.
 const kindPatience = 500 * time.Millisecond
 
-// A request is a call of a grain. It is retried only while it is certain that no grain has seen it.
-// One goroutine at a time uses it.
+// A request is a call of a grain. For an ordinary grain, it is retried only while it is certain
+// that no grain has seen it. For a durable grain, [durable.Call] also repeats unanswered attempts,
+// and the leader recognizes the duplicates. One goroutine at a time uses a request.
 type request struct {
 	provider        *Provider
 	router          *router

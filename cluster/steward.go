@@ -16,8 +16,8 @@ import (
 const leasesUntilForgotten = 10
 
 // A steward ends the leases of silent processes, and removes their members. It runs in each
-// process, but acts only while the local member leads. Its commands are safe even if the member has
-// lost the leadership meanwhile.
+// process. Except for withdrawSite, it acts only while the local member leads. Its commands are
+// safe even if the member has lost the leadership meanwhile.
 type steward struct {
 	group   *group
 	router  *router

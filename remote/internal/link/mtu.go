@@ -43,8 +43,9 @@ func (c *conn) recordFrame(bytes int) {
 	}
 }
 
-// largestFrame returns the largest frame written so far. Until there is a large frame, it returns
-// size zero and the time of the handshake.
+// largestFrame returns the first frame of the largest size written so far, with sizes capped at
+// jumboFrameBytes. Until a frame exceeds safeFrameBytes, it returns size zero and the time of the
+// handshake.
 func (c *conn) largestFrame() largestFrame {
 	if f := c.largest.Load(); f != nil {
 		return *f
