@@ -79,7 +79,8 @@ func TestABacklogThatFillsTheBudgetDrains(t *testing.T) {
 				for _, receivers := range p.fanOut {
 					want *= receivers
 				}
-				for began := time.Now(); e.call("total", "").Balance < want; time.Sleep(10 * time.Second) {
+				began := time.Now()
+				for ; e.call("total", "").Balance < want; time.Sleep(10 * time.Second) {
 					stored := e.machines[0].node.provider.Status(e.Context()).StoredBytes
 					if stored > 8*budget || time.Since(began) > 20*time.Minute {
 						e.Fatalf("got %v of %d, with %d bytes", e.call("total", ""), want, stored)

@@ -51,7 +51,8 @@ func TestStatesOnDiskExceedTheMemoryAndOutlastRestarts(t *testing.T) {
 		e.limitMemory(m, limit)
 		e.growAccounts(count)
 		s := m.node.provider.Status(e.Context())
-		if s.ScratchBytes < count*largeStateBytes || s.StoredBytes > limit/16 || len(s.Problems) > 0 {
+		if s.ScratchBytes < count*largeStateBytes || s.StoredBytes > limit/16 ||
+			len(s.Problems) > 0 {
 			e.Errorf("got %+v, want the states in files", s)
 		}
 		e.crash(m)
@@ -139,7 +140,8 @@ func TestChainsOfCallsThatFillTheMemoryFinish(t *testing.T) {
 		e.limitMemory(e.machines[0], 8<<20)
 		n := e.machines[0].node
 		call := func(account int) {
-			if _, err := n.call(fmt.Sprint(account), "", cluster.WithTimeout(10*time.Second)); err != nil {
+			soon := cluster.WithTimeout(10 * time.Second)
+			if _, err := n.call(fmt.Sprint(account), "", soon); err != nil {
 				e.Error(err)
 			}
 		}
@@ -251,7 +253,8 @@ func TestAReplicaWithCorruptedScratchFilesHealsAndFailsNoCall(t *testing.T) {
 			}
 			e.expectLargeAccounts(count, 0)
 			e.awaitHealth()
-			if now := leader.scratchFiles(); len(now) == 0 || fmt.Sprint(now) == fmt.Sprint(corrupted) {
+			now := leader.scratchFiles()
+			if len(now) == 0 || fmt.Sprint(now) == fmt.Sprint(corrupted) {
 				e.Errorf("got the files %v, want new ones", now)
 			}
 		})
@@ -294,7 +297,8 @@ func TestShutdownGivesUpOnACopyThatCannotCatchUp(t *testing.T) {
 				return
 			default:
 			}
-			if _, _ = leader.node.call("sender", "tell 1 add 1"); time.Since(began) > 30*time.Second {
+			_, _ = leader.node.call("sender", "tell 1 add 1")
+			if time.Since(began) > 30*time.Second {
 				e.Error("Shutdown still waits")
 				successor.SetLink(simtest.Link{})
 				<-ended

@@ -63,7 +63,9 @@ func (r *reader) handle(ctx actor.Context, e *Event) {
 var member = raftclustertest.Durable(append(Kinds(),
 	cluster.NewKind("Reader", actor.PropsFromProducer(func() actor.Actor { return &reader{} })))...)
 
-func client(_ context.Context, s *actor.ActorSystem, o raftactor.Options) (*cluster.Cluster, error) {
+func client(
+	_ context.Context, s *actor.ActorSystem, o raftactor.Options,
+) (*cluster.Cluster, error) {
 	provider, err := raftcluster.New(raftcluster.Options{Raft: o})
 	if err != nil {
 		return nil, err
@@ -97,7 +99,8 @@ func (u user) publish(bytes int) error {
 	for proto.Size(body) > bytes {
 		body.Value = body.Value[1:]
 	}
-	_, err := u.client.Request(u.topic, "Topic", &Event{Body: body}, cluster.WithTimeout(time.Minute))
+	_, err := u.client.Request(u.topic, "Topic", &Event{Body: body},
+		cluster.WithTimeout(time.Minute))
 	return err
 }
 
@@ -208,7 +211,8 @@ func TestALargeEventAndALongNameAreRefused(t *testing.T) {
 		longName := wrapperspb.String(strings.Repeat("t", NameBytesMax+1))
 		_, nameErr := u.client.Request("ann", "Reader", longName)
 		for _, err := range []error{u.publish(BodyBytesMax + 1), nameErr} {
-			if !errors.Is(err, raftcluster.ErrDiscarded) || !strings.Contains(err.Error(), "limit") {
+			if !errors.Is(err, raftcluster.ErrDiscarded) ||
+				!strings.Contains(err.Error(), "limit") {
 				t.Errorf("got %v, want a refusal that names the limit", err)
 			}
 		}
