@@ -77,14 +77,14 @@ func (t *Table) compactSome(isDue func(*Table) bool) bool {
 	if t.read(data, true, places...) != nil {
 		return false
 	}
-	states, moves := data[:0], make([]move, len(places))
+	states, moves := data[:0], make([]row, len(places))
 	for k, p := range places {
 		states = append(states, data[p.offset-first.offset:][:p.size]...)
-		moves[k] = move{p.key, value{place: p}}
+		moves[k] = row{p.key, value{place: p}}
 	}
 	// The step may use the reserve only if it leads to free space, and no snapshot needs the
 	// reserve.
-	if t.append(moves, states, t.views.Load() == 0) == nil {
+	if t.move(moves, states, t.views.Load() == 0) == nil {
 		return true
 	}
 	t.mu.Lock()
@@ -133,18 +133,18 @@ func (t *Table) moveOutRemaining(ctx context.Context) {
 	if t.Counts().movableBytes < stepBytes || t.scratch == nil {
 		return
 	}
-	var moves []move
+	var moves []row
 	bytes := 0
 	for key, text := range t.copy().scan(stateRow, "") {
-		if m := (move{key, value{text: text}}); isMovable(key, m.from) {
-			moves, bytes = append(moves, m), bytes+len(text)
+		if r := (row{key, value{text: text}}); r.isMovable() {
+			moves, bytes = append(moves, r), bytes+len(text)
 		}
 		if bytes >= stepBytes {
-			if ctx.Err() != nil || t.moveOut(moves, false) != nil {
+			if ctx.Err() != nil || t.move(moves, textsOf(moves), false) != nil {
 				return
 			}
 			moves, bytes = moves[:0], 0
 		}
 	}
-	_ = t.moveOut(moves, false) // the next call tries again
+	_ = t.move(moves, textsOf(moves), false) // the next call tries again
 }

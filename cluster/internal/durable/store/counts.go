@@ -37,7 +37,7 @@ func (c *Counts) add(key string, v value, sign int64) {
 	if v.place != nil {
 		c.MemoryBytes += sign * placeMemoryBytes
 		c.OnDiskBytes += sign * int64(v.size())
-	} else if isMovable(key, v) {
+	} else if (row{key, v}).isMovable() {
 		c.movableBytes += sign * int64(v.size())
 	}
 	c.overdrafts.add(key, v.text, sign)

@@ -120,33 +120,62 @@ func (t *Table) sealIfFull() {
 	}
 }
 
-// A move takes the state of a row to the newest file, unless the row has changed meanwhile.
-type move struct {
-	key  string
-	from value
+// A row is a key with its value.
+type row struct {
+	key string
+	value
 }
 
-func isMovable(key string, v value) bool {
-	return len(v.text) >= movedBytesMin && isStateKey(key)
-}
+// isMovable reports whether the row has a state in memory that belongs in a scratch file.
+func (r row) isMovable() bool { return len(r.text) >= movedBytesMin && isStateKey(r.key) }
 
-// moveOut moves states from memory to the newest file. If that fails, they stay in memory.
-func (t *Table) moveOut(moves []move, isUrgent bool) error {
+// textsOf concatenates the texts of some rows.
+func textsOf(rows []row) []byte {
 	bytes := 0
-	for _, m := range moves {
-		bytes += len(m.from.text)
+	for _, r := range rows {
+		bytes += len(r.text)
 	}
-	states := make([]byte, 0, bytes)
-	for _, m := range moves {
-		states = append(states, m.from.text...)
+	texts := make([]byte, 0, bytes)
+	for _, r := range rows {
+		texts = append(texts, r.text...)
 	}
-	return t.append(moves, states, isUrgent)
+	return texts
 }
 
-// append writes the concatenated states of some moves, and updates their rows.
-func (t *Table) append(moves []move, states []byte, isUrgent bool) error {
-	if len(moves) == 0 {
-		return nil
+// setOnDisk appends the movable states of some rows to the newest file, and then sets all the rows
+// at once. After an error, it has set none.
+//
+// The states must not enter the tree even for a moment. A split leaves old copies of its rows in a
+// node's array, and these would keep up to half of the states in memory.
+func (t *Table) setOnDisk(rows []row, isUrgent bool) error {
+	movable := slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return !r.isMovable() })
+	return t.append(movable, textsOf(movable), isUrgent, func(places []*place) {
+		for _, r := range rows {
+			if r.isMovable() {
+				r.value, places = value{place: places[0]}, places[1:]
+			}
+			t.setValue(r.key, r.value)
+		}
+	})
+}
+
+// move appends the concatenated states of some rows to the newest file. It points each row at its
+// new place, unless the row has changed meanwhile.
+func (t *Table) move(rows []row, states []byte, isUrgent bool) error {
+	return t.append(rows, states, isUrgent, func(places []*place) {
+		for k, r := range rows {
+			if t.rows.value(r.key) == r.value {
+				t.setValue(r.key, value{place: places[k]})
+			}
+		}
+	})
+}
+
+// append writes the concatenated states of some rows to the newest file. If that succeeds, it calls
+// install with their places, while it holds mu.
+func (t *Table) append(rows []row, states []byte, isUrgent bool, install func([]*place)) error {
+	if len(rows) == 0 {
+		return t.addPlaces(nil, install)
 	}
 	t.appending.Lock()
 	defer t.appending.Unlock()
@@ -163,16 +192,15 @@ func (t *Table) append(moves []move, states []byte, isUrgent bool) error {
 		return err
 	}
 	t.isFailing = false
-	places := make([]*place, len(moves))
-	for k, m := range moves {
-		state := states[:m.from.size()]
+	places := make([]*place, len(rows))
+	for k, r := range rows {
+		state := states[:r.size()]
 		places[k] = &place{
-			key: m.key, file: f, size: uint32(len(state)), sum: crc32.Checksum(state, castagnoli),
+			key: r.key, file: f, size: uint32(len(state)), sum: crc32.Checksum(state, castagnoli),
 		}
 		states = states[len(state):]
 	}
-	t.install(f, moves, places)
-	return nil
+	return t.addPlaces(places, install)
 }
 
 // acquireNewest returns the file to append to. The caller holds appending.
@@ -203,23 +231,21 @@ func (t *Table) acquireNewest() (*file, error) {
 	return f, nil
 }
 
-// install records states that were just appended to f, and points their rows at them, unless a row
-// has changed meanwhile.
-func (t *Table) install(f *file, moves []move, places []*place) {
+// addPlaces adds the places of states that were just appended to their file, and calls install.
+func (t *Table) addPlaces(places []*place, install func([]*place)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.isClosed {
-		return
+		return errClosed
 	}
-	for k, p := range places {
-		p.offset = f.size
+	for _, p := range places {
+		f := p.file
+		p.offset, f.places = f.size, append(f.places, p)
 		f.size, t.fileBytes = f.size+int64(p.size), t.fileBytes+int64(p.size)
-		if t.rows.value(p.key) == moves[k].from {
-			f.places = append(f.places, p)
-			t.setValue(p.key, value{place: p})
-		}
 	}
+	install(places)
 	t.updateClaim()
+	return nil
 }
 
 // read fills data from the file, starting at the offset of places[0], and verifies the checksums of

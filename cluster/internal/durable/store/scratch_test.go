@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -23,6 +24,8 @@ type fakeScratch struct {
 	files         map[*fakeFile]bool
 	size, claimed int64
 	isFull        bool
+	// isForgetful: the files keep no data, and must not be read.
+	isForgetful bool
 	// beforeRead may be nil.
 	beforeRead func(offset int64)
 }
@@ -60,7 +63,9 @@ func (f *fakeFile) Append(data []byte, _ bool) error {
 	if f.isFull {
 		return syscall.ENOSPC
 	}
-	f.data, f.size = append(f.data, data...), f.size+int64(len(data))
+	if !f.isForgetful {
+		f.data, f.size = append(f.data, data...), f.size+int64(len(data))
+	}
 	return nil
 }
 
@@ -216,6 +221,44 @@ func TestARestoreMovesStatesOutAsItReadsThem(t *testing.T) {
 	if written < int64(len(data))-2*stepBytes {
 		t.Errorf("only %d of %d bytes were written at the end of the snapshot", written, len(data))
 	}
+}
+
+func TestStatesOnDiskLeaveNoCopyInMemory(t *testing.T) {
+	const grains, perCommand, stateBytes = 2000, 25, 10 << 10
+	plain, state := NewTable(), strings.Repeat("x", stateBytes)
+	write := func(table *Table) {
+		for first := 0; first < grains; first += perCommand {
+			command := []byte(writeCommand)
+			for grain := first; grain < first+perCommand; grain++ {
+				command = appendText(appendText(command, keyOf(grains+grain).key), state)
+			}
+			apply(t, table, 1, string(command))
+		}
+	}
+	write(plain)
+	snapshot := snapshotOf(t, plain)
+	restore := func(table *Table) {
+		if err := table.Restore(strings.NewReader(snapshot)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, fill := range map[string]func(*Table){"commands": write, "a snapshot": restore} {
+		table, scratch := newTableOnDisk(t)
+		scratch.isForgetful = true
+		before := liveHeapBytes()
+		fill(table)
+		if growth := liveHeapBytes() - before; growth > grains*stateBytes/20 {
+			t.Errorf("%s: %d bytes of states keep %d in memory", name, grains*stateBytes, growth)
+		}
+	}
+	runtime.KeepAlive(restore)
+}
+
+func liveHeapBytes() int64 {
+	runtime.GC()
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
 }
 
 // A readerFunc is an empty reader that calls itself.

@@ -95,14 +95,15 @@ func (t *Table) Restore(state io.Reader) error {
 // load fills a new table that no other goroutine uses yet. It fails if states cannot be written to
 // the scratch files, because they may not fit into memory.
 func (t *Table) load(r *bufio.Reader) error {
-	var moves []move
-	for {
+	var movable []row
+	movableBytes := 0
+	for count := 1; ; count++ {
 		_, end := r.Peek(1)
-		if t.scratch != nil && (end == io.EOF || t.counts.movableBytes >= stepBytes) {
-			if err := t.moveOut(moves, true); err != nil {
+		if end == io.EOF || movableBytes >= stepBytes {
+			if err := t.setOnDisk(movable, true); err != nil {
 				return fmt.Errorf("writing the states of durable grains to the volume: %w", err)
 			}
-			moves = moves[:0]
+			movable, movableBytes = nil, 0
 		}
 		if end == io.EOF {
 			return nil
@@ -110,12 +111,13 @@ func (t *Table) load(r *bufio.Reader) error {
 		key, keyErr := readText(r)
 		text, textErr := readText(r)
 		if err := errors.Join(keyErr, textErr); err != nil {
-			return fmt.Errorf("reading row %d of a partition: %w", t.rows.tree.Len()+1, err)
+			return fmt.Errorf("reading row %d of a partition: %w", count, err)
 		}
-		v := value{text: text}
-		t.rows.tree.Load(key, v)
-		if t.counts.add(key, v, 1); t.scratch != nil && isMovable(key, v) {
-			moves = append(moves, move{key, v})
+		if next := (row{key, value{text: text}}); t.scratch != nil && next.isMovable() {
+			movable, movableBytes = append(movable, next), movableBytes+len(text)
+		} else {
+			t.rows.tree.Load(key, next.value)
+			t.counts.add(key, next.value, 1)
 		}
 	}
 }

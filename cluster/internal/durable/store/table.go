@@ -71,35 +71,60 @@ func NewTable() *Table {
 
 // Apply implements [raft.Machine].
 func (t *Table) Apply(c raft.Command) ([]byte, error) {
-	result, moves := t.apply(c)
-	if t.scratch != nil {
-		_ = t.moveOut(moves, false) // Compact tries again
-		t.keepUp()
-	}
-	return result, nil
-}
-
-// apply applies a command, and also returns the new states that should move to a file.
-func (t *Table) apply(c raft.Command) (result []byte, moves []move) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	now := uint64(c.Time.UnixNano())
 	if duration, ok := bytes.CutPrefix(c.Data, []byte(holdCommand)); ok {
 		return t.hold(now, string(duration)), nil
 	}
 	if batch, ok := bytes.CutPrefix(c.Data, []byte(writeCommand)); ok {
-		moves = t.write(batch)
+		t.write(batch)
 	} else if string(c.Data) == beginCommand {
-		t.set(epochRow, number(uint64(c.Index)))
+		t.setInMemory(row{epochRow, value{text: number(uint64(c.Index))}})
 	} else {
 		return nil, nil
 	}
-	return []byte(t.rows.get(epochRow) + number(now)), moves
+	return []byte(t.get(epochRow) + number(now)), nil
 }
 
-// set is called with mu held, as the next three methods are.
-func (t *Table) set(key, text string) { t.setValue(key, value{text: text}) }
+// write applies a batch, unless the batch belongs to an earlier epoch.
+func (t *Table) write(batch []byte) {
+	batch, isCurrent := bytes.CutPrefix(batch, []byte(t.get(epochRow)))
+	if !isCurrent {
+		return
+	}
+	rows := rowsIn(batch)
+	if t.scratch == nil {
+		t.setInMemory(rows...)
+		return
+	}
+	if t.setOnDisk(rows, false) != nil {
+		t.setInMemory(rows...) // Compact moves the states later
+	}
+	t.keepUp()
+}
 
+// rowsIn decodes a batch, up to its first incomplete row.
+func rowsIn(batch []byte) (rows []row) {
+	for len(batch) > 0 {
+		key, rest, _ := cutText(batch)
+		text, rest, ok := cutText(rest)
+		if !ok {
+			break
+		}
+		rows, batch = append(rows, row{string(key), value{text: string(text)}}), rest
+	}
+	return rows
+}
+
+func (t *Table) setInMemory(rows ...row) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range rows {
+		t.setValue(r.key, r.value)
+	}
+	t.updateClaim()
+}
+
+// setValue is called with mu held.
 func (t *Table) setValue(key string, v value) {
 	former := t.rows.set(key, v)
 	t.counts.add(key, former, -1)
@@ -113,24 +138,6 @@ func (t *Table) setValue(key string, v value) {
 	}
 }
 
-func (t *Table) write(batch []byte) (moves []move) {
-	batch, isCurrent := bytes.CutPrefix(batch, []byte(t.rows.get(epochRow)))
-	for isCurrent && len(batch) > 0 {
-		key, rest, _ := cutText(batch)
-		text, rest, ok := cutText(rest)
-		if !ok {
-			break
-		}
-		m := move{string(key), value{text: string(text)}}
-		if t.setValue(m.key, m.from); t.scratch != nil && isMovable(m.key, m.from) {
-			moves = append(moves, m)
-		}
-		batch = rest
-	}
-	t.updateClaim()
-	return moves
-}
-
 // hold makes the partition reject mail for duration, in milliseconds. Its result contains the
 // highest number received from each partition, so a backup can tell whether mail was accepted
 // between two holds.
@@ -139,7 +146,9 @@ func (t *Table) hold(now uint64, duration string) []byte {
 	if err != nil {
 		return nil
 	}
-	t.set(holdRow, number(now+milliseconds*uint64(time.Millisecond)))
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.setValue(holdRow, value{text: number(now + milliseconds*uint64(time.Millisecond))})
 	result := []byte(holdCommand)
 	for key, value := range t.rows.scan(receivedRow, "") {
 		result = append(append(result, key...), value...)
