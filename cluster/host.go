@@ -26,8 +26,8 @@ type host struct {
 	chains     *chain.Tracker
 	// changed wakes run.
 	changed chan struct{}
-	// lastRejection is the instant at which the host last rejected a message: a probe, or a request
-	// from a caller with an outdated view.
+	// lastRejection is the instant at which the host last rejected a message: a probe, a request from
+	// a caller with an outdated view, or a request for a grain that fails to start.
 	lastRejection atomic.Int64
 	// isContacted is set by each message from another process.
 	isContacted atomic.Bool
@@ -169,8 +169,9 @@ func (h *host) onStopped(s *ownedShard, a *activation, why purpose) {
 	h.onProgress(s)
 }
 
-// announce publishes on all members that a grain has stopped, as Proto.Cluster's disthash lookup
-// does.
+// announce publishes an event about a stopped grain, as Proto.Cluster's disthash lookup does. The
+// event goes to this process, and to every other process whose lease is neither suspected nor
+// ended.
 func (h *host) announce(event *cluster.ActivationTerminated) {
 	system := h.cluster.ActorSystem
 	for _, p := range h.router.current().Processes {

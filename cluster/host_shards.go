@@ -39,7 +39,8 @@ func (h *host) reset() {
 }
 
 // reconcile updates h.shards to the shards that the state assigns to this process's lease. It
-// visits only the kinds that differ from the former state. The caller holds mu.
+// visits only the kinds that differ from the former state, or all kinds if minEpoch has changed.
+// The caller holds mu.
 func (h *host) reconcile(former *state) {
 	if !h.lease.isValid() {
 		h.dropShards()

@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	// surveyPause is the time between two surveys. An empty founder waits ten times as long for an
-	// existing cluster to contact it.
+	// surveyPause is the time between two surveys. An empty founder waits four election timeouts for
+	// an existing cluster to contact it, which by default is ten times as long.
 	surveyPause = 200 * time.Millisecond
-	// founderIDMax is the highest ID that certainly belongs to a founder. Members that join get
-	// higher IDs.
+	// founderIDMax is the highest ID that the lookout assumes to belong to a founder. A member that
+	// joins without an ID in its options gets a higher ID.
 	founderIDMax = 3
 )
 

@@ -47,7 +47,8 @@ func (p *Provider) openMember(join string) error {
 }
 
 // runMember runs the member until the provider stops, and replaces it with an empty one whenever
-// its data is obsolete. That loses nothing of value, because the group stores only leases.
+// its data is obsolete. That loses no grain's data: the group stores only leases, the owners of
+// shards, and the catalog of partitions, which the processes fill again.
 func (p *Provider) runMember() {
 	hasStoppedInOrder := p.notes().take(stopNote)
 	for {

@@ -236,7 +236,7 @@ func (p *Provider) connect() error {
 	return err
 }
 
-// group returns the current group. It is nil until opened is closed.
+// group returns the current group, or nil before the group is first opened.
 func (p *Provider) group() *group { return p.current.Load() }
 
 // follow watches the group, and passes each new state to the host and the router.

@@ -116,7 +116,7 @@ func (r *request) do() (any, error) {
 }
 
 // send waits until the grain's shard has an owner that answers probes, and sends the message to
-// that owner.
+// that owner. For a durable grain, it calls beginDurable instead.
 func (r *request) send() error {
 	if !utf8.ValidString(r.identity) { // remoting would drop the whole batch
 		return r.fail(ErrNotDelivered, errors.New("the identity is invalid UTF-8"))

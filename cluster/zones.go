@@ -123,9 +123,10 @@ func nextVoteChange(seats []seat, fewest int) (_ seat, isDue bool) {
 	return seat{}, false
 }
 
-// chooseVoters returns the largest set of voters that keeps its quorum if any one zone is lost. It
-// prefers earlier seats. If that set would be smaller than fewest, it ignores the zones: it returns
-// five or three seats, and never fewer than the current voters.
+// chooseVoters returns the largest set of up to five voters that keeps its quorum if any one zone
+// is lost. It prefers earlier seats, and keeps five or more current voters if they already survive
+// that loss. If the set would be smaller than fewest, it ignores the zones: it returns five or
+// three seats if there are that many, and never fewer than the current voters.
 func chooseVoters(seats []seat, fewest int) []seat {
 	voters := slices.DeleteFunc(slices.Clone(seats), func(s seat) bool { return !s.isVoter })
 	if len(voters) >= votersMax && len(vitalZones(voters)) == 0 {

@@ -89,7 +89,8 @@ func (t *Transport) checkRoom(c *conn) error {
 }
 
 // checkRoomLocked returns an error if an incoming connection would exceed the limit for members or
-// clients, or if a system with the same name is already connected from a different address.
+// clients, or if a system with the same name is already connected from a different address, which
+// only IsNameShared allows.
 func (t *Transport) checkRoomLocked(c *conn) error {
 	if c.isDialed {
 		return nil

@@ -74,10 +74,11 @@ func (p *peer) setUnreachable(reason error) {
 	}
 }
 
-// Each deployment stops and starts all processes, so a peer's absence deserves a warning only if it
-// lasts for absenceMax, or if there have been absencesMax absences in a row, each beginning within
-// twice absenceMax of the previous one. A release and its rollback, each with a canary, stay below
-// that number.
+// Each deployment stops and starts all processes, so a peer that is unreachable for a short time is
+// normal. Its absence is logged as a warning only in three cases: a reachable peer has timed out
+// instead of closing its port; the absence lasts for absenceMax; or there have been absencesMax
+// absences in a row, each beginning within twice absenceMax of the previous one. A release and its
+// rollback, each with a canary, stay below that number.
 const (
 	absenceMax  = 30 * time.Second
 	absencesMax = 5

@@ -52,8 +52,9 @@ func (o *outbound) dialLocked() bool {
 	return o.running
 }
 
-// onReturn is called when the peer has just dialed this system. It ends the backoff after attempts
-// that found no process. Otherwise the replies to the peer's first requests would be dropped.
+// onReturn is called when the peer has just dialed this system, which proves that it is running. It
+// ends the backoff after attempts that found no process, timed out, or failed in the name lookup.
+// Otherwise the replies to the peer's first requests would be dropped.
 func (p *peer) onReturn() {
 	p.lookups.endPause()
 	for kind := range p.outbound {

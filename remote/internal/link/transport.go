@@ -65,7 +65,8 @@ type Security interface {
 // All methods are safe for concurrent use. The locks are taken in this order: Transport, peer,
 // outbound, queue. A member's inbox is called with that member's lock held.
 type Transport struct {
-	// Watches are the watches that other systems have on the local raft actors.
+	// Watches records the watches on local raft actors that come from other systems, or that use a
+	// different PID than the registry's (see localActor).
 	Watches *watches.Table
 
 	cfg     Config
@@ -187,8 +188,8 @@ func (t *Transport) Close(ctx context.Context) {
 	}
 }
 
-// addConn adds a connection. If the other system has dialed a connection of the same kind before,
-// that connection must be broken, and is closed.
+// addConn adds a connection. If the other system has dialed a connection of the same kind for its
+// members before, that connection must be broken, and is closed.
 func (t *Transport) addConn(c *conn) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

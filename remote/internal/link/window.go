@@ -11,10 +11,11 @@ import (
 // groups share a connection, the writer therefore adds marks to their bulk traffic (the floods),
 // and the other system echoes the marks.
 //
-// An echo is late if it takes much longer than the round trip that TCP measures. Neither a router's
-// queue nor a retransmission makes all echoes late, so on a direct route TCP alone limits the bytes
-// in flight. If all echoes are late for a while, a window limits the unconfirmed bytes of the
-// floods. Timely echoes widen it again, as in TCP's slow start.
+// An echo is late if it takes much longer than both TCP's round trip and the fastest exchange with
+// the other system so far. Neither a router's queue nor a retransmission makes all echoes late, so
+// on a direct route TCP alone limits the bytes in flight. If all echoes are late for a while, a
+// window limits the unconfirmed bytes of the floods. Timely echoes widen it again, as in TCP's slow
+// start.
 const (
 	// An echo is timely if it arrives within timelyRoundTrips round trips plus timelySlack.
 	timelyRoundTrips, timelySlack = 4, 50 * time.Millisecond
