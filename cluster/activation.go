@@ -151,7 +151,7 @@ func textOf(reason any) string {
 	return strings.ToValidUTF8(text[:min(len(text), causeBytesMax)], "\uFFFD")
 }
 
-// cause returns the text of the failure, or "".
+// cause returns the reason why the grain's last start or restart has failed, or "".
 func (a *activation) cause() string {
 	if text := a.failure.Load(); text != nil {
 		return *text
@@ -179,7 +179,7 @@ func (a *activation) spawn() (err error) {
 	var isTaken atomic.Bool
 	props := kind.Props.Clone(
 		actor.WithMailbox(func() actor.Mailbox {
-			if isTaken.Swap(true) { // a routee is asking: only the first actor gets the gate
+			if isTaken.Swap(true) { // a router's routee: only the first actor gets the gate
 				return newMailbox(kind.Props)
 			}
 			return g
@@ -220,7 +220,8 @@ func (a *activation) countAnswers(next actor.SenderFunc) actor.SenderFunc {
 	return func(ctx actor.SenderContext, target *actor.PID, envelope *actor.MessageEnvelope) {
 		caller := envelope.Sender
 		if caller == nil && len(envelope.Header) == 0 {
-			// The envelope exists only for middleware, and would hide NotInfluenceReceiveTimeout.
+			// Proto.Actor has created this envelope only for the middleware. Send the bare message, because
+			// the envelope would hide NotInfluenceReceiveTimeout.
 			a.plain.Send(target, envelope.Message)
 		} else {
 			next(ctx, target, envelope)
@@ -228,7 +229,7 @@ func (a *activation) countAnswers(next actor.SenderFunc) actor.SenderFunc {
 		if isRouter(target) {
 			a.unanswered.remove(target)
 		} else if isRouter(caller) && !strings.HasPrefix(target.GetId(), a.name) {
-			a.unanswered.remove(caller) // another actor answers
+			a.unanswered.remove(caller) // forwarded: an actor outside the grain answers
 		}
 	}
 }
@@ -250,7 +251,8 @@ func (a *activation) awaitPID() *actor.PID {
 	return a.pid
 }
 
-// post delivers a request or a drainSignal, in order.
+// post delivers a request or a drainSignal to the grain. Until the grain has started, it buffers
+// them in order.
 func (a *activation) post(message any) {
 	if isAwaited(message) {
 		a.awaitedRequests.Add(1)
@@ -295,7 +297,7 @@ func (a *activation) drain(m move) {
 	go a.post(drainSignal{m})
 }
 
-// revoke stops the grain. No further message starts in it.
+// revoke stops the grain without waiting for its queued messages. No further message starts in it.
 func (a *activation) revoke() {
 	if !a.isRevoked.Swap(true) {
 		a.drain(move{})

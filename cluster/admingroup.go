@@ -38,8 +38,9 @@ func (a adminGroup) MemberStatus(ctx context.Context, id uint64) (*raft.Status, 
 	return a.provider.group().MemberStatus(ctx, id)
 }
 
-// Health returns the member's health. It also reports the process as not ready if it cannot get
-// grains, or while stopping another process could cost a quorum. A rolling deployment then waits.
+// Health returns the member's health. It also reports the process as not ready if it cannot run or
+// call grains, or while stopping another process could cost a quorum. A rolling deployment then
+// waits.
 func (a adminGroup) Health(ctx context.Context) error {
 	p := a.provider
 	err := p.group().Health(ctx)

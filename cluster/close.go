@@ -58,10 +58,11 @@ import (
 //
 // Close also moves the replicas of this process to other processes. It waits while their data is
 // being transferred, which takes as long as their size requires. If nothing advances for
-// DrainTimeout, the process stops with its replicas, and logs a warning. With too few other
-// processes, it keeps them at once, and logs that at Info. Wait until the status shows three
-// replicas before you stop the next process. If stopping would cost a partition its quorum, and the
-// other processes can prevent that, Close waits for ReplaceAfter instead.
+// DrainTimeout, the process stops with its replicas, and logs a warning. If there are too few other
+// processes to take the replicas, it stops without waiting, and logs that at Info. Wait until the
+// status shows three replicas before you stop the next process. If stopping would cost a partition
+// its quorum, and the other processes can prevent that, Close waits for ReplaceAfter instead of
+// DrainTimeout.
 func (p *Provider) Close(ctx context.Context) error {
 	p.closing.Do(func() {
 		go func() {
@@ -174,7 +175,7 @@ func (p *Provider) leave(held *lease) {
 	if _, err := propose(ctx, g, timeout, command{Op: opLeave, Lease: held.id}); err != nil {
 		return
 	}
-	poll(timeout, func() bool { // the leader removes members, one at a time
+	poll(timeout, func() bool { // wait for the leader, which removes one member at a time
 		status, err := g.Status(ctx)
 		if err != nil || isRemoved(status) {
 			return true

@@ -59,9 +59,9 @@
 //
 // A version without any durable kind runs no replicas. In a rollback to such a version, the outage
 // of a grain begins when its partition loses its quorum, and ends when the last partition has
-// stopped. Shutdown(true) gathers all partitions on the last three processes, so they stop
-// together. If you deploy the kind again later, the older processes serve it as an ordinary kind
-// until a partition has its quorum again.
+// stopped. If the processes stop with Shutdown(true), all partitions move to the last three
+// processes, and therefore stop together. If you deploy the kind again later, the older processes
+// serve it as an ordinary kind until a partition has its quorum again.
 //
 // # Unknown fields in a state
 //
@@ -90,10 +90,10 @@
 // fails to start. This also affects unrelated fields, for example if you remove Account.Note and
 // later add Address.Note. Declare the old field again, or give the new one a different name.
 //
-// A move gets only a warning, even with StrictFields, if the new field has omitempty or omitzero,
-// is behind a nil pointer, or comes from a removed struct. A move is not noticed at all if two of
-// these cases come together, if the field is also renamed, or if it moves into an empty slice or
-// map. In all these cases, the new field begins at zero.
+// A moved field causes only a warning, even with StrictFields, if the new field has omitempty or
+// omitzero, is behind a nil pointer, or comes from a removed struct. A move is not noticed at all
+// if two of these cases come together, if the field is also renamed, or if it moves into an empty
+// slice or map. In all these cases, the new field begins at zero.
 //
 // # Membership
 //
@@ -113,7 +113,7 @@
 // # The protocol
 //
 // Each kind has 1,024 shards. The group's state lists the processes with their leases, and for each
-// shard the lease that owns it. Callers follow the state, and send each request to the owner, which
+// shard the lease that owns it. Callers watch this state, and send each request to the owner, which
 // activates the grain if necessary.
 //
 //  1. A process renews its lease by a linearizable read. If the lease is neither suspected nor
@@ -132,8 +132,9 @@
 // that run at the same rate, within 1 %, but they need not show the same time. A wrong suspicion
 // costs two commands, and stops no grain.
 //
-// Leases hold within one bootstrap of the group. The processes ask their contacts whether the group
-// was bootstrapped again (lookout.go), which needs a network between them.
+// Leases exclude each other only within one bootstrap of the group. The processes ask their
+// contacts (the addresses in Founders and Join) whether the group was bootstrapped again
+// (lookout.go), which needs a network between them.
 //
 // Tokens need no clock at all. Each command that gives a shard an owner has a higher epoch, and a
 // token is that epoch and the number of the activation in the shard. An epoch is also at least the

@@ -72,12 +72,13 @@ type Reminder struct {
 // SetReminder is like [Remind], but takes an instant or a period. An instant in the past is due at
 // once. The ticks of a period that are more than a second in the past are skipped.
 //
-// A grain may set the same period in each start. The ticks keep their times if At is zero,
-// time.Now() or one of those ticks. A tick that is already due still arrives, unless the start
-// changes the period. In that case the new reminder arrives in its place.
+// A grain may set the same periodic reminder at each start. The ticks then keep their times if At
+// is zero, time.Now(), or the time of one of the ticks. A tick that is already due still arrives,
+// unless the start changes the period. In that case the new reminder arrives in its place.
 //
-// An earlier At brings forward a periodic reminder that has not begun. In an ordinary turn, an At
-// of time.Now() begins the period at once, if its first tick was more than one period away.
+// If the first tick of a periodic reminder is still to come, setting an earlier At brings it
+// forward. An At of time.Now() does so only outside the grain's start, and only if the first tick
+// was more than one period away.
 func SetReminder(ctx actor.Context, r Reminder) { durable.SetReminder(ctx, durable.Reminder(r)) }
 
 // Reminders returns the reminders of this durable grain, sorted by name, including the changes of

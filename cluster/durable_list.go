@@ -11,7 +11,7 @@ import (
 // A Grain is a durable grain in the list of [Grains].
 type Grain[S any] struct {
 	Identity string
-	// State is a copy. It is nil with an error.
+	// State is a copy of the grain's state. It is nil if Grains yields an error.
 	State *S
 }
 
@@ -52,7 +52,7 @@ func Grains[S any](ctx context.Context, p *Provider, kind string) iter.Seq2[Grai
 				return
 			}
 		}
-		if isEmpty && !p.durable.HasKind(kind) { // a kind that was removed may have left grains
+		if isEmpty && !p.durable.HasKind(kind) { // a removed kind may still have grains to list
 			fail(fmt.Errorf("%w in Options.Durable", ErrUnknownKind))
 		}
 	}

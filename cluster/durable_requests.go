@@ -62,8 +62,8 @@ func (p *Provider) DropMessage(ctx context.Context, id string) error {
 	return nil
 }
 
-// SkipTick is like [Provider.DropMessage], but a periodic reminder loses only the tick that fails,
-// and continues with its next tick.
+// SkipTick is like [Provider.DropMessage], but a periodic reminder loses only its failing tick, and
+// continues with its next tick.
 func (p *Provider) SkipTick(ctx context.Context, id string) error {
 	err := errUnconfigured
 	if p.cluster != nil {

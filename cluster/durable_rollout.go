@@ -18,7 +18,8 @@ func (p *Provider) isDurable(v *view, kind string) bool {
 	return p.durable.HasKind(kind) && !p.staysOrdinary(v, kind)
 }
 
-// isOrdinary reports whether the requests for a kind go to its shards, and a process has the kind.
+// isOrdinary reports whether the requests for a kind go to its shards, and some process runs it as
+// an ordinary kind.
 func (p *Provider) isOrdinary(kind string) bool {
 	v := p.router.current()
 	return !p.isDurable(v, kind) && slices.ContainsFunc(v.Processes, func(other process) bool {
@@ -52,8 +53,9 @@ func (p *Provider) durableKinds() (kinds []string) {
 	return kinds
 }
 
-// withdrawSite removes this process's site from the catalog after a rollback to a program without
-// durable kinds. When the last site is gone, all kinds are ordinary again.
+// withdrawSite removes this process's site (its entry in the catalog of durable grains) after a
+// rollback to a program without durable kinds. When the last site is gone, all kinds are ordinary
+// again.
 func (s *steward) withdrawSite(ctx context.Context, address string) {
 	if len(s.options.Durable) > 0 {
 		return

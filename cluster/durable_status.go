@@ -20,7 +20,7 @@ type PartitionStatus struct {
 	// Copies are the processes that hold a replica. They differ from Wanted while the partition
 	// moves.
 	Copies, Wanted []string
-	// Failed are the ten oldest messages that fail. HasMoreFailed reports that there are others.
+	// Failed lists the ten oldest failing messages. HasMoreFailed is true if there are more.
 	Failed        []FailedMessage
 	HasMoreFailed bool
 

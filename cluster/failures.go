@@ -54,9 +54,9 @@ const (
 )
 
 // startTime returns the time within which a grain that stops before its first request counts as
-// having failed to start. The time is long, because a start may continue in a message that the
-// grain sends to itself. For a singleton, that message may be its whole job, so the time is short
-// unless it has panicked.
+// having failed to start. The time is long, because a grain may continue its initialization in a
+// message that it sends to itself. A singleton may do its whole job in that message and then stop
+// on purpose, so its time is short unless it has panicked.
 func (why purpose) startTime(hasPanicked bool) time.Duration {
 	switch {
 	case why == forPID:

@@ -110,7 +110,7 @@ func (g *gate) checkUnqueued(next actor.ReceiverFunc) actor.ReceiverFunc {
 		}
 		switch {
 		case !g.isFor(ctx.Self()): // a routee: the activation is going to fail
-		case g.hasMissedStart: // a stopping actor might save a state that it never loaded
+		case g.hasMissedStart: // the actor might save a state that it never loaded
 		case !g.isSystemTurn || g.isStopping || g.activation.mayRun():
 			next(ctx, envelope)
 		default:
@@ -213,7 +213,8 @@ func (g *gate) drain(m move, mayRun bool) {
 	if !g.move.hasBegun() {
 		g.move, g.backlog = m, waiting
 	}
-	// A grain that sends messages to itself may never have an empty mailbox.
+	// A grain that sends messages to itself may never have an empty mailbox. Messages that arrive
+	// after the move began therefore delay it only for a quarter of the timeout.
 	hasMessages := waiting > 0 && (g.backlog > 0 || m.age() < m.timeout/4)
 	hasWork := hasMessages || g.activation.unanswered.isAnyDue()
 	if mayRun && !g.isStopping && hasWork && m.age() < m.workTime() {
@@ -225,8 +226,8 @@ func (g *gate) drain(m move, mayRun bool) {
 }
 
 // watchCallers watches the callers of unanswered requests, to learn when they stop waiting. This
-// detects the replies that bypass the middleware, such as replies from a goroutine. Most replies do
-// not, so watching begins only after a tick.
+// detects the replies that bypass countAnswers, such as replies from a goroutine. Most replies pass
+// through countAnswers, so watching begins only once the move is a tick old.
 func (g *gate) watchCallers() {
 	if g.move.age() < tick {
 		return
@@ -263,7 +264,7 @@ func (g *gate) watch(m *actor.Watch) {
 		g.sendTerminated(m.Watcher)
 		return
 	}
-	if !g.isStopping { // otherwise the actor answers at once
+	if !g.isStopping { // a stopping actor answers a Watch at once
 		g.watchers.Add(m.Watcher)
 	}
 	g.invoker.InvokeSystemMessage(m)

@@ -19,8 +19,8 @@ type holder struct {
 	host   *host
 	logger *slog.Logger
 	meter  *meter
-	// mayJoin reports whether the process may ask for a lease. isCutOff reports whether remoting
-	// has stopped reaching it.
+	// mayJoin reports whether the process may ask for a lease. isCutOff reports whether other
+	// processes can no longer reach this process through remoting.
 	mayJoin  func(context.Context) bool
 	isCutOff func() bool
 
@@ -59,7 +59,7 @@ func (h *holder) hold(ctx context.Context, id epoch) {
 	defer func() { held.end() }()
 	for ctx.Err() == nil && (held == nil || held.isValid()) {
 		replaced := h.router.current().replaced
-		until := leaseTime(gate) + duration - duration/100 // the leader's clock may be faster
+		until := leaseTime(gate) + duration - duration/100 // 1 % less: the leader's clock may be fast
 		own, err := h.read(ctx, id)
 		switch {
 		case err != nil:

@@ -29,11 +29,13 @@ type host struct {
 	// lastRejection is the instant at which the host last rejected a message: a probe, a request from
 	// a caller with an outdated view, or a request for a grain that fails to start.
 	lastRejection atomic.Int64
-	// isContacted is set by each message from another process.
+	// isContacted is set by each message from another process. [reach] clears it in each round of
+	// probes.
 	isContacted atomic.Bool
 
 	mu sync.Mutex // guards the fields below, and the shards
-	// lease is the newest lease, or nil. state may be older or newer than the lease.
+	// lease is the newest lease, or nil. state is updated independently, so it may not list this lease
+	// yet, or may already show its end.
 	lease  *lease
 	state  *state
 	shards map[shardID]*ownedShard
@@ -117,7 +119,7 @@ func (h *host) find(request *actor.MessageEnvelope) (grain *activation, cause st
 		return h.activate(s, to, forPID)
 	case grain == nil:
 		return h.activate(s, to, forRequest)
-	case grain.isFailing() && grain.turnBegan.Load() != 0: // it is restarting
+	case grain.isFailing() && grain.turnBegan.Load() != 0: // the grain is restarting
 		return nil, grain.cause()
 	}
 	return grain, ""
@@ -186,11 +188,11 @@ func (h *host) announce(event *cluster.ActivationTerminated) {
 // reaching this process.
 func (h *host) run(ctx context.Context, g *group, isCutOff func() bool) {
 	for wait(ctx, tick, h.changed) {
-		// If a release has failed, do not begin another batch: its shards could not be released
-		// either.
+		// If a release has failed, do not begin to move another batch of shards: they could not be
+		// released either.
 		if h.release(ctx, g) == nil && h.isBatchDue() {
 			if !isCutOff() {
-				// Let remoting send the announcements of the last batch first, or requests would
+				// Let remoting send the ActivationTerminated events of the last batch first, or requests would
 				// queue behind them.
 				h.router.flush(ctx)
 			}

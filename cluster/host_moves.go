@@ -16,8 +16,8 @@ const (
 	// batchPatience is how long a batch may make no progress before the next batch begins. Grains
 	// that are this slow to stop are waiting for something other than the CPU.
 	batchPatience = 100 * time.Millisecond
-	// busyShardsMax limits the shards of a kind whose grains finish their work at the same time.
-	// Grains that call each other would otherwise keep each other's shards from moving.
+	// busyShardsMax limits how many shards of one kind drain their grains at the same time. If all
+	// shards drained at once, grains that call each other would keep each other's shards from moving.
 	busyShardsMax = shardCount / 16
 )
 
@@ -73,7 +73,8 @@ func (h *host) drain(s *ownedShard) {
 }
 
 // onProgress is called when a shard's move begins, and when one of its grains stops. It seals a
-// moving shard that has no grains left.
+// moving shard that has no grains left, so that the shard accepts no more requests and can be
+// released.
 func (h *host) onProgress(s *ownedShard) {
 	if !s.move.hasBegun() {
 		return
@@ -101,7 +102,7 @@ func (h *host) release(ctx context.Context, g *group) error {
 	for _, s := range sealed {
 		h.meter.onMove(s.id.Kind, s.move.age())
 	}
-	h.wake() // there may be more
+	h.wake() // more shards may be ready for their release
 	return nil
 }
 

@@ -101,7 +101,7 @@ func (h *host) drop(s *ownedShard) {
 	}
 }
 
-// revoke seals a shard without waiting for its grains.
+// revoke makes a shard reject all further messages, and stops its grains without waiting for them.
 func (s *ownedShard) revoke() {
 	s.isSealed = true
 	for _, grain := range s.grains {

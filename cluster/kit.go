@@ -31,8 +31,8 @@ func (p *Provider) adaptToKit() {
 	p.durable.MemoryLimits = func() memlimit.Limits {
 		return memlimit.Limits{Hard: p.options.MemoryBytesMax}
 	}
-	// Listening on a real port would stop the fake time forever. With this invalid port,
-	// StartMember panics instead.
+	// Listening on a real port would stop the fake time forever. A test that calls StartMember by
+	// mistake panics on this invalid port instead of hanging.
 	p.cluster.Config.RemoteConfig = remote.Configure("127.0.0.1", -1)
 }
 

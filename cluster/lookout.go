@@ -33,8 +33,8 @@ const (
 //     not returned after an orderly stop, and
 //   - adds its own member again after a removal.
 //
-// A founding is one bootstrap of the group, and is identified by its group ID. The fields are owned
-// by run.
+// A founding is one bootstrap of the group, and is identified by its group ID. A rival is a member
+// of a different founding. The fields are owned by run.
 type lookout struct {
 	provider *Provider
 	group    *group
@@ -51,10 +51,10 @@ type lookout struct {
 	// founder is the address of a founder that this process has seen, or "". It serves as a contact
 	// if the options name no founder.
 	founder string
-	// These are the instants since which the member has known a leader, since which a different
-	// founding has answered, at which the process ended its lease in favor of that founding, and
-	// since which the member has waited for a leader in vain. Each is zero while its condition does
-	// not hold.
+	// Each of these is the instant since which a condition has held, or zero. ledSince: the member
+	// knows a leader. rivalSince: a member of a different founding answers. yieldedSince: the process
+	// has ended its lease in favor of that founding. strandedSince: the member waits for a leader in
+	// vain.
 	ledSince, rivalSince, yieldedSince, strandedSince instant
 	// superior is the group ID of a founding that has taken precedence over this one, or zero.
 	// Leases of that founding may last until yieldsUntil.
@@ -93,7 +93,7 @@ func (l *lookout) run(ctx context.Context) (join string, isObsolete bool) {
 		}
 		if o.isObsolete && ctx.Err() == nil {
 			level := slog.LevelWarn
-			if s.own.GroupId == 0 { // it has no data to lose
+			if s.own.GroupId == 0 { // an empty member has no data to lose
 				level = slog.LevelInfo
 			}
 			l.provider.logger.Log(ctx, level, "this member begins again without its data",
@@ -196,8 +196,8 @@ func (l *lookout) memberAt(address string) *actor.PID {
 	return actor.NewPID(address, raft.Name(l.group.Name(), 0))
 }
 
-// addMembers adds the survey's guests to the group. If this member was removed, it adds this member
-// again instead.
+// addMembers adds the members that [survey.guests] returns to the group. If this member was
+// removed, it asks the leader to add this member again instead.
 func (l *lookout) addMembers(ctx context.Context, s survey) {
 	via, guests := s.own, s.guests()
 	if !hasLeader(s.own) {

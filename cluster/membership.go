@@ -85,7 +85,7 @@ func (p *Provider) serve(g *group, hasStoppedInOrder bool) (join string, isObsol
 
 // beginAgain replaces the member by an empty one. After an error, the provider has stopped.
 func (p *Provider) beginAgain(join string) error {
-	if p.host.newestLease() != nil { // grains may have stored the tokens of the former group
+	if p.host.newestLease() != nil { // grains may have stored tokens of the former group
 		a := &p.holder.applicant
 		a.MinToken = max(a.MinToken, p.router.current().Epoch.token(0))
 	}
@@ -115,8 +115,8 @@ func (p *Provider) mayJoin(ctx context.Context) bool {
 	if o == nil || !o.allowsLease {
 		return false
 	}
-	// The leader skips the probes for its first lease. After all processes have stopped, unrelated
-	// programs may be listening at the addresses of the old leases.
+	// The leader skips the probes for its first lease. After a restart of all processes, the state
+	// still lists the old leases, and unrelated programs may be listening at their addresses.
 	if o.isLeader && p.host.newestLease() == nil {
 		return true
 	}

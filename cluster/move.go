@@ -28,7 +28,7 @@ func (m move) workTime() time.Duration { return m.timeout - m.timeout/10 }
 func (m move) admits(p timing, isActive bool) bool {
 	age := m.age()
 	p.waited = min(p.waited, age)
-	if !isActive && age <= m.timeout/2 { // a moving grain may be waiting for this one
+	if !isActive && age <= m.timeout/2 { // a draining grain may be calling this grain
 		return p.waited >= min((p.waited+p.left)/4, m.usualTime())
 	}
 	return p.waited >= p.left && age < m.workTime() && !m.endsWithin(p.left)

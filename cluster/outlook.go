@@ -19,7 +19,8 @@ const (
 	strandedTimeouts = 6
 )
 
-// An outlook contains the decisions that the lookout has drawn from a survey.
+// An outlook contains the decisions that the lookout has drawn from a survey: whether the process
+// may ask for a lease, which problem to report, and whether to replace its member.
 type outlook struct {
 	allowsLease, isLeader bool
 	problem               string
@@ -66,10 +67,10 @@ func (l *lookout) judge(s survey) outlook {
 	return o
 }
 
-// precedentIn returns a member of a different founding to which this process has to yield, or nil.
-// Once a founding has taken precedence while this one had a leader, it keeps the precedence for as
-// long as any of its members answers. Even a member without a leader counts, because it may only be
-// partitioned from the others, which still run grains.
+// precedentIn returns a member of a different founding (bootstrap of the group) to which this
+// process has to yield, or nil. If that founding takes precedence while the local group has a
+// leader, it keeps the precedence for as long as any of its members answers. Even a member without
+// a leader counts, because it may only be partitioned from the others, which still run grains.
 func (l *lookout) precedentIn(s survey) *raft.Status {
 	if precedent := s.precedent(); s.isRival(precedent) {
 		if hasLeader(s.own) {
@@ -85,7 +86,8 @@ func (l *lookout) precedentIn(s survey) *raft.Status {
 	return nil
 }
 
-// yield stops the grains of this process at once, and then joins the other cluster.
+// yield stops the grains of this process at once, because a different cluster has precedence. The
+// outlook that it returns makes the process join that cluster, possibly after a delay.
 func (l *lookout) yield(s survey, precedent *raft.Status) outlook {
 	if held := l.provider.host.newestLease(); held.isValid() {
 		held.end()
@@ -136,9 +138,9 @@ func (l *lookout) strand(s survey) (due outlook, patience time.Duration) {
 	return outlook{}, 0
 }
 
-// strandFounder is strand for a founder whose group lacks voters that may only be partitioned, and
-// may still run grains. The founders abandon the group only if all of them were restarted
-// deliberately, and not if all of them have crashed.
+// strandFounder is strand for a founder whose group has no quorum because voters do not answer.
+// Those voters may only be partitioned, and may still run grains. The founders therefore abandon
+// the group only if all of them were restarted deliberately, and not if all of them have crashed.
 func (l *lookout) strandFounder(
 	founders rollCall, patience time.Duration,
 ) (outlook, time.Duration) {

@@ -121,7 +121,7 @@ func moveExcess(shards []shard, load map[epoch]int) {
 	excess := map[epoch]int{}
 	for rank, owner := range owners {
 		excess[owner] = load[owner] - shardCount/len(owners)
-		if rank < shardCount%len(owners) { // the remainder stays where it is
+		if rank < shardCount%len(owners) { // the fullest processes keep the remainder
 			excess[owner]--
 		}
 	}

@@ -43,7 +43,7 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	return problems
 }
 
-// ownNotes returns the notes of the raft group.
+// ownNotes returns the status notes about the zones of the raft group's voters.
 func (p *Provider) ownNotes(ctx context.Context) []string {
 	if !p.isOpen() || p.openFailure.Load() != nil {
 		return nil

@@ -104,7 +104,7 @@ func (c clusterContext[F]) config(options []cluster.GrainCallOption) *cluster.Gr
 		_, parent := splitSender(config.Context)
 		option(config)
 		if _, next := splitSender(config.Context); next == nil && parent != nil {
-			WithTrace(parent)(config) // cluster.WithContext has replaced the sender
+			WithTrace(parent)(config) // restore the trace that cluster.WithContext has dropped
 		}
 	}
 	return config

@@ -53,7 +53,8 @@ type Provider struct {
 	opened chan struct{}
 	holder *holder
 	copies *copies.Process
-	// copiesFailure is the error from closing the copies. It is final when the loops have ended.
+	// copiesFailure is the error from closing the replicas of durable grains. It is final when the
+	// loops have ended.
 	copiesFailure error
 	// current is the group. It is replaced when the member starts again without its data.
 	current atomic.Pointer[group]
@@ -139,7 +140,7 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 		router: p.router, host: p.host, accepts: p.router.acceptsConnections, isLed: p.isLed,
 	}
 	p.adaptToKit()
-	if c.Config.RemoteConfig != nil { // the program may still set it
+	if c.Config.RemoteConfig != nil { // the program may set RemoteConfig later
 		protoremote.Mend(c.Config.RemoteConfig)
 	}
 	return newClusterContext(p, actor.NewFuture)
@@ -188,7 +189,7 @@ func (p *Provider) run(isMember bool, failed chan<- error) {
 		return
 	}
 	close(p.opened)
-	go publishTopology(p.running, p.cluster, p.router) // an event handler may call Close
+	go publishTopology(p.running, p.cluster, p.router) // not in p.loops: handlers may call Close
 	p.loops.Go(func() { p.reach.run(p.running) })
 	defer p.meter.observe()()
 	if p.copies != nil {

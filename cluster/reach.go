@@ -28,8 +28,9 @@ const (
 // requests. All methods are safe for concurrent use.
 //
 // A probe needs both directions of a connection, so a lost probe does not show which side is at
-// fault. This process considers itself cut off if none of several peers answers. If there is only
-// one peer, that peer's port must also accept connections.
+// fault. This process considers itself cut off if it has several peers and none answers. With only
+// one peer, it considers itself cut off if the peer does not answer although its port accepts
+// connections.
 type reach struct {
 	router *router
 	host   *host
@@ -112,8 +113,8 @@ func (r *reach) round(ctx context.Context, v *view) {
 	}
 }
 
-// confirm probes the witnesses, and reports whether remoting reaches this process. It is called
-// before the process asks for a lease.
+// confirm probes the witnesses (the other processes with a lease), and reports whether remoting
+// reaches this process. It is called before the process asks for a lease.
 func (r *reach) confirm(ctx context.Context, witnesses []string) bool {
 	return !r.isCutOff() && !r.isUnheard(ctx, witnesses)
 }
@@ -132,8 +133,8 @@ func (r *reach) witnesses(s *state) (addresses []string) {
 	return addresses
 }
 
-// isUnheard probes the witnesses, and reports whether their silence shows that this process is cut
-// off.
+// isUnheard probes the other processes at the addresses in witnesses, and reports whether their
+// silence shows that this process is cut off.
 func (r *reach) isUnheard(ctx context.Context, witnesses []string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -21,9 +21,9 @@ var (
 	// ErrNotDelivered means that no grain has seen the request, and none will. The error's text
 	// gives the cause.
 	ErrNotDelivered = errors.New("not delivered")
-	// ErrUnknown means that the request may have run, or may still run, at most once. For an
-	// ordinary grain, the reply is late, the grain has panicked, or its lease has ended. For a
-	// durable grain, the call has timed out, or its caller has ended.
+	// ErrUnknown means that the request may have run, or may still run, at most once. For an ordinary
+	// grain, the possible causes are a late reply, a panic of the grain, and the end of its lease. For
+	// a durable grain, the call has timed out, or its caller has ended.
 	//
 	// The future of RequestFuture cannot carry the errors of this package. It fails with a timeout
 	// or a dead letter, and in both cases the request may have run.
@@ -55,7 +55,8 @@ var (
 const backoffMin, backoffMax = time.Millisecond, 50 * time.Millisecond
 
 // kindPatience is how long a request for an unknown kind waits for a process with that kind. It
-// counts from the start of the request, or from the last join if that is later.
+// counts from the start of the request, or from the last time that a process joined, if that is
+// later.
 const kindPatience = 500 * time.Millisecond
 
 // A request is a call of a grain. For an ordinary grain, it is retried only while it is certain
@@ -83,7 +84,7 @@ type request struct {
 	// isAwaited is true if a handover of durable grains is waiting for the turn that has made the
 	// request.
 	isAwaited bool
-	// cause explains the rejections.
+	// cause is the reason for the rejections, which the error reports if the request times out.
 	cause   error
 	retries int
 
@@ -181,7 +182,7 @@ func (r *request) await() (any, error) {
 		received, err := r.receive()
 		header, reply, _ := actor.UnwrapEnvelope(received)
 		if _, isDead := reply.(*actor.DeadLetterResponse); isDead {
-			err = actor.ErrDeadLetter // the grain may have forwarded the request
+			err = actor.ErrDeadLetter // the grain may have run and forwarded the request
 		}
 		if err != nil {
 			return nil, r.fail(ErrUnknown, err)

@@ -13,7 +13,7 @@ import (
 type sender struct {
 	system *actor.ActorSystem
 	pid    *actor.PID
-	// replies gets the reply in its envelope, if it has one.
+	// replies receives the reply, still wrapped in its MessageEnvelope if it came with one.
 	replies chan any
 
 	mu       sync.Mutex

@@ -104,7 +104,8 @@ func (s *state) copyAfter(earlier *state) *state {
 	return c
 }
 
-// minEpoch returns the epoch that all new tokens must exceed, because of Options.MinToken.
+// minEpoch returns the epoch of the highest Options.MinToken among the processes. New tokens must
+// have a higher epoch.
 func (s *state) minEpoch() (least epoch) {
 	for _, p := range s.Processes {
 		least = max(least, p.Applicant.MinToken.epoch())

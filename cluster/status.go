@@ -38,8 +38,8 @@ type ProcessStatus struct {
 	Member uint64
 	Kinds  []string
 	Lease  LeaseState
-	// Remaining is the rest of the lease. It is known for this process and for suspected ones, and
-	// otherwise zero.
+	// Remaining is the time until the lease ends. It is known for this process and for suspected
+	// processes, and is otherwise zero.
 	Remaining time.Duration
 	// Token is lower than every token that is issued under this lease. It grows when the process
 	// gets a new lease.

@@ -28,7 +28,7 @@ type steward struct {
 	ended   stopwatch[epoch]
 	silent  stopwatch[uint64]
 	stalled stopwatch[progress]
-	// misplaced measures how long a change of one seat's vote has been due.
+	// misplaced measures how long the next promotion or demotion of a member (zones.go) has been due.
 	misplaced stopwatch[seat]
 	// noted measures how long each note about zones has applied.
 	noted          stopwatch[string]

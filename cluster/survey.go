@@ -19,10 +19,11 @@ type survey struct {
 	contacts, all []*raft.Status
 }
 
-// precedent returns a member of the founding that takes precedence, or nil. It is the contact with
-// the lowest ID among those that know a leader. The lowest ID belongs to a founder, and a newer
-// founding has taken all founders away from an older one. A member without a leader does not count,
-// because it may be the last survivor of its founding.
+// precedent returns a member of the founding (bootstrap of the group) that wins if there are
+// several, or nil. It is the contact with the lowest ID among those that know a leader. That
+// contact is a founder, and founders belong to the newest founding, because each bootstrap needs
+// all of them. A member without a leader does not count, because it may be the last survivor of its
+// founding.
 func (s survey) precedent() (lowest *raft.Status) {
 	for _, c := range s.contacts {
 		if hasLeader(c) && (lowest == nil ||
@@ -39,7 +40,8 @@ func (s survey) isRival(other *raft.Status) bool {
 	return s.own.GroupId != 0 && other.GetGroupId() != 0 && other.GroupId != s.own.GroupId
 }
 
-// withLeader returns another member of a founding that knows a leader, or nil.
+// withLeader returns a member other than this one that has the given group ID and knows a leader,
+// or nil.
 func (s survey) withLeader(groupID uint64) *raft.Status {
 	for _, other := range s.all {
 		if other != s.own && other.GroupId == groupID && hasLeader(other) {
@@ -64,9 +66,9 @@ func (s survey) withoutThisMember() *raft.Status {
 
 func hasLeader(s *raft.Status) bool { return s.GroupId != 0 && s.Leader != 0 && !isRemoved(s) }
 
-// guests returns the members to add to this group, so that its leader contacts them. Founders that
-// are waiting to bootstrap then join this group instead. A member of a different founding, which
-// may know no address of this one, then reports GROUP_CONFLICT.
+// guests returns the members that this group should add, so that its leader contacts them. There
+// are two kinds. Founders that are waiting to bootstrap then join this group instead. Members of a
+// different founding then report GROUP_CONFLICT, even if they know no address of this group.
 func (s survey) guests() (guests []*raft.MemberInfo) {
 	for _, other := range s.all {
 		switch {
@@ -87,9 +89,9 @@ func (s survey) guests() (guests []*raft.MemberInfo) {
 // A rollCall summarizes the founders' answers in a survey.
 type rollCall struct {
 	areAllUp, isAnyEmpty bool
-	// isOwnTurn is true if this member may discard its data now: it is not a voter, or all founders
-	// that are not voters are already empty. Those founders go first, because the group does not
-	// need their data.
+	// isOwnTurn is true if this member may discard its data now. Founders that are not voters go
+	// first, because the group does not need their data. A voter's turn comes when all of those
+	// founders are empty.
 	isOwnTurn bool
 }
 
@@ -152,7 +154,7 @@ func (s survey) prospect() prospect {
 		case k < 0 || isRemoved(s.all[k]):
 		case m.Incarnation == 0 || m.Incarnation == s.all[k].Incarnation:
 			up++
-		case s.all[k].Id == m.Id: // a different ID may just have taken over the address
+		case s.all[k].Id == m.Id: // a member with a different ID has only reused the address
 			emptied++
 		}
 	}

@@ -49,7 +49,8 @@ func (f *Fence) Admit(token Token) error {
 type epoch uint64
 
 const (
-	// activationBits leave 42 bits of a token for the epoch: milliseconds until the year 2109.
+	// activationBits is the number of a token's low bits that count activations. That leaves 42 bits
+	// for the epoch, enough for milliseconds until the year 2109.
 	activationBits = 21
 	// activationsMax is the number of tokens that one ownership can issue. When they run out, the
 	// owner releases the shard.

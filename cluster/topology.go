@@ -35,8 +35,8 @@ func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
 // update updates the member list to a view. It returns false if the update has to wait.
 func (t *topology) update(v *view) bool {
 	members := t.withLingering(v.members())
-	// Any update drops the blocked members, and gossip may block a member as soon as it begins to
-	// leave. Postpone the update while a blocked member still has to be listed.
+	// Any update removes the members on remoting's block list, and gossip may block a member as soon
+	// as it begins to leave. Postpone the update while a blocked member still has to be listed.
 	if slices.ContainsFunc(members, func(m *cluster.Member) bool {
 		return t.cluster.Remote.BlockList().IsBlocked(m.Id) &&
 			t.cluster.MemberList.ContainsMemberID(m.Id) && !v.hasExpired(m.Id)

@@ -12,8 +12,8 @@ import (
 	"example.com/raftactor/cluster/internal/copies"
 )
 
-// linger is the time for which a process that has left still gets and sends messages.
-// Proto.Cluster's Shutdown stops remoting after twice as long.
+// linger is how long a process that has left can still send and receive messages. Proto.Cluster's
+// Shutdown stops remoting after twice that time.
 const linger = time.Second
 
 // A view is a committed state as this process has seen it. It may be old, and never changes.

@@ -99,7 +99,7 @@ func reject(system *actor.ActorSystem, target *actor.PID, message any, cause str
 	request, _ := message.(*actor.MessageEnvelope)
 	if !isRequest(request) {
 		system.DeadLetter.SendUserMessage(target, message)
-	} else if _, isBatch := request.Message.(actor.MessageBatch); isBatch { // its parts may have run
+	} else if _, isBatch := request.Message.(actor.MessageBatch); isBatch { // parts of it may have run
 		system.DeadLetter.SendUserMessage(target, message)
 	} else {
 		sendRejection(system, request, cause)
@@ -112,7 +112,8 @@ func isRequest(e *actor.MessageEnvelope) bool {
 	return e != nil && e.Sender != nil && e.GetHeader(destinationHeader) != ""
 }
 
-// isAwaited reports whether a message is a request for which a handover waits.
+// isAwaited reports whether a message is a request for which a handover of durable grains is
+// waiting.
 func isAwaited(message any) bool {
 	request, _ := message.(*actor.MessageEnvelope)
 	return request != nil && request.GetHeader(awaitedHeader) != "" && isRequest(request)

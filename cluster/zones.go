@@ -44,7 +44,7 @@ func (r *router) zoneOf(v *view, member uint64) (zone string, isKnown bool) {
 		if p.Applicant.System == r.system.ID {
 			return r.zone, true
 		}
-		for _, site := range v.copies.Sites { // release 0.5 names its zone only here
+		for _, site := range v.copies.Sites { // release 0.5 reports its zone only in the catalog
 			if site.System == p.Applicant.System {
 				return site.Zone, true
 			}
