@@ -74,7 +74,7 @@ func (c *conn) serverHandshake() (err error) {
 		return err
 	}
 	if refusal != nil && closeWrite(c.Conn) == nil {
-		_, _ = io.Copy(io.Discard, c.Conn) // until the other system has read the reason
+		_, _ = io.Copy(io.Discard, c.Conn) // wait until the other system has read the reason
 	}
 	return refusal
 }
@@ -117,7 +117,8 @@ func (t *Transport) checkRoomLocked(c *conn) error {
 	return nil
 }
 
-// isOfMembers reports whether the other system has members, or a member's certificate.
+// isOfMembers reports whether the connection counts towards MembersMax: the other system has
+// members, or a member's certificate.
 func (c *conn) isOfMembers() bool { return c.remote.address != "" || c.identity.System != "" }
 
 // isSuccessorOf reports whether the other system has dialed c to replace the connection other.

@@ -25,7 +25,7 @@ const (
 	watchMessage
 	unwatchMessage
 	terminatedMessage
-	// undeliveredMessage reports that there is no such raft actor.
+	// undeliveredMessage tells the sender that the raft actor which it has addressed does not exist.
 	undeliveredMessage
 )
 

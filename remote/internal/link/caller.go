@@ -22,7 +22,8 @@ import (
 type caller struct {
 	conn    *conn
 	address string
-	// streaming is held by the subscription that waits for room in the queue.
+	// streaming is held by a subscription while it waits for room in the connection's queue, so that
+	// subscriptions wait one at a time.
 	streaming locks.Mutex
 	// receiver is the receiver of the last request, or nil. The connection's reader owns it.
 	receiver *actor.PID
@@ -106,9 +107,10 @@ func (r *caller) receiveRequest(m *actorMessage) {
 	}
 }
 
-// terminated reports that one of the caller's actors has terminated. The end of a subscriber is
-// posted to its raft actor, which handles it on this goroutine. A system message would be queued
-// without a limit.
+// terminated tells a local watcher that one of the caller's actors has terminated. A mailbox queues
+// system messages without a limit, so a flood of them could exhaust the memory. For a subscriber,
+// Terminated therefore goes to the raft actor as a user message, which is handled at once on this
+// goroutine.
 func (r *caller) terminated(watcher, name string) {
 	t, message := r.conn.t, &actor.Terminated{Who: r.pid(name, 0)}
 	if member, ok := strings.CutSuffix(watcher, HubSuffix); ok {
@@ -143,8 +145,8 @@ func (r *caller) describeMissing(name string) []byte {
 		t.cfg.Address, strings.Join(groups, ", "))
 }
 
-// request checks a request, and passes it to the process with this name or rejects it. For the
-// system's agent, to is zero.
+// request checks a request, and either passes it to process, which has the given name, or rejects
+// it. to is zero if the request is for the whole system, and not for a member.
 func (r *caller) request(to MemberName, name string, process actor.Process, m *actorMessage) {
 	t := r.conn.t
 	var sender *actor.PID

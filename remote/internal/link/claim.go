@@ -17,7 +17,7 @@ type claim struct {
 	group    string
 	from, to node.ID
 	proof    string
-	// wantsReply asks for the receiver's claim.
+	// wantsReply asks the receiver to send its own claim back.
 	wantsReply bool
 }
 
@@ -35,7 +35,8 @@ func proofOf(group node.GroupID, id node.ID, system string) []byte {
 	return mac.Sum(nil)
 }
 
-// newClaim returns this member's claim, or nil if it can prove nothing.
+// newClaim returns this member's claim. It returns nil without TLS, or before the member knows its
+// group id.
 func (m *member) newClaim(to node.ID, wantsReply bool) *claim {
 	m.mu.RLock()
 	group := m.configured.Group
@@ -46,8 +47,9 @@ func (m *member) newClaim(to node.ID, wantsReply bool) *claim {
 	return &claim{m.group, m.id, to, string(proofOf(group, m.id, m.t.cfg.System)), wantsReply}
 }
 
-// mayRunIn reports whether a member may belong to a system. A different system may have taken over
-// the member's address.
+// mayRunIn reports whether the member id may run in the named system: the configuration names that
+// system or none, or a claim has proven it. The address is no proof, because a different system may
+// have taken it over.
 func (m *member) mayRunIn(id node.ID, system string) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

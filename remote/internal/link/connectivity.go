@@ -35,7 +35,8 @@ func (m *member) membersAt(matches func(*peer) bool) (bits uint64) {
 	return bits
 }
 
-// isDisconnected is called with the mutex of the transport.
+// isDisconnected reports whether the peer has lacked a control connection for disconnectedTicks.
+// The caller holds the transport's mutex.
 func (p *peer) isDisconnected() bool { return p.missedTicks >= disconnectedTicks }
 
 // updateConnectivity adds ticks to the time for which each peer has lacked a connection, and

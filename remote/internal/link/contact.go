@@ -59,7 +59,8 @@ func (p *peer) setUnreachable(reason error) {
 	before := p.contact
 	p.contact = contactUnreachable
 	isNew := before != contactUnreachable
-	// A process that ends closes its connections, and only a lost host or route falls silent.
+	// A process that ends closes its connections. A timeout therefore indicates a lost host or route,
+	// which deserves a warning at once.
 	isSilent := before == contactReachable &&
 		(os.IsTimeout(reason) || errors.Is(reason, errHandshakeTimeout))
 	isWarning := p.absence.record(isNew, isSilent)
@@ -106,7 +107,8 @@ func (a *absence) record(isNew, isFault bool) (isWarning bool) {
 	return isWarning
 }
 
-// reportRefusal reports that this system or the peer refuses something, once for each reason.
+// reportRefusal logs and publishes err if it is a [*RefusedError], from either side. It does so
+// once for each reason.
 func (p *peer) reportRefusal(err error) {
 	var refused *RefusedError
 	if !errors.As(err, &refused) {

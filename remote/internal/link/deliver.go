@@ -60,8 +60,8 @@ func (m *member) screen(e *node.PeerEnvelope, c *conn) bool {
 	return err == nil
 }
 
-// admit checks whether another system may speak for the sender of an envelope, and records the
-// address of a member that has moved.
+// admit returns an error unless the system at the other end of c may send envelopes in the name of
+// the member e.From. It also records the new address of a member that has moved.
 func (m *member) admit(e *node.PeerEnvelope, c *conn, isVouched bool) error {
 	from, address := e.From, c.remote.address
 	m.mu.RLock()

@@ -107,7 +107,7 @@ func (o *outbound) run() {
 			if !o.isNeeded(0) {
 				return
 			}
-			continue // redial at once: a refusal shows that the process has ended
+			continue // redial at once: a closed port shows that the process has ended
 		}
 		if !isConnected && process != 0 && tcpdial.IsNoProcess(err) {
 			o.peer.processEnded(process)
@@ -132,8 +132,8 @@ func (o *outbound) run() {
 	}
 }
 
-// isNeeded reports whether run must dial again after a pause. If not, the next message starts run
-// again.
+// isNeeded reports whether run must dial again after a pause. If not, run ends, and the next
+// message starts it again.
 func (o *outbound) isNeeded(pause time.Duration) bool {
 	isUsed := o.kind == controlConn && o.peer.isUsed()
 	o.mu.Lock()
@@ -164,8 +164,8 @@ func (t *Transport) dialRaw(ctx context.Context, address string, r resolver) (ne
 	return dial(ctx, address)
 }
 
-// dial connects to an address. Cancelling the context dialing does not abort a handshake that has
-// begun.
+// dial connects to an address, and performs the handshake. Canceling dialing aborts only the TCP
+// connect, and not a handshake that has begun.
 func (o *outbound) dial(dialing context.Context, address string, r resolver) (*conn, error) {
 	t := o.peer.t
 	t.metrics.dials.Add(1)

@@ -36,8 +36,9 @@ func (w *writer) recordSenders() (hasChanged bool) {
 	return hasChanged
 }
 
-// borrow returns the idle writer of a connection if the sender of an item may use it, and otherwise
-// nil. The caller must call writeAndReturn. c may be nil.
+// borrow returns the connection's writer, locked, if the item's sender may write on its own
+// goroutine now. Otherwise it returns nil. The caller must call writeAndReturn on a returned
+// writer. c may be nil.
 func (c *conn) borrow(i *item) *writer {
 	if c == nil || i.bytes > directBytesMax {
 		return nil
@@ -82,10 +83,11 @@ type nonblockingSocket interface {
 }
 
 // A nonblockingConn makes writes non-blocking while the writer is idle. It sits below TLS, which
-// cannot resume a partial write, so it buffers the bytes that the socket does not accept, and wakes
-// the writer to send them. This also applies to the replies that TLS writes on the reader's
-// goroutine, because a member would otherwise have to wait for the lock that TLS holds during that
-// write.
+// cannot resume a partial write. It therefore buffers the bytes that the socket does not accept,
+// and wakes the writer to send them.
+//
+// TLS also writes its own replies, on the reader's goroutine. These writes must not block either,
+// because TLS holds a lock during them, and a member's direct write would wait for that lock.
 type nonblockingConn struct {
 	conn   net.Conn
 	socket nonblockingSocket

@@ -11,7 +11,8 @@ import "example.com/raftactor/node"
 // A diskNotice contains what a member knows about its own storage and about the receiver's storage.
 type diskNotice struct {
 	group string
-	// hasDisk is about the sender, and hadDisk about the receiver's address.
+	// hasDisk is true if the sender has a disk. hadDisk is true if the member at the receiver's
+	// address has announced a disk before.
 	hasDisk, hadDisk bool
 	wantsReply       bool
 }
@@ -23,7 +24,8 @@ func (c *coder) diskNotice(n *diskNotice) {
 	c.bool(&n.wantsReply)
 }
 
-// announceDisks sends the notices of all members to a peer that has just accepted a connection.
+// announceDisks sends the diskNotice of each local member that knows the peer. It is called when
+// the peer has accepted a control connection.
 func (p *peer) announceDisks() {
 	p.eachMember(func(m *member, _ node.ID) { m.sendDiskNotice(p, true) })
 }
@@ -38,7 +40,8 @@ func (m *member) announceDisk(before, now node.Configuration) {
 	}
 }
 
-// sendDiskNotice does nothing without a connection, because the next one begins with all notices.
+// sendDiskNotice sends the member's diskNotice to a peer. It does nothing without a control
+// connection, because announceDisks sends all notices when the next one opens.
 func (m *member) sendDiskNotice(p *peer, wantsReply bool) {
 	receiver := m.receiver
 	if receiver == nil || !p.outbound[controlConn].isConnected() {

@@ -57,7 +57,7 @@ func (r *caller) replyMissing(request *actorMessage) {
 		kind: undeliveredMessage, to: request.from, from: request.to, requestID: request.requestID,
 	}
 	if f := r.failureOf(request.to); f != nil {
-		fields, _ := proto.Marshal(f) // its texts are valid, and shorter than nameBytesMax
+		fields, _ := proto.Marshal(f) // cannot fail; the result fits into nameBytesMax
 		reply.name, reply.data = string(fields), []byte(rafterr.FailedText+rafterr.Text(f))
 	} else {
 		reply.data = r.describeMissing(request.to)

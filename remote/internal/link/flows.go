@@ -62,9 +62,9 @@ type flows struct {
 }
 
 const (
-	// turnBytes is what a flow sends in its turn, unless a single item is larger.
+	// turnBytes limits the bytes that a flow sends in one turn, unless a single item is larger.
 	turnBytes = 16 << 10
-	// lightBytes is the size up to which a flow is in the light lane.
+	// lightBytes is the most that a flow may have queued, and still count as light (see lane).
 	lightBytes = 2 << 10
 	// keptItemsMax limits the capacity that an unused flow keeps. The flow whose removal empties
 	// the queue is the next to be reused, so it may keep up to burstItemsMax, for a burst of
@@ -90,7 +90,7 @@ type quota struct {
 	laneBytes int
 	// wholeBytes is the size above which an item is sent in fragments.
 	wholeBytes int
-	// holdsFloods means that only the light lane may send.
+	// holdsFloods is true if only light flows may send, because the window (window.go) is full.
 	holdsFloods bool
 }
 
@@ -191,7 +191,7 @@ func (fs *flows) take(taken []item, q quota) []item {
 		if !isCut {
 			taken = f.take(taken, turn)
 		} else if taken = append(taken, fs.cut(f, max(turn, fragmentBytesMin))); f.cutBytes == 0 {
-			skipped = nil // a skipped flow may have waited for this size class
+			skipped = nil // look again: a skipped flow may have waited for this size class
 		}
 		size := before - f.bytes
 		f.wait.onTaken(size)

@@ -23,7 +23,8 @@ func classOf(bytes int) sizeClass {
 	return 2
 }
 
-// A span is a part of an item, measured against the item's approximate size, not its encoded size.
+// A span is a range of bytes within an item. Its offsets refer to the item's estimated size, and
+// addFragment scales them to the encoded size.
 type span struct{ from, to int }
 
 // A fragment is a part of an encoded item.
@@ -46,7 +47,8 @@ const fragmentBytesMin = 2 << 10
 // sent in fragments.
 type cutter [sizeClasses][]byte
 
-// addFragment adds the part of an item to a frame. It encodes the item at its first part.
+// addFragment adds the fragment that i.part selects to a frame. For the first fragment, it encodes
+// the whole item.
 func (c *cutter) addFragment(f *coder, i *item, encode func(*coder, *item)) {
 	class := classOf(i.bytes)
 	if i.part.from == 0 {

@@ -88,7 +88,7 @@ type frameReader struct {
 
 const (
 	readBufferBytes = 64 << 10
-	smallBytesMax   = 320 << 10 // more than any frame with several items
+	smallBytesMax   = 320 << 10 // exceeds any frame with several items
 	// A connection keeps its buffers for the next frame up to these sizes. A connection for entries
 	// needs room for a full message, which is a little larger than 1 MiB.
 	keptBytesMax, keptEntriesBytesMax = 1 << 20, 2 << 20

@@ -2,8 +2,8 @@ package link
 
 import "example.com/raftactor/internal/platform/async"
 
-// headers are the encoded headers of an envelope: each key, followed by its value. A message whose
-// headers exceed a limit travels without them.
+// headers are the encoded headers of an actor.MessageEnvelope: each key, followed by its value. A
+// message whose headers exceed a limit is sent without them.
 type headers []byte
 
 // headersBytesMax limits the encoded headers. It allows two bytes for the length of each key and

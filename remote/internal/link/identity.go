@@ -49,7 +49,7 @@ func (t *Transport) checkIdentity(h *hello, id Identity) error {
 			h.cluster)
 	}
 	if h.address == "" {
-		return nil // a client
+		return nil // a client needs neither a system name nor a host
 	}
 	if id.System == "" || id.System != h.system {
 		return refuse("%q at %s has a certificate for system %q: a member's certificate needs "+
@@ -67,7 +67,8 @@ func (t *Transport) checkIdentity(h *hello, id Identity) error {
 	return nil
 }
 
-// checkMember returns an error if the other system must not dial this one for its members.
+// checkMember returns an error if the hello of an incoming connection has an unknown kind or, for a
+// connection between members, a wrong or duplicate address or name.
 func (t *Transport) checkMember(h *hello) error {
 	switch {
 	case h.kind >= connKinds:

@@ -40,8 +40,9 @@ func (o *outbound) dialPeer() (*conn, error) {
 	return c, err
 }
 
-// connectionByName returns an open connection that this system has dialed, if the peer's address
-// has a host name. An accepted connection would not do: its source may be a gateway.
+// connectionByName returns an open connection that this system has dialed by the peer's host name,
+// or nil. An accepted connection does not reveal the peer's IP address, because its source may be a
+// gateway.
 func (p *peer) connectionByName() *conn {
 	if persystem.EdgesOf(p.t.cfg.Actors).Dial != nil { // a simulation has no name server
 		return nil
@@ -121,7 +122,7 @@ type lookups struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
-	failure  error // of the latest lookup
+	failure  error // the error of the latest lookup
 	failedAt time.Time
 	// failures counts the consecutive failures.
 	failures int

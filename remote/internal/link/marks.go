@@ -32,7 +32,8 @@ type echo struct {
 	start time.Time // the origin of this side's clock; zero before the first mark
 	last  mark
 	isDue bool
-	// shortestTransit includes the unknown difference between the clocks.
+	// shortestTransit is the smallest arrivedAt - sentAt so far. It includes the unknown offset
+	// between the two clocks.
 	shortestTransit int64
 }
 

@@ -35,7 +35,7 @@ type member struct {
 	disks map[string]node.ID
 }
 
-// movedMax limits the known addresses of members that are not in the configuration.
+// movedMax limits the entries in each of member.moved and member.disks.
 const movedMax = 1 << 10
 
 var _ node.Link = (*member)(nil)
@@ -80,7 +80,8 @@ func (m *member) Send(to node.ID, address string, e *node.PeerEnvelope) {
 	})
 }
 
-// reportUnsent reports the first AppendEntries among the messages that a full queue has dropped.
+// reportUnsent tells the member which AppendEntries was the first that a full queue has dropped. An
+// inbox that lacks this hook gets Unreachable instead.
 func (m *member) reportUnsent(to node.ID, dropped []node.Message) {
 	if m.receiver == nil {
 		m.call(func(inbox node.Receiver) { inbox.Unreachable(to) })
@@ -103,7 +104,7 @@ func (m *member) sendLocally(e *node.PeerEnvelope) {
 	}
 }
 
-// call calls the inbox. It returns false after Leave.
+// call calls f with the member's inbox. After Leave, it does not call f, and returns false.
 func (m *member) call(f func(node.Receiver)) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

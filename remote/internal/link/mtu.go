@@ -11,8 +11,8 @@ import (
 // connection. Heartbeats are small, so all members look healthy. The dialer therefore counts these
 // stalls, and reports them if another connection with the peer has stayed up through all of them.
 const (
-	// A frame of safeFrameBytes fits into one packet on every route, and a frame above
-	// jumboFrameBytes on none.
+	// A frame of safeFrameBytes fits into one packet on every route. A frame above jumboFrameBytes
+	// needs several packets on every route.
 	safeFrameBytes, jumboFrameBytes = 1200, 9000
 	// stallsMin is the number of consecutive stalls that rules out coincidence.
 	stallsMin = 3
@@ -36,7 +36,8 @@ type stalls struct {
 	bytes int
 }
 
-// recordFrame is called by the writer.
+// recordFrame records a frame that is about to be written, if it is the largest so far. The writer
+// calls it.
 func (c *conn) recordFrame(bytes int) {
 	if bytes = min(bytes, jumboFrameBytes); bytes > max(safeFrameBytes, c.largestFrame().bytes) {
 		c.largest.Store(&largestFrame{bytes, time.Now()})
@@ -53,8 +54,8 @@ func (c *conn) largestFrame() largestFrame {
 	return largestFrame{writtenAt: c.openedAt}
 }
 
-// hasDelivered reports whether the other side would have closed the connection by now if a frame
-// of this size had not arrived.
+// hasDelivered reports whether a frame of at least this size has certainly arrived: it was written
+// so long ago that the other side would otherwise have timed out, and closed the connection.
 func (c *conn) hasDelivered(bytes int) bool {
 	f, timeout := c.largestFrame(), max(c.t.cfg.PeerTimeout, c.remote.peerTimeout())
 	return f.bytes >= bytes && time.Since(f.writtenAt) > arrivalTimeouts*timeout
@@ -69,7 +70,8 @@ func (c *conn) disproves(s stalls) bool {
 	return c.largestFrame().writtenAt.After(s.first) && c.hasDelivered(s.bytes)
 }
 
-// countStall records the end of a connection, or a failed attempt if c is nil.
+// countStall counts the end of a connection, or a failed attempt if c is nil, if it looks like a
+// stall. Otherwise it resets the count.
 func (o *outbound) countStall(c *conn, reason error) {
 	isStall, bytes := errors.Is(reason, errHandshakeTimeout), 0
 	if c != nil {

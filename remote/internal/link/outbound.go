@@ -24,7 +24,7 @@ type outbound struct {
 	running bool      // a goroutine dials or serves the connection; guarded by mu
 	conn    *conn     // guarded by mu
 	used    time.Time // guarded by mu; the time of the last message
-	retryAt time.Time // guarded by mu; after a failed attempt
+	retryAt time.Time // guarded by mu; the earliest time for the next attempt
 	failure error     // guarded by mu; why there is no connection
 	stalls  stalls    // guarded by mu
 }
@@ -36,8 +36,9 @@ func (o *outbound) send(i item, isUrgent bool) bool {
 	return o.dialLocked() && o.queue.put(i, isUrgent)
 }
 
-// offer is like send, and also reports whether the item has only failed for lack of room. It may
-// write the item itself, so the caller holds no lock of this package.
+// offer is like send, and also reports whether the item was rejected only because the queue is
+// full. It may write the item on this goroutine (direct.go), so the caller must hold no lock of
+// this package.
 func (o *outbound) offer(i item, isUrgent bool) (isQueued, isFull bool) {
 	o.mu.Lock()
 	if !o.dialLocked() {
@@ -142,7 +143,7 @@ func (o *outbound) lose(reason error, hasFailed bool) {
 	case o.kind == clientConn:
 	case !hasFailed:
 		p.notifyLost()
-	default: // a peer that stays down must not wake all groups at each attempt
+	default: // notify only the senders, or a dead peer would wake all groups at each attempt
 		for _, i := range items {
 			if i.envelope != nil {
 				i.sender.call(func(inbox node.Receiver) { inbox.Unreachable(i.envelope.To) })

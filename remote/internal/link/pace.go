@@ -18,7 +18,8 @@ const (
 	stepBytesMin, stepBytesFirst, stepBytesMax = 2 << 10, 16 << 10, 1 << 20
 	// unsentBytesMax limits the backlog in a socket if a fast link suddenly becomes slow.
 	unsentBytesMax = 256 << 10
-	// pieceBytesMin limits the number of messages into which entries are split.
+	// pieceBytesMin is the minimum of pieceBytes. It keeps senders from splitting their entries into
+	// too many messages.
 	pieceBytesMin = 32 << 10
 )
 

@@ -56,8 +56,9 @@ func messageBytes(m node.Message) int {
 	return bytes
 }
 
-// A queue holds the items for one connection, each group's in order. It is limited in bytes, and
-// rejects items while the connection cannot be made. It is safe for concurrent use.
+// A queue holds the items that wait for one connection, and keeps each group's items in order. Its
+// size is limited in bytes, and it rejects items after a failed attempt to connect. It is safe for
+// concurrent use.
 type queue struct {
 	bytesMax int
 	// wake has a token when there is something to send.
@@ -87,9 +88,9 @@ type queue struct {
 const (
 	// coalesceTime is how long an item that is not urgent waits for others.
 	coalesceTime = time.Millisecond
-	// followedMin is the number of times in a row that waiting would have paid off before items do
-	// wait. Until then, nothing waits, because in a quiet group the wait would only make the
-	// followers apply commands later.
+	// An item that is not urgent can save a frame by waiting for an urgent one. It waits only after
+	// that would have worked followedMin times in a row. In a quiet group, no urgent item follows, and
+	// the wait would only make the followers apply commands later.
 	followedMin = 16
 )
 
@@ -219,7 +220,7 @@ func (q *queue) size() int {
 	return q.flows.bytes
 }
 
-// finish ends the writer after the waiting items.
+// finish makes the writer end once it has sent the queued items. The queue rejects further items.
 func (q *queue) finish() {
 	q.mu.Lock()
 	defer q.mu.Unlock()

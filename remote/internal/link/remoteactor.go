@@ -28,7 +28,7 @@ func (r remoteActor) SendUserMessage(pid *actor.PID, posted any) {
 	}
 	from := sender
 	if subscriber := SubscriberOf(request); subscriber != nil {
-		from, request = subscriber, withoutSubscriber(request) // the member knows it as the sender
+		from, request = subscriber, withoutSubscriber(request) // the subscriber travels as the sender
 	}
 	m := &actorMessage{
 		to: pid.Id, from: p.t.senderName(from), requestID: from.GetRequestId(), posted: posted,
@@ -91,8 +91,9 @@ func (p *peer) undelivered(m *actorMessage) {
 	}
 }
 
-// replyUndelivered sends a rejection with the cause to a client. An actor gets Proto.Actor's usual
-// reply, which has no field for a cause.
+// replyUndelivered tells a sender that its request was not delivered. A raft.Client gets a
+// rejection with the cause. An actor gets Proto.Actor's DeadLetterResponse, which has no field for
+// a cause.
 func (t *Transport) replyUndelivered(
 	to, target *actor.PID, code raftpb.Code, cause string, failure *raftpb.Failure,
 ) {
@@ -106,7 +107,8 @@ func (t *Transport) replyUndelivered(
 	}
 }
 
-// Undelivered replaces a message to another system in the dead letters.
+// Undelivered appears in a DeadLetterEvent in place of a message that could not be delivered to
+// another system. Type is the message's protobuf name.
 type Undelivered struct{ Type string }
 
 // receiveReply delivers a message from a raft actor to an actor in this system.

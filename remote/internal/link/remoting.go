@@ -22,10 +22,12 @@ var errRemoting = errors.New("this is a port of Proto.Actor's remoting: use the 
 	"member has in its group, or start remoting in this system; raftctl cannot reach members " +
 	"of raft.Spawn over remote/remoting")
 
-// remotingInterval is the time after which a port of remoting is dialed again.
+// remotingInterval is how long messages are relayed through remoting before the link dials the port
+// again.
 const remotingInterval = 10 * time.Second
 
-// checkNotRemoting returns errRemoting if the other side starts with the settings of HTTP/2.
+// checkNotRemoting returns errRemoting if the other side's first bytes are an HTTP/2 SETTINGS
+// frame, as a gRPC server sends it.
 func (c *conn) checkNotRemoting() error {
 	const settingsFrame = 4 // the type, after three bytes of length
 	start, err := c.frames.in.Peek(prefixBytes)
@@ -111,8 +113,9 @@ func (t *Transport) track(to *actor.PID, posted any) *async.Tracked {
 	}
 }
 
-// locate returns the address of the members' port, if an attempt with TLS has failed at a port of
-// remoting. Otherwise it returns "". The certificate at that address is checked as usual.
+// locate asks a member through remoting for the address of its raftactor port, if an attempt with
+// TLS has failed because the dialed port belongs to remoting. Otherwise it returns "". The
+// certificate at the returned address is checked as usual.
 func (o *outbound) locate(failure error) string {
 	t, first := o.peer.t, o.queue.first().message
 	isOtherServer := errors.Is(failure, errRemoting) ||

@@ -50,8 +50,8 @@ func (r *caller) SendUserMessage(pid *actor.PID, posted any) {
 	r.put(i)
 }
 
-// limitReplies closes the connections of the clients with the most waiting replies, while those of
-// all clients together exceed the limit for one queue.
+// limitReplies bounds the memory of the replies that wait for all clients together. While their
+// total exceeds QueueBytesMax, it closes the connection of the client with the largest queue.
 func (t *Transport) limitReplies(conns []*conn) {
 	clients := slices.DeleteFunc(conns, func(c *conn) bool { return c.caller == nil })
 	sum, sizes := 0, map[*conn]int{}

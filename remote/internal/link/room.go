@@ -46,12 +46,12 @@ func (m *member) ChunkRoom(to node.ID, address string) int {
 }
 
 const (
-	// readersMax limits the number of readers of a transport, heldMax the number of held requests
+	// readersMax limits the number of heldReaders of a transport, heldMax the number of held requests
 	// per reader, and heldBytesMax the size of a held request. Requests beyond these limits are
 	// delivered at once.
 	readersMax, heldMax, heldBytesMax = 1 << 10, 2 * stream.InflightMax, 256
-	// unansweredMax limits the parts that a member produces for a reader at a time. A request that
-	// has no reply after answerTimeout no longer counts.
+	// unansweredMax limits the requests of one reader that its member is working on at a time. A
+	// request that has no reply after answerTimeout no longer counts.
 	unansweredMax, answerTimeout = 4, time.Second
 	// roomInterval is the polling interval for a queue that still contains a reader's parts.
 	roomInterval = 5 * time.Millisecond

@@ -25,10 +25,11 @@ import (
 // as its actor system, because a PID caches its process while transports come and go.
 type router struct {
 	system *actor.ActorSystem
-	// next is the resolver whose place the router has taken, or nil.
-	next actor.AddressResolver
-	// members is the running transport with an address, and clients the one without. Each may be
+	// next is the address resolver that was first in the registry before the router replaced it, or
 	// nil.
+	next actor.AddressResolver
+	// members is the running transport that has an address, and clients is the running transport that
+	// has none. Each may be nil.
 	members, clients atomic.Pointer[Transport]
 	// callerCount numbers the callers.
 	callerCount atomic.Uint64
@@ -142,7 +143,8 @@ func (r *router) transportTo(address string) *Transport {
 	return clients
 }
 
-// isFollowing reports whether there are watches or subscriptions at an address.
+// isFollowing reports whether local actors watch or subscribe to a member at an address through
+// this transport.
 func (t *Transport) isFollowing(address string) bool {
 	t.mu.RLock()
 	p := t.peers[address]

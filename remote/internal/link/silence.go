@@ -2,8 +2,9 @@ package link
 
 import "example.com/raftactor/node"
 
-// A leader sends few heartbeats. The keepalives of its system's control connection take their
-// place, once for all groups.
+// Heartbeats for each of many idle groups would be expensive, so a leader sends few of them.
+// Followers instead detect a lost leader by the keepalives on its system's control connection,
+// which serve all groups at once.
 
 // silenceTicks is the number of ticks without a keepalive after which members learn of the silence.
 // One silent tick is normal, because the ticks of two systems drift.
@@ -12,7 +13,8 @@ const silenceTicks = 2
 // sendsHeartbeats reports whether the connection needs a keepalive in every tick.
 func (c *conn) sendsHeartbeats() bool { return c.isDialed && c.remote.kind == controlConn }
 
-// reportSilence reports to the members here that the peer's keepalives have ended.
+// reportSilence tells the local members when the peer's keepalives have been missing for
+// silenceTicks.
 func (c *conn) reportSilence() {
 	if c.silentTicks != silenceTicks || c.isDialed || c.remote.kind != controlConn {
 		return

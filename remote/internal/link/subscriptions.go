@@ -11,9 +11,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A subscription tracks a local actor's subscription at a member of a peer. The member sees the
-// subscriber as the sender of the requests. This side therefore copies the replies to the real
-// senders. It also ends the subscription when the connection ends. The peer's mutex guards it.
+// A subscription tracks a local actor's subscription at a member of a peer. A different actor may
+// send the Subscribe or Unsubscribe, but the member sees only the subscriber as the sender. This
+// side therefore copies the replies to the real senders. It also ends the subscription when the
+// connection ends. The peer's mutex guards it.
 type subscription struct {
 	subscriber *actor.PID
 	member     MemberName
@@ -25,13 +26,14 @@ type subscription struct {
 	// Unsubscribe.
 	starters, enders []*actor.PID
 
-	isSent   bool // it belongs to the current connection
+	isSent   bool // its request was written to the current connection
 	isEnding bool // an Unsubscribe is in flight
 	// lost is the rejection that arrived in place of a command that could not be delivered, or nil.
 	lost *raftpb.Rejected
 }
 
-// subscriptionBit keeps the numbers of subscriptions apart from their subscribers' request ids.
+// subscriptionBit is set in the number of each subscription, so that the number cannot collide with
+// an ordinary request id of the subscriber.
 const subscriptionBit = 1 << 31
 
 func (s *subscription) receivers() []*actor.PID {
@@ -63,7 +65,7 @@ func (p *peer) recordSubscription(m *actorMessage, request proto.Message, sender
 	s := p.findSubscription(m.from, func(s *subscription) bool {
 		return !s.isEnding && s.member.matches(member)
 	})
-	if s != nil && isStart { // the member replaces it
+	if s != nil && isStart { // the member replaces the old subscription with the new one
 		p.removeSubscription(m.from, s)
 		s, senders = nil, append(s.starters, senders...)
 	}
@@ -88,7 +90,8 @@ func (p *peer) markSent(m *actorMessage) {
 	p.withSubscription(m.from, m.requestID, func(s *subscription) { s.isSent = true })
 }
 
-// takeReceivers returns the actors that wait for a request that gets no reply on the connection.
+// takeReceivers returns the actors that are waiting for a request whose reply will not come on the
+// connection. If the request belongs to a subscription, it removes the subscription.
 func (p *peer) takeReceivers(name string, requestID uint32) []*actor.PID {
 	receivers := []*actor.PID{p.t.localPID(name, requestID)}
 	p.withSubscription(name, requestID, func(s *subscription) {
@@ -113,7 +116,7 @@ func (p *peer) deliverReply(name string, requestID uint32, message proto.Message
 	if !isKnown {
 		p.t.cfg.Send(p.t.localPID(name, requestID), async.WithHeaders(message, h.decode()))
 	}
-	if unsubscribe != nil { // before the subscriber can subscribe again
+	if unsubscribe != nil { // send it before the subscriber can subscribe again
 		p.send(unsubscribe)
 	}
 	for _, to := range receivers {
@@ -128,7 +131,7 @@ func (p *peer) advance(name string, s *subscription, message proto.Message) (
 	switch m := message.(type) {
 	case *raftpb.SubscriptionStarted:
 		receivers, s.starters, s.next = s.starters, nil, m.PreviousIndex+1
-		if strings.HasPrefix(name, "future$") { // it ends with its first message
+		if strings.HasPrefix(name, "future$") { // a future ends with its first message
 			p.removeSubscription(name, s)
 		}
 	case *raftpb.Applied:
@@ -147,7 +150,7 @@ func (p *peer) advance(name string, s *subscription, message proto.Message) (
 			p.removeSubscription(name, s)
 			return s.receivers(), message
 		}
-		s.lost, s.isEnding = m, true // it stands for a lost message of the stream
+		s.lost, s.isEnding = m, true // the rejection replaces a lost message of the stream
 	}
 	return append(receivers, s.subscriber), message
 }

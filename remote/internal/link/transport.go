@@ -72,7 +72,7 @@ type Transport struct {
 	cfg     Config
 	router  *router
 	process uint64
-	secret  string // for the tags of senders
+	secret  string // the key of peer.tag
 	metrics *Metrics
 	ctx     context.Context // done after Close
 	cancel  context.CancelFunc
@@ -197,7 +197,7 @@ func (t *Transport) addConn(c *conn) error {
 		return errStopped
 	}
 	if err := t.checkRoomLocked(c); err != nil {
-		return err // another connection was faster
+		return err // a concurrent connection has taken the room or the name
 	}
 	for other := range t.conns {
 		if c.isSuccessorOf(other) {

@@ -21,7 +21,7 @@ const (
 	sourceWarningsMax = 8
 )
 
-// A warning is the key of a count. Empty fields stand for all values.
+// A warning is the key under which mayWarn counts log records. An empty field matches all values.
 type warning struct{ message, source, reason string }
 
 // WarnRejected logs that a connection was rejected. Systems try again and again, so the records are
@@ -31,7 +31,7 @@ func (t *Transport) WarnRejected(from net.Addr, err error) (isNew bool) {
 		oserror.Is(err, syscall.ECONNRESET, syscall.EPIPE) {
 		t.cfg.Logger.Debug("connection closed during the handshake", "from", from.String(), "error",
 			err)
-		return false // by a load balancer that checks the port, or by a process that stops
+		return false // normal for a load balancer's health check, or a process that stops
 	}
 	t.metrics.refused.Add(1)
 	return t.Warn("connection rejected", from.String(), err)
@@ -56,9 +56,9 @@ func (t *Transport) WarnRarely(message string, err error) {
 	}
 }
 
-// mayWarn counts a warning, unless it exceeds a limit.
+// mayWarn reports whether a warning is within the rate limits, and counts it if so.
 func (t *Transport) mayWarn(message, source, reason string) bool {
-	withoutNumbers := strings.Join(strings.FieldsFunc(reason, unicode.IsDigit), "") // ports, times
+	withoutNumbers := strings.Join(strings.FieldsFunc(reason, unicode.IsDigit), "") // ignore ports, times
 	all, ofSource := warning{message, "", ""}, warning{message, source, ""}
 	same := warning{message, source, withoutNumbers}
 	t.warningsMu.Lock()

@@ -58,8 +58,8 @@ func (p *peer) endWatch(watcher, watched string) {
 	}
 }
 
-// watchSubscriber starts or ends the watch of a member on its subscriber. Only real local actors
-// are watched, because a future would mistake the Watch for its reply.
+// watchSubscriber starts or ends a remote member's watch on a local subscriber. Only real local
+// actors are watched, because a future would mistake the Watch for its reply.
 func (p *peer) watchSubscriber(m *actorMessage) {
 	subscriber, hub := p.t.localPID(m.to, 0), actor.NewPID(p.address, m.from)
 	process, exists := async.Find(p.t.cfg.Actors, subscriber)

@@ -19,8 +19,8 @@ import (
 const (
 	// An echo is timely if it arrives within timelyRoundTrips round trips plus timelySlack.
 	timelyRoundTrips, timelySlack = 4, 50 * time.Millisecond
-	// latePeriods is the number of these periods for which echoes must keep being late before the
-	// window shrinks.
+	// The window shrinks only after echoes have kept being late for latePeriods times the limit for a
+	// timely echo.
 	latePeriods = 4
 
 	markBytes, windowBytesMin = 16 << 10, 64 << 10
@@ -32,8 +32,8 @@ type timedSocket interface {
 	RoundTrip() time.Duration
 }
 
-// A window limits the bytes of floods that no echo has confirmed. A connection's reader and its
-// writer use it.
+// A window limits the bytes of bulk traffic (floods) that no echo has confirmed yet. A connection's
+// reader and its writer use it.
 type window struct {
 	socket timedSocket
 	start  time.Time // the origin of the marks' clock
@@ -52,7 +52,8 @@ type window struct {
 	bytesMax int64
 	// shortest is the fastest round trip to the other system, through all proxies.
 	shortest time.Duration
-	// lateSince is the time of the first of the late echoes, or zero, and lateOffset its offset.
+	// lateSince is the arrival time of the first echo in the current series of late echoes, or zero.
+	// lateOffset is that echo's offset.
 	lateSince  time.Duration
 	lateOffset int64
 }
