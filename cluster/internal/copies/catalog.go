@@ -51,7 +51,7 @@ type Partition struct {
 
 // A Report is what the leader of a partition has last reported.
 type Report struct {
-	// System is the ID of the leader's actor system. It and Host.Route are cleared when the
+	// System is the ID of the leader's actor system. System and Host.Route are cleared when the
 	// leadership has ended.
 	System  string
 	GroupID uint64
@@ -70,8 +70,8 @@ type Change struct {
 type ReportChange struct {
 	Partition, Partitions int
 	Report
-	// HasEnded withdraws the report if its system and route still match. IsRival makes the change
-	// apply to Partition.Rival.
+	// HasEnded withdraws the stored report, if that report still has the same system and route.
+	// IsRival makes the change apply to Partition.Rival.
 	HasEnded, IsRival bool
 }
 
@@ -215,8 +215,9 @@ func (v View) hasSeenData() bool {
 // IsFounded reports whether the partitions exist.
 func (v View) IsFounded() bool { return len(v.Partitions) > 0 || v.hasSeenData() }
 
-// IsWithdrawn reports whether a rollback has removed the sites of a quorum of each partition. A
-// voter that is merely down keeps its site.
+// IsWithdrawn reports whether a rollback to a program without durable kinds has left every
+// partition without a quorum: at most half of its voters still have a site. A voter that is merely
+// down keeps its site.
 func (v View) IsWithdrawn() bool {
 	return len(v.Partitions) > 0 && !slices.ContainsFunc(v.Partitions, func(p Partition) bool {
 		if v.IsLed(p) || len(p.Voters) == 0 {
@@ -253,7 +254,8 @@ func (v View) PlanWithdrawal(address string) *Plan {
 	return &Plan{Revision: v.Revision, Forgotten: []string{address}}
 }
 
-// IsLed reports whether the last leader of a partition still runs, and has no rival.
+// IsLed reports whether the last leader of a partition still runs, and no leader of a rival group
+// does.
 func (v View) IsLed(p Partition) bool { return v.Running[p.System] && !v.Running[p.Rival.System] }
 
 // Routes returns the route to each partition. A partition with a rival has no route, because its
@@ -272,7 +274,7 @@ func (v View) Routes() []durable.Route {
 // serving, unless the caller expects some.
 func (v View) IsServing(expectsKinds bool) bool {
 	if !expectsKinds && len(v.Kinds()) == 0 {
-		return len(v.Sites) == 0 || len(v.Running) > 0 // otherwise the first lease is still to come
+		return len(v.Sites) == 0 || len(v.Running) > 0 // else wait for a lease to show the kinds
 	}
 	if len(v.Partitions) == 0 {
 		return false

@@ -64,7 +64,7 @@ func (k *keeper) run(ctx context.Context) {
 }
 
 // record stores the error of a step for the status. It ignores the errors of requests that may
-// succeed later, because the catalog shows it anyway if a move does not finish.
+// succeed later: if a move never finishes, the catalog shows that anyway.
 func (k *keeper) record(err error) {
 	if err == nil || errors.Is(err, raft.ErrNotApplied) || errors.Is(err, raft.ErrUnknown) ||
 		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
@@ -169,13 +169,13 @@ func (k *keeper) open(p Partition) error {
 	}
 	switch join := strings.Join(without(p.Voters, k.Site.Address), ","); {
 	case hasData && slices.Contains(k.Founders, k.Site.Address):
-	case hasData: // the founders need not hold this partition, so do not expect them
+	case hasData: // the copies may have moved away from the founders, so do not wait for them
 		o.Founders = ""
 	case !slices.Contains(p.Holders, k.Site.Address) || k.isLeaving():
 		return nil
 	case p.IsNew:
 		o.Join = ""
-	case join == "": // the process would bootstrap an empty partition alone
+	case join == "": // without a voter to join, it would bootstrap an empty partition
 		return errors.New("its only replica was in this process, whose directory lacks it now")
 	default: // join without Founders, so that the partition is never bootstrapped again
 		if err := k.Service.CheckBudget(); err != nil {
@@ -205,8 +205,8 @@ func (k *keeper) report(ctx context.Context, v View, p Partition, status *raft.S
 	if change.IsRival {
 		known = p.Rival
 	}
-	// Compare the group ID, too. An earlier report may have used a status that was older than host,
-	// and so lacked the ID of a group that had just been bootstrapped.
+	// Compare the group ID, too. The status is read before host, so an earlier report may lack the ID
+	// of a group that had just been bootstrapped.
 	isCurrent := known.GroupID == change.GroupID && slices.Equal(known.Voters, change.Voters) &&
 		known.Host.Equal(host)
 	switch isOwn := known.System == k.Site.System; {
@@ -273,7 +273,7 @@ func spareIn(status *raft.Status, v View, p Partition) uint64 {
 			good++
 		}
 		mayGo := !spare.Voter || good >= wanted || good == 1 && v.mayLeaveAlone(p, address)
-		// With three healthy voters, a fourth that is down only increases the quorum.
+		// If three voters are healthy, remove a fourth that is down: it only increases the quorum.
 		isBurden := spare.Voter && !raftstatus.IsCopy(status, spare) && !v.isRunning(address)
 		if mayGo && (isBurden || !slices.Contains(p.Holders, address)) {
 			return spare.Id

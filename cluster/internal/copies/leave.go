@@ -35,7 +35,8 @@ func (p *Process) Leave(ctx context.Context) (remaining int, lacksSites bool) {
 		if time.Since(lastMove) > idlePause && transfers.haveAdvanced(ctx) {
 			lastMove = time.Now()
 		}
-		// Two other sites are enough for a quorum, if one of them replaces a voter that is down.
+		// Two other sites cannot take all three copies. But they are enough for a quorum if one of them
+		// replaces a voter that is down, so the wait is still useful.
 		isNeeded := p.Cluster.HasLease() && (p.canLeave(v) || v.countTakers(p.Site.Address) == 2) &&
 			slices.ContainsFunc(v.Partitions, p.isNeededIn(v))
 		if isNeeded {
@@ -66,8 +67,8 @@ func (p *Process) isNeededIn(v View) func(Partition) bool {
 	}
 }
 
-// canLeave reports whether three other sites can take the copies, or the only other site already
-// has them.
+// canLeave reports whether this process's copies can move away: three other sites can take them, or
+// there is one other site and no partition has more than two voters.
 func (p *Process) canLeave(v View) bool {
 	others := v.countTakers(p.Site.Address)
 	hasThirdVoter := func(partition Partition) bool { return len(partition.Voters) > 2 }

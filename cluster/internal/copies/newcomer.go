@@ -19,15 +19,15 @@ import (
 // becomes ready only when each partition has all of its copies in running processes that are not
 // leaving.
 //
-// The catalog alone cannot show that, because a process that has just been killed still has its
-// lease. So the new process also asks each voter.
+// The catalog alone cannot prove that all copies are running, because a process that has just been
+// killed still has its lease. So the new process also asks each voter for its status.
 
-// arrivalPause is the time between two checks of a new process.
+// arrivalPause is the time between two checks of whether a new process is ready.
 const arrivalPause = 200 * time.Millisecond
 
 var errNoView = errors.New("the partitions of durable grains are not known yet")
 
-// An arrival is the progress of a new process.
+// An arrival tracks a process that has started with an empty directory, until it is ready.
 type arrival struct {
 	*Process
 	client *raft.Client
@@ -48,7 +48,7 @@ func (p *Process) arrive(ctx context.Context) {
 		switch {
 		case !v.Running[p.Site.System], len(v.Partitions) == 0 && v.hasSeenData():
 			p.lack.Store(&errNoView)
-		case len(v.Partitions) == 0: // a deployment that adds the first durable kind must continue
+		case len(v.Partitions) == 0: // not bootstrapped yet: let the deployment continue
 			p.lack.Store(nil)
 		default:
 			a.replaceAbsent(ctx, v)

@@ -39,7 +39,7 @@ func plan(v View, isLost func(address string) bool) *Plan {
 			moves++
 		}
 	}
-	if len(next.Holders) > 0 { // the loads are not known yet
+	if len(next.Holders) > 0 { // adopt the voters first: the loads are not known yet
 		return next
 	}
 	for _, step := range []func(Partition) []string{p.repair, p.improve} {
@@ -96,7 +96,7 @@ func (p planner) repair(partition Partition) []string {
 		if best := p.best(others); best != "" {
 			return with(others, best)
 		}
-		if !slices.Contains(partition.Voters, holder) { // the move is called off
+		if !slices.Contains(partition.Voters, holder) { // no site can take the copy, so cancel the move
 			return partition.Voters
 		}
 		if len(others) == 1 && p.mayLeaveAlone(partition, holder) {
@@ -114,9 +114,9 @@ func (p planner) repair(partition Partition) []string {
 	return nil
 }
 
-// mayLeaveAlone reports whether a leaving voter may leave a partition to its only other voter. Two
-// voters survive no failure anyway, and the partition would otherwise stop together with the
-// leaving process.
+// mayLeaveAlone reports whether a stopping process may give up its vote although only one other
+// voter remains. Two voters survive no failure anyway, and the partition would otherwise lose its
+// quorum when this process stops.
 func (v View) mayLeaveAlone(partition Partition, voter string) bool {
 	others := without(partition.Voters, voter)
 	return len(partition.Voters) == 2 && len(others) == 1 && v.stays(others[0]) &&
@@ -165,7 +165,7 @@ func (p planner) cost(address string, others []string) cost {
 	return c
 }
 
-// best returns the site with the lowest cost as an addition to the holders others, or "".
+// best returns the cheapest site to add to the holders in others, or "".
 func (p planner) best(others []string) (best string) {
 	for _, s := range p.Sites {
 		if p.takesCopies(s) && !slices.Contains(others, s.Address) &&

@@ -23,7 +23,8 @@ const (
 	// The loops poll every busyPause while a partition moves, and otherwise every idlePause. A new
 	// view wakes them early.
 	busyPause, idlePause = 50 * time.Millisecond, time.Second
-	// stepTimeout limits each request, so that a loop sees newer views.
+	// stepTimeout limits each request, so that a request that hangs cannot keep a loop on an outdated
+	// view.
 	stepTimeout = 5 * time.Second
 )
 
@@ -74,7 +75,7 @@ type Process struct {
 	leaving, stopping, stopped chan struct{}
 	// lack is the reason why a new process is not ready, or nil.
 	lack atomic.Pointer[error]
-	// silent records, for each known address that is not running, since when. Run owns it.
+	// silent records, by address, since when each known site has not been running. Run owns it.
 	silent map[string]time.Time
 }
 
@@ -173,7 +174,8 @@ func (p *Process) nextChange(v View) (change Change, ok bool) {
 	p.observe(v)
 	site := p.Site
 	site.Kinds, site.IsLeaving = p.Cluster.Kinds(), p.isLeaving()
-	// Remove the own site now, because no other site may be left to do it.
+	// The partitions were never bootstrapped, so a leaving process removes its own site. No other site
+	// may be left to do that later.
 	if site.IsLeaving && !site.HasSeenData && !v.IsFounded() {
 		change.Plan = v.PlanWithdrawal(site.Address)
 		return change, change.Plan != nil

@@ -10,7 +10,7 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// listsGroups reports whether the store can list its groups. One in memory cannot.
+// listsGroups reports whether the store can list its groups. An in-memory store cannot.
 func (p *Process) listsGroups() bool {
 	_, isOnDisk := hooks.As[*persist.Store](p.Options.Store)
 	return isOnDisk || p.Options.Store == nil

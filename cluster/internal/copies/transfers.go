@@ -19,17 +19,17 @@ import (
 type transferWatch struct {
 	process *Process
 	client  *raft.Client
-	// smallest has the smallest gap that each partition has had until askedAt.
+	// smallest contains, for each partition, the smallest gap that was seen up to askedAt.
 	smallest []gap
 	askedAt  time.Time
 }
 
-// A gap is what the new copies of a partition lack. Only a gap that is smaller than ever counts as
-// progress, because a copy on a slow link may receive data for ever, and never catch up.
+// A gap is the amount of data that the new copies of a partition still lack. Only a new minimum
+// counts as progress, because a copy on a slow link may receive data forever, and never catch up.
 type gap struct{ snapshotBytes, entries uint64 }
 
-// shrinkTo reports whether a part of the gap has become smaller. It ignores parts that are zero,
-// because a transfer may not have begun.
+// shrinkTo lowers each field of g to its value in now, and reports whether either has decreased. It
+// ignores a zero in now, because the transfer may not have begun.
 func (g *gap) shrinkTo(now gap) bool {
 	former := *g
 	g.snapshotBytes = min(g.snapshotBytes, cmp.Or(now.snapshotBytes, math.MaxUint64))
