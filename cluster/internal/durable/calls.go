@@ -26,7 +26,8 @@ type call struct {
 	// by is the latest attempt that has arrived. mustStore is true if the call has been retried.
 	by        requester
 	mustStore bool
-	// origin is the first nonzero origin among the attempts.
+	// origin tells a handover which kind of code has made the call (see package chain). It is the
+	// first nonzero origin among the attempts.
 	origin wire.Call_Origin
 	// isReleased allows the call to run even though a handover holds calls.
 	isReleased bool

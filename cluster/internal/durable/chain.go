@@ -7,7 +7,8 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// isMarked reports whether a handover may be waiting for a call.
+// isMarked reports whether the call comes from a turn for which a handover may be waiting.
+// Handovers do not hold such a call back (see package chain).
 func (c *call) isMarked() bool { return c.origin == wire.Call_TURN }
 
 // delaysMarkedCalls reports whether marked calls wait for the next turn of a grain, or soon will.

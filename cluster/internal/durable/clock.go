@@ -9,7 +9,8 @@ import (
 // advances with this process's monotonic clock. It is safe for concurrent use.
 type clock struct{ last atomic.Pointer[reading] }
 
-// A reading is the partition's time at some moment between the local times after and before.
+// A reading is a value of the partition's time. The partition had this time at some moment between
+// two local times: not earlier than after, and not later than before.
 type reading struct {
 	time          uint64
 	after, before time.Time

@@ -18,7 +18,7 @@ func (pl *partitionLeader) commitBatches(ctx context.Context) error {
 	for {
 		pl.mu.Lock()
 		pause := min(pl.dispatch(), pl.admitAll())
-		pl.pending.ExpireOutcomes(pl.clock.lastReading()) // every later leader refuses those calls
+		pl.pending.ExpireOutcomes(pl.clock.lastReading()) // no later leader runs those calls
 		b := pl.pending.Next()
 		pl.mu.Unlock()
 		if b != nil {

@@ -33,8 +33,8 @@ const (
 		"overflow, a lack of memory or an exit in the logs"
 )
 
-// A suspicion selects the letters that step 2 watches. It is constant once the leader serves
-// requests.
+// A suspicion selects the letters that step 2 watches: those that were due by dueBy, until the
+// local time until. It is constant once the leader serves requests.
 type suspicion struct {
 	dueBy uint64
 	until time.Time
@@ -136,7 +136,8 @@ func (pl *partitionLeader) endWatch(t *turn) {
 	}
 }
 
-// markAsShared records that the turn of a grain no longer runs alone.
+// markAsShared updates the stored crash mark of a grain's turn, to record that the turn no longer
+// runs alone in its process.
 func (pl *partitionLeader) markAsShared(g *grain) {
 	for _, t := range pl.turns {
 		if mark := pl.pending.Mark(t.watched); t.grain == g && mark.IsAlone {
@@ -145,7 +146,8 @@ func (pl *partitionLeader) markAsShared(g *grain) {
 	}
 }
 
-// beginWatch commits the mark of a watched turn. It returns an error if the leader ends first.
+// beginWatch stores a crash mark for a watched turn, and waits for its commit before the grain's
+// code runs. It returns an error if the leader stops first.
 func (a *activation) beginWatch(step store.Step) error {
 	pl, key := a.leader, a.turn.watched
 	if key == "" {

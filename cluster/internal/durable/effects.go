@@ -80,7 +80,7 @@ func Keep(ctx actor.Context, state State) {
 	a.must("Keep", a.weigh(state.Doubts()))
 	a.state, a.saved, a.storedBytes = state, saved, len(saved)
 	if saved != "" {
-		a.turn.loaded, _ = state.Encode() // save reports an error
+		a.turn.loaded, _ = state.Encode() // ignore the error: save encodes again, and reports it
 	}
 }
 
@@ -102,7 +102,7 @@ func (a *activation) load() string {
 	return state
 }
 
-// warnOfRisks logs the risks of a kind's state, at its first activation in this process.
+// warnOfRisks logs the warnings of State.Risks, once for each kind in this process.
 func (a *activation) warnOfRisks(state State) {
 	s := a.leader.service
 	if k := s.kinds[a.grain.Kind]; k != nil && !k.areRisksLogged.Swap(true) {
@@ -158,7 +158,7 @@ func (a *activation) save() error {
 		a.saved = string(data)
 		return nil
 	}
-	if err == nil && len(data) <= store.TurnBytesMax { // otherwise the turn is too large
+	if err == nil && len(data) <= store.TurnBytesMax { // a larger state fails in turn.check
 		err = a.state.Verify(data)
 	}
 	if err == nil {
@@ -172,8 +172,8 @@ func (a *activation) save() error {
 }
 
 // checkStateless checks the turn of a grain that has not called Keep. During a rollout that makes a
-// kind durable, the older program may still answer calls for the kind, unless it would ignore a
-// stored state.
+// kind durable, the older program may still answer calls for the kind. But it fails the turn if the
+// grain has a stored state, which it would ignore.
 func (a *activation) checkStateless() error {
 	pl := a.leader
 	err := pl.service.checkDurable(a.grain.Kind)

@@ -58,7 +58,8 @@ type exchange struct {
 	refusal            wire.Reply_Refusal
 }
 
-// A subject is what an exchange sends.
+// A subject is the request that an exchange sends: a call, mail for a different partition, or any
+// other request that is safe to retry.
 type subject interface {
 	// partitionIn returns the target partition, given the number of partitions.
 	partitionIn(count int) int
@@ -133,7 +134,7 @@ func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 			if outcome, err := e.onReply(reply); outcome != nil || err != nil {
 				return outcome, err
 			}
-			if reply.Attempt == e.attempt { // it was refused
+			if reply.Attempt == e.attempt { // the latest attempt was rejected
 				resend.Reset(e.limit(refusalPause(refusals)))
 				refusals++
 			}
@@ -180,7 +181,7 @@ func (e *exchange) onReply(reply *wire.Reply) (*wire.Outcome, error) {
 		e.refusal = reply.Refusal
 		if e.refusal == wire.Reply_EXPIRED && len(e.unansweredAttempts) > 0 &&
 			reply.Attempt == e.attempt {
-			return nil, e.giveUp(actor.ErrTimeout) // the stored outcome may have expired
+			return nil, e.giveUp(actor.ErrTimeout) // an attempt may have run, and its outcome expired
 		}
 	case !reply.IsFinal && reply.Attempt != e.attempt:
 	case reply.Outcome.Failure != "":

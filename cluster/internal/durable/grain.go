@@ -36,8 +36,8 @@ type grain struct {
 	callTime estimate
 	// isOverloaded is true if a call has waited too long, and calls has not been empty since.
 	isOverloaded bool
-	// mayHaveMarkedCall is false if calls contains no marked call. Outside a handover, this saves
-	// each turn a search.
+	// mayHaveMarkedCall is false if calls contains no call for which a handover waits (see
+	// call.isMarked). Outside a handover, this saves each turn a search.
 	mayHaveMarkedCall bool
 	// Until marksCallsUntil, the grain marks all its calls, because it has blocked a handover (see
 	// recordDelay).
@@ -164,7 +164,7 @@ func (pl *partitionLeader) commitTurn(t *turn) {
 		pl.finishCall(t.call, &wire.Outcome{Response: t.response}, len(t.writes) > 0)
 		pl.measureCall(t)
 		pl.extendFollowUps(t.grain)
-	case t.key != "": // first, because the turn may set this reminder again
+	case t.key != "": // dequeue first, because the turn may set this reminder again
 		pl.pending.Dequeue(t.key)
 		pl.repeat(t)
 		pl.finishLetter(t.grain)

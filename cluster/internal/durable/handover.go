@@ -40,8 +40,8 @@ const (
 	stopPause = 5 * time.Millisecond
 	// firstRelease is the time after which held calls are first released.
 	firstRelease = 100 * time.Millisecond
-	// followUpTime is how long follow-ups may still run after the last call from step 1 has ended.
-	// Callers wait meanwhile, so it is far below their usual timeout.
+	// followUpTime is how long follow-ups (a grain's own messages, see own.go) may still run after the
+	// last call from step 1 has ended. Callers wait meanwhile, so it is far below their usual timeout.
 	followUpTime = time.Second
 )
 
@@ -79,7 +79,7 @@ func (h *handover) allowsFollowUps(g *grain) bool {
 		return true
 	}
 	now := time.Now()
-	// Grains whose timers call each other would renew their extensions again and again.
+	// Limit the extensions, or grains whose timers call each other would renew them forever.
 	isExtended := now.Before(h.extensions[g]) && now.Sub(h.followUpsUntil) < followUpTime
 	return h.quietSince.IsZero() && (now.Before(h.followUpsUntil) || isExtended)
 }
@@ -232,8 +232,8 @@ func (pl *partitionLeader) releaseCalls() {
 	}
 }
 
-// hasWorkThrough reports whether a turn that isAwaited is running, or has a callback that may still
-// run.
+// hasWorkThrough reports whether the handover still has to wait for a turn with a number up to
+// last: the turn is running, or has a callback that may still run. Stuck turns do not count.
 func (pl *partitionLeader) hasWorkThrough(last uint32) bool {
 	for _, t := range pl.turns {
 		if pl.isAwaited(t, last) {
@@ -248,7 +248,8 @@ func (pl *partitionLeader) hasWorkThrough(last uint32) bool {
 	return false
 }
 
-// hasCallThrough reports whether a turn that isAwaited is running a call.
+// hasCallThrough reports whether a turn with a number up to last is running a call, and is not
+// stuck.
 func (pl *partitionLeader) hasCallThrough(last uint32) bool {
 	for _, t := range pl.turns {
 		if t.call != nil && pl.isAwaited(t, last) {

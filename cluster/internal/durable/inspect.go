@@ -213,8 +213,8 @@ func (pl *partitionLeader) describeLetter(
 	return m
 }
 
-// placeID returns an ID that is derived from a letter's queue key. It is needed because only a
-// failing letter has a number.
+// placeID returns an ID for the operator that is derived from a letter's queue key. A failureID is
+// not enough, because only a failing letter has one.
 func (pl *partitionLeader) placeID(key store.LetterKey) string {
 	return fmt.Sprintf("%s-%08x", failureID(pl.partition, key.Due()),
 		crc32.ChecksumIEEE([]byte(key)))

@@ -16,7 +16,8 @@ import (
 // the suspect runs concurrently with other letters. A crash then blames none of them, and the limit
 // doubles for the next attempt.
 //
-// After each suspect, the letters that it has delayed may run for as long as they have waited.
+// So that suspects cannot starve the other letters, the letters that a suspect has delayed may
+// afterwards run for as long as they have waited.
 //
 // A crash during a billing run may leave a thousand suspects, and running them one by one could
 // take a quarter of an hour. Such a large set is called a crowd. At first, its suspects only start
@@ -137,7 +138,7 @@ func (i *isolation) isRequested() bool {
 func (i *isolation) leave(pl *partitionLeader) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.admitted[pl] > 0 { // otherwise the leader has ended
+	if i.admitted[pl] > 0 { // zero if the leader has stopped meanwhile
 		i.admitted[pl]--
 	}
 }
@@ -160,8 +161,8 @@ func (i *isolation) forget(pl *partitionLeader) {
 	delete(i.admitted, pl)
 }
 
-// enter reports whether the first grain of a lane may be admitted for a letter. The caller holds
-// mu, as for the next method.
+// enter reports whether the isolation lets the first grain of a lane run a letter now. The caller
+// holds mu here and in endIsolation.
 func (pl *partitionLeader) enter(l *lane, g *grain, letter *wire.Letter) bool {
 	process := &pl.service.isolation
 	switch {

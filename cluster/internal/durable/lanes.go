@@ -39,7 +39,7 @@ type lane struct {
 	// line lists the grains that wait for admission, in order. When a grain with a suspect letter
 	// reaches the head, it moves to suspects, so that the others can overtake it.
 	line, suspects []*grain
-	// admitted includes slow.
+	// admitted counts the admitted grains, and slow counts those among them whose turn is slow.
 	admitted, slow int
 }
 
@@ -96,7 +96,7 @@ func (pl *partitionLeader) advance(l *lane, line *[]*grain) bool {
 		return false
 	}
 	g := (*line)[0]
-	if err := pl.service.checkDurable(g.Kind); err != nil { // a turn would consume the letter
+	if err := pl.service.checkDurable(g.Kind); err != nil { // the older code must not consume it
 		pl.failFirstLetter(g, textOf(err))
 	}
 	switch _, letter := pl.firstLetter(g); {

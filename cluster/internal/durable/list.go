@@ -29,7 +29,7 @@ func (pl *partitionLeader) onList(list *wire.List, by requester) {
 			page.States, isComplete = append(page.States, []byte(state)), isComplete && err == nil
 		}
 		if !isComplete {
-			return // the caller asks the next leader
+			return // the replica reloads, and the caller retries at the next leader
 		}
 		outcome := outcomeOf(page)
 		pl.mu.Lock()

@@ -31,7 +31,8 @@ type outbox struct {
 	bytes int
 	// confirmed is the highest number that the receiver has confirmed to this leader.
 	confirmed uint64
-	// overdraftLevel is the highest level of the letters since the outbox was last empty.
+	// overdraftLevel is the highest level (see overdraft.go) of the letters since the outbox was last
+	// empty.
 	overdraftLevel uint32
 	// isPosting is true while a goroutine sends the letters.
 	isPosting bool

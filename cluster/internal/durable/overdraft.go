@@ -9,12 +9,12 @@ import (
 // message on to several grains first needs more memory. If all such turns were discarded, the
 // backlog would never drain.
 //
-// Such a turn may therefore overdraw the budget with its messages, by a small allowance per
-// partition. A single allowance could again fill up with messages whose turns need more. So each of
-// these messages has a level, one above the message that caused it, and each level has its own
-// allowance. Turns of the highest occupied level can send into the empty level above, so the
-// backlog drains from there. Levels end at store.OverdraftLevelMax, whose turns send into their own
-// level, so a longer chain of growing turns can still stop.
+// A turn that handles a waiting message may therefore overdraw the budget with its messages, by a
+// small allowance per partition. A single allowance could again fill up with messages whose turns
+// need more. So each of these messages has a level, one above the message that caused it, and each
+// level has its own allowance. Turns of the highest occupied level can send into the empty level
+// above, so the backlog drains from there. Levels end at store.OverdraftLevelMax, whose turns send
+// into their own level, so a longer chain of growing turns can still stop.
 
 // overdraftBytesMax is the allowance of one level in one partition.
 const overdraftBytesMax = 512 << 10
@@ -22,7 +22,7 @@ const overdraftBytesMax = 512 << 10
 // mayOverdraw reports whether a turn may commit although the budget is full, and then sets the
 // level of its messages. The caller holds mu, as for the other methods of this file.
 func (pl *partitionLeader) mayOverdraw(t *turn) bool {
-	if t.isStart && pl.mayTakeLetter(t.grain) { // the letter's turn will free this growth
+	if t.isStart && pl.mayTakeLetter(t.grain) { // the letter's turn frees more than this
 		_, letter := pl.firstLetter(t.grain)
 		return t.growth < store.LetterBytes(letter)
 	}

@@ -14,7 +14,8 @@ import (
 // one. So the leader fails calls only after a call that was predicted to be late really was late,
 // and only until the queue is empty.
 
-// replySlack is for the delays of a reply that the leader does not measure.
+// replySlack allows for the delays of a reply that the leader does not measure, such as the
+// network's.
 const replySlack = 10 * time.Millisecond
 
 // An estimate approximates the maximum of recent durations.

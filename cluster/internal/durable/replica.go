@@ -92,7 +92,7 @@ func (r *replica) watch(m *raftactor.Member) {
 	case err := <-r.unreadable:
 		r.service.Logger.Error("a replica of durable grains reloads its states: check the disk",
 			"partition", r.partition, "error", err)
-		_ = m.Close(context.Background()) // package copies gets the same error
+		_ = m.Close(context.Background()) // package copies gets this error from its own Close
 	}
 	r.closeTable()
 }

@@ -77,7 +77,8 @@ func (c *Call) close() {
 	c.exchange.service.system.ProcessRegistry.Remove(c.pid)
 }
 
-// receive takes the output of the middleware.
+// receive receives the message that the caller's middleware has passed on, or the middleware's own
+// answer.
 func (c *Call) receive(to *actor.PID, message any) {
 	if to.RequestId == middlewareRequestID {
 		message = middlewareReply{actor.UnwrapEnvelopeMessage(message)}
@@ -117,7 +118,7 @@ func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 			c.deadline = now + uint64(left+deadlineMargin)
 		}
 	}
-	if isRepeated && c.origin == wire.Call_ORIGIN_UNSPECIFIED { // a handover may be holding it
+	if isRepeated && c.origin == wire.Call_ORIGIN_UNSPECIFIED { // a handover may hold the call
 		c.origin = chain.TurnOnStack()
 	}
 	request.Body = &wire.Request_Call{Call: &wire.Call{

@@ -32,7 +32,8 @@ const (
 	// newestPause is the time between two starts in the last quarter. It lets the first grain make
 	// its own call.
 	newestPause = 2 * time.Millisecond
-	// sharedAfter is the age at which an active grain with work gives way to grains that wait.
+	// sharedAfter is the age after which even a busy grain is stopped, if other grains are waiting for
+	// memory.
 	sharedAfter = time.Second
 )
 
@@ -50,8 +51,8 @@ type activeBudget struct {
 	// bytes is the size of the budget. used includes stopping, the memory of evicted grains that
 	// have not stopped yet.
 	bytes, used, stopping atomic.Int64
-	// waiting counts the entries in the residents.waiting of all partitions, and arrivals all
-	// entries that they have ever had.
+	// waiting counts the entries in residents.waiting of all partitions. arrivals counts all entries
+	// that were ever added.
 	waiting, arrivals atomic.Int64
 	// woken wakes the goroutine of limitActivations.
 	woken chan struct{}
@@ -137,7 +138,8 @@ func (s *Service) limitActivations(ctx context.Context) {
 	}
 }
 
-// leaderOfNewestCall returns the leader whose grain has last begun to wait with a call, or nil.
+// leaderOfNewestCall returns the leader of the grain that has most recently begun to wait for
+// memory to run a call, or nil.
 func (s *Service) leaderOfNewestCall() (newest *partitionLeader) {
 	var arrival int64
 	for k := range s.slots {
@@ -212,7 +214,7 @@ func (pl *partitionLeader) endWait(g *grain, p priority) {
 	}
 }
 
-// dropWaiting follows the end of the leader.
+// dropWaiting removes the waiting grains of a leader that has stopped from the budget's count.
 func (pl *partitionLeader) dropWaiting() {
 	for p, line := range pl.residents.waiting {
 		pl.service.active.waiting.Add(-int64(len(line)))
@@ -256,9 +258,10 @@ func (pl *partitionLeader) wakeForWaiting() {
 	}
 }
 
-// chargeStart charges a new activation to the budget. One turn can send letters to thousands of new
-// grains, so for those it assumes the size of the kind's recent new states, or the maximum size if
-// there are none yet. The number of calls is limited by their callers.
+// chargeStart charges a new activation to the budget. The size of a new grain's state is not known
+// yet, and one turn can send letters to thousands of new grains. For a new grain that starts for a
+// letter, it therefore assumes the size of the kind's recent new states, or the maximum size if
+// there are none yet. Calls need no estimate, because their callers limit their number.
 func (pl *partitionLeader) chargeStart(a *activation) {
 	if !pl.service.StatesOnDisk {
 		return
@@ -278,7 +281,7 @@ func (pl *partitionLeader) markIdle(a *activation) {
 	if c.bytes == 0 || c.isEvicted {
 		return
 	}
-	bytes := c.bytes // it stays until the first message, because a grain may call Keep only then
+	bytes := c.bytes // unchanged until the first message, in which the grain may call Keep
 	if a.hasWorked {
 		bytes = activationBytes + stateCopies*int64(a.storedBytes)
 	}
@@ -290,7 +293,7 @@ func (pl *partitionLeader) markIdle(a *activation) {
 	pl.setCharge(a, bytes)
 	switch {
 	case a.hasWorked && budget.waiting.Load() > 0 && budget.needsEviction() &&
-		time.Since(c.since) > sharedAfter: // a grain that always has work would never be idle
+		time.Since(c.since) > sharedAfter: // a busy grain would otherwise never be evicted
 		pl.markBusy(a)
 		pl.evict(a)
 	case c.idle == nil:

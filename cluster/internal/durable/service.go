@@ -50,12 +50,13 @@ type Config struct {
 // safe for concurrent use.
 type Service struct {
 	Config
-	// Chains also serves the ordinary grains of the process.
+	// Chains finds the calls that a handover must not hold back. The ordinary grains of the process
+	// use it, too.
 	Chains chain.Tracker
 
 	cluster *cluster.Cluster
 	system  *actor.ActorSystem
-	// root has none of the program's middleware.
+	// root is a root context without the application's middleware.
 	root    *actor.RootContext
 	slots   []slot
 	routes  atomic.Pointer[routes]
@@ -80,7 +81,7 @@ type Service struct {
 	kit hooks.Kit
 }
 
-// A kind is what a process knows of one of its durable kinds.
+// A kind contains this process's counters and findings for one of its durable kinds.
 type kind struct {
 	// turns includes discardedTurns.
 	turns, discardedTurns atomic.Int64
@@ -138,7 +139,8 @@ type routes struct {
 	replaced chan struct{}
 }
 
-// NewService returns a service that answers requests at once.
+// NewService returns a service, which is already registered in the actor system and answers
+// requests.
 func NewService(c *cluster.Cluster, config Config) *Service {
 	s := &Service{
 		Config: config, cluster: c, system: c.ActorSystem, idle: persystem.IdleGate(c.ActorSystem),

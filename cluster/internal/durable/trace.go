@@ -29,7 +29,7 @@ const (
 	addressKey  = attribute.Key("raftactor.leader.address")
 )
 
-// The types of errors that only durable grains have.
+// These are the values of the attribute error.type that only spans of durable grains use.
 const discardedType, leaderChangeType = "discarded", "leader_change"
 
 // encodeSpan encodes a span for wire.Letter.Trace. It returns nil if span is nil or not sampled.
@@ -135,7 +135,8 @@ func startLetterSpan(sender context.Context, letter *wire.Letter) trace.Span {
 	return span
 }
 
-// addSpanTo makes the turn's span the parent for the grain's middleware, and for its calls of Ask.
+// addSpanTo puts the turn's span into the headers of its message. The span thus becomes the parent
+// for the grain's middleware, and for the grain's calls of Ask.
 func (t *turn) addSpanTo(envelope *actor.MessageEnvelope) {
 	if t.span == nil {
 		return

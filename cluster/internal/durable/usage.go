@@ -32,7 +32,7 @@ func (pl *partitionLeader) usage() *wire.Usage {
 }
 
 // waitingAge returns the age of the oldest letter that is due, has failed, or is in an outbox. The
-// numbers of failures and of mail are times.
+// number of a failure or of a letter in an outbox is a timestamp, and so gives its age.
 func (pl *partitionLeader) waitingAge() (age time.Duration) {
 	if key := pl.pending.FirstLetter(); key != "" {
 		age = pl.ageOf(key.Due())

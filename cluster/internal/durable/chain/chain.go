@@ -15,8 +15,8 @@
 // a call inspects its stack only when it is retried, usually after a second.
 //
 // An ordinary grain's turn is not marked if it began before the handover. Its calls are held until
-// the handover considers them overdue, which takes longer if their partition has just had a slow
-// turn.
+// the handover releases the calls of unmarked turns (handover.go in package durable). That takes
+// longer if the called partition has just had a slow turn.
 package chain
 
 import (
@@ -44,7 +44,7 @@ type Tracker struct {
 	Handovers, InFirstStep atomic.Int64
 }
 
-// These are the names by which a call finds its turn on the stack.
+// These are the names of the functions that run turns. A call searches its stack for them.
 var (
 	anyTurn     = nameOf((*Tracker).RunTurn)
 	awaitedTurn = nameOf((*Tracker).runAwaitedTurn)
@@ -90,7 +90,7 @@ func (t *Tracker) OriginOfCall() wire.Call_Origin {
 	}
 	switch origin := TurnOnStack(); {
 	case origin == wire.Call_OTHER_TURN && t.InFirstStep.Load() > 0 && isDurableTurn():
-		return wire.Call_TURN // it may have begun before the handover that waits for it
+		return wire.Call_TURN // a handover may await this turn, which began before it
 	case origin != wire.Call_ORIGIN_UNSPECIFIED:
 		return origin
 	case t.hasAwaitedParent():

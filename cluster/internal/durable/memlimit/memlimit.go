@@ -21,8 +21,8 @@ type Limits struct {
 	Soft int64
 }
 
-// Apply returns the limits of this process, after it has passed the system's limit to Go's runtime.
-// option is a hard limit that the program has chosen, or zero.
+// Apply passes the operating system's memory limit to Go's runtime, and returns the limits of this
+// process. option is a hard limit that the application has chosen, or zero.
 func Apply(option int64) Limits {
 	system := systemMemoryLimit()
 	setRuntimeLimit(system)
@@ -57,7 +57,7 @@ func limitsOf(system, runtime, option int64) (l Limits) {
 	if runtime < math.MaxInt64 {
 		l.Soft = runtime
 	}
-	if system < math.MaxInt64 { // a higher soft limit lets Go use more of the system limit
+	if system < math.MaxInt64 { // a GOMEMLIMIT above 80 % raises the hard limit
 		l.Hard = min(max(system/100*softLimitPercent, l.Soft), system)
 	}
 	l.Hard = lowerLimit(l.Hard, option)

@@ -20,7 +20,8 @@ const (
 	stepsPerCommand = 4
 )
 
-// garbageBytes is called with mu held, as the next three methods are.
+// garbageBytes returns the bytes in the scratch files that no row refers to. The caller holds mu
+// here and in the next three methods.
 func (t *Table) garbageBytes() int64 { return t.fileBytes - t.counts.OnDiskBytes }
 
 func (t *Table) needsCompaction() bool {
@@ -82,14 +83,14 @@ func (t *Table) compactSome(isDue func(*Table) bool) bool {
 		states = append(states, data[p.offset-first.offset:][:p.size]...)
 		moves[k] = row{p.key, value{place: p}}
 	}
-	// The step may use the reserve only if it leads to free space, and no snapshot needs the
-	// reserve.
+	// The step may use the volume's reserve of free space only if it leads to the deletion of a file.
+	// While a snapshot is being written, it keeps the old files, and may need the reserve itself.
 	if t.move(moves, states, t.views.Load() == 0) == nil {
 		return true
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	f.places = append(places, f.places...) // a concurrent step may have failed, too
+	f.places = append(places, f.places...) // put them back, in order of their offsets
 	slices.SortFunc(f.places, func(a, b *place) int { return cmp.Compare(a.offset, b.offset) })
 	return false
 }

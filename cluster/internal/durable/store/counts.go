@@ -5,7 +5,8 @@ import "strings"
 const (
 	// rowMemoryBytes is about the memory that a row needs besides its key and its value.
 	rowMemoryBytes = 64
-	// placeMemoryBytes estimates the memory for a state's place, plus one place that is garbage.
+	// placeMemoryBytes estimates the memory for a state's place (its location in a scratch file), plus
+	// one outdated place that compaction has not removed yet.
 	placeMemoryBytes = 112
 )
 

@@ -36,7 +36,7 @@ func (p *Pending) State(k StateKey) State {
 	if v := p.rows.value(k.key); v.place == nil {
 		return State{value: v}
 	}
-	return p.table.state(k.key) // the state is committed, and may have moved since
+	return p.table.state(k.key) // use the table's place: compaction may have moved the state
 }
 
 // StateBytes returns the size of a grain's state, or zero if it has none.

@@ -88,7 +88,8 @@ func (t *Table) Close() {
 	t.dropFiles()
 }
 
-// dropFiles is called with mu held, as the next three methods are.
+// dropFiles releases all of the table's files. The caller holds mu here and in the next three
+// methods.
 func (t *Table) dropFiles() {
 	for _, f := range t.files {
 		f.release()

@@ -43,7 +43,8 @@ type Table struct {
 
 	// appending is held during a write to the newest file, and is taken before mu.
 	appending locks.Mutex
-	// views counts the snapshots that are being written. They keep files that are all garbage.
+	// views counts the snapshots that are being written. They keep files from being deleted, even
+	// files that contain only garbage.
 	views atomic.Int64
 	// isFailing is true if the last write failed. Guarded by appending.
 	isFailing bool
@@ -124,7 +125,7 @@ func (t *Table) setInMemory(rows ...row) {
 	t.updateClaim()
 }
 
-// setValue is called with mu held.
+// setValue writes a row, or deletes it if v is empty. The caller holds mu.
 func (t *Table) setValue(key string, v value) {
 	former := t.rows.set(key, v)
 	t.counts.add(key, former, -1)
