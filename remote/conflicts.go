@@ -35,8 +35,8 @@ func (r *Remote) checkUsable(system *actor.ActorSystem, want Config) error {
 	return nil
 }
 
-// checkSameSettings returns an error if an additional user of the connections wants different
-// settings. Settings that the user leaves empty match any value.
+// checkSameSettings returns an error if an additional member or client wants different settings
+// than the connections use. Settings that are empty in want match any value.
 func (c Config) checkSameSettings(want Config) error {
 	var listen error
 	if want.Listen != "" && !isSameListen(want.Listen, c.Listen) {
@@ -65,10 +65,11 @@ func (c Config) checkCommandBytes(want Config) error {
 	return nil
 }
 
-// tolerate decides whether a conflict between the settings of an additional user and the settings
-// in use is an error. conflict may be nil. Early releases ignored the later settings, so a conflict
-// is normally only logged. It is returned if the user has certificate patterns, which those
-// releases did not support, or if a member would run without the TLS checks that it has asked for.
+// tolerate decides whether it is an error that an additional member or client wants different
+// settings than those in use. conflict describes the difference, and may be nil. Early releases
+// ignored the later settings, so a conflict is normally only logged. It is returned if want
+// contains certificate patterns, which those releases did not support, or if a member would run
+// without the TLS checks that it has asked for.
 func (c Config) tolerate(system *actor.ActorSystem, want Config, conflict error) error {
 	hasPatterns := want.TLS != nil && want.TLS.accepted() != new(TLS).accepted()
 	isUnguarded := want.TLS != nil && want.Advertise != "" && !want.TLS.isEnforcedBy(c.TLS)
@@ -133,7 +134,7 @@ func (t *TLS) isSame(other *TLS) bool {
 		return false
 	}
 	if t.files != nil && other.files != nil && t.files.names == other.files.names {
-		return true // even if they were renewed a moment ago
+		return true // the same files, even if only one side has reloaded them yet
 	}
 	a, b := t.current(), other.current()
 	return a.Authorities.Equal(b.Authorities) &&

@@ -30,7 +30,7 @@ func newAuthInfo(id Identity) authInfo {
 
 // ServerHandshake implements [credentials.TransportCredentials].
 func (g grpcCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	if c, ok := raw.(*admittedConn); ok { // from the gateway
+	if c, ok := raw.(*admittedConn); ok { // the gateway has already authenticated it
 		return c, newAuthInfo(c.identity), nil
 	}
 	s := g.remote.latest.Load()

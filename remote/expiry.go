@@ -35,7 +35,7 @@ func (s *running) checkExpiry(current *TLS) {
 func (t *TLS) firstToExpire() *x509.Certificate {
 	leaf, _ := t.leaf()
 	chains, err := t.chains(leaf, t.intermediates(), x509.ExtKeyUsageClientAuth)
-	if invalid, ok := err.(x509.CertificateInvalidError); ok { // it has expired since
+	if invalid, ok := err.(x509.CertificateInvalidError); ok { // expired since the validation
 		return invalid.Cert
 	} else if err != nil {
 		return leaf

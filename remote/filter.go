@@ -27,11 +27,11 @@ type filteredStream struct {
 	running  *running
 	from     string // the address
 	identity Identity
-	// hasWaitedInVain reports that remoting has failed to dial a sender in time. The stream does
-	// not wait for a reply path again, because the wait holds up its other messages.
+	// hasWaitedInVain is true once remoting has failed to dial a sender in time. The stream then does
+	// not wait for a connection for replies again, because the wait delays its other messages.
 	hasWaitedInVain bool
-	// hasEarlySender reports that the stream has seen a sender that was spawned before its remoting
-	// started.
+	// hasEarlySender is true once the stream has seen a sender that was spawned before its remoting
+	// started, and whose PID therefore has no address.
 	hasEarlySender bool
 	batch          batchState
 }
@@ -146,7 +146,7 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 		return nil
 	case f.running.cfg.Insecure && clientNames.MatchString(target.Id) &&
 		(name.Parent() == link.MessagePackage || name == "actor.Terminated"):
-		return nil // from a member that is reachable only through remoting
+		return nil // a reply to a local client, from a member that only remoting reaches
 	default:
 		return fmt.Errorf("%s for %.100q: other systems must not send this to internal actors",
 			name, target.Id)

@@ -83,9 +83,9 @@ func pidBytes(pid *actor.PID) int {
 var errEarlySender = errors.New("its PID has no address: spawn the sender after its remoting " +
 	"has started")
 
-// warnOfEarlySender logs, once per stream, that a sender's PID has no address, so that its requests
-// are handled as if they had no sender. This sender has never received a reply, so its program
-// cannot be retrying because of a missing reply.
+// warnOfEarlySender logs, once per stream, that a sender's PID has no address. Its requests are
+// applied as if they had no sender. That causes no duplicates: this sender has never received any
+// reply, so its program cannot be one that retries when a reply is missing.
 func (f *filteredStream) warnOfEarlySender() {
 	if !f.hasEarlySender {
 		f.hasEarlySender = true

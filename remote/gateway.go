@@ -87,7 +87,7 @@ func (g *gateway) Receive(stream remote.Remoting_ReceiveServer) error {
 func (g *gateway) deliver(b *remote.MessageBatch, e *remote.MessageEnvelope) {
 	message, err := remote.Deserialize(e.MessageData, b.TypeNames[e.TypeId], e.SerializerId)
 	if err != nil {
-		return // the filter has decoded it before
+		return // cannot happen: the filter has decoded the same data
 	}
 	name, isForHub := strings.CutSuffix(targetOf(b, e).Id, link.HubSuffix)
 	if !isForHub {

@@ -73,8 +73,8 @@ type running struct {
 	unregistered chan struct{}  // closed when the metrics are removed
 	users        int            // users in package raftactor; guarded by remotes.mu
 	loopbackNote string         // see describeLoopback
-	// replyPaths are the connections on which remoting replies, and remotingEvents keeps them
-	// current.
+	// replyPaths tracks the connections on which remoting sends replies. remotingEvents is the event
+	// subscription that keeps it up to date.
 	replyPaths     *replyPaths
 	remotingEvents *eventstream.Subscription
 	// handshakes are the connections that are not authenticated yet.

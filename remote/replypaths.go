@@ -20,8 +20,8 @@ const (
 	// replyPathTimeout limits the wait for that connection, during which the sender's other
 	// messages wait, too. It allows for a second attempt, which remoting makes after 2 s.
 	replyPathTimeout = 3 * time.Second
-	// markerInterval is the time between the markers that make remoting dial. They are repeated,
-	// because a connection that is closing loses them.
+	// markerInterval is the time between two markers: messages without an effect, which are sent only
+	// to make remoting dial. They are repeated, because a connection that is closing loses them.
 	markerInterval = 250 * time.Millisecond
 )
 
@@ -73,7 +73,8 @@ func (r *replyPaths) await(receiver *actor.PID, timeout time.Duration) bool {
 			return true
 		default:
 		}
-		// Events are not enough: remoting may have connected before the Remote has started.
+		// The marker also reports an existing connection. Events are not enough for that, because
+		// remoting may have connected before the Remote started.
 		async.SendMarker(r.system, receiver.Address, path.setConnected)
 		left := time.Until(deadline)
 		if left <= 0 {

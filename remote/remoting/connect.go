@@ -15,10 +15,10 @@ import (
 type phase uint8
 
 const (
-	// probing: the port may be closed, so remoting gets no message.
+	// probing: the peer's port may be closed, so the transport passes no message to remoting.
 	probing phase = iota
-	// greeting: remoting gets only hellos and empty packets, until the peer acknowledges the end of
-	// the stream. That proves that both directions work, and that no backlog is left.
+	// greeting: the transport sends only hellos and empty packets, until the peer acknowledges the end
+	// of the stream. That proves that both directions work, and that no backlog is left.
 	greeting
 	connected
 )
@@ -37,8 +37,8 @@ const (
 
 	probeWait                    = 100 * time.Millisecond
 	probePauseMin, probePauseMax = time.Millisecond, 250 * time.Millisecond
-	// reconnectPause lets remoting close its old connection first. Without Prepare, it reports that
-	// as a further loss, which would end the new connection.
+	// reconnectPause lets remoting close its old connection first. Without Prepare, remoting reports
+	// that close as another lost connection, which would end the new connection.
 	reconnectPause = 20 * time.Millisecond
 )
 
@@ -122,7 +122,7 @@ func (p *peer) onDisconnected() {
 // fail marks the peer as unreachable until it answers again. The caller holds mu.
 func (p *peer) fail(reason error) {
 	p.phase, p.failure, p.isFailureNew = min(p.phase, greeting), reason, true
-	p.sent++ // the gap shows the peer that records were dropped
+	p.sent++ // skip a position, so that the peer sees that records were dropped
 	p.isHelloDue = true
 	p.wake()
 }
@@ -162,7 +162,7 @@ func (p *peer) probeIfNeeded() bool {
 	defer p.mu.Unlock()
 	if err != nil {
 		p.failure, p.isFailureNew = err, p.t.running.Err() == nil
-		p.sent++ // as in fail
+		p.sent++ // skip a position, so that the peer sees that records were dropped
 	} else if !p.isFailureNew {
 		p.phase, p.isHelloDue, p.silentTicks = greeting, true, 0
 		p.in.hasEnded.Store(false)

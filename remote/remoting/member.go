@@ -58,8 +58,9 @@ func (m *member) Send(to node.ID, address string, e *node.PeerEnvelope) {
 
 // route returns the address for the messages to a member. The caller holds mu.
 //
-// A member that catches up may list a former address of its leader. It gets the entry with the new
-// address only if its replies arrive, so they go to the address of the leader's heartbeats.
+// A member that is catching up may still have its leader's old address in its configuration. It
+// receives the entry with the new address only if its replies reach the leader. Messages to the
+// leader therefore go to the address from which its heartbeats come.
 func (m *member) route(to node.ID, listed string) string {
 	if to == m.leader.ID {
 		return m.leader.Address
@@ -212,9 +213,9 @@ func (m *member) deliver(e *node.PeerEnvelope) bool {
 	return m.call(func(inbox node.Receiver) { inbox.Deliver(e) })
 }
 
-// hasLeadersHeartbeat reports whether an envelope contains a heartbeat, unless the configuration
-// lists a different incarnation for its sender: the leader of an old group may have the same ID.
-// The caller holds mu.
+// hasLeadersHeartbeat reports whether an envelope contains a heartbeat of this group's leader. A
+// heartbeat does not count if the configuration lists a different incarnation for its sender,
+// because the leader of an old group may have the same ID. The caller holds mu.
 func (m *member) hasLeadersHeartbeat(e *node.PeerEnvelope) bool {
 	for _, message := range e.Messages {
 		if heartbeat, ok := message.(*node.Heartbeat); ok {

@@ -15,7 +15,8 @@ const (
 	processName = "raft-transport"
 	version     = 1
 	packetType  = "type.googleapis.com/raftactor.remoting.v1.Packet"
-	// packetBytesMax limits a received packet. It leaves a later release room above packetBytes.
+	// packetBytesMax limits a received packet. It is above packetBytes, so that a later release can
+	// send larger packets.
 	packetBytesMax = 1 << 20
 )
 
@@ -84,9 +85,9 @@ func (p process) receive(message any) error {
 }
 
 // newHello returns the message that asks a peer to reply with a packet. It is a system message,
-// because remoting delivers those by name alone. An ordinary message would be forwarded by the
-// receiver to itself forever if the address is spelled differently from the receiver's own. Unwatch
-// is used because it has no effect on any other receiver.
+// because remoting delivers those by name alone. If the address were spelled differently from the
+// receiver's own, the receiver would forward an ordinary message to itself forever. The type is
+// Unwatch, because that has no effect on any other receiver.
 func (t *Transport) newHello() proto.Message { return &actor.Unwatch{Watcher: t.self} }
 
 // wrap gives a packet a type that every program with gRPC knows. An unknown type would crash the

@@ -15,8 +15,9 @@ import (
 	"example.com/raftactor/remote/remoting/internal/wire"
 )
 
-// noticeDelay is the time for which a commit notice waits to share a packet. Under load, entries
-// follow soon, and the notices would otherwise be a third of all packets.
+// noticeDelay is how long a commit notice (a message with only the commit index) waits to share a
+// packet. Under load, entries follow soon, and the notices would otherwise be a third of all
+// packets.
 const noticeDelay = time.Millisecond
 
 // A peer is the transport of another actor system. Its goroutine connects to it (connect.go), and
@@ -111,13 +112,13 @@ func (p *peer) flush() {
 	p.wakeIfDue()
 }
 
-// reply queues the reply to a forwarded request. Raft does not repeat a reply, so the peer has to
-// learn of its loss, by a gap in the stream.
+// reply queues the reply to a forwarded request. Raft does not repeat a reply. If the reply does
+// not fit, the stream therefore gets a gap, from which the peer learns of the loss.
 func (p *peer) reply(number uint64, data []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.phase == probing && p.failure != nil {
-		return // the next packet follows a gap anyway
+		return // drop it: the peer will see a gap in the stream anyway
 	}
 	if err := p.queue.add(record{isBulk: true, replyTo: number, data: data}); err != nil {
 		p.fail(err)

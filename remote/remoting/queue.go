@@ -32,7 +32,7 @@ var (
 type record struct {
 	data    []byte
 	isBulk  bool
-	mayWait bool   // for noticeDelay
+	mayWait bool   // the record may wait for noticeDelay, to share a packet
 	replyTo uint64 // zero for an envelope
 	// request is the forwarded request in the envelope, or nil. Its reply will name number.
 	request node.ForwardedRequest
@@ -49,7 +49,7 @@ type queue struct {
 
 type lane struct {
 	records []record
-	offset  int // of the next piece in the first record
+	offset  int // the offset of the next piece in the first record
 	bytes   int
 }
 

@@ -83,7 +83,7 @@ func (p *peer) receiveReply(number uint64, data []byte) error {
 	delete(p.requests, number)
 	p.mu.Unlock()
 	switch {
-	case request == nil: // it was abandoned
+	case request == nil: // abandonRequests has removed it
 		return nil
 	case len(data) == 0:
 		request.Drop()
@@ -101,7 +101,7 @@ func (p *peer) receiveEnvelope(data []byte) error {
 	e.FromAddress = p.address
 	m := p.t.member(e.Group, e.To)
 	for _, r := range requests {
-		number := r.Number // the reply must not keep the data in memory
+		number := r.Number // copied, so that the closure does not keep r.Data in memory
 		reply := func(data []byte) { p.reply(number, data) }
 		var f node.ForwardedRequest
 		var invalid error

@@ -21,7 +21,7 @@ import (
 
 const (
 	commandBytesMax = 16 << 20
-	// peersMax limits the other systems, and the senders whose addresses a member records.
+	// peersMax limits the number of peers, and the number of senders whose addresses a member records.
 	peersMax = 1 << 10
 	// warningInterval is the minimum time between two warnings about dropped messages.
 	warningInterval = time.Second
@@ -203,7 +203,7 @@ func (t *Transport) member(group string, id node.ID) *member {
 	return t.members[memberKey{group, id}]
 }
 
-// eachMember calls f with each member here, and each ID that the member knows at an address.
+// eachMember calls f for each local member, with the ID of each member that it knows at an address.
 func (t *Transport) eachMember(address string, f func(*member, node.ID)) {
 	t.mu.Lock()
 	members := slices.Collect(maps.Values(t.members))

@@ -44,7 +44,7 @@ func checkParts(t *testing.T, s Subject) {
 		a.send(b, e)
 		got, want := b.next(t, name), a.addressed(b, parts(a.header(b))[name])
 		want.FromAddress = a.address
-		// Empty slices may be nil or not.
+		// The comparison must treat an empty slice like nil.
 		got.Messages = append([]node.Message(nil), got.Messages...)
 		got.Forwards = append([]node.ForwardedRequest(nil), got.Forwards...)
 		if !reflect.DeepEqual(got, want) {
@@ -68,7 +68,8 @@ func checkSharedEndpoint(t *testing.T, s Subject) {
 	connectPair(t, "g", s.Endpoints[0], s.Endpoints[0])
 }
 
-// checkOrder sends an envelope beyond the 4 MiB that many RPC libraries accept.
+// checkOrder checks that entries arrive in order. Its envelope exceeds 4 MiB, the limit of many RPC
+// libraries.
 func checkOrder(t *testing.T, s Subject) {
 	const count = 12
 	dataOf := func(i node.Index) []byte { return bytes.Repeat([]byte{byte(i)}, 1<<(i%2*20)) }

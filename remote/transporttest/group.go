@@ -51,7 +51,8 @@ type member struct {
 	client *raft.Client
 }
 
-// spawn starts a member at the endpoint id-1. The members at the first endpoints are the founders.
+// spawn starts a member at s.Endpoints[id-1]. The first founders endpoints hold the group's
+// founders.
 func spawn(t *testing.T, s Subject, id raft.ID, founders int) member {
 	t.Helper()
 	at := s.Endpoints[id-1]
@@ -62,7 +63,8 @@ func spawn(t *testing.T, s Subject, id raft.ID, founders int) member {
 	}
 	cfg := raft.Config{
 		Group: "g", ID: id, Store: raft.NewMemoryStore(), Transport: at.Transport,
-		// A busy host must cause no election, which would fail the requests in flight.
+		// The timeouts are long, so that a busy host causes no election, which would fail the requests in
+		// flight.
 		Limits: raft.Limits{
 			RetainEntries: -1, RequestTimeout: patience, ElectionTimeout: 2 * time.Second,
 		},
@@ -80,7 +82,7 @@ func spawn(t *testing.T, s Subject, id raft.ID, founders int) member {
 	return m
 }
 
-// ask sends a plain request. A client would hide a loss by its retries.
+// ask sends a request directly, without a raft.Client, whose retries would hide a lost message.
 func ask[Reply, Request any](t *testing.T, m member, request *Request) *Reply {
 	t.Helper()
 	message, err := m.system.Root.RequestFuture(m.pid, request, 2*patience).Result()

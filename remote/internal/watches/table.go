@@ -24,7 +24,7 @@ type Table struct {
 	isClosed bool                     // guarded by mu
 }
 
-// A watch is a watcher, and the PID by which it knows an actor here.
+// A watch contains the PID of a watcher, and the PID that the watcher uses for the local actor.
 type watch struct{ watcher, known pid }
 
 type pid struct{ address, id string }
@@ -102,7 +102,7 @@ func (t *Table) record(owner any, w watch, name string) (isFirst bool, err error
 		t.owners[owner] = map[watch]string{}
 	}
 	if t.isClosed {
-		t.system.ProcessRegistry.Add(t, t.self.Id) // until this watch has ended
+		t.system.ProcessRegistry.Add(t, t.self.Id) // register again, until this watch has ended
 	}
 	isFirst = !t.watched[name]
 	t.owners[owner][w], t.watched[name] = name, true
