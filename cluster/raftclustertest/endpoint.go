@@ -88,7 +88,8 @@ func (e *endpoint) run() {
 	}
 }
 
-// connect returns nil if all attempts have failed.
+// connect dials the endpoint's address up to dialsMax times. It returns nil if all attempts have
+// failed.
 func (e *endpoint) connect(ctx context.Context) net.Conn {
 	dial := persystem.EdgesOf(e.remoting.system).Dial
 	for attempt := 0; attempt < dialsMax && ctx.Err() == nil; attempt++ {
