@@ -58,7 +58,8 @@ func (s *Store) prepareSpare(bytes int64) {
 			s.logger.Warn("no space for the next segment of the log", "dir", s.dir, "error", err)
 			return
 		}
-		// A lack of descriptors is reported only if the store has ended during the wait.
+		// The pool waits for a free file descriptor, so it returns this error only if the store has ended
+		// during the wait. That is no new failure.
 		if err != nil && !descriptors.AreLacking(err) {
 			s.fail(fmt.Errorf("persist: preparing the next segment: %w", err))
 		}

@@ -40,7 +40,8 @@ func WriteBackup(w io.Writer, group string, meta node.SnapshotMeta, state io.Rea
 	return nil
 }
 
-// backupOwner is the owner in all backups of a group: they belong to no member.
+// backupOwner returns the placeholder owner that the header of every backup contains, because a
+// backup belongs to no member.
 func backupOwner(group string) snapshot.Owner { return snapshot.Owner{Group: group, Key: 1, ID: 1} }
 
 // OpenBackup opens a backup, and first reads all of it. If anything is damaged or missing, the
@@ -75,7 +76,7 @@ func OpenBackup(name string) (*Backup, error) {
 func packerOf(file io.ReaderAt) string {
 	const tarMagicOffset = 257
 	start := make([]byte, 512)
-	_, _ = file.ReadAt(start, 0) // zeros match nothing
+	_, _ = file.ReadAt(start, 0) // after an error, start contains zeros, which match no program
 	for packer, magic := range map[string]string{
 		"gzip": "\x1f\x8b", "zstd": "\x28\xb5\x2f\xfd", "xz": "\xfd7zXZ", "bzip2": "BZh",
 		"zip": "PK\x03\x04",

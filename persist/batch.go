@@ -13,12 +13,13 @@ import (
 type writeBatch struct {
 	recordBuffer
 	waiters []waiter
-	// isWatermark reports that the batch contains only commit indexes, on which no promise of a
-	// member depends. Losing it therefore does not count as damage.
+	// isWatermark is true if the batch contains only commit indexes. No promise of a member depends on
+	// them, so losing the batch does not count as damage.
 	isWatermark bool
 }
 
-// A waiter is a member that has records in a batch, or waits for those in an earlier one.
+// A waiter is a member that has records in a batch, or that waits for its records in an earlier
+// batch.
 type waiter struct {
 	member *member
 	// begin and end are the offsets of the member's records.

@@ -46,8 +46,10 @@ func (s *Store) oldestNeededSegment() uint64 {
 	return oldest
 }
 
-// segmentsMax returns SegmentsMax. With scratch files, the states may be much larger than that log,
-// and all are written again whenever it is full. The default then grows to the snapshots' size.
+// segmentsMax returns the number of segments beyond which the log is compacted. That is normally
+// SegmentsMax. But a state machine with scratch files may have a state that is much larger than
+// that log, and each snapshot writes the whole state. The default therefore grows to the size of
+// the snapshots.
 func (s *Store) segmentsMax(room *room) int {
 	if !s.opts.hasDefaultSegmentsMax || !s.scratch.isUsed.Load() {
 		return s.opts.SegmentsMax

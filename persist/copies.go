@@ -25,8 +25,8 @@ func (s *state) startCopies(r format.Record) error {
 	if c.First <= s.compactedIndex || c.First > c.Last || c.Last > s.last {
 		return fmt.Errorf("copying entries %d to %d: %v", c.First, c.Last, &s.logState)
 	}
-	// The oldest remaining segment may begin in the middle of a copying. The entries that precede
-	// it have been released since, or are copied again later.
+	// Recovery may begin in the middle of a series of copies, because older segments were released.
+	// The entries before c.First have then been released too, or are copied again later.
 	if c.First != s.copies.next || c.Last != s.copies.last {
 		s.copies = copies{next: c.First, last: c.Last}
 	}

@@ -33,9 +33,9 @@ type endFile struct {
 	syncer sync.WaitGroup
 }
 
-// openEndFile opens or creates the end file before the next segment begins. The directory sync for
-// that segment also makes the end file's name durable. found is nil if the log has had no end file
-// so far.
+// openEndFile opens or creates the end file. It is called before the next segment begins. The
+// directory sync for that segment also makes the end file's name durable. found is nil if the log
+// has had no end file so far.
 func (s *Store) openEndFile(found *replay.EndFile) error {
 	name := filepath.Join(s.dir, format.EndName)
 	var err error

@@ -39,8 +39,8 @@ func (s *Store) chooseLaggards() {
 }
 
 // canFinishCopies reports whether copies of the given size leave the last reserve free, or are
-// small enough not to matter for it. A copying that stops halfway releases nothing, and has used up
-// the space for the snapshots that could have released segments.
+// small enough not to matter for it. If copying stopped halfway, it would release nothing, and
+// would have used up the space for the snapshots that could have released segments.
 func (s *Store) canFinishCopies(bytes int64) bool {
 	reserve := lastReserve(s.opts.SegmentBytes)
 	return bytes <= reserve/8 || bytes <= s.usableBytes()+s.wal.restBytes()-reserve
@@ -73,9 +73,10 @@ func (s *Store) copySome() bool {
 	return false
 }
 
-// writeCopies writes a batch of copies if it fits, and reports whether it has. The batch counts as
-// unwritten meanwhile. Otherwise a snapshot could take its space, and the writer would wait
-// forever, because only a later record releases the files that the snapshot replaces.
+// writeCopies writes a batch of copies if it fits, and reports whether it has. During the write,
+// the batch counts in unwrittenBytes, which reserves its space. Otherwise a snapshot could take
+// that space, and the writer would wait forever: the files that the snapshot replaces are released
+// only by a later record.
 func (s *Store) writeCopies(batch *writeBatch) bool {
 	bytes := batch.bytes()
 	if bytes > s.entryRoom() {

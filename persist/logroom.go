@@ -84,9 +84,9 @@ func (s *Store) roomAbove(reserve int64) int64 {
 	return (s.usableBytes() + s.logRoom.restBytes.Load() - reserve) / 2
 }
 
-// commandRoom returns the space for new commands. Unwritten records are subtracted only while the
-// disk hangs. Without that, commands would wait for their space indefinitely, and no cause would be
-// reported.
+// commandRoom returns the space for new commands. It subtracts the unwritten records only while the
+// disk hangs. If it never did, commands would wait for space indefinitely during a hang, and no
+// cause would be reported.
 func (s *Store) commandRoom() int64 {
 	return s.roomAbove(lastReserve(s.opts.SegmentBytes)) - s.logRoom.stalledBytes.Load()
 }

@@ -139,7 +139,7 @@ func (m *member) appendCommit(b []byte) []byte {
 	return format.AppendCommit(b, m.state.key, m.writtenCommit)
 }
 
-// setTruncatedFrom is called before a truncation is staged.
+// setTruncatedFrom records a pending truncation. It is called before the truncation is staged.
 func (m *member) setTruncatedFrom(from node.Index) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -166,8 +166,8 @@ func (m *migration) openEarlySegments() (err error) {
 	return nil
 }
 
-// copyEntries writes all entries of a member as copies, because the opening batch already includes
-// them in the log's range.
+// copyEntries writes all entries of a member to the new segment. It writes them as copies and not
+// as appends, because the checkpoint in the opening batch already counts them as part of the log.
 func (m *migration) copyEntries(t *tip, from *member) error {
 	next := format.Copy{First: from.state.compactedIndex + 1, Last: from.state.last}
 	for next.First <= next.Last {
@@ -188,8 +188,8 @@ func (m *migration) copyEntries(t *tip, from *member) error {
 	return nil
 }
 
-// finish writes a watermark, whose block is later overwritten to name the next segment. The header
-// is written last, because it contains the length of the file.
+// finish writes a watermark (an empty batch), whose block is later overwritten to name the next
+// segment. The header is written last, because it contains the length of the file.
 func (m *migration) finish(t *tip) error {
 	if err := t.write(newRecordBuffer()); err != nil {
 		return err

@@ -94,7 +94,7 @@ func (m *monitor) check() {
 		s.needsRoom.Store(true)
 		s.wakeWriter()
 	}
-	if before.isShort() && !now.isShort() { // a spare reserves its space against other programs
+	if before.isShort() && !now.isShort() { // claim space before other programs take it
 		s.prepareSpare(s.opts.SegmentBytes)
 	}
 	if now.isLow() && !m.wasLow {
@@ -157,7 +157,7 @@ func (m *monitor) checkSnapshots() error {
 	if err != nil {
 		return nil
 	}
-	for name := range m.store.snapshotNames() { // a member may have replaced its snapshot since
+	for name := range m.store.snapshotNames() { // skip snapshots that were replaced meanwhile
 		if _, exists := listing.sizes[name]; used[name] && !exists {
 			return lostFileError(filepath.Join(snapshotsDir, name))
 		}

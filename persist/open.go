@@ -109,8 +109,8 @@ func open(dir string, opts Options) (*Store, error) {
 	return s, nil
 }
 
-// Lock keeps stores from using a directory until the result is closed. The error for a directory in
-// use is [ErrLocked].
+// Lock locks a directory, so that no store can use it until the returned Closer is closed. The
+// error for a directory in use is [ErrLocked].
 func Lock(dir string) (io.Closer, error) { return lock(vfs.OS{}, filepath.Clean(dir)) }
 
 func lock(fs vfs.FS, dir string) (io.Closer, error) {

@@ -41,11 +41,12 @@ type Options struct {
 	// their states on disk, the default grows with the size of the snapshots.
 	SegmentsMax int
 
-	// hasDefaultSegmentsMax: the caller has left SegmentsMax zero.
+	// hasDefaultSegmentsMax is true if the caller has left SegmentsMax zero.
 	hasDefaultSegmentsMax bool
-	// copyBytes limits how much is copied at once, between two writes of members.
+	// copyBytes limits the entries that the writer copies to a newer segment between two batches of
+	// members.
 	copyBytes int
-	// directAfter is the number of small batches after which a segment is written directly.
+	// directAfter is the number of small batches after which a segment switches to direct I/O.
 	directAfter int
 	fs          vfs.FS
 	random      func() uint64
@@ -64,7 +65,8 @@ const (
 	recentBytesMaxDefault = 128 << 20
 	segmentsMaxDefault    = 16
 
-	// The length of a batch has 32 bits, and one submission may exceed the limit.
+	// batchBytesMaxLimit stays well below the 32 bits of a batch's length, because one submission may
+	// exceed BatchBytesMax.
 	batchBytesMaxLimit = 1 << 30
 )
 

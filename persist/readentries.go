@@ -16,7 +16,8 @@ func (m *member) ReadEntries(lo, hi node.Index, bytesMax int) ([]node.Entry, err
 	return m.readEntries(lo, hi, bytesMax, m.store.reads)
 }
 
-// readEntries reads run by run. The writer passes no budget, because it must not wait for readers.
+// readEntries reads entries from disk, one run at a time. The store's writer passes a nil budget,
+// because it must not wait for other readers.
 func (m *member) readEntries(
 	lo, hi node.Index, bytesMax int, budget *iobudget.Budget,
 ) ([]node.Entry, error) {
@@ -34,7 +35,7 @@ func (m *member) readEntries(
 		if err != nil {
 			return nil, err
 		}
-		if len(read) == 0 { // released, copied to another segment, or closed with the store
+		if len(read) == 0 { // the entries were released or moved, or the store was closed
 			if err := m.store.failure(); err != nil {
 				return entries, err
 			}

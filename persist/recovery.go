@@ -147,9 +147,9 @@ func (s *Store) useMembers(recovered *recoveredMembers) {
 	}
 }
 
-// makeRoom deletes files that no recovery needs, since the disk may be full. Older unused segments
-// may be needed until the new one is durable: if a power loss tears the newest segment, they are
-// part of the log again.
+// makeRoom deletes files that no recovery needs, since the disk may be full. It keeps the unused
+// segments that are older than the newest segment until the new segment is durable: if a power loss
+// tears the newest segment, they are part of the log again.
 func (s *Store) makeRoom(log *replay.Log, snapshots map[string]bool) error {
 	return errors.Join(s.snapshots.Init(), s.snapshots.RemoveOrphans(snapshots),
 		s.removeSegments(log.Unused, log.Newest))
@@ -224,8 +224,8 @@ func (s *Store) startSegment(log *replay.Log, opening *recordBuffer) error {
 	if err != nil {
 		return err
 	}
-	// The removals must be durable. If the removed segments reappeared after a crash, they would
-	// take the place of the new segment if it was lost.
+	// The removals must be durable. Otherwise the removed segments could reappear after a crash, and
+	// be mistaken for the end of the log if the new segment were lost.
 	if err := s.opts.fs.SyncDir(s.dir); err != nil {
 		return fmt.Errorf("persist: syncing the directory %s: %w", s.dir, err)
 	}

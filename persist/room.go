@@ -15,7 +15,7 @@ const freeBytesMax = 1 << 62
 // five for [room.comfortable], and one for snapshots.
 const segmentsMin = 8
 
-// room is a measurement of the space on a store's volume. It is immutable. The zero value means
+// A room is a measurement of the space on a store's volume. It is immutable. The zero value means
 // that the space is unknown.
 type room struct {
 	vfs.Space

@@ -13,8 +13,9 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// A scratch file is named like an unfinished spare, which all releases remove when they open the
-// store. Its number has 16 digits, and that of a spare has fewer.
+// A scratch file is named like an unfinished spare (segmentpool.go), because all releases remove
+// those files when they open the store. The number in a scratch file's name has 16 digits, and the
+// number in a spare's name has fewer.
 const (
 	scratchNameFormat = "new-%016d.tmp"
 	scratchNumbers    = 1e16
@@ -25,15 +26,16 @@ var isScratchName = regexp.MustCompile(`^new-\d{16}\.tmp$`).MatchString
 // scratch is the [hooks.Scratch] of a store.
 type scratch struct {
 	store *Store
-	// isUsed: a state machine has asked for the scratch space.
+	// isUsed is true once a state machine has asked for the scratch space.
 	isUsed              atomic.Bool
 	bytes, claimedBytes atomic.Int64
-	// reads bounds the reads for which a caller waits. They do not queue behind background reads.
+	// reads is the I/O budget of the reads for which a caller waits. It is separate, so that they do
+	// not queue behind background reads.
 	reads *iobudget.Budget
 
 	mu sync.Mutex
-	// files are those that have not been deleted. It is nil once the store is closed. Guarded by
-	// mu.
+	// files contains the scratch files that have not been deleted. It is nil once the store is closed.
+	// Guarded by mu.
 	files map[*scratchFile]bool
 }
 
@@ -75,7 +77,7 @@ func (s *scratch) Create() (hooks.ScratchFile, error) {
 	return f, nil
 }
 
-// add reports false if the store is closed.
+// add records a new file. It returns false if the store is closed.
 func (s *scratch) add(f *scratchFile) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,7 +87,7 @@ func (s *scratch) add(f *scratchFile) bool {
 	return s.files != nil
 }
 
-// close deletes the remaining files. It follows the end of the store's background work.
+// close deletes the remaining files. It is called after the store's background work has ended.
 func (s *scratch) close() {
 	s.mu.Lock()
 	files := s.files
@@ -116,7 +118,7 @@ type scratchFile struct {
 	size    atomic.Int64
 	// synced is the size at the last sync. The goroutine that appends owns it.
 	synced int64
-	// syncing has an element while a sync runs.
+	// syncing contains an element while a sync runs.
 	syncing chan struct{}
 }
 
@@ -138,19 +140,20 @@ func (f *scratchFile) Append(data []byte, isUrgent bool) error {
 	return nil
 }
 
-// startSync waits for the previous sync. The data need not be durable, but the kernel would
-// otherwise write a large backlog at once, and the log would wait behind it.
+// startSync waits for the previous sync, and starts the next one in the background. The data need
+// not be durable. But without syncs, the kernel would write a large backlog at once, and the log
+// would wait behind it.
 func (f *scratchFile) startSync(bytes int64) {
 	f.syncing <- struct{}{}
 	go func() {
-		_ = f.scratch.store.snapshots.Writes.Run(bytes, f.file.Sync) // a read notices lost data
+		_ = f.scratch.store.snapshots.Writes.Run(bytes, f.file.Sync) // the reader's checksum detects a loss
 		<-f.syncing
 	}()
 }
 
 // Read implements [hooks.ScratchFile].
 func (f *scratchFile) Read(data []byte, offset int64, isBackground bool) error {
-	budget, bytes := f.scratch.reads, int64(0) // one slow read leaves room for others, at any size
+	budget, bytes := f.scratch.reads, int64(0) // size zero, so a large read cannot block others
 	if isBackground {
 		budget, bytes = f.scratch.store.reads, int64(len(data))
 	}

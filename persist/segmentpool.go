@@ -29,7 +29,7 @@ var isDisposableName = regexp.MustCompile(
 
 // sparesMax is the maximum number of spares. A group that takes a snapshot releases several
 // segments at once, and needs as many until its next snapshot. With entries of 4 KiB and the
-// default number of entries between snapshots, that is five segments.
+// default number of entries between snapshots, a group needs five segments.
 const sparesMax = 8
 
 // zeroBytes is the amount of zeros written at once. A write of the log may have to wait behind that
@@ -52,7 +52,7 @@ type segmentPool struct {
 	mu locks.Mutex // held while a file is synced
 	// Guarded by mu.
 
-	// throttled reports that the log is being written at the same time, so that fill syncs in
+	// throttled is true if the log is being written at the same time, so that fill must sync in
 	// pieces.
 	throttled bool
 	ready     []spare
@@ -80,7 +80,7 @@ func (p *segmentPool) init(next uint64) error {
 			return err
 		}
 	}
-	return p.fs.SyncDir(p.dir) // on disk, a spare may still have the name of a segment
+	return p.fs.SyncDir(p.dir) // a spare's rename from a segment may not be durable yet
 }
 
 // usableBytes returns the size of a spare, or 0 if it cannot be used. A spare is unusable if it

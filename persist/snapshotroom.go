@@ -28,9 +28,9 @@ type failedSnapshot struct {
 	roomBytes int64
 }
 
-// recordFailedSnapshot records that a snapshot ran out of space, with fileBytes in its file. It
-// records at most the space that was available at the snapshot's start, because an operator may
-// have freed space since the failure.
+// recordFailedSnapshot records that a snapshot ran out of space, with fileBytes in its file. As the
+// space that was too little, it records at most what was available at the snapshot's start, because
+// an operator may have freed space since the failure.
 func (m *member) recordFailedSnapshot(index node.Index, roomAtStart, fileBytes int64) {
 	s := m.store
 	if s.monitor == nil {

@@ -70,13 +70,13 @@ func truncated(p *probe) {
 	m.truncate(5)
 	m.append(4, 13, 14, 15)
 	p.survives(m)
-	m.truncate(1) // all of them
+	m.truncate(1) // removes all entries
 	p.survives(m)
 	m.append(5, 1)
 	p.survives(m)
 	m.append(5, 1, 1, 1)
 	m.compact(2, 1, nil)
-	m.truncate(3) // up to the snapshot
+	m.truncate(3) // removes all entries after the snapshot
 	p.survives(m)
 	m.append(6, 9)
 	p.survives(m)
@@ -129,16 +129,16 @@ func immutable(p *probe) {
 
 func configurations(p *probe) {
 	m := p.member("group", 1)
-	m.appendConfiguration(1, configuration(0)) // 1
+	m.appendConfiguration(1, configuration(0)) // index 1
 	m.append(1, 10, 20)
-	m.appendConfiguration(1, configuration(1)) // 4
-	m.appendConfiguration(1, configuration(2)) // 5
+	m.appendConfiguration(1, configuration(1)) // index 4
+	m.appendConfiguration(1, configuration(2)) // index 5
 	m.append(1, 30)
 	p.survives(m)
 	m.truncate(5)
 	p.survives(m)
 	m.append(2, 5)
-	m.appendConfiguration(2, configuration(3)) // 6
+	m.appendConfiguration(2, configuration(3)) // index 6
 	m.compact(4, 1, nil)                       // entry 4 is retained, but the snapshot covers it
 	p.survives(m)
 	m.compact(5, 5, nil)

@@ -108,7 +108,7 @@ func releasedNotRead(p *probe) {
 	m.sync()
 	read(1, 2)
 	read(1, middle)
-	read(middle, middle+3) // one is released, and the others are held
+	read(middle, middle+3) // the first entry is released, the others are not
 	m.install(node.Index(len(all)+10), 2, nil)
 	read(1, 2)
 	read(middle+1, middle+3)
@@ -122,7 +122,7 @@ func readWhileWriting(p *probe) {
 	m.overfill(1)
 	want := m.model.entries[:10]
 	if i := m.firstEvicted(1); i == 0 || i > 1 {
-		return // they are in memory, and so not for ReadEntries
+		return // ReadEntries is only for entries that have left memory
 	}
 	p.parallel(3, func(i int) {
 		if i == 0 {

@@ -73,7 +73,7 @@ func membersDoNotMix(p *probe) {
 			m.append(node.Term(i+1), i, 20, int(id))
 		}
 	}
-	for i, m := range p.members { // not one after the other
+	for i, m := range p.members { // interleave the members' operations
 		if i%2 == 0 {
 			m.truncate(2)
 		}

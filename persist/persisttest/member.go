@@ -27,7 +27,7 @@ type member struct {
 
 type syncs struct {
 	*probe
-	// answered receives a value when a Sync is done.
+	// answered receives a value when a call of Sync has completed.
 	answered chan struct{}
 
 	mu sync.Mutex
@@ -106,7 +106,7 @@ func (s *syncs) answer(seq uint64, err error) {
 	}
 }
 
-// durable returns the highest number that is done.
+// durable returns the highest sequence number whose sync has completed.
 func (m *member) durable() uint64 {
 	m.syncs.mu.Lock()
 	defer m.syncs.mu.Unlock()

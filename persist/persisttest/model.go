@@ -14,8 +14,8 @@ type model struct {
 	incarnation node.Incarnation
 	start       node.Start
 	hard        node.HardState
-	// commit is the commit index, and written its value at the last sync of staged records: the log
-	// may return either, or a value between them. staged reports that there are staged records.
+	// commit is the commit index, and written is its value at the last sync of staged records. The log
+	// may return either, or a value between them. staged is true if there are staged records.
 	commit, written node.Index
 	staged          bool
 	// time is the highest time written.
@@ -27,7 +27,7 @@ type model struct {
 	beforeTerm node.Term
 	entries    []node.Entry
 
-	// source is the source of data. No two commands are equal.
+	// source generates the data of commands, so that no two commands are equal.
 	source *rand.Rand
 }
 

@@ -23,7 +23,7 @@ type probe struct {
 	faults []error // guarded by mu
 }
 
-// givenUp is the panic that ends a check, or one of its goroutines.
+// givenUp is the panic value with which fatalf ends a check, or one of its goroutines.
 type givenUp struct{}
 
 // run returns the faults of the subject.

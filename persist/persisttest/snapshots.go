@@ -136,7 +136,8 @@ func droppedSnapshot(p *probe) {
 	p.counts("dropped", 1)
 }
 
-// counts waits until the store has the wanted number of snapshots, if it can count them.
+// counts waits until the store contains the wanted number of snapshots. It does nothing if
+// Subject.Snapshots is nil.
 func (p *probe) counts(what string, want int) {
 	if p.Snapshots != nil {
 		p.eventually(func() bool { return p.Snapshots() == want },

@@ -29,7 +29,7 @@ func (e *DamageError) Error() string {
 		affected = strings.Trim(fmt.Sprint(e.Members), "[]")
 	}
 	running := ""
-	if filepath.Ext(e.File) == ".snap" { // the member's state machine may be the only good copy
+	if filepath.Ext(e.File) == ".snap" { // only the running member may have the state
 		running = "If the member is running, do not stop it, but propose any command: it then " +
 			"replaces the snapshot. "
 	}

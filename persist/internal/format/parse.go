@@ -96,7 +96,7 @@ func (r Record) HardState() (node.HardState, error) {
 	s := node.HardState{Term: node.Term(d.uint()), Vote: node.ID(d.uint())}
 	s.VoteIncarnation = node.Incarnation(d.uint())
 	if r.IsEarly {
-		d.uint() // see EarlyCommit
+		d.uint() // skip the commit index, which EarlyCommit reads
 	}
 	return s, d.end(r.Kind)
 }

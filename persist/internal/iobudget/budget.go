@@ -5,8 +5,8 @@
 // and serves requests in order. Without a budget, each write of the log would wait behind a request
 // from every member, which takes seconds with 100 groups.
 //
-// A store has one budget for new snapshots, and one for reads. A read may serve a state machine
-// that commands wait for, so it must not wait for its turn behind all snapshots.
+// A store has one budget for new snapshots, and one for reads. Commands may be waiting for a state
+// machine that needs a read, so reads must not queue behind all snapshots.
 package iobudget
 
 import "example.com/raftactor/internal/platform/locks"
@@ -16,8 +16,8 @@ const (
 	// the log has to wait behind these bytes: with 8 MiB, the 99th percentile of proposals was 18
 	// ms while 1 GB was written, with 1 MiB 6 ms, and 2 ms without a snapshot.
 	BytesMax = 1 << 20
-	// OperationsMax is the number of small operations that share BytesMax. Their time is mostly the
-	// volume's latency, which they can overlap.
+	// OperationsMax is the number of small operations that may be in flight together. They mostly wait
+	// for the volume's latency, so running them concurrently saves time.
 	OperationsMax = 4
 	shareBytes    = BytesMax / OperationsMax
 )

@@ -84,9 +84,8 @@ func (r *reader) find(number uint64) int {
 	return slices.IndexFunc(r.all, func(s *Segment) bool { return s.Number == number })
 }
 
-// findNewest returns the index of the newest segment that is in effect, which means that it is part
-// of the log, or -1. known is the position up to which newer segments prove that the log is
-// durable.
+// findNewest returns the index of the newest segment that is in effect (part of the log), or -1.
+// known is the position up to which newer segments prove that the log is durable.
 func (r *reader) findNewest() (newest int, known format.Position) {
 	for i, s := range slices.Backward(r.all) {
 		if s.headerErr != nil {
@@ -102,8 +101,8 @@ func (r *reader) findNewest() (newest int, known format.Position) {
 		}
 		if err := r.scan(&run); err != nil {
 			if errors.Is(err, errUnreadable) {
-				// Record the failed read. A later Open might read the segment, but could not undo
-				// what this Open concludes from the failure.
+				// Report the failed read as a fault. Otherwise Open would act on a guess, and a later Open that
+				// can read the segment could not undo that.
 				r.addFault(err)
 			}
 			return i, known

@@ -84,7 +84,7 @@ func (r *reader) checkEnd(found endRecords) error {
 	case end.Segment > newest.Number:
 		return r.lostSegmentDamage(end)
 	case end.Sequence > newest.Last:
-		l.Tail = nil // it was not torn
+		l.Tail = nil // the tail was durable, so it is damaged and not torn
 		return damaged(newest.Name, newest.End, "batch %d is not valid; it was durable, since %s "+
 			"records batch %d", newest.Last+1, format.EndName, end.Sequence)
 	}
@@ -107,7 +107,7 @@ func (r *reader) checkNoLog(found endRecords) error {
 
 // lostSegmentDamage reports that the segment that the end file names is no longer in effect.
 func (r *reader) lostSegmentDamage(end format.End) error {
-	r.log.Tail = nil // it was not torn
+	r.log.Tail = nil // the tail was durable, so it is damaged and not torn
 	evidence := fmt.Sprintf("%s records batch %d in segment %d", format.EndName, end.Sequence,
 		end.Segment)
 	if r.find(end.Segment) < 0 && len(r.log.Segments) == 0 {

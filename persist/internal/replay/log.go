@@ -101,7 +101,7 @@ func Read(fs vfs.FS, dir string, visit func(*Batch) error) (*Log, error) {
 			run.end = r.log.Segments[i+1].Header.End
 		}
 		run.durable = run.end.Sequence
-		if i == 0 && r.log.Missing != 0 { // it was in effect
+		if i == 0 && r.log.Missing != 0 { // its predecessor is gone, so it was in effect
 			run.durable = max(run.durable, s.Header.End.Sequence+1)
 		}
 		if err := r.scan(&run); err != nil && !r.addFault(err) {

@@ -2,7 +2,7 @@ package replay
 
 import "example.com/raftactor/persist/internal/format"
 
-// A scan reads one segment.
+// A scan contains the parameters for reading one segment.
 type scan struct {
 	segment *Segment
 	// newest reports that this is the newest segment, which is read to the end of the log. Other
@@ -69,7 +69,8 @@ func (r *reader) scan(s *scan) error {
 	}
 }
 
-// segmentDamage reports that a segment is not in effect, with the evidence that it was once.
+// segmentDamage returns the damage for a segment that is no longer part of the log. evidence
+// describes what proves that it once was.
 func (r *reader) segmentDamage(number uint64, evidence string) error {
 	i := r.find(number)
 	if i >= 0 && r.all[i].headerErr != nil {

@@ -100,9 +100,10 @@ func headerSectorLost(batch []byte, footer *format.BatchHeader) bool {
 }
 
 // dataSectorLost reports whether a failed write or sync can explain invalid records between a valid
-// header and a valid footer. In that case, some sectors of the batch still contain older content,
-// which may include valid records. But the header's sector was written, so the fault cannot lie
-// entirely within it, and older content would not differ from a valid record in just one bit.
+// header and a valid footer. After such a failure, some sectors of the batch still contain older
+// content, which may include valid records. Two findings rule that explanation out: an invalid
+// record that lies entirely within the header's sector, which was written, and a record in which
+// only one bit is wrong.
 func dataSectorLost(batch []byte) bool {
 	at, length := int64(format.BatchHeaderBytes), int64(len(batch))
 	for {

@@ -43,8 +43,8 @@ type Dir struct {
 	// Writes is the I/O budget for syncing and verifying new snapshots. The store also uses it for
 	// the syncs of its scratch files.
 	Writes *iobudget.Budget
-	// copies bounds the writes into the page cache. Each occupies a thread in the kernel, and a
-	// hundred of them would leave the members' own threads little CPU time.
+	// copies bounds the concurrent writes into the page cache. Each write occupies a thread in the
+	// kernel, and a hundred of them would leave little CPU time for the members.
 	copies *iobudget.Budget
 	// syncBytes is iobudget.BytesMax, or less in a test.
 	syncBytes int64

@@ -19,9 +19,10 @@ const (
 	headerMagic = "raftsnp\n"
 	footerMagic = "raftend\n"
 
-	// prefixBytes are the same in every version: magic, version and length of the header.
+	// prefixBytes is the length of the header's start, which is the same in every version: magic,
+	// version and length of the header.
 	prefixBytes = 16
-	// fixedBytes come before the name of the group and the configuration.
+	// fixedBytes is the length of the header's fields before the group's name and the configuration.
 	fixedBytes    = 88
 	checksumBytes = 4
 	footerBytes   = 32
@@ -53,7 +54,7 @@ func (h *Header) Validate() error {
 			h.Meta.Index, h.ID, h.Key)
 	case !node.IsGroupName(h.Group):
 		return fmt.Errorf("invalid name of a group: %q", h.Group)
-	case len(h.Meta.Configuration.Members) == 0: // stored as nothing
+	case len(h.Meta.Configuration.Members) == 0: // an empty configuration is valid, and takes no bytes
 		return nil
 	}
 	return h.Meta.Configuration.Validate()

@@ -12,7 +12,8 @@ func (OS) Space(dir string) (Space, error) {
 		return Space{}, &os.PathError{Op: "statfs", Path: dir, Err: err}
 	}
 	space := spaceOf(s.Blocks, uint64(s.Bavail), uint64(s.Frsize))
-	// XFS allocates inodes from free blocks, so it also runs out of inodes when it is simply full.
+	// XFS allocates inodes from free blocks, so a full XFS also reports no free inodes. Blame the
+	// inodes only if blocks are free.
 	if space.FreeBytes >= 1<<20 && s.Files > 0 && s.Ffree == 0 && lacksInodes(dir) {
 		space.FreeBytes, space.LacksInodes = 0, true // a store grows only by new files
 	}
