@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// Kill returns the file system after the process was killed: the content and the boot id stay. It
-// has no handles, locks, hooks or faults, and counts its operations from 1.
+// Kill returns an image of the file system after the process was killed: the content and the boot
+// id are unchanged. The image has no handles, locks, hooks or faults, and counts its operations
+// from 1.
 func (f *FS) Kill() *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -14,8 +15,8 @@ func (f *FS) Kill() *FS {
 }
 
 // KillDuring returns the file system after a kill in the middle of a write, when n bytes have
-// reached the page cache. A hook calls it before the write. For a power loss in the middle of the
-// write, use the image.
+// reached the page cache. Call it in the hook of [FS.OnOperation], before the write. To simulate a
+// power loss in the middle of the write, call [FS.PowerLoss] on the result.
 func (f *FS) KillDuring(write Op, n int) *FS {
 	if write.Kind != Write || write.Done {
 		panic("simfs: KillDuring: not a write that is about to happen: " + write.String())
@@ -26,9 +27,9 @@ func (f *FS) KillDuring(write Op, n int) *FS {
 	return image
 }
 
-// Cuts returns the lengths at which [FS.KillDuring] should interrupt a write: all ends of sectors,
-// and around the ends of the first and the last sector and of the write. The complete write is not
-// included.
+// Cuts returns the lengths at which [FS.KillDuring] should interrupt a write: at each sector
+// boundary, one byte before and after the first and the last boundary, and near the start and the
+// end of the write. The complete write is not included.
 func Cuts(offset, length int64) []int {
 	var cuts []int
 	for end := SectorBytes - offset%SectorBytes; end < length; end += SectorBytes {
@@ -47,7 +48,8 @@ func Cuts(offset, length int64) []int {
 	return slices.Compact(cuts)
 }
 
-// image returns a copy that shares all content. Neither of the two changes shared content.
+// image returns a copy that shares all content with f. Both get a new owner number, so each copies
+// shared data before it changes that data.
 func (f *FS) image() *FS {
 	f.owner = newOwner()
 	return &FS{
@@ -60,17 +62,20 @@ func (f *FS) image() *FS {
 // A CrashPoint chooses the result of a power loss. The zero value loses everything that is not
 // durable.
 type CrashPoint struct {
-	// DirOp reports whether an operation survives. It is only called if the operations before it
-	// survive.
+	// DirOp reports whether an operation on a directory survives. It is called only if the earlier
+	// operations on the same names survive.
 	DirOp func(op DirOp) bool
-	// Length returns one of the lengths of a file: the durable one, then the later ones in order.
+	// Length chooses the length of a file from lengths, which lists the durable length, and then the
+	// later ones in order.
 	Length func(name string, lengths []int64) int64
-	// Sector returns the index of a sector's outcome. Outcomes with equal content are one.
+	// Sector chooses the content of an unsynced sector, and returns its index in outcomes. Outcomes
+	// with equal content are merged into one element.
 	Sector func(name string, index int64, outcomes []Outcome) int
 }
 
-// Everything keeps all operations on directories and the newest lengths. All sectors have the given
-// outcome, or the old content if they cannot have it. Everything(Newest) loses nothing.
+// Everything returns a crash point that keeps all operations on directories, and the newest
+// lengths. Each unsynced sector gets the given outcome, or its old content if that outcome is
+// impossible for it. Everything(Newest) loses nothing.
 func Everything(outcome Outcome) CrashPoint {
 	return CrashPoint{
 		DirOp:  func(DirOp) bool { return true },
@@ -82,8 +87,8 @@ func Everything(outcome Outcome) CrashPoint {
 	}
 }
 
-// PowerLoss returns the file system after a power loss, with another boot id. Everything in it is
-// durable.
+// PowerLoss returns the file system after a power loss, with a different boot id. Everything in it
+// is durable.
 func (f *FS) PowerLoss(choice CrashPoint) *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -107,7 +112,8 @@ func (f *FS) PowerLoss(choice CrashPoint) *FS {
 	return l.image(0, digits)
 }
 
-// choose appends the digits of a crash point.
+// choose appends the digits (see [CrashOutcomes.image]) of the state that a crash point chooses for
+// the file.
 func (p *filePlan) choose(choice CrashPoint, digits []uint16) []uint16 {
 	if p.count == 1 {
 		return digits

@@ -14,7 +14,7 @@ func (f *FS) Content(name string) []byte {
 	}
 	file := f.file(id)
 	content := make([]byte, file.size)
-	_, _ = file.readAt(content, 0) // the range is that of the file
+	_, _ = file.readAt(content, 0) // cannot fail: the range is the whole file
 	return content
 }
 
@@ -30,12 +30,13 @@ func (f *FS) Flip(name string, offset int64, bit int) error {
 	return f.damage(name, offset, 1, func(at int64, s *sector) { s[at] ^= 1 << bit })
 }
 
-// Zero puts zeros into a file, in the page cache and on the disk.
+// Zero overwrites a range of a file with zeros, in the page cache and on the disk.
 func (f *FS) Zero(name string, offset, length int64) error {
 	return f.damage(name, offset, length, func(at int64, s *sector) { s[at] = 0 })
 }
 
-// damage changes bytes of a file, in all possible outcomes of its sectors.
+// damage calls spoil for each byte in a range of a file. It changes every version of the sectors,
+// so that the damage survives any crash.
 func (f *FS) damage(name string, offset, length int64, spoil func(at int64, s *sector)) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -64,7 +65,8 @@ func (f *FS) damage(name string, offset, length int64, spoil func(at int64, s *s
 	return nil
 }
 
-// replace changes a sector and all its possible outcomes.
+// replace applies the function by to every version of sector i: the cached one, the durable one,
+// and those in between.
 func (f *file) replace(i int64, by func(*sector) *sector) {
 	f.setSector(i, by(f.sector(i)))
 	at, unsynced := f.find(i)

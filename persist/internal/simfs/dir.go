@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// An dirEntry is the name of a file, with its whole path.
+// A dirEntry maps a full path to the id of a file.
 type dirEntry struct {
 	name string
 	id   uint64
 }
 
-// A namespace has all entries, by name. It never changes, so images can share it.
+// A namespace lists all dirEntries, sorted by name. It is immutable, so images can share it.
 type namespace []dirEntry
 
 func (ns namespace) find(name string) (int, bool) {
@@ -30,7 +30,7 @@ func (ns namespace) lookup(name string) (id uint64, ok bool) {
 	return 0, false
 }
 
-// set returns the namespace in which the file has the name.
+// set returns a copy of the namespace in which name refers to the file id.
 func (ns namespace) set(name string, id uint64) namespace {
 	i, found := ns.find(name)
 	if found {
@@ -61,7 +61,7 @@ type DirOp struct {
 	Name, To string
 
 	id uint64
-	// clean: a SyncDir has failed since.
+	// clean is true if a SyncDir has failed since the operation. Later calls of SyncDir then skip it.
 	clean bool
 }
 
@@ -78,7 +78,7 @@ func (op *DirOp) follows(earlier *DirOp) bool {
 	return op.touches(earlier.Name) || earlier.Kind == Rename && op.touches(earlier.To)
 }
 
-// apply applies the operation.
+// apply returns the namespace after the operation.
 func (op *DirOp) apply(ns namespace) namespace {
 	switch op.Kind {
 	case Create:
@@ -90,7 +90,8 @@ func (op *DirOp) apply(ns namespace) namespace {
 	}
 }
 
-// syncDir makes the operations in a directory durable, with those that they depend on.
+// syncDir makes the operations in a directory durable, together with the earlier operations on
+// which they depend.
 func (f *FS) syncDir(dir string) {
 	durable := make([]bool, len(f.dirOps))
 	for i := len(f.dirOps) - 1; i >= 0; i-- {
@@ -114,7 +115,7 @@ func (f *FS) syncDir(dir string) {
 
 // failSyncDir marks the operations in a directory as clean, and makes nothing durable.
 func (f *FS) failSyncDir(dir string) {
-	f.dirOps = slices.Clone(f.dirOps) // images share it
+	f.dirOps = slices.Clone(f.dirOps) // images share the old slice
 	for i := range f.dirOps {
 		f.dirOps[i].clean = f.dirOps[i].clean || f.dirOps[i].touchesDir(dir)
 	}
@@ -123,10 +124,11 @@ func (f *FS) failSyncDir(dir string) {
 // perform applies an operation that is not durable yet.
 func (f *FS) perform(op DirOp) {
 	f.names = op.apply(f.names)
-	f.dirOps = append(slices.Clip(f.dirOps), op) // images share it
+	f.dirOps = append(slices.Clip(f.dirOps), op) // images share the old slice
 }
 
-// removeUnlinked removes the files that are not open and have no name, also not after a crash.
+// removeUnlinked frees the files that are not open, have no name, and cannot get their name back in
+// a crash.
 func (f *FS) removeUnlinked() {
 	used := make(map[uint64]bool, len(f.files))
 	for _, e := range f.names {
@@ -147,7 +149,7 @@ func (f *FS) removeUnlinked() {
 	f.files = left
 }
 
-// namespacesMax limits the namespaces after a power loss.
+// namespacesMax limits the number of possible namespaces that are considered for a power loss.
 const namespacesMax = 1024
 
 // namespaces returns the distinct namespaces after a power loss, the durable one first. complete is
@@ -169,7 +171,8 @@ func (f *FS) namespaces() (all []namespace, complete bool) {
 			all = append(all, ns)
 		}
 	}
-	// The prefixes come first, so that they are there in any case.
+	// First add the namespaces in which the first n operations survive, so that namespacesMax never
+	// cuts them off.
 	for n := 0; n <= len(f.dirOps); n++ {
 		done := make([]bool, len(f.dirOps))
 		for i := range n {
@@ -184,8 +187,9 @@ func (f *FS) namespaces() (all []namespace, complete bool) {
 	return all, complete
 }
 
-// eachSubset calls visit with every set of operations that includes their dependencies, until it
-// returns false.
+// eachSubset calls visit with every subset of the operations that can survive a crash, until visit
+// returns false. A subset contains an operation only together with the earlier operations on which
+// it depends.
 func (f *FS) eachSubset(done []bool, visit func([]bool) bool) bool {
 	n := len(done)
 	if n == len(f.dirOps) {
@@ -202,7 +206,7 @@ func (f *FS) eachSubset(done []bool, visit func([]bool) bool) bool {
 	return f.eachSubset(append(done, true), visit)
 }
 
-// key identifies a namespace.
+// key returns a string that is equal only for equal namespaces.
 func (ns namespace) key() string {
 	var key []byte
 	for _, e := range ns {
@@ -215,7 +219,8 @@ func (ns namespace) key() string {
 	return string(key)
 }
 
-// clean returns the shortest form of a path. On all systems, that has slashes and no drive.
+// clean returns the shortest form of a path. On all systems, the result uses slashes, and has no
+// drive letter.
 func clean(name string) string {
 	name = filepath.ToSlash(name[len(filepath.VolumeName(name)):])
 	if strings.Contains(name, "//") || strings.Contains(name, "/.") ||

@@ -8,8 +8,8 @@ import (
 
 var _ vfs.DirectFile = (*handle)(nil)
 
-// OpenDirect implements [vfs.DirectFile]. A crash treats a direct write like any other, since the
-// disk has a cache of its own. But the handle panics if its user mixes the two kinds of I/O.
+// OpenDirect implements [vfs.DirectFile]. A crash treats a direct write like any other write, since
+// the disk has a cache of its own. The handle panics if its user mixes direct and cached I/O.
 func (h *handle) OpenDirect() (vfs.DirectWriter, error) {
 	h.expectCached("OpenDirect")
 	h.isDirect.Store(true)

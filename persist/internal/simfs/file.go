@@ -10,15 +10,16 @@ import (
 type file struct {
 	owner uint64
 	id    uint64
-	// size and chunks are the content of the page cache. A nil chunk has zeros.
-	// Invariant: the data after size is zero.
+	// size and chunks are the content of the page cache. A nil chunk stands for zeros. Invariant: the
+	// data after size is zero.
 	size   int64
 	chunks []*chunk
-	// unsynced are the sectors that are not durable, by index.
+	// unsynced lists the sectors that are not durable, sorted by index.
 	unsynced []unsyncedSector
-	// lengths are the durable length and all later ones, up to size. It is nil if size is durable.
+	// lengths lists the file's durable length and all its later lengths, ending with size. It is nil
+	// if size is durable.
 	lengths []int64
-	// lengthClean: a sync has failed since the length changed.
+	// lengthClean is true if a sync has failed since the length changed.
 	lengthClean bool
 }
 
@@ -30,7 +31,7 @@ func (f *file) own(owner uint64) *file {
 	c.lengths = slices.Clone(f.lengths)
 	c.unsynced = slices.Clone(f.unsynced)
 	for i := range c.unsynced {
-		// Appending to a shared slice copies it.
+		// Clip the capacity, so that an append copies the slice instead of changing shared memory.
 		c.unsynced[i].changes = slices.Clip(c.unsynced[i].changes)
 	}
 	return &c
@@ -109,7 +110,8 @@ func (f *file) writeAt(p []byte, offset int64) {
 	}
 }
 
-// truncate sets the length. It changes metadata, so it tears no sector.
+// truncate sets the length. That changes only metadata, so a power loss cannot tear a sector
+// because of it.
 func (f *file) truncate(size int64) {
 	if size == f.size {
 		return

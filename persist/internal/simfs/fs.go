@@ -11,21 +11,22 @@ import (
 
 // An FS is a simulated file system. It is safe for concurrent use.
 type FS struct {
-	// ops is held during an operation that changes something, with its hooks. Lock it before mu.
+	// ops is held during each operation that changes the file system, including its hooks. Lock it
+	// before mu.
 	ops sync.Mutex
 	mu  sync.Mutex // guards all below
 
 	owner   uint64
 	boot    uint64
 	allowed Outcome
-	limit   int64 // in bytes, for all files. 0 is none
+	limit   int64 // the capacity in bytes for all files, or 0 for no limit
 	origin  func() string
 
-	dirs    []string  // sorted, and never changed, as images share it
-	names   namespace // what there is
-	durable namespace // what there is for certain after a power loss
-	dirOps  []DirOp   // what lies between, in order. Never changed in place
-	files   []*file   // by id
+	dirs    []string  // sorted; never changed in place, because images share it
+	names   namespace // the current names
+	durable namespace // the names that certainly survive a power loss
+	dirOps  []DirOp   // the operations from durable to names; never changed in place
+	files   []*file   // sorted by id
 	nextID  uint64
 
 	handles []*handle       // the open ones
@@ -57,8 +58,9 @@ func (f *FS) SetOutcomes(allowed Outcome) {
 	f.allowed = allowed
 }
 
-// SetLimit limits the bytes of all files, including those that are removed and open. A write beyond
-// fails with ENOSPC after the bytes that fit. Zero means no limit. Images inherit it.
+// SetLimit limits the total size of all files, including removed files that are still open. A write
+// beyond the limit writes the bytes that fit, and fails with ENOSPC. Zero means no limit. Images
+// inherit the limit.
 func (f *FS) SetLimit(bytes int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -76,7 +78,8 @@ func (f *FS) file(id uint64) *file {
 	return nil
 }
 
-// writable returns a file for writing.
+// writable returns a file that this image may change. It first copies a file that is shared with
+// other images.
 func (f *FS) writable(id uint64) *file {
 	i, _ := f.fileIndex(id)
 	if f.files[i].owner != f.owner {

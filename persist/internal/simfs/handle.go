@@ -17,7 +17,7 @@ type handle struct {
 	closed   bool // guarded by fs.mu
 	// removedAs is the last name of a removed file, or "". Guarded by fs.mu.
 	removedAs string
-	// isDirect: the handle has a direct writer.
+	// isDirect is true while the handle has a direct writer.
 	isDirect atomic.Bool
 }
 
@@ -28,7 +28,8 @@ func (f *FS) handle(id uint64, name string, writable bool) *handle {
 	return h
 }
 
-// check returns the error of an impossible operation.
+// check returns an error if the handle is closed, or if the operation's arguments or the handle's
+// mode do not allow the operation.
 func (h *handle) check(op Op, writes bool) error {
 	switch {
 	case h.closed:

@@ -9,40 +9,41 @@ import (
 )
 
 // CrashOutcomes are all possible results of a power loss at one moment. They are safe for
-// concurrent use, and do not change with the file system.
+// concurrent use, and later changes of the file system do not affect them.
 type CrashOutcomes struct {
 	spaces []space
-	newest int // the space in which no operation is lost
+	newest int // the index of the space in which no operation is lost
 	count  uint64
 	exact  bool
 	like   *FS // an image of the file system
 }
 
-// A space is a possible namespace after a power loss.
+// A space is one possible namespace after a power loss, with the possible states of its files.
+// count is the number of their combinations.
 type space struct {
 	names namespace
-	files []*filePlan // by id
+	files []*filePlan // sorted by id
 	count uint64
 }
 
-// A filePlan has the possible states of a file: for each length, all combinations of the outcomes
-// of its sectors.
+// A filePlan describes the possible states of a file: for each length, all combinations of the
+// outcomes of its sectors.
 type filePlan struct {
 	file    *file
 	name    string
-	lengths []lengthPlan // the durable one first. Newest is the place of the newest
+	lengths []lengthPlan // the durable length first; lengths[newest] is the current length
 	newest  int
 	count   uint64
 }
 
-// A lengthPlan has the possible states of a file with one length.
+// A lengthPlan describes the possible states of a file with one length.
 type lengthPlan struct {
-	base    *file        // with the first outcome of each sector
-	sectors []sectorPlan // those with more than one outcome
+	base    *file        // the file with the first outcome of each sector
+	sectors []sectorPlan // the sectors with more than one outcome
 	count   uint64
 }
 
-// A sectorPlan has the distinct outcomes of a sector, the old content first.
+// A sectorPlan lists the distinct outcomes of a sector, the old content first.
 type sectorPlan struct {
 	index    int64
 	outcomes []candidate
@@ -132,16 +133,16 @@ func (f *file) planLength(length int64, allowed Outcome) lengthPlan {
 	return lp
 }
 
-// Count returns the number of states, or math.MaxUint64 if there are more. Different states count
-// once, except if two files with equal content can get the same name.
+// Count returns the number of states, or math.MaxUint64 if there are more. Each distinct state
+// counts once, unless two files with equal content can end up with the same name.
 func (l *CrashOutcomes) Count() uint64 { return l.count }
 
-// Exact reports whether Count includes all states. It does not if too many operations on
-// directories can be lost.
+// Exact reports whether Count includes all states. It is false if so many operations on directories
+// can be lost that some combinations were left out.
 func (l *CrashOutcomes) Exact() bool { return l.exact }
 
-// State returns the state with a number, from 0 to Count-1. State 0 has lost everything that can be
-// lost. The image is independent of all others.
+// State returns the image of state number i, from 0 to Count-1. State 0 has lost everything that
+// can be lost. The image is independent of all others.
 func (l *CrashOutcomes) State(i uint64) *FS {
 	if i >= l.count {
 		panic(fmt.Sprintf("simfs: State: there is no state %d of %d", i, l.count))
@@ -149,7 +150,8 @@ func (l *CrashOutcomes) State(i uint64) *FS {
 	return l.image(l.digits(i))
 }
 
-// digits returns the digits of the state with a number.
+// digits converts a state's number into the index of its space and its digits, which are the
+// arguments of image.
 func (l *CrashOutcomes) digits(i uint64) (n int, digits []uint16) {
 	for i >= l.spaces[n].count {
 		i -= l.spaces[n].count
@@ -164,7 +166,7 @@ func (l *CrashOutcomes) digits(i uint64) (n int, digits []uint16) {
 	return n, digits
 }
 
-// digits appends the digits of the state with a number.
+// digits appends the digits that select the file's state number i.
 func (p *filePlan) digits(i uint64, digits []uint16) []uint16 {
 	length := 0
 	for i >= p.lengths[length].count {
@@ -180,8 +182,9 @@ func (p *filePlan) digits(i uint64, digits []uint16) []uint16 {
 	return digits
 }
 
-// image makes a state. For each file with several states, digits has the number of its length, and
-// then those of the outcomes of its sectors.
+// image creates one state of the space n. digits selects it like a mixed-radix number: for each
+// file with several possible states, it contains the index of the file's length, followed by the
+// index of each sector's outcome.
 func (l *CrashOutcomes) image(n int, digits []uint16) *FS {
 	s := &l.spaces[n]
 	like := l.like
@@ -204,7 +207,7 @@ func (l *CrashOutcomes) image(n int, digits []uint16) *FS {
 	return image
 }
 
-// file makes a file with given outcomes.
+// file returns the file whose sectors have the outcomes that digits selects.
 func (lp *lengthPlan) file(digits []uint16, owner uint64) *file {
 	f := lp.base
 	for i, digit := range digits {
@@ -243,7 +246,7 @@ func (l *CrashOutcomes) describe(n int, digits []uint16) string {
 	return text.String()
 }
 
-// plus and times saturate at the largest number.
+// plus and times add and multiply, and saturate at math.MaxUint64.
 func plus(a, b uint64) uint64 {
 	if a > math.MaxUint64-b {
 		return math.MaxUint64

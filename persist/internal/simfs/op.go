@@ -8,8 +8,8 @@ import (
 // A Kind is a kind of operation.
 type Kind uint8
 
-// Kinds of operations. All but Open, Read and ReadDir change something, and the hook is called for
-// them.
+// Kinds of operations. All but Open, Read and ReadDir change the file system, and the hook of
+// [FS.OnOperation] is called for them.
 const (
 	MkdirAll Kind = iota
 	Create
@@ -36,12 +36,12 @@ func (k Kind) String() string { return kindNames[k] }
 // An Op is an operation on a file system, before or after it happens.
 type Op struct {
 	Kind Kind
-	// Number is the number of the operation among those that change something, from 1. It is 0 for
-	// others.
+	// Number counts the operations that change the file system, starting at 1. It is 0 for other
+	// operations.
 	Number int
-	// OfKind is its number among those of its kind, from 1.
+	// OfKind counts the operations of this kind, starting at 1.
 	OfKind int
-	// Name is the path, under which the file was opened.
+	// Name is the path with which the file was opened.
 	Name string
 	// To is the new path in a Rename.
 	To string
@@ -87,26 +87,27 @@ type Fault struct {
 	FalseSuccess bool
 }
 
-// OnOperation sets a hook that is called before and after each operation that changes something. It
-// may read the file system and make images of it, but not change it. With a hook, these operations
-// wait for each other. A nil hook removes it. Images have no hook.
+// OnOperation sets a hook that is called before and after each operation that changes the file
+// system. The hook may read the file system and make images of it, but must not change it. These
+// operations run one at a time, including their hooks. Passing nil removes the hook. Images have no
+// hook.
 func (f *FS) OnOperation(hook func(Op)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.hook = hook
 }
 
-// Inject sets a function that is called before each operation, also one that changes nothing. The
-// operation fails with the returned fault, if any. The function must not use the file system. Nil
-// removes it. Images have none.
+// Inject sets a function that is called before each operation, including reads. If the function
+// returns a fault, the operation fails with it. The function must not use the file system. Passing
+// nil removes the function, and images do not inherit it.
 func (f *FS) Inject(inject func(Op) *Fault) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.inject = inject
 }
 
-// FailNth returns a function for [FS.Inject] that fails the nth operation of a kind, from 1 since
-// the file system was made.
+// FailNth returns a function for [FS.Inject] that fails the nth operation of a kind. The count
+// starts at 1 when the file system is created.
 func FailNth(kind Kind, n int, fault Fault) func(Op) *Fault {
 	return func(op Op) *Fault {
 		if op.Kind == kind && op.OfKind == n {

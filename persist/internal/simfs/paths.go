@@ -105,7 +105,7 @@ func (f *FS) Rename(old, new string) error {
 		if fault != nil {
 			return 0, op.failed(fault)
 		}
-		// In the order in which systems look at them, so that the error is the same.
+		// Check the paths in the same order as real systems do, so that the error is the same.
 		for _, name := range []string{op.Name, op.To} {
 			if err := f.checkParent(name); err != nil {
 				return 0, op.err(err)

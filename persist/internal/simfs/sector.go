@@ -12,7 +12,8 @@ const (
 	chunkSectors = 64
 )
 
-// A sector never changes once it is part of a file, so images share it. A nil *sector has zeros.
+// A sector never changes once it is part of a file, so images share it. A nil *sector stands for
+// zeros.
 type sector [SectorBytes]byte
 
 // A chunk is a run of sectors. Only the image that owns it may change it.
@@ -23,8 +24,8 @@ type chunk struct {
 
 var zeroSector sector
 
-// owners numbers images. An image changes its own data in place, and copies other data first. It
-// takes a new number when it shares its data.
+// owners generates the owner numbers for copy-on-write. An image changes data with its own number
+// in place, and copies other data first. It takes a new number whenever it shares its data.
 var owners atomic.Uint64
 
 func newOwner() uint64 { return owners.Add(1) }

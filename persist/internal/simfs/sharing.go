@@ -21,13 +21,15 @@ func (f *FS) checkMove(id uint64) error {
 	return f.rejectIfAny(func(h *handle) bool { return h.id == id && h.writable })
 }
 
-// checkTarget returns an error if no other file can get a name now.
+// checkTarget returns an error if a file cannot get a name now, because an open file has that name,
+// or had it when it was removed.
 func (f *FS) checkTarget(name string) error {
 	id, exists := f.names.lookup(name)
 	return f.rejectIfAny(func(h *handle) bool { return exists && h.id == id || h.removedAs == name })
 }
 
-// keepName lets the handles of a file that is being removed keep its name from other files.
+// keepName records the name of a file that is being removed in its open handles. No other file can
+// get that name until they are closed.
 func (f *FS) keepName(id uint64, name string) {
 	for _, h := range f.handles {
 		if h.id == id {

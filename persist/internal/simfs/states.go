@@ -11,8 +11,8 @@ func (f *FS) CrashStates(limit int, rng *rand.Rand) iter.Seq[*FS] {
 	return f.CrashOutcomes().States(limit, rng)
 }
 
-// States returns all states, if there are at most limit. Otherwise it returns as many different
-// ones: the one that loses everything, the one that loses nothing, and others drawn from rng.
+// States yields all states, if there are at most limit. Otherwise it yields limit distinct states:
+// the one that loses everything, the one that loses nothing, and others drawn from rng.
 func (l *CrashOutcomes) States(limit int, rng *rand.Rand) iter.Seq[*FS] {
 	if limit <= 0 {
 		return func(func(*FS) bool) {}
@@ -31,9 +31,9 @@ func (l *CrashOutcomes) all(yield func(*FS) bool) {
 	}
 }
 
-// sampleStates yields limit distinct states. Count is larger.
+// sampleStates yields limit distinct states. Count must be larger than limit.
 func (l *CrashOutcomes) sampleStates(limit int, rng *rand.Rand, yield func(*FS) bool) {
-	const patience = 32 // draws of a state that was there before
+	const patience = 32 // stop drawing after this many duplicates in a row
 	seen := make(map[uint64]bool, limit)
 	draw := func(i int) (int, []uint16) {
 		switch i {
@@ -60,8 +60,9 @@ func (l *CrashOutcomes) sampleStates(limit int, rng *rand.Rand, yield func(*FS) 
 	l.enumerate(limit, seen, rng, yield)
 }
 
-// enumerate visits all states in a scattered order, and yields unseen ones. If random draws find no
-// new ones, there are few enough states.
+// enumerate visits all states in a scattered order, and yields those not in seen, until there are
+// limit. It is the fallback when random draws keep finding duplicates, which shows that there are
+// few enough states to visit.
 func (l *CrashOutcomes) enumerate(limit int, seen map[uint64]bool, rng *rand.Rand,
 	yield func(*FS) bool,
 ) {
@@ -95,14 +96,15 @@ func gcd(a, b uint64) uint64 {
 	return a
 }
 
-// Sample returns a random state. Crashes that keep most writes, or few, or the first ones, are
-// likelier than among all states.
+// Sample returns a random state. The choice is not uniform: it favors crashes that keep most
+// writes, few writes, or only the first writes.
 func (l *CrashOutcomes) Sample(rng *rand.Rand) *FS {
 	n, digits := l.sample(rng)
 	return l.image(n, digits)
 }
 
-// extreme returns the state of a space in which the files lose nothing, or everything.
+// extreme returns the digits of the state of space n in which the files lose nothing if newest is
+// true, and otherwise everything.
 func (l *CrashOutcomes) extreme(n int, newest bool) (digits []uint16) {
 	for _, p := range l.spaces[n].files {
 		if p.count == 1 {
@@ -120,7 +122,8 @@ func (l *CrashOutcomes) extreme(n int, newest bool) (digits []uint16) {
 	return digits
 }
 
-// likeliest returns the number of the old or the newest outcome.
+// likeliest returns the index of the sector's newest outcome if newest is true, and otherwise of
+// its old content.
 func (s *sectorPlan) likeliest(newest bool) uint16 {
 	if newest {
 		for i, c := range s.outcomes {
@@ -149,9 +152,9 @@ func (l *CrashOutcomes) sample(rng *rand.Rand) (n int, digits []uint16) {
 	return n, digits
 }
 
-// sample appends the digits of a file. There are four styles: any outcome for each sector, or most
-// are old, or most are newest, or the first are newest and the rest old. In the last three, a few
-// sectors differ.
+// sample appends the digits of a random state of the file. It uses one of four styles: each sector
+// gets a random outcome; all sectors are old; all are newest; or the first sectors are newest and
+// the rest old. In the last three styles, about one sector gets a random outcome instead.
 func (p *filePlan) sample(rng *rand.Rand, digits []uint16) []uint16 {
 	length := p.newest
 	if rng.IntN(2) == 0 {

@@ -8,17 +8,17 @@ import (
 type unsyncedSector struct {
 	index   int64
 	old     *sector  // the durable content
-	changes []change // since then, in order
-	// clean: a sync has failed since the last change, so later syncs skip the sector.
+	changes []change // the changes since the durable content, in order
+	// clean is true if a sync has failed since the last change. Later syncs then skip the sector.
 	clean bool
 }
 
 // A change is a change of a sector by a write or a truncation.
 type change struct {
-	data    *sector // afterwards
-	written bool    // by a write. Otherwise the file was cut here
-	// keep is the length that a truncation leaves of the sector, and length the number of the new
-	// length among the lengths of the file.
+	data    *sector // the content after the change
+	written bool    // true for a write, false for a truncation
+	// For a truncation, keep is the number of the sector's bytes that remain, and length is the index
+	// of the new length in file.lengths.
 	keep, length int
 }
 
@@ -34,8 +34,8 @@ func (f *file) find(i int64) (int, bool) {
 	})
 }
 
-// change changes a sector of the page cache, and keeps the old content. The first change of a
-// sector is stored in room, if that is not nil.
+// change changes a sector of the page cache, and remembers its durable content. room may be nil. It
+// is preallocated space for the sector's first change.
 func (f *file) change(i int64, c change, room []change) {
 	at, found := f.find(i)
 	if !found {
@@ -54,8 +54,9 @@ func (f *file) change(i int64, c change, room []change) {
 	f.setSector(i, c.data)
 }
 
-// cutsOf returns the truncations of a sector of zeros. They do not change it, so they are not
-// stored with it, but later writes depend on them.
+// cutsOf returns the unsynced truncations that have cut sector i while it contained only zeros.
+// They did not change the sector, so they were not recorded with it. But a later write to the
+// sector survives a crash only if they do.
 func (f *file) cutsOf(i int64) (cuts []change) {
 	for n := 1; n < len(f.lengths); n++ {
 		if from, to := f.lengths[n-1], f.lengths[n]; to < from && to < (i+1)*SectorBytes &&
@@ -66,7 +67,8 @@ func (f *file) cutsOf(i int64) (cuts []change) {
 	return cuts
 }
 
-// makePast makes all earlier truncations certain.
+// makePast marks the sector's truncations as durable, so that no crash undoes them. It is called
+// when a sync has made the file's length durable.
 func (u *unsyncedSector) makePast() {
 	u.changes = slices.Clone(u.changes)
 	for i := range u.changes {
@@ -74,8 +76,8 @@ func (u *unsyncedSector) makePast() {
 	}
 }
 
-// An Outcome is the state of an unsynced sector after a power loss. It is a set: outcomes with
-// equal content are one.
+// An Outcome is the state of an unsynced sector after a power loss. It is a bit set, because
+// outcomes with equal content are merged.
 type Outcome uint8
 
 // Outcomes of a sector.
@@ -92,7 +94,7 @@ const (
 	Garbage
 	// Flipped is the newest content with one bit inverted.
 	Flipped
-	// AllOutcomes has all outcomes.
+	// AllOutcomes is the set of all outcomes.
 	AllOutcomes = Old | Written | Newest | Zeros | Garbage | Flipped
 )
 
@@ -148,8 +150,9 @@ func (f *file) outcomes(u *unsyncedSector, length int64, allowed Outcome) []cand
 	return all
 }
 
-// outcomesAt adds the possible contents if the file has the length with a number. Truncations up to
-// that one have happened, later ones and the writes after them have not.
+// outcomesAt calls add with each possible content of the sector, if the crash leaves the file with
+// file.lengths[length]. The truncations up to that length have then happened. Later truncations,
+// and the writes after them, are lost.
 func (u *unsyncedSector) outcomesAt(file uint64, length, visible int, add func(candidate)) {
 	changes := u.changes
 	if i := slices.IndexFunc(changes, func(c change) bool {
@@ -157,7 +160,7 @@ func (u *unsyncedSector) outcomesAt(file uint64, length, visible int, add func(c
 	}); i >= 0 {
 		changes = changes[:i]
 	}
-	// keep[i] is the length that the cuts after change i leave.
+	// keep[i] is the number of the sector's bytes that survive changes[i:], which may truncate it.
 	keep := make([]int, len(changes)+1)
 	keep[len(changes)] = SectorBytes
 	for i := len(changes) - 1; i >= 0; i-- {

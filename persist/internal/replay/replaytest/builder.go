@@ -15,7 +15,8 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// Boot ids, of the built segments and after a power loss.
+// Running is the boot id that built segments get by default. Restarted is the boot id of the host
+// after a power loss.
 const (
 	Running   = "11111111-2222-3333-4444-555555555555"
 	Restarted = "99999999-2222-3333-4444-555555555555"
@@ -26,7 +27,8 @@ const (
 	TestStoreID = 0x5107e
 )
 
-// A BuiltBatch is a written batch, to compare with those that are read.
+// A BuiltBatch describes a batch that a Builder has written. Tests compare it with the batch that
+// is read.
 type BuiltBatch struct {
 	Position format.Position
 	File     string
@@ -39,7 +41,8 @@ type BuiltBatch struct {
 // A Builder writes segment files byte by byte.
 type Builder struct {
 	Files map[string][]byte
-	// File is the current segment. Size and Boot are size and boot id of new ones.
+	// File is the name of the current segment. Size and Boot are the size and the boot id of new
+	// segments.
 	File   string
 	Header format.SegmentHeader
 	Offset int64
@@ -48,7 +51,7 @@ type Builder struct {
 	At     format.Position
 	// Last is the index of the last entry that Fill has written.
 	Last node.Index
-	// Written has all batches ever written.
+	// Written lists all batches that were ever written.
 	Written []BuiltBatch
 }
 
@@ -57,7 +60,7 @@ func NewBuilder() *Builder {
 	return &Builder{Files: map[string][]byte{}, Size: 16 * format.BlockBytes, Boot: Running}
 }
 
-// Begin starts a segment that continues from end.
+// Begin starts a segment that continues the log from the position end.
 func (b *Builder) Begin(number, predecessor uint64, end format.Position) {
 	b.Header = format.SegmentHeader{
 		StoreID: TestStoreID, Segment: number, Salt: number*0x9e3779b97f4a7c15 + 1,
@@ -72,8 +75,8 @@ func (b *Builder) Begin(number, predecessor uint64, end format.Position) {
 // thousands of times.
 var formerLives sync.Map
 
-// formerLife returns older content of a file: batches from elsewhere, and garbage. The caller must
-// not modify it.
+// formerLife returns the content that a reused file has before it becomes a segment: batches of a
+// different segment, and garbage. The caller must not modify it.
 func formerLife(size int64, seed uint64) []byte {
 	key := [2]uint64{uint64(size), seed}
 	if cached, ok := formerLives.Load(key); ok {
@@ -91,7 +94,8 @@ func formerLife(size int64, seed uint64) []byte {
 	return all
 }
 
-// Unwrite restores the older content of a segment from an offset on.
+// Unwrite undoes the writes to a segment from an offset on, by restoring the file's older content
+// in data.
 func (b *Builder) Unwrite(data []byte, file string, from int64) {
 	number, _ := format.ParseSegmentName(file)
 	copy(data[from:], formerLife(int64(len(data)), number)[from:])
@@ -137,7 +141,7 @@ func (b *Builder) Fill(batches int) {
 	}
 }
 
-// Opening returns the records of an opening batch.
+// Opening returns the records of an opening batch, the first batch of a segment.
 func (b *Builder) Opening() [][]byte {
 	return [][]byte{
 		format.AppendCluster(nil, "c"),
@@ -147,7 +151,7 @@ func (b *Builder) Opening() [][]byte {
 	}
 }
 
-// NewEntry returns a record with so many bytes of data, none of which is zero.
+// NewEntry returns an entry record with the given number of data bytes, none of which is zero.
 func NewEntry(key node.Incarnation, index node.Index, bytes int) []byte {
 	data := make([]byte, bytes)
 	for i := range data {
@@ -170,11 +174,11 @@ func (b *Builder) Clone() map[string][]byte {
 type ReadFS struct {
 	vfs.FS
 	Files map[string][]byte
-	// Failing makes reads fail that include an offset of a file.
+	// Failing maps a file name to an offset. Reads that include this offset fail.
 	Failing map[string]int64
-	// Largest is the largest read.
+	// Largest is the size of the largest read so far.
 	Largest int
-	// Boot is the boot id of the machine, if known.
+	// Boot is the boot id of the host, or "" if it is unknown.
 	Boot string
 }
 
@@ -231,7 +235,7 @@ func ThreeSegments() *Builder {
 	return b
 }
 
-// WithNewest returns a store whose newest batch has several blocks.
+// WithNewest returns a store whose newest batch spans several blocks, and that batch.
 func WithNewest() (*Builder, BuiltBatch) {
 	b := NewBuilder()
 	b.Begin(1, 0, format.Position{})
@@ -250,8 +254,8 @@ func FillRandom(random *rand.Rand, b []byte) {
 	}
 }
 
-// Mutate changes bytes of the first three segments. Each mutation has four bytes: the segment, the
-// offset, and the new value.
+// Mutate changes bytes of the first three segments. Each mutation takes four bytes: one selects the
+// segment, two the offset, and one is the new value.
 func Mutate(files map[string][]byte, mutations []byte) {
 	for ; len(mutations) >= 4; mutations = mutations[4:] {
 		data := files[format.SegmentName(uint64(mutations[0]%3)+1)]
