@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// A binary has the tests of a package, built with the overlay.
+// A binary is the test binary of a package, built with the overlay.
 type binary struct {
 	path string
 	options
@@ -30,7 +30,7 @@ func build(ctx context.Context, o options, changes overlay, root, tmp string) (b
 	b := binary{filepath.Join(tmp, "tests"), o}
 	cmd := exec.CommandContext(ctx, filepath.Join(root, "bin", "go"), "-C", o.dir, "test", "-c",
 		"-overlay", index, "-ldflags=-w", "-o", b.path)
-	// Another toolchain would ignore the overlay.
+	// Pin the toolchain, because a different toolchain would ignore the overlay.
 	cmd.Env = append(cmd.Environ(), "GOROOT="+root, "GOTOOLCHAIN=local")
 	if _, err := runGo(cmd); err != nil {
 		return binary{}, err
@@ -73,13 +73,14 @@ var (
 // An outcome is the result of one process.
 type outcome struct {
 	hasPassed bool
-	// fingerprint covers the schedules of all bubbles. It is "none" for a test without a bubble.
+	// fingerprint is a hash of the schedules of all synctest bubbles. It is "none" for a test without
+	// a bubble.
 	fingerprint string
 	output      []byte
 }
 
-// run gives a trial a process of its own, because caches that an earlier test has filled would
-// change its schedule.
+// run runs a trial in a new process, because caches that an earlier test has filled would change
+// its schedule.
 func (b binary) run(ctx context.Context, t trial) (outcome, error) {
 	tmp, err := makeTempDir(t)
 	if err != nil {
@@ -114,8 +115,9 @@ func fingerprintOf(output []byte) string {
 	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Appendf(nil, "%s", lines)))
 }
 
-// makeTempDir returns the same path for each run of a trial, unless that is in use. A path can
-// change a schedule, as the key of a map or by the size of a message.
+// makeTempDir creates a temporary directory with the same path for each run of a trial, unless that
+// path is in use. A different path could change the schedule, for example as the key of a map or
+// through the size of a message.
 func makeTempDir(t trial) (string, error) {
 	for attempt := 0; ; attempt++ {
 		name := fmt.Sprintf("raftreplay-%.6x", sha256.Sum256(fmt.Append(nil, t, attempt)))

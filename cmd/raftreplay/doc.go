@@ -8,19 +8,19 @@
 //	... -seed 7 -order 2-50            # tries the same faults in other orders
 //	... -seed 7 -count 5               # fails unless five runs are alike
 //
-// It serves tests that run in a bubble of testing/synctest, as those of raftactortest and
-// raftclustertest do. Each test and seed gets a process of its own, with the seed in
-// RAFTACTORTEST_SEEDS. Flags for the build go into GOFLAGS. The exit code is 1 if a test fails, and
-// 2 if the tests cannot run.
+// It works for tests that run in a bubble of testing/synctest, such as tests that use raftactortest
+// or raftclustertest. Each combination of a test and a seed runs in its own process, with the seed
+// in RAFTACTORTEST_SEEDS. Flags for the build go into GOFLAGS. The exit code is 1 if a test fails,
+// and 2 if the tests cannot run.
 //
-// Each run prints a fingerprint of its schedule. A replay with another fingerprint has strayed.
-// Compare the outputs of two runs with -turns to see where. Further logs keep the fingerprint,
-// unless they wait or draw random numbers, but most other changes to the code give each seed a
-// new schedule.
+// Each run prints a fingerprint of its schedule. If a replay prints a different fingerprint, it has
+// diverged. Compare the outputs of two runs with -turns to see where. Adding log statements does
+// not change the fingerprint, unless they block or draw random numbers. Most other changes to the
+// code give each seed a new schedule.
 //
 // The command supports Go 1.26 and 1.27, and is tested on Linux with amd64. It depends on the
-// inside of Go's runtime, so the promises of compatibility cover neither it nor its flags and
-// output.
+// internals of Go's runtime, so the library's compatibility promises do not cover the command, its
+// flags or its output.
 //
 // # What cannot repeat
 //

@@ -18,8 +18,8 @@ func once(file, text, replacement string) edit { return edit{file, text, replace
 
 func each(file, text, replacement string) edit { return edit{file, text, replacement, true} }
 
-// editsByRelease connects the standard library to the files in _runtime. Its keys are the supported
-// releases of Go, each with all its patches.
+// editsByRelease lists the edits that make the standard library call the code in _runtime. Its keys
+// are the supported releases of Go, and each covers all patch versions of its release.
 var editsByRelease = map[string][]edit{
 	"go1.26": slices.Concat(commonEdits, inFastMaps("typ.Hasher(", "HashKey(typ, ")),
 	"go1.27": slices.Concat(commonEdits, inFastMaps("if memHashAESImplemented && UseAeshash {",
@@ -42,7 +42,7 @@ func inFastMaps(text, replacement string) []edit {
 	}
 }
 
-// commonEdits fit all supported releases.
+// commonEdits are the edits that apply to all supported releases.
 var commonEdits = []edit{
 	// The goroutines of a bubble take turns.
 	once("runtime/synctest.go", "\tgp.bubble = bubble\n\tdefer func() {",
@@ -56,8 +56,8 @@ var commonEdits = []edit{
 		"@ if getg().bubble != nil { mcall(replayYield); return }"),
 	once("runtime/coro.go", "setGNoWB(&mp.curg, gnext)", "@; replaySwitch(gnext)"),
 
-	// The runtime's own waits end no turn, because their number and their end depend on other
-	// threads. signal.Notify and signal.Stop wait for the thread that receives signals.
+	// Waits inside the runtime must not end a turn, because their number and duration depend on other
+	// threads. For example, signal.Notify and signal.Stop wait for the thread that receives signals.
 	once("runtime/signal_unix.go", "func sigenable(sig uint32) {",
 		"@ defer replayJoin(replayLeave())"),
 	once("runtime/signal_unix.go", "func sigdisable(sig uint32) {",
@@ -65,7 +65,7 @@ var commonEdits = []edit{
 	each("runtime/mgc.go", "\tGosched()", "\tmcall(gosched_m)"),
 	each("runtime/sigqueue.go", "\tGosched()", "\tmcall(gosched_m)"),
 
-	// A mutex measures in fake time whether a goroutine starves.
+	// A mutex uses the fake time to decide whether a waiting goroutine is starving.
 	once("runtime/sema.go", "func internal_sync_nanotime() int64 {",
 		"@ if bubble := getg().bubble; bubble != nil { return bubble.now }"),
 
@@ -77,7 +77,7 @@ var commonEdits = []edit{
 	once("runtime/mheap.go", "_registerWeakPointer(p unsafe.Pointer) unsafe.Pointer {",
 		"@ replayKept = append(replayKept, p)"),
 
-	// The seed determines all random numbers. A new thread draws none.
+	// The seed determines all random numbers. A new thread does not draw from the seeded sequences.
 	once("runtime/rand.go", "globalRand.state.Init(*seed)", "clear(seed[:]); @"),
 	once("runtime/rand.go", "func rand() uint64 {", "@ return replayRand(replayForProgram)"),
 	once("runtime/rand.go", "func maps_rand() uint64 {", "@ return replayRand(replayForMaps)"),
@@ -89,13 +89,13 @@ var commonEdits = []edit{
 	once("crypto/internal/sysrand/rand.go", "func Read(b []byte) {",
 		"@ for i := range b { b[i] = byte(rand.Uint32()) }; return"),
 
-	// A select waits for its channels in the order of their creation, and not of their addresses.
+	// A select locks its channels in the order of their creation, and not of their addresses.
 	once("runtime/chan.go", "lock mutex\n}", "lock mutex; number uintptr\n}"),
 	once("runtime/chan.go", "c.dataqsiz = uint(size)",
 		"@; replay.channels++; c.number = replay.channels"),
 	once("runtime/select.go", "func (c *hchan) sortkey() uintptr {", "@ return c.number"),
 
-	// The order of a map does not depend on addresses.
+	// The iteration order of a map does not depend on addresses.
 	once("runtime/rand.go", "import (", `@ "internal/runtime/maps"`),
 	once("runtime/rand.go", "func randinit() {", "@ maps.HashKey = replayHashKey"),
 	once("runtime/alg.go", "func typehash(t *_type, p unsafe.Pointer, h uintptr) uintptr {\n\tif ",

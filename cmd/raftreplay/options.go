@@ -29,7 +29,7 @@ type options struct {
 	testFlags              []string
 }
 
-// parseOptions prints the usage and its own errors.
+// parseOptions parses the command line. It prints the usage and any error to messages itself.
 func parseOptions(args []string, messages io.Writer) (options, error) {
 	o := options{seeds: span{1, 1}, orders: span{1, 1}, dir: "."}
 	flags := flag.NewFlagSet("raftreplay", flag.ContinueOnError)
@@ -115,7 +115,7 @@ func (o options) lineOf(t trial) string {
 
 var plainWord = regexp.MustCompile(`^[\w./=-]+$`)
 
-// A span is a range of numbers with both of its ends. It implements [flag.Value].
+// A span is a range of numbers that includes both ends. It implements [flag.Value].
 type span struct{ first, last uint64 }
 
 func (s *span) String() string {

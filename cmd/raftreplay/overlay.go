@@ -14,7 +14,7 @@ import (
 //go:embed _runtime/*.go
 var additions embed.FS
 
-// An overlay has the contents of changed and added files, by their paths below GOROOT/src.
+// An overlay contains the contents of the changed and added files, by their paths below GOROOT/src.
 type overlay map[string]string
 
 func newOverlay(t toolchain) (overlay, error) {
@@ -54,9 +54,9 @@ func (o overlay) apply(e edit, source string) error {
 	return nil
 }
 
-// write puts the files into a directory, and returns the argument of go's flag -overlay for the
-// GOROOT root. Go's build cache knows the files by their contents, so a new directory causes no new
-// compilation.
+// write writes the files to dir, and returns the argument for go's flag -overlay. root is the
+// GOROOT whose files they replace. Go's build cache identifies files by their contents, so a new
+// dir causes no recompilation.
 func (o overlay) write(dir, root string) (string, error) {
 	copies := map[string]string{}
 	for file, text := range o {

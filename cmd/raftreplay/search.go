@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// A trial is a test with a seed and an order. All its runs should be alike.
+// A trial is a test with a seed and an order. All its runs should have the same schedule and
+// result.
 type trial struct {
 	test        string
 	seed, order uint64
@@ -23,11 +24,11 @@ func (t trial) String() string {
 	return fmt.Sprintf("%s, seed %d, order %d", t.test, t.seed, t.order)
 }
 
-// errFailed ends a search that has printed its failure.
+// errFailed is the error of a search that has found a failing trial, and has already printed it.
 var errFailed = errors.New("a test has failed")
 
-// search tries the tests, with a process on each processor. After a failure or the time limit, it
-// lets those finish that have begun. The reports of failures come last.
+// search runs the trials, with one process for each CPU. After a failure or the time limit, it
+// starts no more trials, but lets the running ones finish. It prints the reports of failures last.
 func search(ctx context.Context, b binary, tests []string, out io.Writer) error {
 	var (
 		running sync.WaitGroup

@@ -20,7 +20,7 @@ type toolchain struct {
 	ModuleCache string `json:"GOMODCACHE"`
 }
 
-// findToolchain returns the one that builds the package in a directory.
+// findToolchain returns the toolchain that builds the package in a directory.
 func findToolchain(ctx context.Context, dir string) (t toolchain, err error) {
 	output, err := runGo(exec.CommandContext(ctx, "go", "-C", dir, "env", "-json", "GOROOT",
 		"GOVERSION", "GOMODCACHE"))
@@ -32,7 +32,7 @@ func findToolchain(ctx context.Context, dir string) (t toolchain, err error) {
 
 // edits returns the edits for the toolchain's release, or an error if it is not supported.
 func (t toolchain) edits() ([]edit, error) {
-	name, _, _ := strings.Cut(t.Version, " ") // experiments may follow
+	name, _, _ := strings.Cut(t.Version, " ") // the names of GOEXPERIMENTs may follow
 	edits, isSupported := editsByRelease[version.Lang(name)]
 	if !isSupported {
 		return nil, fmt.Errorf("the toolchain is %s, but this command changes the runtime of %s: "+

@@ -5,8 +5,9 @@ import (
 	"unsafe"
 )
 
-// A replayUse is a consumer of random numbers. Each has its own sequence, and in a bubble each turn
-// begins new ones. So a line of logging that makes a map shifts no number of the program.
+// A replayUse is a consumer of random numbers. Each consumer has its own sequence, and in a
+// synctest bubble all sequences restart at each turn of a goroutine. An added log statement that
+// creates a map therefore does not change the random numbers that the program gets.
 type replayUse int
 
 const (
@@ -17,13 +18,14 @@ const (
 )
 
 var replayRandom struct {
-	// key is a hash of the seed and the order.
+	// key is a hash of the flags -seed and -order. inside and outside are the states of the generators
+	// for goroutines in and outside of a bubble.
 	key             uint64
 	inside, outside [replayUses]uint64
 }
 
-// replayKept has the targets of weak pointers. Otherwise the caches of crypto/tls and of unique
-// would depend on the garbage collector.
+// replayKept keeps the targets of all weak pointers alive. Otherwise the caches of packages
+// crypto/tls and unique would depend on the timing of the garbage collector.
 var replayKept []unsafe.Pointer
 
 func init() {
@@ -35,7 +37,7 @@ func init() {
 	}
 }
 
-// replayReseed begins the sequences of a turn.
+// replayReseed restarts the bubble's random sequences for a new turn.
 func replayReseed() {
 	turn := replayMix(replayMix(replayRandom.key, replay.bubbles), replay.turns)
 	for use := range replayUses {
@@ -43,7 +45,8 @@ func replayReseed() {
 	}
 }
 
-// replayRand takes the place of the generators of the threads, between which goroutines move.
+// replayRand replaces the runtime's per-thread generators. Their results would not repeat, because
+// goroutines move between threads.
 //
 //go:nosplit
 func replayRand(use replayUse) uint64 {
@@ -69,8 +72,9 @@ func replayMix(hash, value uint64) uint64 {
 	return replayDraw(&hash)
 }
 
-// replayHashKey hashes the key of a map. The functions that the compiler writes would hash the
-// address in a pointer, which depends on the garbage collector, and so would the order of a loop.
+// replayHashKey hashes the key of a map. The hash functions that the compiler generates hash a
+// pointer by its address, which depends on the garbage collector. The map's iteration order would
+// then differ between runs.
 func replayHashKey(t *abi.MapType, key unsafe.Pointer, seed uintptr) uintptr {
 	if t.Key.Pointers() && t.Key.Kind() != abi.String {
 		return typehash(t.Key, key, seed)
@@ -86,9 +90,10 @@ func replayHashPointer(key unsafe.Pointer, seed uintptr) uintptr {
 	return uintptr(replayMix(replayMix(0, uint64(seed)), replayIdentity(*(*uintptr)(key))))
 }
 
-// replayIdentity returns a number that an object in the heap gets at its first use as a key. The
-// number lives in a record like the one that ties a WaitGroup to its bubble, which the collector
-// frees with the object. An odd offset keeps the two apart.
+// replayIdentity returns a repeatable number to hash in place of an address. A heap object gets
+// this number at its first use as a map key. The number is stored in a specialBubble, the record
+// that ties a WaitGroup to its bubble, because the collector frees that record with the object. An
+// odd offset distinguishes this record from a WaitGroup's.
 func replayIdentity(address uintptr) uint64 {
 	span := spanOfHeap(address)
 	if span == nil {

@@ -1,16 +1,16 @@
 package runtime
 
-// The goroutines of a bubble take turns. One has the turn, and the others that are ready wait in a
-// list that the scheduler does not see. A turn ends only when its goroutine blocks, yields or
-// exits. So preemption, system calls and the garbage collector still happen, but cannot change the
-// order. The process has one P, which guards these variables.
+// The goroutines of a synctest bubble run one at a time, in turns. The other runnable goroutines
+// wait in a list that the scheduler does not see. A turn ends only when its goroutine blocks,
+// yields or exits. Preemption, system calls and garbage collection still happen, but cannot change
+// the order. The process has only one P, so these variables need no lock.
 var replay struct {
-	// bubble is the one that runs, or nil. bubbles counts those that have begun.
+	// bubble is the running bubble, or nil. bubbles counts the bubbles that have begun.
 	bubble  *synctestBubble
 	bubbles uint64
-	// channels counts those that were made.
+	// channels counts the channels that were created.
 	channels uintptr
-	// holder has the turn. It is nil while no goroutine of the bubble is ready.
+	// holder is the goroutine whose turn it is. It is nil while no goroutine of the bubble is ready.
 	holder      guintptr
 	turns       uint64
 	fingerprint uint64
@@ -35,24 +35,27 @@ func replayBegin(root *g) {
 	replay.bubble = root.bubble
 }
 
-// replayEnd prints the line that the command looks for. A crash calls it, too.
+// replayEnd prints the schedule's fingerprint, in the line that raftreplay looks for. It is called
+// at the end of a bubble, and when the process crashes.
 func replayEnd() {
 	if replay.bubble != nil {
 		print("raftreplay: ", replay.turns, " turns, schedule ", hex(replay.fingerprint), "\n")
 	}
 }
 
-// replayEmptyPools does what the garbage collector would do at a moment that does not repeat.
+// replayEmptyPools empties all sync.Pools. The garbage collector would do that at a different
+// moment in each run.
 func replayEmptyPools() {
 	if poolcleanup != nil {
 		mp := acquirem()
 		poolcleanup()
-		poolcleanup() // the first call keeps the items as victims
+		poolcleanup() // the first call only moves the items to the victim cache
 		releasem(mp)
 	}
 }
 
-// replayHold reports whether a goroutine that has become ready has to wait for its turn.
+// replayHold reports whether a goroutine that has become runnable has to wait for its turn. If so,
+// it adds the goroutine to the waiting list.
 func replayHold(gp *g) bool {
 	if gp.bubble == nil || gp.bubble != replay.bubble || gp == replay.holder.ptr() {
 		return false
@@ -73,7 +76,8 @@ func replayEnqueue(gp *g) {
 	replay.readyCount++
 }
 
-// replayYield is Gosched for the holder of the turn.
+// replayYield replaces Gosched in a bubble. It ends the turn, and puts the goroutine on the waiting
+// list.
 func replayYield(gp *g) {
 	casgstatus(gp, _Grunning, _Grunnable)
 	dropg()
@@ -82,8 +86,8 @@ func replayYield(gp *g) {
 	schedule()
 }
 
-// replaySwitch lets a turn go on in a coroutine of iter.Pull, and in its caller when the coroutine
-// yields or exits.
+// replaySwitch passes the current turn to a coroutine of iter.Pull, and back to its caller when the
+// coroutine yields or exits.
 func replaySwitch(next *g) {
 	if next.bubble != nil && next.bubble == replay.bubble {
 		replay.holder.set(next)
@@ -91,7 +95,7 @@ func replaySwitch(next *g) {
 }
 
 // replayLeave takes the caller out of its bubble until replayJoin, as the garbage collector does
-// with a goroutine that assists it. The caller keeps the turn, also while it waits for a channel.
+// with a goroutine that assists it. The caller keeps the turn, even while it waits for a channel.
 func replayLeave() *synctestBubble {
 	bubble := getg().bubble
 	getg().bubble = nil
@@ -100,7 +104,8 @@ func replayLeave() *synctestBubble {
 
 func replayJoin(bubble *synctestBubble) { getg().bubble = bubble }
 
-// replaySchedule passes the turn on if it has ended.
+// replaySchedule checks whether the current turn has ended. If so, it gives the next turn to a
+// waiting goroutine that the seed chooses.
 func replaySchedule() {
 	if replay.bubble == nil {
 		return
@@ -130,7 +135,8 @@ func replaySchedule() {
 	runqput(getg().m.p.ptr(), gp, true)
 }
 
-// replayIsBlocked reports whether a goroutine waits for the program, and not for the runtime.
+// replayIsBlocked reports whether a goroutine is blocked by the program's own code, such as on a
+// channel or a mutex. Waits inside the runtime do not count.
 func replayIsBlocked(gp *g) bool {
 	if readgstatus(gp)&^_Gscan != _Gwaiting || gp.bubble == nil {
 		return false
@@ -143,7 +149,8 @@ func replayIsBlocked(gp *g) bool {
 	return gp.waitreason.isIdleInSynctest() || gp.waitreason.isMutexWait()
 }
 
-// replayRecord adds a turn to the fingerprint. That has no addresses, so it outlasts a new build.
+// replayRecord adds a turn to the fingerprint. The fingerprint includes no addresses, so it stays
+// the same after a rebuild.
 func replayRecord(gp *g) {
 	now := replay.bubble.now
 	replay.fingerprint = replayMix(replayMix(replay.fingerprint, uint64(now)), replay.readyCount)
