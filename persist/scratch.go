@@ -146,7 +146,7 @@ func (f *scratchFile) Append(data []byte, isUrgent bool) error {
 func (f *scratchFile) startSync(bytes int64) {
 	f.syncing <- struct{}{}
 	go func() {
-		_ = f.scratch.store.snapshots.Writes.Run(bytes, f.file.Sync) // the reader's checksum detects a loss
+		_ = f.scratch.store.snapshots.Writes.Run(bytes, f.file.Sync) // a read detects lost data
 		<-f.syncing
 	}()
 }

@@ -124,7 +124,7 @@ func (t *TLS) validateReloads(c Config) {
 	if t.files != nil {
 		t.files.mu.Lock()
 		defer t.files.mu.Unlock()
-		if t.files.validate == nil || c.Listen != "" { // prefer a member's config: its checks are stricter
+		if t.files.validate == nil || c.Listen != "" { // a member's checks are stricter
 			t.files.validate = func(latest *TLS) error { return latest.validate(c) }
 		}
 	}

@@ -274,7 +274,7 @@ func (v View) Routes() []durable.Route {
 // serving, unless the caller expects some.
 func (v View) IsServing(expectsKinds bool) bool {
 	if !expectsKinds && len(v.Kinds()) == 0 {
-		return len(v.Sites) == 0 || len(v.Running) > 0 // else wait for a lease to show the kinds
+		return len(v.Sites) == 0 || len(v.Running) > 0 // false until a process has a lease
 	}
 	if len(v.Partitions) == 0 {
 		return false

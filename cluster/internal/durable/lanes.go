@@ -96,7 +96,7 @@ func (pl *partitionLeader) advance(l *lane, line *[]*grain) bool {
 		return false
 	}
 	g := (*line)[0]
-	if err := pl.service.checkDurable(g.Kind); err != nil { // the older code must not consume it
+	if err := pl.service.checkDurable(g.Kind); err != nil { // a turn would consume the letter
 		pl.failFirstLetter(g, textOf(err))
 	}
 	switch _, letter := pl.firstLetter(g); {

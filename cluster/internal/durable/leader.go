@@ -60,7 +60,7 @@ type partitionLeader struct {
 // lead creates and runs the leader of a partition, and returns the reason why it stopped.
 func (s *Service) lead(partition int, t *store.Table, client *raft.Client, l *leadership) error {
 	slot, sent := &s.slots[partition], time.Now()
-	slot.isHandingOver.Store(false) // a leader that is transferring could not propose below
+	slot.isHandingOver.Store(false) // if the Propose below succeeds, no transfer is running
 	begun, err := l.Propose(l.Context(), store.BeginCommand())
 	if err != nil {
 		return err

@@ -58,7 +58,7 @@ func (t *Transport) WarnRarely(message string, err error) {
 
 // mayWarn reports whether a warning is within the rate limits, and counts it if so.
 func (t *Transport) mayWarn(message, source, reason string) bool {
-	withoutNumbers := strings.Join(strings.FieldsFunc(reason, unicode.IsDigit), "") // ignore ports, times
+	withoutNumbers := strings.Join(strings.FieldsFunc(reason, unicode.IsDigit), "") // ports, times
 	all, ofSource := warning{message, "", ""}, warning{message, source, ""}
 	same := warning{message, source, withoutNumbers}
 	t.warningsMu.Lock()
