@@ -75,8 +75,8 @@ type LeaderChanged struct {
 // configuration of a membership change. The entries start at index First. If the request repeats an
 // earlier change, the node may have applied First long ago.
 //
-// If a later [Apply] contains an entry with a higher term than Term, the entries that have not been
-// applied by then are lost. If a [RestoreSnapshot] covers them, their outcome is unknown.
+// If a later [Apply] contains an entry with a higher term than Term, the accepted entries that have
+// not been applied by then are lost. If a [RestoreSnapshot] covers them, their outcome is unknown.
 type Accepted struct {
 	Offset, Count int
 	First         Index

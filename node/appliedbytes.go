@@ -1,7 +1,8 @@
 package node
 
 // appliedBytes counts the bytes of the entries that were applied since the start, or since the last
-// installed snapshot. A [Log] does not know the size of entries that have left its memory.
+// installed snapshot. The node counts them itself, because a [Log] does not know the size of
+// entries that have left its memory.
 type appliedBytes struct {
 	total int64
 	// marks are the most recent samples of total, oldest first. They are at least an eighth of
@@ -25,13 +26,14 @@ func (a *appliedBytes) add(last Index, bytes, retainBytes int) {
 	}
 }
 
-// excess returns an index after which at most retainBytes were applied, or zero if all entries fit.
+// excess returns the index up to which the log must be compacted so that at most retainBytes of
+// applied entries remain. It returns zero if the total is within retainBytes.
 func (a *appliedBytes) excess(retainBytes int) Index {
 	if a.total <= int64(retainBytes) {
 		return 0
 	}
 	marks := a.marks[:]
-	for a.total-marks[0].total > int64(retainBytes) { // never true of the newest mark
+	for a.total-marks[0].total > int64(retainBytes) { // the newest mark always ends the loop
 		marks = marks[1:]
 	}
 	return marks[0].index

@@ -9,9 +9,9 @@ const applyBytesMax = 4 << 20
 type applyTracker struct {
 	// bytesMax is Config.UnappliedBytesMax.
 	bytesMax int
-	// applied is the highest index that the machine has applied.
+	// applied is the highest index that the state machine has applied.
 	applied Index
-	// The inflights are entries that the machine has received, but not applied.
+	// The inflights are entries that the state machine has received, but not applied.
 	inflights
 	// throttled is set when the state machine's unapplied entries reach bytesMax, and cleared when
 	// they have dropped to half of that. A slow state machine thus receives large runs instead of
@@ -22,13 +22,13 @@ type applyTracker struct {
 // budget returns the maximum size of the next run. It is positive unless throttled.
 func (m *applyTracker) budget() int { return min(applyBytesMax, m.bytesMax-m.bytes) }
 
-// received records entries that the machine receives.
+// received records entries that the state machine receives.
 func (m *applyTracker) received(last Index, bytes int) {
 	m.add(last, bytes)
 	m.throttled = m.bytes >= m.bytesMax
 }
 
-// advance records that the machine has applied all entries up to index.
+// advance records that the state machine has applied all entries up to index.
 func (m *applyTracker) advance(index Index) {
 	m.applied = max(m.applied, index)
 	m.ackTo(index)
@@ -44,7 +44,7 @@ func (n *Node) machineApplied(index Index) {
 	n.machine.advance(index)
 }
 
-// applicable returns the highest index that the machine may receive.
+// applicable returns the highest index that the state machine may receive.
 func (n *Node) applicable() Index {
 	if n.appliesUnsynced {
 		return n.commit
@@ -52,8 +52,8 @@ func (n *Node) applicable() Index {
 	return min(n.commit, n.disk.durable)
 }
 
-// advanceApplied sends the applicable entries to the machine, until the machine is throttled. It
-// requests entries that are not in memory, one read at a time.
+// advanceApplied sends the applicable entries to the state machine, until too many bytes are
+// unapplied. It requests entries that are not in memory, one read at a time.
 func (n *Node) advanceApplied() {
 	target := n.applicable()
 	for n.err == nil && n.applied < target && !n.readingForApply && !n.machine.throttled {

@@ -17,7 +17,8 @@ const (
 	commitStallTimeouts = 8
 )
 
-// losses are the times of the first and the last loss of entries since a peer's last progress.
+// losses records when entries to a peer were first and last lost since that peer last made
+// progress. The times are on the node's clock.
 type losses struct {
 	exist       bool
 	first, last uint64
@@ -45,8 +46,9 @@ func (n *Node) progressedWithin(p *progress, timeouts uint64) bool {
 	return p.hasProgressed && n.clock-p.progressAt < timeouts*uint64(n.cfg.ElectionTicks)
 }
 
-// awaitedVoter returns a voter that is catching up, if the next commit waits only for such voters.
-// Otherwise it returns None.
+// awaitedVoter explains a commit that has been pending for at least an election timeout. If a
+// majority will have the next entry as soon as some voters have caught up, and those voters are
+// making progress, it returns one of them. Otherwise it returns None.
 func (n *Node) awaitedVoter() ID {
 	l := n.leaderState
 	if l == nil || l.uncommittedTicks < uint64(n.cfg.ElectionTicks) {

@@ -80,7 +80,8 @@ func (n *Node) addMember(c Configuration, e *AddMember, call *RollCall) (Configu
 		}
 	}
 	if m, isMember := c.Member(e.ID); isMember {
-		// The leader does not know the incarnation of a silent learner, which may have moved.
+		// The leader forgets the incarnation of a learner that does not reply. That learner may only have
+		// changed its address, so an unknown incarnation can count as the same.
 		known := n.peerIncarnation(e.ID)
 		isSame := e.Incarnation != 0 &&
 			(e.Incarnation == known || known == 0 && m.Suffrage == Learner && !e.Replace)
@@ -118,7 +119,8 @@ func (n *Node) addMember(c Configuration, e *AddMember, call *RollCall) (Configu
 	return c, nil
 }
 
-// isSameAddress ignores spaces around the addresses, which release 0.9 has stored.
+// isSameAddress compares two addresses without surrounding spaces, because configurations written
+// by release 0.9 may contain them.
 func isSameAddress(a, b string) bool { return strings.TrimSpace(a) == strings.TrimSpace(b) }
 
 // isRunning reports whether a member is this leader, or may have sent a message within the last
@@ -195,7 +197,7 @@ func (n *Node) removeMember(
 	m, isMember := c.Member(e.ID)
 	switch known := n.peerIncarnation(e.ID); {
 	case !isMember && call != nil && n.commit < call.index:
-		return c, ErrNoContact // a later leader may have added it
+		return c, ErrNoContact // a newer leader may have added the member
 	case !isMember && n.members.hasMember(e.ID):
 		return c, nil // the client repeats a request
 	case !isMember:
@@ -211,7 +213,8 @@ func (n *Node) removeMember(
 	return c.without(e.ID), n.checkReduction(c.without(e.ID), e.ID, e.Force, call)
 }
 
-// checkReduction checks configuration c, in which member id no longer votes. call may be nil.
+// checkReduction returns an error if the group could not work under the new configuration c, in
+// which member id no longer votes. With force, c only needs a voter. call may be nil.
 func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall) error {
 	switch {
 	case c.VoterCount() == 0:

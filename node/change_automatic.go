@@ -3,8 +3,8 @@ package node
 // completeConfiguration appends a configuration with details that the leader has learned since the
 // last one. It records the system name of each member that the leader has heard from, so that a
 // later leader knows the names even while members are down. It also records the incarnations of
-// voters, which may be missing in a migrated group, and raises the version if members of older
-// releases are waiting for that.
+// voters, which may be missing in a migrated group, and raises the configuration's version for
+// members of older releases, which cannot request that on demand.
 func (n *Node) completeConfiguration() {
 	if n.isBeingFounded() || n.checkChange() != nil {
 		return
@@ -15,7 +15,8 @@ func (n *Node) completeConfiguration() {
 			m.Incarnation = n.upToDateIncarnation(m.ID)
 			c = c.with(m)
 		}
-		// The transport admits a member under a new name only with proof of its storage.
+		// A changed system name is safe to record: the transport accepts a member under a new name only
+		// if the member proves that it owns its storage.
 		system := n.systemOf(n.peerIncarnation(m.ID))
 		if system != "" && system != m.System &&
 			(m.System == "" || m.ID == n.id || n.isResponsive(m.ID)) {

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// The results of a dry run: see [RollCall.Stopping]. If the node rejects a removal or a demotion
-// because the group needs the member, its error also matches one of the last three.
+// These errors are the results of a dry run, which checks whether a member could stop: see
+// [RollCall.Stopping]. If the node rejects a removal or a demotion because the group needs the
+// member, its error also matches one of the last three.
 var (
 	// ErrNotNeeded means that the group can work without the member.
 	ErrNotNeeded = errors.New("node: the group can do without the member")

@@ -50,7 +50,7 @@ func (*RollCall) isEvent() {}
 // callRoll appends the empty entry of a roll call, unless this leader has already appended it.
 func (n *Node) callRoll(e *RollCall) {
 	if e.term != n.hardState.Term {
-		n.endPause() // so that a lost voter is noticed within an election timeout
+		n.endPause() // with regular heartbeats, a lost voter is noticed within an election timeout
 		n.appendOwn(append(n.scratch[:0], Entry{Kind: EntryEmpty}))
 		e.term, e.index, e.since = n.hardState.Term, n.last(), n.clock
 	}
@@ -65,7 +65,8 @@ func (n *Node) callRoll(e *RollCall) {
 	}
 }
 
-// checkStop returns the result of a dry run, or ErrNoContact.
+// checkStop returns the result of a dry run, which checks whether the group would work without
+// call.Stopping. It returns ErrNoContact while replies are missing, and never nil.
 func (n *Node) checkStop(call *RollCall) error {
 	if !n.members.voters.contains(call.Stopping) {
 		return ErrNotNeeded
@@ -112,9 +113,10 @@ func (n *Node) isLost(id ID) bool {
 		n.silentTicks(n.leaderState.progress(id)) >= progressTimeouts*uint64(n.cfg.ElectionTicks)
 }
 
-// checkImpaired checks that the voters that remain without member id can form a majority without
-// impaired voters, which have a full disk or are distant. If they cannot avoid both kinds, a
-// distant voter is the lesser evil, because the group still accepts commands.
+// checkImpaired returns an error if the voters that remain without member id would need an impaired
+// voter for their majority. A voter is impaired if its disk is full, or if it is distant: its round
+// trip is too long for an election. A member with a full disk may always leave, even if the group
+// then needs a distant voter, because that group still accepts commands.
 func (n *Node) checkImpaired(rest remainder, id ID, call *RollCall) error {
 	if !n.members.voters.contains(id) || slices.Contains(call.FullDisks, id) {
 		return nil // no command depends on that member
@@ -132,10 +134,10 @@ func (n *Node) hasMajorityWithout(impaired []ID) bool {
 	})
 }
 
-// checkMajorityWithout checks that rest has a majority without the impaired voters. The check
-// applies only if the current configuration has one: a group that already depends on an impaired
-// voter may need any change for its repair. A voter's short silence does not prove that the group
-// is in that state.
+// checkMajorityWithout returns an error if the remaining voters, rest, have no majority without the
+// impaired voters. It allows the change if the current voters have no such majority either, because
+// that group may need any change for its repair. A short silence of a voter does not prove either
+// case, so the result is ErrNoContact until the replies have arrived or are overdue.
 func (n *Node) checkMajorityWithout(
 	impaired []ID, need error, rest remainder, id ID, call *RollCall,
 ) error {
@@ -158,8 +160,8 @@ func (n *Node) checkMajorityWithout(
 }
 
 // checkMachines checks that a follower that is about to lose its vote is not the last voter that
-// applies commands. The leader may not apply them: if its state machine has only just begun to
-// hang, it has not handed over yet.
+// applies commands. Being the leader does not prove that this member applies them: if its state
+// machine has only just begun to hang, it has not transferred the leadership yet.
 func (n *Node) checkMachines(rest remainder, id ID, call *RollCall) error {
 	remains := func(p *progress) bool {
 		return rest.contains(p.id) && !p.fitness.neverLeads() && n.hasAnswered(p.id, call) &&
@@ -174,8 +176,8 @@ func (n *Node) checkMachines(rest remainder, id ID, call *RollCall) error {
 }
 
 // awaitMachines delays, and eventually rejects, the removal of a member whose state machine is
-// ahead of the remaining voters. If that member is stalled as well, any of them may be the one that
-// recovers, so the wait restarts.
+// ahead of the remaining voters. If the leaving member's state machine is stalled too, it is
+// unknown which state machine will recover first, so the wait restarts.
 func (n *Node) awaitMachines(id ID, applied Index, call *RollCall) error {
 	if applied < call.index && n.hasWaited(call, call.patience()) {
 		call.since = n.clock
@@ -211,7 +213,7 @@ func (n *Node) checkSuccessors(rest remainder, call *RollCall) error {
 			continue
 		}
 		if p.fitness.neverLeads() && !next.fitness.neverLeads() {
-			continue // the next leader would not hand over to it
+			continue // the next leader would not transfer the leadership to p
 		}
 		if n.reachesMajority(p, rest, call) {
 			return nil

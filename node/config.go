@@ -35,9 +35,9 @@ type Config struct {
 	HeartbeatTicks int
 
 	// IdleHeartbeatTicks is the longer heartbeat interval that a leader uses while no connection
-	// problem is reported. The caller must report lost connections with [Unreachable], and silent
-	// peers with [PeerSilent]: otherwise it takes longer to replace a silent leader. By default,
-	// HeartbeatTicks always applies.
+	// problem is reported. This package calls that a pause of heartbeats. The caller must report lost
+	// connections with [Unreachable], and silent peers with [PeerSilent]: otherwise it takes longer to
+	// replace a silent leader. By default, HeartbeatTicks always applies.
 	IdleHeartbeatTicks int
 
 	// DiskStallTicks is the maximum duration of a write. After that, the disk counts as stalled: a
@@ -86,7 +86,7 @@ type Config struct {
 	SnapshotHoldEntries int
 }
 
-// pauseMax limits a pause of the leader's heartbeats, in ticks.
+// pauseMax limits the extended heartbeat interval (Config.IdleHeartbeatTicks), in ticks.
 const pauseMax = 1 << 20
 
 // configLimit is a numeric field of [Config] with its default and its limits.

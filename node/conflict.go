@@ -74,8 +74,9 @@ func (n *Node) reportContradiction(m Message) {
 	send(n, AppendEntriesReply{Header: n.replyTo(m), Commit: n.commit})
 }
 
-// onContradicted handles the reply of reportContradiction on the leader. The next probe ends the
-// contradiction if the logs match after all.
+// onContradicted handles a follower's report that the leader's log contradicts the follower's
+// committed entries. The leader probes the follower again, which clears the conflict if the logs
+// match after all.
 func (n *Node) onContradicted(p *progress, m *AppendEntriesReply) {
 	n.reportViolation(m, ConflictingEntry, "has committed other entries than the leader, up to "+
 		"index %d, and serves no reads", m.Commit)
@@ -91,7 +92,7 @@ func (n *Node) onContradicted(p *progress, m *AppendEntriesReply) {
 func (n *Node) onCommitBeyondLog(m Message, commit Index) {
 	n.reportViolation(m, ConflictingEntry,
 		"has committed index %d, but the leader's log ends at %d", commit, n.last())
-	if _, ok := m.(*HeartbeatReply); ok { // avoids a loop: other replies may answer this message
+	if _, ok := m.(*HeartbeatReply); ok { // only after a heartbeat: answering other replies could loop
 		send(n, AppendEntries{Header: n.replyTo(m), PrevIndex: n.last(), PrevTerm: n.lastTerm()})
 	}
 }

@@ -37,7 +37,7 @@
 //   - reply to each ReadEntries, TakeSnapshot, SendSnapshot and RestoreSnapshot with the
 //     corresponding event;
 //   - report the entries that the state machine has applied with MachineApplied, or the node stops
-//     sending them;
+//     emitting Apply;
 //   - call Step with a [Tick] regularly, after the messages that have arrived before it;
 //   - stop when Step returns an error or panics.
 //
@@ -98,8 +98,9 @@
 // member voted, a candidate that lacks the lost entries could win. The node cannot notice that by
 // itself, so it relies on the store: package persist records its durable end in a second place, and
 // does not open a log that ends earlier. After a repair, the member has a new incarnation, which
-// votes only when it has caught up. For a loss that the store misses, one rule remains: a member
-// renews its incarnation if a leader knows of an acknowledgement beyond its log.
+// votes only when it has caught up. If the store misses a loss, one safeguard remains: a member
+// takes a new incarnation if a leader reports that the member has acknowledged an index beyond the
+// end of its log.
 //
 // A leader that lacks committed entries may be elected all the same. A member that still stores
 // those entries is then called contradicted (conflict.go). It detects the conflict in the leader's
@@ -125,9 +126,10 @@
 // alongside the new group, their successor. Half of the new id is a hash of the old id, by which
 // the successor recognizes requests of the old group. It replies with a proof that stops the sender
 // from serving (supersession.go, and docs/operating/recovery.md under "The old group"). The
-// successor only replies, and never calls the old group. A restore drill at other addresses gets no
-// requests, and therefore stops nothing. A superseded member keeps running, so that it can pass the
-// proof on to old members that return later.
+// successor only replies, and never contacts the old group. A backup that is restored at different
+// addresses, for example as a drill, receives no requests from the original group, and therefore
+// cannot stop it. A superseded member keeps running, so that it can pass the proof on to old
+// members that return later.
 //
 // # Elections
 //

@@ -58,7 +58,7 @@ type ForwardedRequest interface {
 	Answer(reply []byte) error
 	// Drop reports that the request did not reach the leader and never will.
 	Drop()
-	// TooLarge is like Drop, for a request that exceeds the limits of the transport.
+	// TooLarge is called instead of Drop for a request that exceeds the limits of the transport.
 	TooLarge()
 }
 
@@ -92,8 +92,8 @@ type ResultChecksum struct {
 	// Program identifies the member's program. A different version of the program may return
 	// different results.
 	Program uint32
-	// First and Last are the indexes of the block. First is one lower if the block contains a
-	// retried command.
+	// First and Last are the indexes of the block. As a flag, First is decreased by one if the block
+	// contains a retried command.
 	First, Last Index
 	Checksum    uint32
 	// Comparison, if it is not zero, is sent instead of a block's checksum. First and Last are then
@@ -114,13 +114,14 @@ type Comparison struct {
 type Subject uint8
 
 const (
-	// SubjectState is a hash of the machine's state.
+	// SubjectState is a hash of the state machine's state.
 	SubjectState Subject = iota + 1
 	// SubjectSkipped is 0 if the state machine has received the command at the index, and 1
 	// otherwise.
 	SubjectSkipped
-	// SubjectHashRequest has no value. It asks for the hash of the state at an index, whatever that
-	// costs. Without an index, it asks the leader to choose an index. Releases up to 0.5 ignore it.
+	// SubjectHashRequest has no value. It asks the receiver to hash its state at an index, even if
+	// hashing is expensive. Without an index, it asks the leader to choose an index. Releases up to
+	// 0.5 ignore it.
 	SubjectHashRequest
 	// SubjectOutvoted has no value. It reports that the sender was outvoted by a comparison of
 	// results only, not of states. Only release 0.6 sends and handles it.

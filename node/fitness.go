@@ -68,8 +68,9 @@ func (n *Node) fitness() Fitness {
 	return f
 }
 
-// setFitness handles a [Fitness]. A leader that pauses its heartbeats would not ask for several
-// seconds, so a follower announces a new condition by itself.
+// setFitness handles a [Fitness]. Followers normally report their fitness in heartbeat replies, but
+// a leader that pauses its heartbeats sends none for several seconds. A follower therefore reports
+// a change at once.
 func (n *Node) setFitness(f Fitness) {
 	f.Condition = max(f.Condition, ConditionFit) // zero would mean that there is no report
 	isNews := f.Condition != n.reportedFitness.Condition ||
@@ -85,15 +86,16 @@ func (n *Node) setFitness(f Fitness) {
 	}
 }
 
-// needsCurrentFitness reports whether this member leads, and may soon have to compare itself with
-// the others.
+// needsCurrentFitness reports whether this member is a slow or stalled leader with unapplied
+// entries. It may soon have to transfer the leadership, so it needs up-to-date fitness reports from
+// its followers.
 func (n *Node) needsCurrentFitness() bool {
 	return n.role == Leader && n.reportedFitness.Condition >= ConditionSlow &&
 		n.machine.applied < n.last()
 }
 
-// announcedDelay returns Heartbeat.DelayTicks. A leader that announces a delay does not pause, so
-// the followers also learn of its end.
+// announcedDelay returns the value for Heartbeat.DelayTicks. A leader with a delay keeps sending
+// regular heartbeats, so the followers also learn when the delay ends.
 func (n *Node) announcedDelay() uint32 {
 	if !n.needsCurrentFitness() {
 		return 0
@@ -101,8 +103,8 @@ func (n *Node) announcedDelay() uint32 {
 	return n.reportedFitness.DelayTicks
 }
 
-// recordFitness records the fitness in a follower's reply. If the news makes a voter the better
-// leader, the next heartbeat becomes due at once.
+// recordFitness records the fitness in a follower's reply. If a changed fitness makes a voter the
+// better leader, the next heartbeat becomes due at once.
 func (n *Node) recordFitness(p *progress, m *HeartbeatReply) {
 	if m.Round == 0 && m.Fitness.Condition == 0 { // a reply to an earlier term
 		return

@@ -9,15 +9,16 @@ package node
 // equivalent to a crash before they became durable. As after a crash, a follower that has received
 // the entries may still commit them.
 
-// onFollowersFull gets rid of entries that the group cannot commit. The leader keeps leading if no
-// successor could commit an entry either: it may still serve reads, and elections use disk space.
+// onFollowersFull handles a [FollowersFull]: it discards the entries that the group cannot commit,
+// or steps down so that a new leader overwrites them. The leader keeps leading if no successor
+// could commit an entry either: it may still serve reads, and elections use disk space.
 func (n *Node) onFollowersFull() {
 	switch {
 	case n.role != Leader || n.commit == n.last():
 	case n.canServeReads():
 		n.restartAtCommit()
 	case n.members.voters.hasMajority(n.isResponsive):
-		n.abstain() // entries of earlier terms must stay, but the followers can elect a shorter log
+		n.abstain() // it must keep entries of earlier terms, but a new leader may lack them
 	}
 }
 

@@ -46,7 +46,7 @@ func (n *Node) acceptGroup(m Message) bool {
 		if !isReply(m) { // so that the sender reports it, too
 			h := n.replyTo(m)
 			if !n.isKnownPeer(h.To) {
-				h.Group = group ^ 2 | 1 // any other id, which does not reveal this one
+				h.Group = group ^ 2 | 1 // a false id, which keeps the real one secret
 			}
 			send(n, HeartbeatReply{Header: h})
 		}

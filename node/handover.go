@@ -82,7 +82,8 @@ func (n *Node) bestVoter(offset uint64, passes func(*progress) bool) (best *prog
 	return best
 }
 
-// objectionTo returns the reason why a requested transfer would do harm or be undone, or nil.
+// objectionTo returns the reason to reject a requested transfer to p, or nil. A transfer is
+// rejected if it would do harm, or if the new leader would soon give up the leadership again.
 func (n *Node) objectionTo(p *progress, purpose TransferPurpose) error {
 	own, other := n.fitness(), p.fitness
 	switch {

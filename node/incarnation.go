@@ -34,7 +34,7 @@ func (n *Node) checkIncarnation(m Message) bool {
 // forgetSilentLearner forgets the incarnation of a learner that does not reply, if the
 // configuration does not name it: the learner may have a new one. The leader keeps the learner's
 // snapshot transfer and the entries after the snapshot, because the silence may be a temporary
-// outage. A new incarnation would reject them.
+// outage. That is safe, because a new incarnation would reject both.
 func (n *Node) forgetSilentLearner(p *progress) {
 	if p.incarnation == 0 || n.isActive(p) {
 		return
@@ -49,9 +49,9 @@ func (n *Node) forgetSilentLearner(p *progress) {
 	}
 }
 
-// acceptIncarnation reports whether a message is for this incarnation of the member. A leader's
-// message for a different incarnation, or for a newer start, shows that this member's votes and
-// acknowledgements do not count.
+// acceptIncarnation reports whether a message is for this incarnation of the member. If a leader
+// addresses a different incarnation, or a later start of this storage, the message shows that this
+// member's votes and acknowledgements do not count.
 func (n *Node) acceptIncarnation(m Message) bool {
 	h := m.Head()
 	if h.ToIncarnation == 0 {
@@ -65,7 +65,7 @@ func (n *Node) acceptIncarnation(m Message) bool {
 			"the storage is a copy or an old backup: another process has started on it since")
 		return false
 	}
-	if !isReply(m) && h.Term >= n.hardState.Term { // earlier leaders may be wrong
+	if !isReply(m) && h.Term >= n.hardState.Term { // a leader of an older term may be out of date
 		n.reportIncarnationMismatch(h)
 	}
 	return false

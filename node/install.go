@@ -3,7 +3,7 @@ package node
 func (n *Node) restored(index Index, bytes int64) {
 	if index == n.snapshots.restoring {
 		n.snapshots.restoring, n.snapshots.stateBytes = 0, bytes
-		n.machine.advance(index) // the machine has applied or replaced all earlier entries
+		n.machine.advance(index) // the state machine has applied or replaced all earlier entries
 	}
 }
 

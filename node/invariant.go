@@ -34,7 +34,8 @@ func (n *Node) checkMonotonic() {
 	n.lastState = now
 }
 
-// require allocates, so only builds with invariant checks call it in every step.
+// require panics unless holds is true. Its arguments allocate, so only builds with invariant checks
+// call it in every step.
 func (n *Node) require(holds bool, format string, args ...any) {
 	if !holds {
 		n.invariantFailed(format, args...)

@@ -30,7 +30,8 @@ type memoStart struct {
 	Start       Start
 }
 
-// A memoVerdict follows the memoStarts if the member is outvoted.
+// A memoVerdict records that this member's state has diverged from the majority (see [Outvoted]).
+// If present, it follows the memoStarts.
 type memoVerdict struct {
 	Group   GroupID
 	Verdict Outvoted

@@ -6,11 +6,12 @@ package node
 // nothing between requests, and a shortage of CPU causes no election. Any report ends the pause,
 // and the usual timeouts apply again.
 
-// nextPause returns the length of the pause after the next heartbeat, or zero. The leader pauses
-// only if all members have replied since the last pause ended, and are replicating its log. One
-// voter may be down, because it asks for votes when it returns, which ends the pause. Two voters
-// may not: they could be founders that return with empty disks. They would ask only each other for
-// votes, and found a second group unless they hear a heartbeat first.
+// nextPause returns the extended interval until the following heartbeat, or zero if heartbeats must
+// continue at the usual rate. The leader pauses only if all members have replied since the last
+// pause ended, and are replicating its log. One voter may be down, because it asks for votes when
+// it returns, which ends the pause. Two voters may not: they could be founders that return with
+// empty disks. They would ask only each other for votes, and found a second group unless they hear
+// a heartbeat first.
 func (n *Node) nextPause() int {
 	l, votersDown := n.leaderState, 0
 	mayPause := n.cfg.IdleHeartbeatTicks > n.cfg.HeartbeatTicks && n.canServeReads() &&
@@ -64,7 +65,8 @@ func (n *Node) onPeersListening(e *PeersListening) {
 // real pause, to allow for a late heartbeat.
 func (n *Node) announcedPause() uint64 { return uint64(n.leaderState.pause * 3 / 2) }
 
-// endPause returns to the usual heartbeats, until all members have replied.
+// endPause returns to the usual heartbeat interval. The leader may extend the interval again once
+// all members have replied.
 func (n *Node) endPause() {
 	l := n.leaderState
 	if l.doubtedRound = l.round; l.pause == 0 {
@@ -92,8 +94,8 @@ func (n *Node) resign() {
 }
 
 // revokePause cancels the announced pause of a leader that is about to step down, so that its
-// followers do not wait for the pause to end. No new leader may be elected, or the new leader may
-// not reach all of them.
+// followers do not wait for the pause to end. The next leader cannot be relied on to end it: the
+// election may fail, or the winner may not reach all followers.
 func (n *Node) revokePause() {
 	if n.role == Leader && n.leaderState.isPauseAnnounced {
 		n.setPause(0)
@@ -115,8 +117,9 @@ func (n *Node) isPeerDown(id ID) bool {
 	return p != nil && p.isDown
 }
 
-// onPeerSilent ends a pause. A follower advances its election timer as if it had missed heartbeats
-// during the silence, but leaves a live leader at least one heartbeat interval to respond.
+// onPeerSilent handles a [PeerSilent] by ending a pause of heartbeats. A follower advances its
+// election timer as if it had missed heartbeats during the silence, but leaves a live leader at
+// least one heartbeat interval to respond.
 func (n *Node) onPeerSilent(e *PeerSilent) {
 	switch {
 	case n.isPeerDown(e.Peer):
@@ -136,9 +139,9 @@ func (n *Node) doubtLeader(elapsed int) {
 	}
 }
 
-// onCampaign ends a pause when a member asks for pre-votes. On a leader, the sender has evidently
-// missed the announcement of the pause. On a follower, the pause ends if the sender is the leader
-// that announced it.
+// onCampaign ends a pause of heartbeats when a member asks for pre-votes. On a leader, the sender
+// has evidently missed the announcement of the pause. On a follower, the pause ends if the sender
+// is the leader that announced it.
 func (n *Node) onCampaign(m *PreVote) {
 	switch {
 	case n.role == Leader && n.leaderState.progress(m.From) != nil:

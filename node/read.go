@@ -54,7 +54,7 @@ func (n *Node) readIndex(id uint64) {
 }
 
 func (n *Node) handleReadIndexRequest(m *ReadIndexRequest) {
-	if n.role == Leader && m.Batch == 0 { // the follower doubts this leader
+	if n.role == Leader && m.Batch == 0 { // the follower suspects that this leader is gone
 		n.endPause()
 	}
 	// The request may be dropped, because the follower repeats it if no reply arrives.
@@ -82,9 +82,9 @@ func (n *Node) confirmNextReads() {
 }
 
 // readPartner returns the single peer that is asked to confirm the next reads, or nil to ask all
-// peers. During a pause, no message is known to be lost, so a group of three voters asks only one
-// follower, which completes the majority. If its reply is late, a heartbeat to all peers follows
-// after one heartbeat interval, and confirms the reads.
+// peers. During a pause of heartbeats, no message is known to be lost, so a group of three voters
+// asks only one follower, which completes the majority. If its reply is late, a heartbeat to all
+// peers follows after one heartbeat interval, and confirms the reads.
 func (n *Node) readPartner() (partner *progress) {
 	l, voters := n.leaderState, n.members.voters
 	if l.pause == 0 || len(voters) != 3 || !voters.contains(n.id) {

@@ -32,8 +32,8 @@ func (n *Node) receive(m Message) {
 			n.handleHeartbeatReply(p, m)
 		}
 	case *InstallSnapshot:
-		// A contradicted member accepts no snapshot: it would replace entries that may exist only
-		// here.
+		// If the leader's log contradicts this member's committed entries, the member accepts no
+		// snapshot: it would replace entries that may exist only here.
 		if !n.isContradicted() && !n.answerIfCovered(m) {
 			emit(n, AcceptSnapshot{Message: m})
 		}

@@ -1,6 +1,7 @@
 package node
 
-// peerStart is the newest known start of a peer's storage.
+// A peerStart records the most recent opening of a peer's storage that this member knows of (see
+// [Start]).
 type peerStart struct {
 	id          ID
 	incarnation Incarnation
@@ -15,7 +16,8 @@ type peerStart struct {
 	oldLeadAt uint64
 }
 
-// oldLeadsMax is the value of oldLeads that delayed messages can no longer explain.
+// oldLeadsMax is the number of election timeouts after which a leader's messages with an outdated
+// start cannot be merely delayed: the sender must run on an old copy of its storage.
 const oldLeadsMax = 8
 
 // leadsOnOldCopy records a message from a leader whose start is older than the newest known start.
@@ -62,7 +64,7 @@ func (n *Node) acceptStart(m Message) bool {
 	isNew := known == nil || h.FromStart.Number() > known.start.Number()
 	switch {
 	case isNew && preVote && n.hasLiveLeader():
-		return true // a copy of a healthy member also sends pre-votes
+		return true // not recorded: the sender may be a copy of a healthy member
 	case known == nil:
 		if n.isKnownPeer(h.From) {
 			if len(n.starts) == 2*membersMax {
@@ -93,7 +95,7 @@ func (n *Node) acceptStart(m Message) bool {
 	case *PreVote:
 		send(n, PreVoteReply{Header: n.replyTo(m), Round: m.Round})
 	case *HeartbeatReply:
-		if m.Round != 0 && n.peerIncarnation(h.From) == 0 { // heartbeats to it carry no ToStart
+		if m.Round != 0 && n.peerIncarnation(h.From) == 0 { // heartbeats to this peer lack ToStart
 			n.sendHeader(n.replyTo(m))
 		}
 	}
@@ -103,8 +105,8 @@ func (n *Node) acceptStart(m Message) bool {
 // isRestart reports whether the storage had an earlier start, after which it may have been copied.
 func (s Start) isRestart() bool { return s.Number() > 1 }
 
-// rememberStart makes a peer's new start durable. It also makes this member announce its own start
-// again, which the peer may have missed while it was down.
+// rememberStart durably records that a peer has opened its storage again. It also makes this member
+// announce its own start again, which the peer may have missed while it was down.
 func (n *Node) rememberStart(s Start) {
 	if s.isRestart() {
 		n.isStartAnnounced = false

@@ -21,8 +21,8 @@ type Status struct {
 	Commit, Applied, MachineApplied Index
 	// Durable is the highest index up to which the log is durable.
 	Durable Index
-	// Applicable is the highest index that the machine may receive: Commit after [ApplyUnsynced],
-	// and otherwise at most Durable.
+	// Applicable is the highest index that the state machine may receive: Commit after
+	// [ApplyUnsynced], and otherwise at most Durable.
 	Applicable Index
 	// UnsyncedTicks is the age of the oldest write that is not durable, and UnsyncedSeq is its
 	// sequence number. Both are zero if all writes are durable.
@@ -38,10 +38,10 @@ type Status struct {
 	TransferTarget ID
 	// Placed reports that this member leads because of a transfer with [TransferPlaces].
 	Placed bool
-	// UncommittedBytes is the size of the leader's own entries that are not durable, or that the
+	// UncommittedBytes is the size of the leader's own entries that are not durable, or that the state
 	// machine has not received.
 	UncommittedBytes int
-	// UnappliedBytes is the size of the entries that the machine has received, but not applied.
+	// UnappliedBytes is the size of the entries that the state machine has received, but not applied.
 	UnappliedBytes int
 	// Peers are the other members and those that were removed recently, on the leader. They are
 	// valid until the next call of [Node.Status].
@@ -53,8 +53,9 @@ type Status struct {
 	// AwaitedVoter is a voter that is catching up, if this leader's next commit waits only for such
 	// voters, or None. This wait does not count as a stall.
 	AwaitedVoter ID
-	// SupersededBy is the peer that has proved that the group has a [GroupID.Successor], or None.
-	// A superseded member keeps its log, but never leads, follows or votes again.
+	// SupersededBy is the peer that has proved that a recovered or restored group has replaced this
+	// group (see [GroupID.Successor]), or None. A superseded member keeps its log, but never leads,
+	// follows or votes again.
 	SupersededBy ID
 	// ContradictedBy is the leader whose log lacks entries that this member has committed, or None.
 	// A contradicted member keeps its log, accepts no snapshot, and fails each [ReadIndex], until
@@ -75,12 +76,13 @@ type PeerStatus struct {
 	// probe, or for room in the transport.
 	Paused bool
 	// TicksSinceContact is the time since the leader last heard from the member, or since it became
-	// the leader. It does not include a pause in which the leader sends nothing.
+	// the leader. It does not include a pause of heartbeats in which the leader sends nothing.
 	TicksSinceContact uint64
 	// Active reports that the leader considers the member alive. During a pause of heartbeats, it
 	// stays true through a long silence, because the transport would report a lost connection.
 	Active bool
-	// Removed reports that the member was removed and is being informed.
+	// Removed reports that the member was removed, and that the leader keeps replicating to it so that
+	// it learns of the removal.
 	Removed bool
 	// Fitness is the last fitness that the member has reported, or zero.
 	Fitness Fitness

@@ -9,8 +9,8 @@ package node
 // other after that, because on a slow route they may not have heard from each other yet.
 
 // roundMin is the lowest round number that this release draws. Older releases draw from the whole
-// range, so their members almost always win the succession. That is intended, because they may be
-// unable to read this release's snapshots.
+// range, so their members almost always win the election after a leader has stopped. That is
+// intended, because they may be unable to read this release's snapshots.
 const roundMin = 0xFFFF << 48
 
 // drawRound returns the round number for a new pre-vote.
@@ -19,7 +19,8 @@ func (n *Node) drawRound() uint64 {
 	return roundMin | n.reportedFitness.rank()<<randomBits | n.rng.next()>>(64-randomBits)
 }
 
-// onPeerStopped starts the succession if the peer was the leader.
+// onPeerStopped handles a [PeerStopped]. If the peer was the leader, this member starts a pre-vote
+// at once.
 func (n *Node) onPeerStopped(peer ID) {
 	if n.role == Leader && !n.isPeerDown(peer) {
 		n.endPause() // so that the peer soon hears from its leader when it starts again

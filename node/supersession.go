@@ -12,10 +12,11 @@ import (
 // and passes the proof on.
 //
 // The successor only replies, and never contacts the old group. It therefore stops the old group
-// only if it runs at the address of one of the old members. A restore drill at other addresses
-// stops nothing.
+// only if it runs at the address of one of the old members. A backup that is restored at different
+// addresses, for example as a drill, leaves the original group running.
 
-// supersession records that a group has a successor, and which peer has proved that.
+// A supersession records that a recovered or restored group has replaced the group with this id,
+// and which peer has proved that.
 type supersession struct {
 	group GroupID
 	by    ID
@@ -29,7 +30,8 @@ func (g GroupID) Successor(random uint32) GroupID {
 
 func (g GroupID) isSuccessorOf(old GroupID) bool { return g == old.Successor(uint32(g>>32)) }
 
-// supersededProof takes the place of the group id in a message that stops the members of g.
+// supersededProof returns the proof that group g has been replaced. It is sent in the header's
+// Group field, and stops the members of g.
 func (g GroupID) supersededProof() GroupID { return g.hash("superseded", 0) | 1 }
 
 func (g GroupID) hash(purpose string, random uint32) GroupID {

@@ -25,7 +25,7 @@ type transfer struct {
 // Flags in the number of a transfer. Members of older releases pass the number on unchanged, and
 // ignore the flags.
 const (
-	// transferPlaces marks a transfer with the purpose TransferPlaces.
+	// transferPlaces marks a transfer whose target an operator has chosen (TransferPlaces).
 	transferPlaces = 1 << 62
 	// transferInsists means that the leader knows that the target's priority is NeverLeads, and
 	// needs the target to take over anyway.
@@ -79,7 +79,8 @@ func (n *Node) transferAfterRemoval() {
 	if n.transfer.target != None {
 		return
 	}
-	// A voter that never leads is the best one only if all others are slow or silent.
+	// bestVoter chooses a voter with the priority NeverLeads only if all other voters are slow or
+	// silent.
 	best := n.bestVoter(0, func(*progress) bool { return true })
 	if best == nil {
 		n.resign()
@@ -91,7 +92,8 @@ func (n *Node) transferAfterRemoval() {
 func (n *Node) beginTransfer(t transfer, purpose TransferPurpose) {
 	target := n.leaderState.progress(t.target)
 	t.id = n.transfer.id&^(transferPlaces|transferInsists) + 1
-	// A target with a slow disk needs two delays: to finish its current sync, and to sync its vote.
+	// A target with a slow disk needs twice its reported delay: once to finish its current sync, and
+	// once to sync its vote.
 	timeout := uint64(n.cfg.ElectionTicks)
 	t.deadline = n.clock + timeout + min(2*uint64(target.fitness.DelayTicks), voteWaitMax*timeout)
 	if purpose == TransferPlaces {
@@ -106,7 +108,8 @@ func (n *Node) beginTransfer(t transfer, purpose TransferPurpose) {
 	n.sendTimeoutNow()
 }
 
-// sendTimeoutNow asks the target to campaign if it has the whole log, and could commit it.
+// sendTimeoutNow asks the target to campaign once it has the whole log, provided that a majority
+// may have the log too, so that the target could commit it.
 func (n *Node) sendTimeoutNow() {
 	p := n.leaderState.progress(n.transfer.target)
 	if p != nil && p.match == n.last() && n.members.voters.hasMajority(n.mayHaveLog) {

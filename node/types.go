@@ -34,10 +34,11 @@ const termJumpMax = 1 << 40
 // acknowledgements of the old incarnation do not count for the new one. Zero means unknown.
 type Incarnation uint64
 
-// Start identifies one start of a member's storage within an incarnation. The upper half is the
-// number of the start, and the lower half is random. This lets the other members recognise a member
-// that uses a copy of its storage or an old backup: its start is older than the newest known one,
-// or has the same number and a different random part. Zero means unknown.
+// Start identifies one opening of a member's storage within an incarnation, typically one run of
+// the process. The upper half is the number of the start, and the lower half is random. This lets
+// the other members recognise a member that uses a copy of its storage or an old backup: its start
+// is older than the newest known one, or has the same number and a different random part. Zero
+// means unknown.
 type Start uint64
 
 // NewStart combines the number of a start with a random value.

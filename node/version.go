@@ -44,9 +44,9 @@ func (n *Node) requireVersion(version uint32) {
 	}
 }
 
-// isVersionAwaited reports whether a member holds its commands back until the configuration reaches
-// the member's version, as older releases do. Those commands never reach the leader, so they cannot
-// trigger a RequireVersion.
+// isVersionAwaited reports whether a member is waiting for the leader to raise the configuration's
+// version. Members of older releases hold their commands back until the configuration has the
+// member's version. The leader never sees those commands, so they cannot trigger a RequireVersion.
 func (n *Node) isVersionAwaited() bool {
 	for _, p := range n.leaderState.peers {
 		if p.awaitsVersion && p.version > n.members.newest.configuration.Version {
