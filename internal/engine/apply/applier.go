@@ -32,7 +32,7 @@ type Config struct {
 	Member         *actor.PID // the raft actor
 	Stats          *stats.Member
 	Logger         *async.Logger
-	// RestoreIndex is the index of the newest snapshot that the machine must restore. Written by
+	// RestoreIndex is the index of the newest snapshot that the state machine must restore. Written by
 	// the raft actor.
 	RestoreIndex *atomic.Uint64
 	// Hub sends the applied commands to subscribers.
@@ -41,17 +41,17 @@ type Config struct {
 	UnappliedBytesMax int
 	// ChecksumEntries is the number of entries between two checksums of the results.
 	ChecksumEntries node.Index
-	// Skip are the indices of the commands that the state machine does not get.
+	// Skip lists the indices of the commands that are not passed to the state machine.
 	Skip []node.Index
-	// Skips contains the indices in Skip. The applier adds each index whose command it skips after
-	// a failed trial.
+	// Skips contains the indices in Skip. The applier adds each index whose command it has tried, and
+	// skipped because the state machine failed (see the package comment).
 	Skips *Skips
 	// IsLeader reports whether the member leads. Written by the raft actor.
 	IsLeader *atomic.Bool
 	// IsHalted reports whether the member has failed or begun to stop. Written by the raft actor.
 	IsHalted *atomic.Bool
-	// IsOutvoted reports whether a majority contradicts the member's state. Written by the raft
-	// actor.
+	// IsOutvoted reports whether the member's state differs from the state of a majority. Written by
+	// the raft actor.
 	IsOutvoted *atomic.Bool
 	// IsSnapshotAwaited reports whether a request waits for a snapshot. Written by the raft actor.
 	IsSnapshotAwaited *atomic.Bool
@@ -87,7 +87,8 @@ type applier struct {
 	term    node.Term
 	// lastCommand is at least the index of the last command that the state machine has applied.
 	lastCommand node.Index
-	// gap is the latest run of entries without commands that ends at a snapshot.
+	// gap is the latest range of entries that contains no commands and ends at a snapshot. A
+	// subscriber misses nothing if these entries are compacted.
 	gap subscribe.Gap
 	// storedIndex is the AppliedIndex of a durable state machine at its start. Until the applier
 	// has reached that index, the state machine is ahead of the applier.
@@ -98,11 +99,14 @@ type applier struct {
 	versionFrom node.Index
 	batch       batch
 	hashes      stateHashes
-	// batchedLeft counts the queries of the current item that are not in FinishedCount yet.
+	// batchedLeft is the number of queries in the current work item, if that is a batch, that have not
+	// been added to FinishedCount yet.
 	batchedLeft int
-	// failures is a copy of the positions stored in machine.Trial.Failures.
+	// failures lists the commands at which the state machine has failed. It is a copy of the positions
+	// stored in machine.Trial.Failures.
 	failures []hooks.Position
-	// skipQuestions are the indices of a Compare of SubjectSkipped that are not applied yet.
+	// skipQuestions lists the indices for which the raft actor has asked whether the command was
+	// skipped (a Compare with SubjectSkipped). Each is answered once it is applied.
 	skipQuestions []node.Index
 	// unreportedBytes is the size of the entries since the last Progressed.
 	unreportedBytes int
@@ -159,7 +163,8 @@ func (a *applier) Receive(ctx actor.Context) {
 	a.Stats.Sessions.Store(int64(a.sessions.Len()))
 }
 
-// errStopped ends a run of commands whose callers the member has rejected already.
+// errStopped ends the applying of commands after the member has stopped. The member has already
+// rejected their requests.
 var errStopped = errors.New("raft: the member has stopped")
 
 // check fails the member after an error.
@@ -173,7 +178,7 @@ func (a *applier) check(err error) {
 	}
 }
 
-// start creates the machine.
+// start creates the state machine.
 func (a *applier) start() error {
 	if entries := persystem.EdgesOf(a.System).ChecksumEntries; entries != 0 {
 		a.results.entries = node.Index(entries)
@@ -257,7 +262,8 @@ func (a *applier) process(ctx actor.Context, item any) error {
 	return nil
 }
 
-// publish sends applied entries to the subscription hub, with the indices of duplicates.
+// publish sends applied entries to the subscription hub, together with the indices of the commands
+// that subscribers must not receive, such as duplicates.
 func (a *applier) publish(m *subscribe.LogChunk) {
 	known := &a.sessions.Suppressed
 	if n := len(m.Entries); n > 0 {

@@ -57,7 +57,7 @@ func (a *applier) applyBatch(entries []node.Entry) error {
 		}
 		if s.kind == stepApply {
 			commands = append(commands, s.command)
-			a.setResult(&s.id, &s.reply) // a duplicate may follow
+			a.setResult(&s.id, &s.reply) // a retry later in this batch must be seen as a duplicate
 		}
 	}
 	results, err := a.applyCommands(commands)

@@ -20,7 +20,7 @@ func CallMachine(method string, call func() error) (err error) {
 		}
 	}()
 	err = call()
-	_ = errors.Is(err, errStopping) // panics here if it is an invalid error, such as a nil pointer
+	_ = errors.Is(err, errStopping) // an invalid error, such as a nil pointer, panics here, not later
 	return err
 }
 

@@ -11,9 +11,10 @@ import (
 // or later.
 //
 // The answer to a retry may come from a snapshot, and so be the result of an earlier program. It is
-// therefore left out of the checksum. Release 0.5 includes it, and 0.6 has no checksum for such a
-// block. Members compare only blocks with the same bounds. So a block with a retry reports a first
-// index that is too low by one, which makes both releases ignore it.
+// therefore left out of the checksum. Older releases differ in this: 0.5 includes the answer, and
+// 0.6 sends no checksum for a block with a retry. Members compare only blocks with the same bounds,
+// so a block with a retry reports a first index that is too low by one, which makes both releases
+// ignore it.
 
 // A blockChecksum is the checksum of the results in the current block. Owned by the applier.
 type blockChecksum struct {
@@ -26,7 +27,7 @@ type blockChecksum struct {
 	hasRetry         bool
 }
 
-// add adds the result of an entry. It returns the checksum at the end of a block, unless the
+// add adds the result of an entry. It returns the checksum at the end of a block, unless the state
 // machine restored a snapshot within the block.
 func (b *blockChecksum) add(index node.Index, result []byte, isRetry bool) *node.ResultChecksum {
 	if index != b.next || index > b.end {

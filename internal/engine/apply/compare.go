@@ -9,7 +9,7 @@ import (
 // SkipMax limits the indices of skipped commands that a member compares.
 const SkipMax = 1024
 
-// compare finds the value for a Compare, now or when its index is applied.
+// compare answers a Compare with this member's value, either now or once the index is applied.
 func (a *applier) compare(c *Compare) {
 	switch c.Subject {
 	case node.SubjectState:
@@ -18,7 +18,8 @@ func (a *applier) compare(c *Compare) {
 			a.hashIfWanted()
 		}
 	case node.SubjectHashRequest:
-		// The nearest index counts: a member that lags would never reach the newest one.
+		// Keep the lowest requested index. A lagging member that always moved on to the newest request
+		// would never reach it.
 		if a.hashes.demanded <= a.applied || c.Index < a.hashes.demanded {
 			a.hashes.demanded = c.Index
 			a.hashIfWanted()
@@ -31,8 +32,8 @@ func (a *applier) compare(c *Compare) {
 	}
 }
 
-// answerSkipQuestions tells the member, for each index in skipQuestions that is now applied,
-// whether its command was kept from the state machine. It sends no answer if that is no longer
+// answerSkipQuestions reports to the member, for each index in skipQuestions that is now applied,
+// whether its command was withheld from the state machine. It sends no answer if that is no longer
 // known.
 func (a *applier) answerSkipQuestions() {
 	a.skipQuestions = slices.DeleteFunc(a.skipQuestions, func(index node.Index) bool {

@@ -11,15 +11,16 @@ import (
 
 // When a store's log is full, all its groups take their snapshots at once. Go gives each of those
 // goroutines 10 ms in turn, so with 100 groups a heartbeat would wait for longer than an election
-// timeout. The snapshots of an actor system therefore share a few tokens, and hold one
-// only while a state machine works between two writes.
+// timeout. The snapshots of an actor system therefore share a few tokens that limit how many of
+// them run at once. A snapshot holds a token only while its state machine produces data, not during
+// a write to the disk.
 
 const (
 	// tokensPerProcessor is above one, so that a few state machines that wait for a database
 	// between their writes do not slow the others down.
 	tokensPerProcessor = 2
-	// tokenLease is the time after which a state machine loses its token, because it waits or
-	// hangs.
+	// tokenLease is the time after which a held token is taken back, because the state machine is
+	// probably blocked or hangs.
 	tokenLease = 100 * time.Millisecond
 )
 

@@ -2,8 +2,8 @@ package apply
 
 import "example.com/raftactor/internal/engine/request"
 
-// markDetail records in r how many bytes at the end of the result are a detail, which earlier
-// releases do not know. See SplitResult in [hooks.Machine].
+// markDetail sets r.DetailBytes, the length of the detail: a suffix of the result that earlier
+// releases do not produce. See SplitResult in [hooks.Machine].
 func (a *applier) markDetail(r *request.Reply) {
 	if split := a.machine.SplitResult; split != nil {
 		_, detail := split(r.Result)

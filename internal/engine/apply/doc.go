@@ -7,25 +7,26 @@
 // An operator can make members skip a command at which the state machine fails (skip.go). The
 // setting names an index, with or without a group.
 //
-// A skip that names its group causes no snapshot. The log still has the command, so the operator
-// can undo a wrong skip by a restart with a corrected setting.
+// A skip that names its group does not trigger a snapshot. The log still contains the command, so
+// the operator can undo a wrong skip by a restart with a corrected setting.
 //
 // An index without a group is ambiguous, because all groups of a process usually share their
-// options. Only a failure shows which group the operator means. The applier therefore tries the
-// command, and undoes and skips it if the state machine fails. The member then takes a snapshot, so
-// that a corrected program does not apply the command later.
+// options. Only a failure shows which group the operator means. The applier therefore runs a trial:
+// it applies the command, and undoes and skips it if the state machine fails. The member then takes
+// a snapshot, so that a corrected program does not apply the command later.
 //
-// A durable state machine cannot undo such a trial. A member with a user-defined state machine
-// therefore records the commands at which it fails (failures.go). If the state machine cannot be
-// replaced by a new one, the member skips a recorded command without a trial.
+// A durable state machine, which stores its state itself, cannot undo a trial. A member with a
+// user-defined state machine therefore records the commands at which it fails (failures.go). If the
+// state machine cannot be replaced by a new one, the member skips a recorded command without a
+// trial.
 //
 // # Comparing states
 //
-// Members can compare hashes of their states only at the same index, but each member hashes as
-// rarely as its own cost requires. The stride between two hashes is therefore a base times a power
-// of two (statehash.go), and members with different costs still have indices in common. The raft
-// actor also requests a hash when commands pause, because all members are then probably at the same
-// index (/internal/engine/divergence/states.go).
+// Members can compare hashes of their states only at the same index, but a member whose hashes are
+// expensive computes them less often. The number of entries between two hashes is therefore a
+// common base times a power of two (statehash.go), and members with different costs still have
+// indices in common. The raft actor also requests a hash when commands pause, because all members
+// are then probably at the same index (/internal/engine/divergence/states.go).
 //
 // Members also compare a checksum of their results, which leaves out the answers to retries: these
 // may come from an earlier version of the program. Different results make all members hash their

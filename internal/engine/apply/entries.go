@@ -31,9 +31,9 @@ type stepKind uint8
 
 const (
 	stepDone       stepKind = iota // the reply is complete
-	stepApply                      // the machine gets the command
+	stepApply                      // the command is passed to the state machine
 	stepDuplicate                  // the reply repeats an earlier result, or reports its loss
-	stepResultLost                 // other members have a result that this one lacks
+	stepResultLost                 // a durable state machine applied it earlier; the result is gone
 )
 
 // apply applies committed entries.
@@ -61,8 +61,8 @@ func (a *applier) apply(entries []node.Entry) error {
 		a.hashIfDue()
 	}
 	a.headStart.recordRun(start)
-	// The raft actor reads the applied index in each tick. It needs a turn before that only to pass
-	// more entries to the machine or to subscribers.
+	// The raft actor polls the applied index at each tick. Wake it earlier only if it has to pass more
+	// entries to the state machine or to subscribers.
 	a.unreportedBytes += node.EntriesBytes(entries)
 	if a.unreportedBytes > a.UnappliedBytesMax/8 || a.Hub.Awaited.Load() != 0 {
 		a.unreportedBytes = 0
@@ -201,7 +201,8 @@ func (a *applier) updateVersion(e *node.Entry) error {
 	return nil
 }
 
-// setResult stores the result of a command, if that has a session.
+// setResult stores the result of a command in its session. It does nothing for a command without a
+// session.
 func (a *applier) setResult(id *session.CommandID, r *request.Reply) {
 	if id.Sequence != 0 {
 		a.sessions.SetResult(id, session.Result{

@@ -2,8 +2,9 @@ package apply
 
 import "example.com/raftactor/node"
 
-// EvictionDue reports that the session table needs an eviction after the entry with Index and Term.
-// The leader must append an opening entry with the limit SessionsMax.
+// EvictionDue reports that the session table exceeds its limits after the entry with Index and
+// Term. Sessions are evicted only by an entry that opens a session, so the leader must append one,
+// with the limit SessionsMax.
 type EvictionDue struct {
 	Index       node.Index
 	Term        node.Term

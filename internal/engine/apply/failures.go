@@ -7,8 +7,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// loadFailures reads the failures that earlier starts have recorded. A read error does not fail the
-// member, because without the notes, a command is merely tried again.
+// loadFailures reads the positions of the commands at which the state machine failed in earlier
+// runs of the member. A read error does not fail the member, because without these records a
+// command is merely tried again.
 func (a *applier) loadFailures() {
 	if a.machine.Trial.Failures == nil {
 		return
@@ -17,9 +18,9 @@ func (a *applier) loadFailures() {
 	if a.failures, err = a.machine.Trial.Failures.Load(); err != nil {
 		a.Logger.Warn("reading the note of failed commands", "error", err)
 	}
-	// If the state machine can be replaced, drop the notes and run every trial, so that members
-	// with and without notes decide alike. Replacing it as a test is safe here, because it has no
-	// state yet.
+	// If the state machine can be replaced by a new one, a failed command can be undone. Then drop the
+	// records and try each command again, so that members with and without records decide alike. It is
+	// safe to test this by replacing the state machine, because it has no state yet.
 	if len(a.failures) > 0 && len(a.machine.Trial.Indices) > 0 && a.replaceMachine() == nil {
 		a.failures = nil
 		a.saveFailures()

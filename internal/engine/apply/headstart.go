@@ -10,14 +10,14 @@ const (
 	headStartTime = time.Millisecond
 )
 
-// A headStart keeps a read from waiting for a later command. The caller of a Ready request reads
-// the state on its own goroutine. The applier would lock the state for its next command before that
-// goroutine wakes up, and a slow command could then take the rest of the caller's time. So if the
-// state machine is slow, the applier pauses briefly after such a reply. The zero value is ready for
-// use.
+// A headStart lets a reader lock the state before the applier begins its next command. The caller
+// of a Ready request reads the state on its own goroutine. The applier would lock the state for its
+// next command before that goroutine wakes up, and a slow command could then take the rest of the
+// caller's time. So if the state machine is slow, the applier pauses briefly after such a reply.
+// The zero value is ready for use.
 type headStart struct {
-	// isSlow is true if a run has been slow since the last pause. isDue is true if a Ready request
-	// was answered after that run.
+	// isSlow is true if applying a run of entries has taken at least slowRunMin since the last pause.
+	// isDue is true if a Ready request was answered after that run.
 	isSlow, isDue bool
 }
 

@@ -8,8 +8,8 @@ import (
 const (
 	// workSlice is the time for which a snapshot works between two pauses.
 	workSlice = time.Millisecond
-	// pauseFactor is the ratio of a pause to the work before it. pauseMax limits the pause, because
-	// a state machine that takes long for one piece is probably waiting for something other than
+	// pauseFactor is the ratio of a pause to the work before it. pauseMax limits the pause, because a
+	// state machine that takes long between two writes is probably waiting for something other than
 	// the CPU.
 	pauseFactor = 2
 	pauseMax    = 20 * time.Millisecond
@@ -35,15 +35,15 @@ func newPacer(applied *atomic.Uint64, isAwaited *atomic.Bool) pacer {
 	return pacer{isAwaited: isAwaited, applied: applied, seen: applied.Load(), resumed: time.Now()}
 }
 
-// endPiece is called after each piece of the state machine's work. It reports whether the slice is
-// used up.
+// endPiece is called when the state machine writes a piece of the snapshot. It reports whether the
+// state machine has worked for workSlice since the last pause.
 func (p *pacer) endPiece() bool {
 	p.worked += time.Since(p.resumed)
 	return p.worked >= workSlice
 }
 
-// pause is called at the end of a slice. It sleeps if commands were applied during that slice, or
-// during the pause before it.
+// pause is called after each workSlice of work. It sleeps if commands were applied during that
+// work, or during the pause before it.
 func (p *pacer) pause() {
 	if applied := p.applied.Load(); applied != p.seen && !p.isAwaited.Load() {
 		p.seen = applied

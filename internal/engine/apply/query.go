@@ -60,11 +60,11 @@ func (a *applier) serveBatch(c *request.Request) {
 		if runs {
 			q.Reply = a.answerQuery(q.Payload)
 		}
-		if a.IsOutvoted.Load() { // complete rejects the rest, with this query
+		if a.IsOutvoted.Load() { // complete rejects this query and the remaining ones
 			return
 		}
 		c.FinishNext(runs)
-		if a.batchedLeft > 0 { // zero if the batch was queued, and thus counted already
+		if a.batchedLeft > 0 { // zero if the batch had to wait: it was counted then
 			a.batchedLeft--
 			a.FinishedCount.Add(1)
 		}

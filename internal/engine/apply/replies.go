@@ -10,7 +10,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// suppressedReply returns the reply to a command that its session keeps from the state machine.
+// suppressedReply returns the reply to a command that the session table does not pass to the state
+// machine, for example because it is a duplicate or its session has expired.
 func suppressedReply(
 	id session.CommandID, verdict session.Verdict, known session.Result,
 ) (stepKind, request.Reply) {
@@ -65,8 +66,8 @@ func (a *applier) accept(c *request.Request) {
 	}
 }
 
-// answer replies to the requests for an entry. A command has one request, which is the first that
-// waits. A membership change may have several, because it was repeated.
+// answer replies to the requests for an entry. A command has at most one request, which is the
+// first in awaited. A membership change may have several, if its client has repeated it.
 func (a *applier) answer(e *node.Entry, r request.Reply) {
 	isAnswered := func(c *request.Request) bool { return c.Index == e.Index && c.Term == e.Term }
 	if e.Kind != node.EntryCommand {
@@ -78,7 +79,7 @@ func (a *applier) answer(e *node.Entry, r request.Reply) {
 	}
 }
 
-// resolve replies to the requests that match, and whose entries need not be awaited any more.
+// resolve removes the matching requests from awaited, and answers each of them with r.
 func (a *applier) resolve(r request.Reply, matches func(*request.Request) bool) {
 	a.awaited = slices.DeleteFunc(a.awaited, func(c *request.Request) bool {
 		isMatch := matches(c)
@@ -89,8 +90,9 @@ func (a *applier) resolve(r request.Reply, matches func(*request.Request) bool) 
 	})
 }
 
-// complete releases a request and replies to it. The member may have been outvoted since it
-// accepted the request. A client then gets the result of a command from the next leader.
+// complete releases a request and replies to it. If the member's state has been found to differ
+// from the majority's in the meantime, the reply is replaced by a rejection. A client then retries,
+// and gets the result of a command from the next leader.
 func (a *applier) complete(c *request.Request, r request.Reply) {
 	isOfMachine := c.Kind == request.Propose || !c.IsWrite()
 	if a.IsOutvoted.Load() && isOfMachine && r.Rejected.GetCode() != raftpb.Code_SUPERSEDED {

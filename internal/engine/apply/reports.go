@@ -29,7 +29,7 @@ func (Restoring) IgnoreDeadLetterLogging() {}
 // Restored reports that the state machine has the state of a snapshot, or a later state.
 type Restored struct {
 	Index node.Index
-	Bytes int64 // the plain size of the snapshot
+	Bytes int64 // the uncompressed size of the snapshot
 	// IsKept reports that a durable state machine did not need the snapshot, and has kept its
 	// state.
 	IsKept bool
@@ -50,8 +50,9 @@ type Found struct {
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
 func (*Found) IgnoreDeadLetterLogging() {}
 
-// TrialFailed reports that the applier has skipped a command that failed its trial. A corrected
-// program would apply it after a restart, so a snapshot has to record the skip.
+// TrialFailed reports that the state machine has failed at a command that was to be skipped in case
+// of failure, and that the applier has skipped it. A corrected program would apply the command
+// after a restart, so a snapshot has to record the skip.
 type TrialFailed struct{ Index node.Index }
 
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
@@ -68,8 +69,8 @@ func (*SnapshotDeferred) IgnoreDeadLetterLogging() {}
 type SnapshotEnded struct {
 	Meta node.SnapshotMeta
 	Err  error
-	// Bytes is the plain size of the snapshot, from which its cost follows. StoredBytes is lower if
-	// it is compressed.
+	// Bytes is the uncompressed size of the snapshot, which determines its cost. StoredBytes is the
+	// size in the store, which is lower if the snapshot is compressed.
 	Bytes, StoredBytes int64
 	Took               time.Duration // the time to write it
 }

@@ -119,8 +119,8 @@ func (a *applier) replaceMachine() error {
 
 func (a *applier) isDurable() bool { return a.machine.Durable != nil }
 
-// replay visits the commands in the log from an index up to a snapshot, without those that the
-// snapshot lists as suppressed.
+// replay calls visit for each command in the log from index next up to the snapshot's index. It
+// omits the commands that the snapshot lists as never applied, such as duplicates.
 func (a *applier) replay(
 	m *RestoreSnapshot, next node.Index, visit func(*machine.Command) error,
 ) error {

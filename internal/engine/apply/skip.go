@@ -14,8 +14,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Skips lists the indices that a member skips: the indices in its configuration, and the indices on
-// trial whose commands have failed, or may have failed. It is safe for concurrent use.
+// Skips lists the indices that a member skips: the indices in its configuration, and the indices
+// that were named without a group and whose commands have failed, or may have failed. It is safe
+// for concurrent use.
 type Skips struct {
 	mu      sync.Mutex
 	indices []node.Index // guarded by mu
@@ -58,7 +59,7 @@ func (a *applier) skip(index node.Index, id *session.CommandID, s *step) {
 // skipSetting returns the value of Options.Skip that skips index in addition to the current ones.
 func (a *applier) skipSetting(index string) string {
 	elements := slices.Clone(a.machine.Trial.Setting)
-	if elements == nil { // the member has only a Config
+	if elements == nil { // the member was spawned with a raft.Config, not with Options
 		for _, skipped := range a.Skip {
 			elements = append(elements, fmt.Sprintf("%s:%d", a.Group, skipped))
 		}
@@ -66,7 +67,9 @@ func (a *applier) skipSetting(index string) string {
 	return strings.Join(append(elements, a.Group+":"+index), ",")
 }
 
-// countBeforeTrial returns the number of entries before the first one that is on trial.
+// countBeforeTrial returns the number of entries before the first entry on trial. An entry is on
+// trial if the operator has named its index without a group: its command is skipped only if the
+// state machine fails at it.
 func (a *applier) countBeforeTrial(entries []node.Entry) int {
 	count := len(entries)
 	for _, index := range a.machine.Trial.Indices {
@@ -77,7 +80,7 @@ func (a *applier) countBeforeTrial(entries []node.Entry) int {
 	return count
 }
 
-// applyOnTrial applies an entry, and skips its command if the machine fails at it.
+// applyOnTrial applies an entry, and skips its command if the state machine fails at it.
 func (a *applier) applyOnTrial(e *node.Entry) error {
 	hasFailed := a.hasFailedAt(e) && !slices.Contains(a.Skip, e.Index)
 	if hasFailed {
@@ -102,8 +105,8 @@ func (a *applier) applyOnTrial(e *node.Entry) error {
 	return nil
 }
 
-// try passes a command to the state machine on trial. After a failure, it undoes and skips the
-// command.
+// try applies a command that is to be skipped only if it fails. After a failure, it undoes the
+// command's effects, and skips it.
 func (a *applier) try(s *step) (failure error) {
 	index := s.command.Index
 	setting := a.skipSetting(fmt.Sprint(index))
@@ -127,7 +130,8 @@ func (a *applier) try(s *step) (failure error) {
 	return nil
 }
 
-// reportFailedTrial makes the member report a skip, compare it, and record it in a snapshot.
+// reportFailedTrial makes the member list a skipped command in its status, compare the skip with
+// its peers, and record it in a snapshot.
 func (a *applier) reportFailedTrial(index node.Index) {
 	a.Skips.Add(index)
 	a.compare(&Compare{Subject: node.SubjectSkipped, Index: index})
@@ -151,7 +155,8 @@ func (a *applier) applyAlone(c *machine.Command) ([]byte, error) {
 // even if it fails halfway and with a lock held.
 func (a *applier) prepareUndo(index node.Index) (undo func() error) {
 	if a.isDurable() {
-		// Its memory may reflect half of the command, and a second instance would share its files.
+		// After a failure, the state machine's memory may reflect half of the command, and a new instance
+		// would share its files.
 		return func() error { return errDurable }
 	}
 	var state bytes.Buffer
@@ -186,7 +191,9 @@ func (a *applier) copyState(to *bytes.Buffer) error {
 	})
 }
 
-// recallTrials finds the indices on trial that a restored snapshot has skipped, or may have.
+// recallTrials runs after a restore. The snapshot may cover indices that are to be skipped only on
+// failure (Trial.Indices). recallTrials adds them to Skips if their commands were skipped, or may
+// have been.
 func (a *applier) recallTrials(snapshot node.Index) {
 	for _, index := range a.machine.Trial.Indices {
 		known := &a.sessions.Suppressed

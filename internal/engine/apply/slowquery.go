@@ -71,7 +71,7 @@ func (a *applier) startSlowQuery(c *request.Request) bool {
 		defer func() { a.complete(c, r) }()
 		r.Rejected = exited
 		r.Result, r.Rejected = a.query(func() ([]byte, error) { return answer(ctx) })
-		if ctx.Err() != nil { // the watcher would ask again at once
+		if ctx.Err() != nil { // the watcher will ask again: let a simulation skip idle time
 			persystem.IdleGate(a.System).Hold()
 		}
 	}()

@@ -40,7 +40,8 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 	}
 	a.recordCapture(time.Since(start))
 	a.recordGap(meta.Index)
-	// A snapshot has one version, so it cannot serve subscribers with commands of an earlier one.
+	// A snapshot records only one version of the group. After a restore, older commands would reach
+	// subscribers with the wrong version, so mark them as unavailable, like the compacted ones.
 	a.sessions.Suppressed.DropBefore(max(m.First, a.versionFrom))
 	header := session.EncodeHeader(a.sessions)
 	writer := &snapshotWriterActor{

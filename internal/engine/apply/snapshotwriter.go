@@ -36,7 +36,7 @@ func (s *snapshotWriterActor) Receive(ctx actor.Context) {
 		ended := &SnapshotEnded{Meta: s.meta}
 		ended.Err = s.write(ended)
 		ended.Took = time.Since(start)
-		s.view, s.header = nil, nil // a parent still refers to its last child
+		s.view, s.header = nil, nil // free the memory: a parent keeps its last child alive
 		ctx.Send(s.member, ended)
 		ctx.Stop(ctx.Self())
 	}
@@ -50,7 +50,7 @@ func (s *snapshotWriterActor) write(ended *SnapshotEnded) error {
 		return fmt.Errorf("raft: creating the snapshot at %d: %w", s.meta.Index, err)
 	}
 	defer writer.Abort()
-	// The pacer is downstream of the compression, which thus counts as work.
+	// The pacer comes after the compression, so the time to compress counts as work.
 	written := &errorRecordingWriter{
 		to: writer, isStopping: s.isStopping, pacer: s.pacer, token: tokenHolder{tokens: s.tokens},
 	}
@@ -107,7 +107,7 @@ type errorRecordingWriter struct {
 // cost more than the write.
 const smallWriteBytes = 4 << 10
 
-// fill lets a state machine write all its data, and returns their size before the compression.
+// fill calls write to produce all data of the snapshot, and returns the uncompressed size.
 func (w *errorRecordingWriter) fill(isCompressed bool, write func(io.Writer) error) (int64, error) {
 	w.resume()
 	defer w.token.release()

@@ -20,14 +20,15 @@ const (
 	leaderStallMax = 100 * time.Millisecond
 )
 
-// stateHashes decides when the applier hashes the state: on request, and at multiples of a stride
-// that grows with the cost. Strides are ChecksumEntries times a power of two, so members with
-// different costs still have indices in common.
+// stateHashes decides when the applier hashes the state: on request, and at each multiple of an
+// interval that grows with the cost of a hash. Intervals are ChecksumEntries times a power of two,
+// so members with different costs still have indices in common.
 type stateHashes struct {
 	machine machine.StateHasher // or nil
 	// wanted is the index of the newest request, or zero.
 	wanted node.Index
-	// demanded is the index of a request that even a leader with a slow capture follows, or zero.
+	// demanded is the index at which a hash is required even if this member leads and its state is
+	// slow to capture, or zero.
 	demanded node.Index
 	// stall is the time that the last capture of the state has taken, for a hash or a snapshot.
 	stall time.Duration
@@ -40,7 +41,8 @@ type stateHashes struct {
 // runEntriesMax limits the entries of a batch.
 const runEntriesMax = 4096
 
-// nextStop returns the index at which a run of entries ends, because a hash may be due.
+// nextStop returns the index at which the applier must interrupt its run of entries, because a hash
+// of the state may be due there.
 func (a *applier) nextStop() node.Index {
 	if a.hashes.machine == nil {
 		return a.applied + runEntriesMax
@@ -138,7 +140,7 @@ func (h *hashActor) Receive(ctx actor.Context) {
 			return err
 		})
 	}
-	h.sum = nil // a parent still refers to its last child
+	h.sum = nil // free the memory: a parent keeps its last child alive
 	found.Cost += time.Since(start)
 	h.hashes.last.Store(&found)
 	h.hashes.isRunning.Store(false)

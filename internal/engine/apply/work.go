@@ -10,11 +10,12 @@ import (
 // Work is the work that one turn of the raft actor has for the applier, in order.
 type Work struct {
 	Items []any
-	// early counts the items from AddEarly, which need not be delivered until other work is.
+	// early counts the items that AddEarly has added. They alone are no reason to send the work to the
+	// applier.
 	early int
 	// batched counts the queries in the batches among the items.
 	batched   int
-	applyRuns []Run // the ones in items; their memory is reused, too
+	applyRuns []Run // backs the *Run items, so that their memory is reused, too
 }
 
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
@@ -44,7 +45,8 @@ func batchedIn(item any) int {
 	return 0
 }
 
-// AddEarly adds a command's request, which the applier needs only before the command's entry.
+// AddEarly adds the request of a command that is not committed yet. The applier needs the request
+// only when the command's entry arrives, so it does not make the work due.
 func (w *Work) AddEarly(c *request.Request) {
 	w.early++
 	w.Add(c)
