@@ -78,7 +78,7 @@ func (c *Client) ForceRemoveMember(ctx context.Context, id node.ID) error {
 func (c *Client) remove(ctx context.Context, removal *node.RemoveMember) error {
 	err := c.change(ctx, request.Change, removal)
 	if errors.Is(err, raftpb.ErrUnknown) && rafterr.IsNotAMember(err) {
-		// an earlier attempt has succeeded
+		// The member is gone, so an earlier attempt has succeeded.
 		return nil
 	}
 	return err

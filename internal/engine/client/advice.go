@@ -13,7 +13,8 @@ import (
 // often comes from a member that is down. A running member knows more about the cause, so the error
 // includes that member's report.
 
-// adviceAgeMax limits the age of that report. A client without a leader asks for one every second.
+// adviceAgeMax is the maximum age of a member's report that an error may quote. A client without a
+// leader asks for a new report every second.
 const adviceAgeMax = 3 * time.Second
 
 // isSilence reports whether an attempt has found no member, or has got no answer.
@@ -30,8 +31,8 @@ func (o *clientRequest) keepsLastRejection(next *raftpb.Rejected) bool {
 		o.lastRejection.GetCode() == raftpb.Code_NOT_LEADER
 }
 
-// adviceOnSilence returns the advice to append to an error whose last rejection is a silence, or
-// "".
+// adviceOnSilence returns a hint about the cause, or "". It is appended to the error of a request
+// whose last attempt reached no member, or got no answer.
 func (c *Client) adviceOnSilence(last *raftpb.Rejected) string {
 	if member, problem := c.leaderlessMember(); member != nil {
 		return "; " + c.resolve(member).name() + " last reported: " + problem

@@ -90,8 +90,9 @@ func (c *Client) follow(ctx context.Context, from position) iter.Seq2[hooks.Appl
 	}
 }
 
-// followAlone is [Client.followShared] with a subscription of its own, which needs no further
-// goroutine. For a member in this process, sharing would save nothing.
+// followAlone is like [Client.followShared], but does not share its subscription with other loops,
+// and therefore needs no further goroutine. For a member in this process, sharing would save
+// nothing.
 func (c *Client) followAlone(
 	ctx context.Context, from position, yield func(hooks.Applied) bool,
 ) (next node.Index, err error) {
@@ -108,14 +109,17 @@ func (c *Client) newStream(from position) *appliedStream {
 	}
 }
 
-// appliedStream receives applied commands for a loop or a tap. Its fields belong to one goroutine.
+// An appliedStream receives applied commands, and subscribes at a different member after a failure.
+// It serves one loop over [Client.Applied], or a subscription that several loops share (see
+// taps.go). Its fields belong to one goroutine.
 type appliedStream struct {
 	client      *Client
 	yield       func(hooks.Applied) bool
 	timeout     time.Duration
-	isEnded     bool // the loop was left
+	isEnded     bool // the caller has left its loop
 	withResults bool
-	// started reports whether the stream goes on after a subscription has started. It may be nil.
+	// started is called each time a subscription has started, and returns false to end the stream. It
+	// may be nil.
 	started func() bool
 
 	// next is the first index that was not received. Zero: the stream has not started yet.
@@ -125,8 +129,8 @@ type appliedStream struct {
 	// failures counts the subscriptions that have failed since the last start.
 	failures int
 	// tried lists the members that have failed or stalled in this round, that is, since any member
-	// last served the stream. resume is the lowest index that one of them has offered instead of
-	// next, or zero.
+	// last served the stream. If some of them have compacted the entry at next, resume is the lowest
+	// index from which one of them can deliver. Otherwise it is zero.
 	tried  []*actor.PID
 	resume node.Index
 	// absent lists the tried members that were down, and may be back. Before the stream gives up
@@ -143,8 +147,8 @@ type appliedStream struct {
 	// current is the latest subscription. messages receives the messages of its member.
 	current  appliedSubscription
 	messages chan any
-	// choices receives the results of the periodic checks while the stream has a member. chosen is
-	// the member to use next, or nil for the next member in turn.
+	// choices receives the result of each periodic health check of the members, while the stream is
+	// subscribed. chosen is the member to use next, or nil to try the members in turn.
 	choices chan memberChoice
 	chosen  *actor.PID
 }
@@ -155,7 +159,7 @@ type appliedSubscription struct {
 	// isStarted is true once the member has confirmed the subscription. isReady is true if the
 	// member has passed the last check.
 	isStarted, isReady bool
-	// hasTimedOut: the member was silent for the stream's timeout.
+	// hasTimedOut is true if the member was silent for the stream's timeout.
 	hasTimedOut bool
 	// silence is how long the stream has waited since the last message. Time in the caller's loop
 	// does not count.
@@ -248,14 +252,16 @@ func (s *appliedStream) endRound() {
 	s.absent, s.isLastCall = nil, false
 }
 
-// staysAfter reports whether the stream keeps its member after a check.
+// staysAfter reports whether the stream stays with its member after a health check has recommended
+// c. If not, it sets s.chosen.
 func (s *appliedStream) staysAfter(c memberChoice, member *actor.PID, silence time.Duration) bool {
 	if !c.isEscape {
 		s.endRound()
 	} else if silence >= memberCheckInterval/2 {
 		s.tried = append(s.tried, member)
 	}
-	// A member that still delivers is better than one that lacks the next command.
+	// Do not move to a member that has compacted the next command while the current member still
+	// delivers.
 	stays := c.member.Equal(member) ||
 		c.firstIndex > s.next && s.next != 0 && !slices.Contains(s.tried, member)
 	if !stays {
@@ -295,7 +301,7 @@ func (s *appliedStream) stream(
 		case *raftpb.SubscriptionStarted:
 			goesOn = s.onStarted(sub, m)
 		case *raftpb.Applied:
-			if s.withResults && len(m.Result) == 0 { // a release before 0.6
+			if s.withResults && len(m.Result) == 0 { // releases before 0.6 send no results
 				return node.Index(m.Index + 1), nil
 			}
 			goesOn = s.onApplied(sub, m)
@@ -365,7 +371,7 @@ func (s *appliedStream) onTimeout(sub *appliedSubscription) bool {
 	if sub.isStarted && async.IsLocal(s.client.system, sub.member) {
 		return true
 	}
-	if sub.isStarted && sub.isReady { // its last message may be lost
+	if sub.isStarted && sub.isReady { // the last message may be lost: subscribe there again
 		s.chosen = sub.member
 	}
 	sub.hasTimedOut = true
@@ -389,7 +395,8 @@ func causeOfEnd(message any) (resume node.Index, err error) {
 	return 0, nil // for example, the member has terminated, or does not exist
 }
 
-// subscribeTo subscribes at a member, with a window of credit.
+// subscribeTo subscribes at a member, and allows it to send creditWindow commands before it needs
+// more credit.
 func subscribeTo(
 	system *actor.ActorSystem, member *actor.PID, from position,
 ) (subscriber *actor.PID, messages chan any, unsubscribe func()) {
@@ -412,8 +419,8 @@ func subscribeTo(
 	}
 }
 
-// receive returns the next message or choice, or nil after a timeout. It reports how long it has
-// waited for a choice.
+// receive returns the next message from the member, or the next memberChoice, or nil after a
+// timeout. With a memberChoice, it also returns how long it has waited.
 func (s *appliedStream) receive(
 	ctx context.Context, timeout time.Duration,
 ) (message any, waited time.Duration, err error) {
@@ -449,14 +456,16 @@ func (s *appliedStream) receive(
 	}
 }
 
-// acceptGroup reports whether the indices of a member's group continue the stream.
+// acceptGroup reports whether a member belongs to the stream's group, so that its indices continue
+// the stream. A stream that has no group id yet adopts id.
 func (s *appliedStream) acceptGroup(id uint64) bool {
 	s.group = cmp.Or(s.group, id)
 	s.metOtherGroup = s.metOtherGroup || id != 0 && id != s.group
 	return id == s.group
 }
 
-// grantCredit grants another window when half of the last one is used up.
+// grantCredit allows the member to send another creditWindow commands, once it has used half of its
+// credit.
 func (s *appliedSubscription) grantCredit(system *actor.ActorSystem) {
 	if s.number+creditWindow/2 >= s.granted || s.bytes+creditWindowBytes/2 >= s.grantedBytes {
 		s.granted, s.grantedBytes = s.number+creditWindow, s.bytes+creditWindowBytes

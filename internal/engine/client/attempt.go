@@ -16,11 +16,11 @@ const (
 	// election timeout, so a silent leader has been replaced by then. It doubles with each late
 	// attempt, up to retryTimeoutMax.
 	retryTimeoutMin, retryTimeoutMax = 2 * time.Second, 32 * time.Second
-	// timePerByte is added for a command, and assumes a link of 100 KB/s. A second copy of a large
-	// command would make a slow link slower.
+	// timePerByte extends the retry timeout of a command by its transfer time on a link of 100 KB/s. A
+	// second copy of a large command would make a slow link slower.
 	timePerByte = 10 * time.Microsecond
-	// lostAttemptMax is the time after which an attempt counts as lost. It also doubles with each
-	// late attempt, so that some attempt outlasts any commit.
+	// lostAttemptMax is the time after which an attempt counts as lost. It also doubles with each late
+	// attempt, so that an attempt eventually stays open for long enough, however slow the commit is.
 	lostAttemptMax = time.Minute
 )
 
@@ -31,7 +31,7 @@ type attempt struct {
 	// to is nil before the first attempt.
 	to     *destination
 	sentAt int64 // by the worker's clock
-	// late is the previous attempt, if that is still open.
+	// late is the previous attempt, if its reply is overdue but may still arrive.
 	late *attempt
 }
 
@@ -91,8 +91,9 @@ func (o *clientRequest) retryTimeout() time.Duration {
 
 func (o *clientRequest) transferTime() time.Duration { return time.Duration(o.bytes) * timePerByte }
 
-// isRepeatable reports whether another attempt follows a late one. The state machine executes each
-// attempt of a query, so the client repeats none in this actor system, where no message is lost.
+// isRepeatable reports whether the client makes another attempt when a reply is overdue. It does
+// not repeat a query to a member in this actor system: no message is lost there, and the state
+// machine would execute each attempt.
 func (o *clientRequest) isRepeatable(isLocal bool) bool {
 	return o.isIdempotent() && (o.first.IsWrite() || !isLocal)
 }
@@ -107,8 +108,9 @@ func (o *clientRequest) attemptTimeout(isLocal bool) time.Duration {
 	case !o.first.IsWrite(), o.first.Kind == request.Snapshot:
 		limit = request.TimeoutMax
 	}
-	// The timeout of a command that no actor awaits may still be lifted, so the attempt ignores the
-	// deadline. If the member dropped the attempt, the client would only have to repeat it.
+	// If no actor waits for the command's outcome, a closing client may still suspend its timeout (see
+	// LiftTimeouts), so the attempt ignores the deadline. If the member dropped the attempt, the
+	// client would only have to repeat it.
 	if limit != 0 && o.Asker.isGone() {
 		return limit
 	}

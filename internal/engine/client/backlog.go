@@ -17,14 +17,15 @@ import (
 //
 // A backlog is safe for concurrent use. It has a goroutine only while commands wait.
 type backlog struct {
-	// start starts a command, and gets the time that the command has already waited. fail reports
-	// the error of a command.
+	// start passes a command to the request list. waited is the time that it has already waited. fail
+	// reports the error of a command.
 	start func(_ Call, waited time.Duration) error
 	fail  func(*Call, error)
 	// bytesMax limits bytes. A single command may be larger.
 	bytesMax int64
-	// count and bytes measure the commands here and at the version gate. count also includes the
-	// calls of ProposeAsync that have not returned.
+	// count and bytes measure the commands in the backlog, and those that wait for a newer version of
+	// the group (see versionGate). count also includes the calls of ProposeAsync that have not
+	// returned.
 	count, bytes atomic.Int64
 	// isBusy is true until the goroutine has started all commands. It changes only with mu held.
 	isBusy atomic.Bool
@@ -129,7 +130,7 @@ func (b *backlog) run() {
 			*c = Call{}
 		}
 		started := next.started
-		next = b.nextChunk() // first, so that the caller of mark may find the backlog idle
+		next = b.nextChunk() // before the close, so that mark's caller can see an idle backlog
 		if started != nil {
 			close(started)
 		}

@@ -26,8 +26,8 @@ func (c *Client) TakeSnapshot(ctx context.Context, member *actor.PID) (node.Inde
 }
 
 // OpenSnapshot implements raft.Client.OpenSnapshot. With acceptsCompressed, the data has the form
-// in which the member stores it. Closing the data tells the member at once, so a process that ends
-// does not hold up the next backup.
+// in which the member stores it. Closing data notifies the member at once, so that a process that
+// exits afterwards does not hold up the next backup.
 func (c *Client) OpenSnapshot(
 	ctx context.Context, member *actor.PID, acceptsCompressed bool,
 ) (meta node.SnapshotMeta, data io.ReadCloser, err error) {

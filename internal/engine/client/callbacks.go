@@ -7,9 +7,10 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// appendDue appends the finished requests whose callbacks may run. Outcomes can arrive in any
-// order: from several members, or as a rejection that needs no commit. So the callback of an
-// ordered command waits for the callbacks of older ordered commands, unless its context has ended.
+// appendDue appends the finished requests whose callbacks may run. Outcomes can arrive out of
+// order, because they come from several members, and a rejection does not wait for a commit. So the
+// callback of an ordered command waits for the callbacks of older ordered commands, unless its
+// context has ended.
 func (l *requestList) appendDue(due []*clientRequest) []*clientRequest {
 	isOlderUnfinished := false
 	for o, left := l.oldest, l.inState[finished]; left > 0; o = o.newer {
@@ -56,7 +57,7 @@ func (w *clientWorker) runCallback(o *clientRequest) {
 		}
 		if p := recover(); p != nil {
 			c.logger.Error("callback panicked", "error", fmt.Errorf("%v\n%s", p, debug.Stack()))
-		} else if !hasReturned { // the rest of the turn is lost, so fail all requests
+		} else if !hasReturned { // runtime.Goexit ends the worker's turn, so fail all requests
 			c.logger.Error("callback panicked", "error", async.ErrGoexit)
 			c.Close()
 			w.failAll(ErrClosed)
@@ -79,8 +80,8 @@ func (w *clientWorker) failAll(cause error) {
 	w.runCallbacks()
 }
 
-// mayReportFailure reports whether a finished request has an error that its Done may pass to
-// [Failures]: there is no callback of the program, or the actor may have stopped.
+// mayReportFailure reports whether a finished request has an error that may end up in [Failures],
+// because the program has passed no callback, or because the callback's actor may have stopped.
 func (o *clientRequest) mayReportFailure() bool {
 	return o.err != nil && (o.hasNoCallback || o.Asker.isActor())
 }

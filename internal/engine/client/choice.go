@@ -12,11 +12,11 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Commands follow the leader, which is fit if any member is. But streams and reads stay with one
-// member, so the client has to check that member: if it is cut off or hangs, it is as silent as an
-// idle group. The member cannot simply end all subscriptions whenever it is unhealthy, because some
-// programs want to wait there until it recovers. A stream therefore asks for the status of its
-// member, and the client decides whether to continue at a different member.
+// Commands go to the leader, and the group itself replaces an unhealthy leader. But streams and
+// reads stay with one member, so the client has to check that member: if it is cut off or hangs, it
+// is as silent as an idle group. The member cannot simply end all subscriptions whenever it is
+// unhealthy, because some programs want to wait there until it recovers. A stream therefore asks
+// for the status of its member, and the client decides whether to continue at a different member.
 
 // memberCheckInterval is the time between two checks, and the timeout for each reply.
 const memberCheckInterval = time.Second
@@ -53,11 +53,12 @@ func (o *clientRequest) isMovableRead() bool { return !o.first.AllowStale && o.o
 
 func (o *clientRequest) isLateRead() bool { return o.isMovableRead() && o.isLate() }
 
-// A memberChoice is the member that serves a stream best, with the first index in its log.
+// A memberChoice is the result of a stream's health check: the member that can serve the stream
+// best, and the first index in that member's log.
 type memberChoice struct {
 	member     *actor.PID
 	firstIndex node.Index
-	// isEscape is true if the stream's current member has a lower grade than the chosen one.
+	// isEscape is true if the stream's current member is less healthy than the chosen member.
 	isEscape bool
 }
 
@@ -79,8 +80,8 @@ func (c *Client) chooseMembers(
 	}
 }
 
-// chooseMember returns a member with the best grade. Among equals, it prefers a member in this
-// actor system, and then the stream's current member.
+// chooseMember returns the healthiest member (see grade), and whether it is ready. Among equals, it
+// prefers a member in this actor system, and then the stream's current member.
 func (c *Client) chooseMember(ctx context.Context, current *actor.PID) (memberChoice, bool) {
 	choice, own := memberChoice{member: current}, c.table.check(ctx, current).grade
 	best := own

@@ -21,8 +21,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Client implements raft.Client, which documents its promises. The two types share this struct, so
-// an exported field would become public.
+// Client implements raft.Client, which documents its promises. raft.Client has this struct as its
+// underlying type, so an exported field would become public.
 type Client struct {
 	system  *actor.ActorSystem
 	members []*actor.PID
@@ -31,12 +31,14 @@ type Client struct {
 	unusable error
 	logger   *async.Logger
 	version  *uint32
-	// term is the fence's term, or zero. If it is set, all commands go to fenced.
+	// term is Config.Term: the only term in which the client's commands may be appended, or zero. If
+	// it is set, all commands go to fenced, the configured member.
 	term   node.Term
 	fenced *destination
 	// stream identifies the ordered commands at the leader if they have no session.
 	stream uint64
-	// firstSuffix is set before the first command.
+	// firstSuffix is a suffix of commands that only the first command of a group needs. See
+	// SetFirstSuffix.
 	firstSuffix []byte
 	// isPaced is true if ordered commands are held back to match the group's throughput (pace.go).
 	isPaced bool
@@ -48,17 +50,18 @@ type Client struct {
 	// route is the member that gets the requests: the leader, if it is known. Nil if there are no
 	// members. Only the worker changes it.
 	route atomic.Pointer[destination]
-	// groupID is the group id that the configured members report, or zero. It is needed because
-	// after a recovery, the addresses that those members have named may belong to a different
-	// group. Siblings share it.
+	// groupID is the group id that the configured members report, or zero. After a recovery, a
+	// discovered address may belong to a different group, which the id reveals. Clients from
+	// NewSibling share this value.
 	groupID *atomic.Uint64
 	table   *memberTable
 
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// Each kind of request has its own list. The command with the lowest sequence of a session must
-	// wait only for other commands, and no other request may keep a session from opening.
+	// Each kind of request has its own list and limits, so that other requests cannot block a session:
+	// the oldest command waits only for other commands, and the request that opens a session always
+	// has room.
 	commands, queries, openings requestList
 	// isWorkerWoken is true while a woken message is in the worker's mailbox.
 	isWorkerWoken bool
@@ -66,7 +69,8 @@ type Client struct {
 	// it is zero.
 	drain struct{ began, deadline time.Time }
 
-	// versionGate is nil unless each sender has its own order.
+	// versionGate holds back the commands that need a newer version of the group. It is nil unless
+	// OrderPerSender was called.
 	versionGate *versionGate
 	backlog     backlog
 	failures    Failures
@@ -118,7 +122,7 @@ func (c *Client) NewSibling(inFlightMax int) *Client {
 	cfg := Config{Members: c.members, InFlightMax: inFlightMax, found: c.table.discoveries}
 	sibling := newClient(c.system, cfg)
 	if first := c.firstSource(); first != c.members[0] {
-		sibling.route.Store(sibling.resolve(first)) // its worker has had no message yet
+		sibling.route.Store(sibling.resolve(first)) // its worker does not use the route yet
 	}
 	return sibling
 }

@@ -34,7 +34,7 @@ func (c *Client) Close() {
 	c.closing.Do(func() {
 		close(c.closed)
 		c.mu.Lock()
-		for _, l := range c.lists() { // the worker fails the others, but may be in a callback
+		for _, l := range c.lists() { // the worker fails admitted ones, but a callback may block it
 			for l.firstWaiting != nil {
 				l.firstWaiting.fail(ErrClosed)
 			}
@@ -93,7 +93,7 @@ func (c *Client) Await(ctx context.Context, timeouts Timeouts) (left int) {
 	}
 	goal, progressAt, hasLifted := p.applied+uint64(p.pending), time.Now(), false
 	defer func() {
-		if hasLifted && !c.isDraining.Load() { // otherwise the client ends the commands next
+		if hasLifted && !c.isDraining.Load() { // after Drain, the client closes anyway
 			c.timeoutLifts.Add(-1)
 		}
 	}()
@@ -134,8 +134,8 @@ type progress struct {
 	// pending counts the commands without an outcome, and applied all that have succeeded.
 	pending int
 	applied uint64
-	// stalled is how long the pending commands have seen no result. isRejected is true if a member
-	// has since returned a rejection that any command would get.
+	// stalled is the time since the pending commands last got a result. isRejected is true if a member
+	// has since returned a rejection that applies to all commands, such as NOT_LEADER.
 	stalled    time.Duration
 	isRejected bool
 }
@@ -149,7 +149,7 @@ func (c *Client) progress() progress {
 	defer c.mu.Unlock()
 	l := &c.commands
 	for o := l.firstWaiting; o != nil; o = o.newer {
-		if !o.isOrdered { // the backlog counts the others
+		if !o.isOrdered { // backlog.count includes the ordered commands
 			pending++
 		}
 	}

@@ -25,7 +25,7 @@ type Config struct {
 	InFlightBytesMax int
 	NoPacing         bool
 	Logger           hclog.Logger
-	// found is the discoveries of a sibling client, or nil.
+	// found contains the members that another client has discovered, for NewSibling. It may be nil.
 	found *discoveries
 
 	// Only tests set the remaining fields.

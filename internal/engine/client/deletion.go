@@ -17,14 +17,14 @@ import (
 // A deletionInquiry finds out whether the members that a client cannot reach were deleted, so that
 // the client does not wait for them in vain. It is safe for concurrent use.
 type deletionInquiry struct {
-	// deleted is the id of a group whose tombstone a process has reported, or zero.
+	// deleted is the id of a group that a process has reported as deleted, or zero.
 	deleted atomic.Uint64
 
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// sender receives the replies about the group whose id is asked, until cancel is called. Each
-	// id needs its own sender, because a reply contains no id.
+	// asked is the group id of the current inquiry. sender receives the replies, until cancel is
+	// called. Each group id needs its own sender, because a reply does not contain the id.
 	asked  uint64
 	sender *actor.PID
 	cancel func()
@@ -75,9 +75,9 @@ func (d *deletionInquiry) unregister() {
 }
 
 const (
-	// A client asks for a tombstone every inquiryTicks, until suspicionTicks after a process last
-	// reported that it has no member. One inquiry is not enough, because a member stops before its
-	// tombstone is written.
+	// A client asks whether its group was deleted every inquiryTicks, until suspicionTicks after a
+	// process last reported that it has no member. One inquiry is not enough, because a member stops
+	// before its process records the deletion.
 	inquiryTicks, suspicionTicks = 10, 30
 	// deletionPauses is the number of retry pauses that a request gets to find a new group of the
 	// same name, before it fails with ErrDeleted.

@@ -27,8 +27,8 @@ func (c *Client) HasFirstLeft() bool { return c.table.hasFirstLeft.Load() }
 // Discover makes the client ask for the members, as it does at its first request. It does not wait.
 func (c *Client) Discover() { c.worker.post(membersNeeded{}) }
 
-// firstSource returns the member at which a stream or a sibling begins. That is the first
-// configured member, as long as it belongs to the group.
+// firstSource returns the member that a new stream of applied commands, or a client from
+// NewSibling, uses first. That is the first configured member, as long as it belongs to the group.
 func (c *Client) firstSource() *actor.PID {
 	if c.HasFirstLeft() {
 		return c.route.Load().pid
@@ -36,7 +36,8 @@ func (c *Client) firstSource() *actor.PID {
 	return c.members[0]
 }
 
-// tryNextMember selects the next member, unless another request has done so.
+// tryNextMember routes the requests to the next known member, unless the client has already left
+// from because of another request.
 func (w *clientWorker) tryNextMember(from *destination) {
 	if w.client.route.Load() != from {
 		return
@@ -98,7 +99,7 @@ func (w *clientWorker) onStatus(s *raftpb.Status) {
 		c.groupID.Store(s.GroupId)
 	}
 	group := c.groupID.Load()
-	if group != w.group { // a sibling may have found the new group
+	if group != w.group { // a client that shares groupID may have changed it
 		w.group, w.term = group, 0
 	}
 	if s.Term < w.term || group != 0 && s.GroupId != 0 && group != s.GroupId {
@@ -120,7 +121,8 @@ func (w *clientWorker) onStatus(s *raftpb.Status) {
 	w.keepContact(from, s)
 	voters := c.withVoters(s)
 	if fromIsLocal && s.Version > s.GroupVersion {
-		// Older members do not know which version a command of this program needs.
+		// This program is newer than the group. Use the other voters only for streams, not for requests:
+		// older members do not know which version a command of this program needs.
 		c.table.setSources(voters)
 		return
 	}
@@ -156,10 +158,10 @@ func memberOf(s *raftpb.Status, members []*actor.PID) (from *actor.PID) {
 	for _, member := range members {
 		switch isThere := member.Address == s.Address; member.Id {
 		case process.MemberName(s.Group, node.ID(s.Id)):
-			if from == nil || isThere { // it may have moved
+			if from == nil || isThere { // after a move, the member is listed with two addresses
 				from = member
 			}
-		case process.MemberName(s.Group, 0): // any member there
+		case process.MemberName(s.Group, 0): // ID 0 matches any member at that address
 			if isThere {
 				from = member
 			}
@@ -181,7 +183,7 @@ func (c *Client) votersOf(s *raftpb.Status) (members []*actor.PID) {
 		if _, exists := c.system.ProcessRegistry.GetLocal(member.Id); exists {
 			member.Address = c.system.Address()
 		} else if _, exists := c.system.ProcessRegistry.Get(member); m.Address == "" || !exists {
-			continue // this system has no connections to others
+			continue // this actor system cannot reach the address
 		}
 		if m.Voter {
 			members = append(members, member)

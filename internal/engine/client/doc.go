@@ -24,9 +24,9 @@
 //
 //   - A waiting request does not fit within InFlightMax and InFlightBytesMax, and its caller waits
 //     with it. These limits count the requests in all later states.
-//   - A queued request is admitted: it has room and a sequence. [requestList.reasonToWait] is the
-//     one function that decides whether it may be sent. It returns the reason if not, and the error
-//     of a request that was never sent names that reason.
+//   - A queued request is admitted: it counts towards these limits, and has a sequence number.
+//     [requestList.reasonToWait] is the one function that decides whether it may be sent. It
+//     returns the reason if not, and the error of a request that was never sent names that reason.
 //   - A request in flight awaits the reply to its last attempt. If that attempt ends a moment
 //     before the deadline, the request awaits the end of its context instead.
 //   - A finished request has its outcome. It leaves the list at once, or just before its callback.
@@ -46,8 +46,9 @@
 //
 // # When a command is sent, refused and timed out
 //
-// A refused command has no effect. The load matrix (internal/suites/loadtest) judges these rules.
-// They are frozen: a change must leave no row of the matrix worse, or be an option.
+// A refused command has no effect. "The pace" is the client's estimate of how fast the group
+// finishes commands (pace.go). The load matrix (internal/suites/loadtest) judges these rules. They
+// are frozen: a change must leave no row of the matrix worse, or be an option.
 //
 //	command             is sent                  is refused               times out
 //	------------------  -----------------------  -----------------------  ------------------------
@@ -97,9 +98,9 @@
 //  2. attemptsInDoubt counts the attempts that no member has rejected as not applied. It grows with
 //     the mutex held, before the attempt leaves. A write fails with ErrNotApplied if it finishes
 //     with a count of zero, and otherwise with ErrUnknown.
-//  3. A command in doubt keeps its session and its sequence, so the group applies it at most once.
-//     Without a session, it is not sent again. An unordered command that is not in doubt may get a
-//     new sequence, and then moves in the list.
+//  3. A command is in doubt while that count is above zero. It then keeps its session and its
+//     sequence, so the group applies it at most once. Without a session, it is not sent again. An
+//     unordered command that is not in doubt may get a new sequence, and then moves in the list.
 //  4. Sequences grow along the list. Each attempt carries the lowest one in the list, and the group
 //     drops a late attempt of any lower sequence.
 //  5. Ordered commands leave in the order of the list: only firstQueued may be sent, and only one
@@ -120,7 +121,8 @@
 //   - Commands that the group refuses for their version: versionrefusals.go.
 //   - Timeouts that can be extended or lifted, and the end of a client: timeouts.go, close.go,
 //     outage.go.
-//   - The members that a client knows, and their grades: discoveries.go, membertable.go.
+//   - The members that a client knows, and how healthy each of them is: discoveries.go,
+//     membertable.go.
 //   - How a client without requests follows its group to new hosts: quiet.go.
 //   - The causes that an error names: advice.go, deletion.go.
 //   - Concurrent queries in one request: sharedqueries.go.
@@ -133,10 +135,11 @@
 //   - The client calls the methods of a request's context with the mutex held. It also copies a
 //     command then, if its header has changed since its admission. Other callers wait for that.
 //   - A caller that waits for room holds a copy of its command, outside InFlightBytesMax.
-//   - The backlog holds one place in the queue for room. While callers of Propose wait there, each
-//     command of Ask waits behind all of them, and may time out.
-//   - Beside a backlog of a second from other senders, the steps of the pace take so long that it
-//     refuses a part of a burst that would fit. Its last command may get ErrUnknown.
+//   - Only the first command of the backlog waits in the list for room. While callers of Propose
+//     wait there too, each command of Ask waits behind all of them, and may time out.
+//   - If the commands of other senders are queued for about a second, the client raises its number
+//     of commands in flight so slowly that it refuses a part of a burst that would have finished in
+//     time. The burst's last command may get ErrUnknown.
 //   - A closing client sends all its commands without a callback at once, which delays the calls of
 //     other clients. So does a burst of such commands that exceeds InFlightMax and gets no result
 //     in its first 200 ms, and a client with a Term after a pause of that length.

@@ -54,7 +54,7 @@ func (c *Client) unsubscribeFromEvents() {
 	e := sharedClientEvents.Of(c.system)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if c.isTraced.Swap(true) { // a later request must not add the client
+	if c.isTraced.Swap(true) { // setting it keeps a later request from adding the client
 		group := process.GroupOf(c.members[0])
 		others := slices.DeleteFunc(e.traced[group], func(other *Client) bool { return other == c })
 		if e.traced[group] = others; len(others) == 0 {

@@ -18,8 +18,8 @@ import (
 // groups on the link. Until the first retry timeout, the interval is lateTicks.
 const waitPerInterval = int64(retryTimeoutMin/clientTick) / lateTicks
 
-// watchLeader schedules an early request for the members' status, if a command may be waiting at a
-// former leader.
+// watchLeader asks the members for their status earlier than usual, if the command o may be waiting
+// at a former leader.
 func (w *clientWorker) watchLeader(o *clientRequest, now int64) {
 	mayBeSilent := o.list == &w.client.commands && o.isLate() && !w.client.route.Load().isLocal
 	if mayBeSilent || o.isRepeatedCommand() {
@@ -47,16 +47,17 @@ func (o *clientRequest) OnStranded(r *request.Request) {
 	o.list.client.worker.post(attemptStranded{o, r})
 }
 
-// onStranded repeats a stranded command at once. A slow member may still be delivering the results
-// of older commands, so this command would never count as late.
+// onStranded repeats a command at once whose member has appended it, but has then stalled and been
+// replaced as the leader. That member may still be delivering the results of older commands, so
+// this command would never count as late.
 func (w *clientWorker) onStranded(o *clientRequest, r *request.Request) {
 	if o.attempt.request == r && o.isIdempotent() {
 		w.abandon(o)
 	}
 }
 
-// isRepeatedCommand reports whether an attempt is in flight that follows a late one, and that any
-// leader would accept. The opening of a session counts as a command.
+// isRepeatedCommand reports whether o is a command that was sent again after an overdue reply, is
+// still in flight, and may go to any leader. The opening of a session counts as a command.
 func (o *clientRequest) isRepeatedCommand() bool {
 	return o.awaitsReply() && o.lateCount > 0 && (o.first.Kind == request.OpenSession ||
 		o.first.Kind == request.Propose && o.isIdempotent() && o.list.client.term == 0)
@@ -69,7 +70,8 @@ func (o *clientRequest) isLate() bool {
 		o.list.client.now()-o.attempt.sentAt >= lateTicks
 }
 
-// isStuck reports whether an attempt is late, and does not merely wait for its turn.
+// isStuck reports whether an attempt is late, and no older command has got a result for lateTicks
+// either. While older commands finish, a late command is only waiting for its turn.
 func (o *clientRequest) isStuck() bool {
 	return o.isLate() && o.list.client.now()-o.waitsSince() >= lateTicks
 }

@@ -79,7 +79,7 @@ func (f *Failures) publish() {
 	f.logger.Warn("commands have failed, and no callback gets their errors",
 		"group", f.group, "count", f.count, "error", f.first)
 	if f.meters != nil {
-		go f.measure(f.count) // a provider holds its locks while it collects
+		go f.measure(f.count) // it may block: a provider holds its locks while it collects
 	}
 	f.count, f.first, f.loggedAt = 0, nil, time.Now()
 }

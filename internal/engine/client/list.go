@@ -40,17 +40,19 @@ type requestList struct {
 	results resultWindow
 	order   commandOrder
 	pace    pace
-	// overload is reset as soon as no ordered command is queued.
+	// overload records that commands expire in the queue (shedding.go). It is reset as soon as no
+	// ordered command is queued.
 	overload overload
-	// isHolding is true if the pace was holding back a command without a callback when the last
-	// result arrived.
+	// isHolding is true if, when the last result arrived, the client was holding back a command
+	// without a callback to match the group's throughput. Those commands must not time out
+	// (timeouts.go).
 	isHolding bool
 	// applied counts the commands that have succeeded, and unreported the failed ones whose errors
 	// are on their way to [Failures].
 	applied    uint64
 	unreported int
-	// obstacle is the latest rejection that any command would get, or nil if a result has arrived
-	// since. It explains the errors of queued commands.
+	// obstacle is the latest rejection that applies to all commands, such as NOT_LEADER, or nil if a
+	// result has arrived since. It is quoted in the errors of queued commands.
 	obstacle *raftpb.Rejected
 	// progressAt is the time of the last result, or of a later admission into an idle list.
 	// advancedAt is the last time at which the oldest command was seen to have a result.
@@ -118,7 +120,8 @@ func (l *requestList) hasFreeSequence() bool {
 	return !l.hasSessions || l.nextSequence-l.lowestSequence() < session.SequencesMax
 }
 
-// lowestSequence returns the lowest sequence in the list, or else the next one.
+// lowestSequence returns the lowest sequence number of the admitted requests, or nextSequence if
+// there are none.
 func (l *requestList) lowestSequence() uint64 {
 	if l.oldest == l.firstWaiting {
 		return l.nextSequence
@@ -126,7 +129,7 @@ func (l *requestList) lowestSequence() uint64 {
 	return l.oldest.id.Sequence
 }
 
-// admit gives a request its room and its sequence.
+// admit counts a request against the list's limits, assigns its sequence number, and queues it.
 func (l *requestList) admit(o *clientRequest) {
 	if l.unfinished() == 0 {
 		l.progressAt = l.client.now()
@@ -226,7 +229,7 @@ func (l *requestList) finish(o *clientRequest, err error) (isAwaited bool) {
 	case o.Done == nil:
 		l.client.reportFailure(err)
 		l.release(o)
-	default: // it keeps its room until its callback runs
+	default: // it counts against the limits until its callback runs
 		if o.mayReportFailure() {
 			l.unreported++
 		}
@@ -292,7 +295,7 @@ func (l *requestList) unlink(o *clientRequest) {
 	} else {
 		o.newer.older = o.older
 	}
-	o.older, o.newer = nil, nil // a member may keep the first attempt, and with it the request
+	o.older, o.newer = nil, nil // a member may retain o, which must not retain the list
 }
 
 // unfinished returns the number of admitted requests without an outcome.

@@ -14,10 +14,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A memberTable lists the members that a client knows, and the last report of each. It makes the
-// requests for a status on behalf of the worker, which looks for the leader, and of the streams,
-// which check their member. It has no timer and no goroutine, so an idle client costs nothing. It
-// is safe for concurrent use.
+// A memberTable lists the members that a client knows, and the last report of each. It sends the
+// status requests for the worker, which looks for the leader, and for the streams of applied
+// commands, which check the health of their member. It has no timer and no goroutine, so an idle
+// client costs nothing. It is safe for concurrent use.
 //
 // The table is an [actor.Process], and the sender of these requests. A rejection does not name its
 // member, so the RequestId of the sender's PID identifies the row to which a reply belongs.
@@ -37,7 +37,8 @@ type memberTable struct {
 
 var _ async.DirectProcess = (*memberTable)(nil)
 
-// A memberRow belongs to a member that the client has asked. The table's mutex guards its fields.
+// A memberRow records the status requests to one member, and its last reply. The table's mutex
+// guards its fields.
 type memberRow struct {
 	id     uint32
 	member *actor.PID
@@ -58,11 +59,12 @@ type memberReport struct {
 	firstIndex node.Index
 	// noLeader is the detail of the problem NO_LEADER, or empty.
 	noLeader string
-	// servedTerm is the term in which the member knows the leader, or zero if it hangs.
+	// servedTerm is the member's term if it knows a leader and neither its disk nor its state machine
+	// hangs. Otherwise it is zero.
 	servedTerm uint64
 }
 
-// reportOf returns the report of a status, which is nil if the member has rejected the request.
+// reportOf summarizes a status. s is nil if the member has rejected the request.
 func reportOf(s *raftpb.Status) memberReport {
 	r := memberReport{grade: gradeOf(s), firstIndex: node.Index(s.GetFirstIndex())}
 	if s.GetLeader() != 0 && raftstatus.IsLive(s) &&
@@ -89,12 +91,13 @@ const (
 const (
 	// reportFreshness is the time for which streams share a report, instead of asking again.
 	reportFreshness = 100 * time.Millisecond
-	// rowLife is how long a member that is no longer known keeps its row after the last request to
-	// it. A stream may still use a voter that has become a learner.
+	// rowLife is how long the table keeps the row of a member that is no longer among the known
+	// voters, counted from the last request to it. A stream may still use a voter that has become a
+	// learner.
 	rowLife = time.Minute
 )
 
-// gradeOf returns the grade of a status, which is nil if the member has rejected the request.
+// gradeOf rates a status. s is nil if the member has rejected the request.
 func gradeOf(s *raftpb.Status) grade {
 	switch {
 	case s == nil || !raftstatus.IsReady(s):
@@ -239,7 +242,7 @@ func (t *memberTable) SendUserMessage(sender *actor.PID, reply any) {
 // IsDirect implements [async.DirectProcess].
 func (*memberTable) IsDirect() {}
 
-// SendSystemMessage does nothing: this process watches no other.
+// SendSystemMessage does nothing: the table watches no actor.
 func (*memberTable) SendSystemMessage(*actor.PID, any) {}
 
 // Stop does nothing: the client removes the process.

@@ -14,7 +14,8 @@ import "example.com/raftactor/raftpb"
 //   - It has failed and had no effect: its own predecessor takes its place.
 //   - Its outcome is unknown: an attempt may still be under way, and must not be applied after a
 //     later command. It stays the predecessor until all older requests have ended. The later
-//     command then carries a higher lowest sequence, by which the session suppresses that attempt.
+//     command then reports a lowest unanswered sequence above the failed command's, which makes the
+//     session drop that attempt.
 
 // A commandOrder is the state of a client's ordered commands.
 type commandOrder struct {
@@ -24,9 +25,9 @@ type commandOrder struct {
 	// order. It is zero after a rejection, because the attempts that follow the rejected one fail,
 	// too.
 	sent uint64
-	// overloadLimit limits the commands in flight after an overload, or is zero. Without it, the
-	// client would send all queued commands each time that the member has room for a few. As TCP's
-	// window does, it grows by one with each result.
+	// overloadLimit limits the commands in flight after a member has rejected one as OVERLOADED. Zero
+	// means no limit. Without it, the client would send all queued commands each time that the member
+	// has room for a few. As TCP's window does, it grows by one with each result.
 	overloadLimit uint64
 	// lastUnawaited is the sequence of the newest command without a callback. lastExpiring is the
 	// sequence of the newest command without a callback that ends with its caller's context.
@@ -82,11 +83,12 @@ func (o *clientRequest) predecessor(lowest uint64) uint64 {
 // predecessor anyway.
 func (l *requestList) prepareRetry(o *clientRequest, code raftpb.Code) (hasPredecessor bool) {
 	if code == raftpb.Code_CHANGE_IN_PROGRESS {
-		// The command was refused for its version. Widen the result window and the pace, so that
-		// the commands behind many refused ones still get their turn.
+		// The command was refused because it needs a newer version of the group. Relax the limits on
+		// commands in flight (resultWindow and pace), so that the commands behind many refused ones are
+		// still sent.
 		l.results.record(0)
 		l.pace.depth = max(l.pace.depth, l.orderedInFlight)
-		l.isHolding = false // they wait for an upgrade now, and may time out
+		l.isHolding = false // commands that wait for an upgrade may time out
 	}
 	if !o.isOrdered {
 		if code == raftpb.Code_CHANGE_IN_PROGRESS && o.attemptsInDoubt == 0 {

@@ -8,12 +8,13 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// The last process of a cluster has no quorum, and closes its groups one after the other. If each
-// group waited the full time for its commands, the waits would add up. So a client that gives up
-// its commands records an outage. Other clients with a member in the same processes then count the
-// time for which their own commands have already been stalled. A recorded outage does not apply to
-// the groups of other processes. Nor does it apply to a caller that allows more time, because a
-// short wait may have ended merely at a slow command.
+// When the last process of a cluster shuts down, it has no quorum, and closes its groups one after
+// the other. If each group's client waited the full time for its commands, the waits would add up.
+// So a client that gives up its commands records an outage for the processes of its members. Other
+// clients with a member in one of those processes give up sooner: they count the time for which
+// their own commands have already been stalled. A caller that allows more time than the recorded
+// outage lasted still waits, because the earlier, shorter wait may have ended merely at a slow
+// command.
 
 const (
 	// stallTimeout is the time without an applied command after which Await gives up. It allows for
@@ -36,15 +37,15 @@ func (o outage) isRecent() bool { return time.Since(o.recordedAt) < stallTimeout
 // concurrent use.
 type outages struct {
 	mu sync.Mutex
-	// last has the last outage for each of [Client.peers]. Guarded by mu.
+	// last contains the last outage for each address (see [Client.peers]). Guarded by mu.
 	last map[string]outage
 }
 
 var sharedOutages = persystem.NewSlot[outages](nil)
 
-// record records that a client has given commands up.
+// record records an outage at peers, because a client has stopped waiting for its commands.
 func (s *outages) record(peers []string, p progress) {
-	if p.stalled < rejectionMin { // the caller's time was up
+	if p.stalled < rejectionMin { // too short for an outage: the caller merely ran out of time
 		return
 	}
 	stalled := min(p.stalled, stallTimeout)

@@ -13,8 +13,8 @@ import (
 // A client's own member is a configured member that runs in its actor system. Local queries never
 // leave that member. Other requests leave it when it is late or has no leader, and the client then
 // follows the leader. If the client stayed with the leader, the reads of all processes would
-// eventually end up there. So a client that is away checks its own member, and returns when that is
-// ready.
+// eventually end up there. So a client that has left its own member polls it, and returns to it
+// when it is ready.
 
 // awayTicks is the time from leaving the own member to the first check, because a member needs some
 // time to notice its own fault. Further checks follow every ownCheckTicks.
@@ -77,7 +77,8 @@ func (w *clientWorker) setRoute(member *actor.PID) {
 	}
 }
 
-// checkOwnMember asks the own member for its status, if the client is away from it.
+// checkOwnMember polls the configured member in the client's actor system, if the client currently
+// sends its requests elsewhere.
 func (w *clientWorker) checkOwnMember(now int64) {
 	c := w.client
 	if route := c.route.Load(); route == nil || route.isLocal || now < w.ownCheckAt {
@@ -99,7 +100,8 @@ func (w *clientWorker) returnIfReady(from *actor.PID, s *raftpb.Status) {
 	}
 	w.setRoute(from)
 	w.abandonAt(route, &c.queries, (*clientRequest).isLateRead)
-	// A command that waits at the leader is only slow, and a repetition would add an entry.
+	// If the member that the client leaves is the leader, its commands are only slow. Repeating them
+	// would add a second entry for each.
 	route.isDetour = raftstatus.AddressOf(s, s.Leader) == route.pid.Address
 	if !route.isDetour {
 		w.abandonAt(route, &c.commands, (*clientRequest).isStuck)

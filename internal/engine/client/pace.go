@@ -12,8 +12,8 @@ import "time"
 // in TCP's slow start, the commands in flight grow step by step, so that a client sees the backlog
 // of other senders before its next step.
 //
-// The pace treats the client's unordered commands like the commands of another sender. Nothing
-// holds them back, so an ordered command that waited for their number to fall might never leave.
+// The client's unordered commands are not counted, like the commands of another sender. Nothing
+// holds them back, so an ordered command that waited for their number to fall might never be sent.
 
 const (
 	// backlogMin is the number of commands that are sent without any measurement. That many finish
@@ -22,8 +22,9 @@ const (
 	// The commands in flight grow by quickGrowth with each round trip, which reaches the default
 	// InFlightMax in two steps: 16, 256, 4,096. Once commands are queuing, they grow by slowGrowth.
 	quickGrowth, slowGrowth = 16, 2
-	// A command whose timeout is below tightTime skips these steps, unless the timeout allows
-	// tripsToMeasure round trips, which is twice as many as the steps take.
+	// A command whose timeout is below tightTime has no time for this gradual growth, and is sent
+	// without it. That does not apply if the timeout allows tripsToMeasure round trips, which is twice
+	// as many as the growth takes.
 	tightTime, tripsToMeasure = 2 * time.Second, 6
 	// A command plans to spend at most 1/backlogShare of its time queued behind the client's other
 	// commands. The rest is for the backlogs that other senders add before the client has measured
@@ -40,8 +41,8 @@ type pace struct {
 	latency, resultAt time.Duration
 	// cost is the time that each command in flight adds to a latency. It may be zero.
 	cost time.Duration
-	// depth is the highest number of commands in flight that a result of the current burst has
-	// measured.
+	// depth is the highest number of commands in flight for which the current burst has measured a
+	// latency.
 	depth int
 	trip  roundTrip
 	// earlierLatency is the first latency of the previous round trip.
@@ -67,10 +68,10 @@ func (p *pace) record(sentAt, now time.Duration, depth int) {
 	} else {
 		t.gaps, t.longestGap = t.gaps+1, max(t.longestGap, now-p.resultAt)
 	}
-	p.cost = min(p.cost, (latency+clientTick)/time.Duration(depth)) // the clock may hide a tick
+	p.cost = min(p.cost, (latency+clientTick)/time.Duration(depth)) // the clock is precise to one tick
 	if t.gaps > 1 {
 		spread, gaps := now-t.start-t.longestGap, time.Duration(t.gaps-1)
-		p.cost = min(p.cost, (spread+2*clientTick)/gaps) // the clock may hide a tick at each end
+		p.cost = min(p.cost, (spread+2*clientTick)/gaps) // one tick of imprecision at each end
 		// The results may be spread out only because their commands were sent that way. The latency
 		// would then be constant, so only a growing latency raises the cost.
 		if latency-t.firstLatency > t.longestGap {
@@ -83,9 +84,9 @@ func (p *pace) record(sentAt, now time.Duration, depth int) {
 	p.latency, p.resultAt, p.depth = latency, now, max(p.depth, depth)
 }
 
-// judge decides whether a command may be sent. The command has waited for the duration waited, and
-// left is the time until its deadline. ahead commands are in flight, and have seen no result for
-// the duration stalled.
+// judge decides whether a command may be sent now. waited is the time since the command's call, and
+// left the time until its deadline. ahead is the number of commands in flight, and stalled the time
+// since their last result.
 func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason {
 	// A latency counts as usual only if two round trips have shown it. Otherwise it may be a single
 	// delay.
@@ -94,15 +95,16 @@ func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason 
 	// The reserve allows for a latency that varies by a quarter, and costs at most an eighth of the
 	// time that the command has waited, so a new command keeps all of its time.
 	reserve := min(max(reserveMax, usual/4), waited/8)
-	// A latency may grow by an eighth until the next result. With two reserves here, a lasting
-	// overload leaves room for a backlog of several commands.
+	// Allow for the latency to grow by an eighth before the next result. The reserve counts twice, so
+	// that in a lasting overload the commands that are sent still have time to queue behind several
+	// others.
 	exceeds := func(latency time.Duration) bool { return latency+latency/8+2*reserve > left }
 	backlog := p.cost * time.Duration(ahead+1)
 	switch {
 	case exceeds(usual):
 		return tooLate
 	case ahead == 0 && p.cost <= left-reserve:
-		return noReason // it shows whether the last latency still holds
+		return noReason // send it alone, to measure the latency again
 	case exceeds(p.latency):
 		return paced
 	case p.cost > 0 && max(backlogShare*backlog, 2*p.latency) > left-reserve:
@@ -116,7 +118,8 @@ func (p *pace) judge(ahead int, stalled, waited, left time.Duration) waitReason 
 
 // judgeWithGrace is like judge, but for a command that must not be refused merely because a backlog
 // had a high latency: quick commands may follow slow ones. If judge would not send the command, it
-// waits until no other is in flight, and may then be sent alone. Its grace covers the risk.
+// waits until no other is in flight, and may then be sent alone. If that turns out to be too late,
+// the command may still await its result for askGrace beyond its timeout.
 func (p *pace) judgeWithGrace(ahead int, stalled, waited, left time.Duration) waitReason {
 	switch {
 	case left <= refusalLead:
@@ -125,7 +128,7 @@ func (p *pace) judgeWithGrace(ahead int, stalled, waited, left time.Duration) wa
 		return noReason
 	case ahead > 0:
 		return paced
-	case p.depth == 1 && p.latency > left+askGrace/2: // the last one was sent alone, too
+	case p.depth == 1 && p.latency > left+askGrace/2: // a lone command was too slow, too
 		return tooLate
 	}
 	return noReason

@@ -40,7 +40,8 @@ func (c *Client) TryProposeAsync(
 	return c.startAfterBacklog(Call{Context: ctx, Data: command, Done: done})
 }
 
-// Submit is ProposeAsync through the version gate, at which all goroutines count as one sender.
+// Submit is like ProposeAsync, but a command that needs a newer version of the group first waits at
+// the versionGate. All goroutines count as one sender there.
 func (c *Client) Submit(
 	ctx context.Context, command []byte, done func(machine.Result, error),
 ) error {
@@ -175,7 +176,7 @@ func (c *Client) reportFailure(err error) {
 func (c *Client) ProposeFuture(ctx context.Context, command []byte) *actor.Future {
 	future := actor.NewFuture(c.system, -1)
 	process, _ := c.system.ProcessRegistry.GetLocal(future.PID().Id)
-	finish := func(result any) { // which may run the application's code
+	finish := func(result any) { // sending the result may run the application's code
 		async.SendToSubscriber(c.system, future.PID(), process, result)
 	}
 	err := c.TryProposeAsync(ctx, command, func(result machine.Result, err error) {

@@ -20,7 +20,7 @@ type Query struct {
 	// IsLocal allows a stale state that has reached MinIndex, as [Client.QueryLocal] does.
 	IsLocal  bool
 	MinIndex node.Index
-	// Shared is nil unless the query has several callers.
+	// Shared explains a failure to the callers that share the query. It is nil for a single caller.
 	Shared *share.Explainer
 }
 
@@ -87,7 +87,8 @@ func (c *Client) newQuery(ctx context.Context, q Query) *clientRequest {
 func (o *clientRequest) recordOrigin(to *destination) {
 	origin := &o.target.origin
 	origin.Member = to.pid
-	// The attempt may have named no group, or a different group.
+	// The group id is unconfirmed if the attempt did not contain it, as with a local member, or if the
+	// client's id has changed since.
 	if to.isLocal || origin.Group != o.list.client.groupID.Load() {
 		origin.Group = 0
 	}

@@ -29,14 +29,17 @@ type voterContact struct {
 	// commitIndex.
 	voters      []*actor.PID
 	commitIndex uint64
-	// wasFirstListed is true once a status has listed a member at the first configured address.
+	// wasFirstListed is true once a status has listed a member at the address of the first member in
+	// the client's configuration.
 	wasFirstListed bool
-	// connected has the addresses that have answered since their connection was last lost.
+	// connected lists the addresses that have answered since their connection was last lost.
 	connected []string
-	// timer ends the pause. It is nil before the first status.
+	// timer triggers the next status request to the voters, after pause. It is nil before the first
+	// status.
 	timer *time.Timer
 	pause time.Duration
-	// sender gets the replies until unregister. It exists together with timer.
+	// sender receives the voters' replies until unregister is called. Both are set together with
+	// timer.
 	sender     *actor.PID
 	unregister func()
 }
@@ -127,8 +130,9 @@ func (w *clientWorker) askVoters(except string) {
 	}
 }
 
-// onVoterAnswered learns the voters, unless the status is from another group or outdated. It also
-// leaves a host that is no longer in the group, where the next request might wait for a timeout.
+// onVoterAnswered updates the list of voters, unless the status is outdated or from a different
+// group. If the client's current member is no longer in the group, it also switches to the sender
+// of the status, because the next request might otherwise wait for a timeout.
 func (w *clientWorker) onVoterAnswered(s *raftpb.Status) {
 	c, k := w.client, &w.contact
 	from := memberOf(s, k.voters)

@@ -17,7 +17,8 @@ func (c *Client) Ready(ctx context.Context, member *actor.PID) (node.Index, erro
 	return c.askMember(ctx, member, request.Ready)
 }
 
-// ReadyShared is Ready for several callers.
+// ReadyShared is like Ready, for a request that several callers share. e lets each of them explain
+// a failure.
 func (c *Client) ReadyShared(
 	ctx context.Context, member *actor.PID, e *share.Explainer,
 ) (node.Index, error) {

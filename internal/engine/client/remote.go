@@ -16,10 +16,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// remoteRequests are the requests of a client to members in other actor systems. A request cannot
-// leave its process, so it is sent as a message. This [actor.Process] is the sender of the
-// messages, and the RequestId of its PID identifies which request a reply belongs to. It is safe
-// for concurrent use.
+// remoteRequests are the requests of a client to members in other actor systems. A
+// [request.Request] cannot leave its actor system, so it is converted to a protobuf message. This
+// [actor.Process] is the sender of the messages, and the RequestId of its PID identifies which
+// request a reply belongs to. It is safe for concurrent use.
 type remoteRequests struct {
 	system  *actor.ActorSystem
 	id      string
@@ -28,7 +28,7 @@ type remoteRequests struct {
 	writtenGroup atomic.Uint64
 
 	mu     sync.Mutex
-	open   map[uint32]remoteRequest // guarded by mu; includes those given up since the last tick
+	open   map[uint32]remoteRequest // guarded by mu; abandoned ones stay until the next tick
 	lastID uint32                   // guarded by mu
 	// isAwaited is true while awaited lists this client, which lasts until a tick finds no open
 	// request. Guarded by mu.
@@ -38,7 +38,7 @@ type remoteRequests struct {
 type remoteRequest struct {
 	*request.Request
 	member *actor.PID
-	// group is the id that the request has named, or zero.
+	// group is the group id that was sent with the request, or zero.
 	group uint64
 }
 
@@ -104,14 +104,14 @@ func (r *remoteRequests) remove(id uint32) {
 // IsDirect implements [async.DirectProcess].
 func (*remoteRequests) IsDirect() {}
 
-// SendSystemMessage does nothing: this process watches no other.
+// SendSystemMessage does nothing: this process watches no actor.
 func (*remoteRequests) SendSystemMessage(*actor.PID, any) {}
 
 // Stop does nothing: the client removes the process.
 func (*remoteRequests) Stop(*actor.PID) {}
 
-// reject removes the requests that were answered or given up, and rejects those to an address that
-// cannot be reached any more.
+// reject rejects the open requests to address, whose connection is lost. It also removes the
+// requests that were answered or abandoned. With an empty address, it does only that.
 func (r *remoteRequests) reject(address string) {
 	lost := map[uint32]remoteRequest{}
 	r.mu.Lock()

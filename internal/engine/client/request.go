@@ -73,8 +73,8 @@ type clientRequest struct {
 	after uint64
 	// attempt is the latest attempt.
 	attempt attempt
-	// dueAt is the time from which the request may be sent, by the worker's clock: the call of an
-	// ordered command, or the end of a pause.
+	// dueAt is the time from which the request may be sent, by the worker's clock. It is the time at
+	// which an ordered command was proposed, or the end of the backoff before a retry.
 	dueAt         int64
 	lastRejection *raftpb.Rejected
 	// reply or err is the outcome of a finished request.
@@ -102,7 +102,8 @@ type clientRequest struct {
 	isExpired bool
 	// isDropped is true if the test kit is about to fail the request, which must not be sent.
 	isDropped bool
-	// These count the pauses, the late attempts, and the retries without a pause.
+	// pauses counts the backoffs before retries, lateCount the attempts whose reply was overdue, and
+	// quickRetries the retries without a backoff.
 	pauses, lateCount, quickRetries uint8
 	// detailBytes is DetailBytes of the reply.
 	detailBytes uint8
@@ -169,7 +170,7 @@ func (o *clientRequest) OnReply(answered *request.Request, r request.Reply) {
 	}
 	c.worker.onResult(r.Term)
 	if o.takeResult(answered, r) {
-		o.done <- struct{}{} // without the mutex, because the woken thread may take the processor
+		o.done <- struct{}{} // without the mutex: the woken goroutine may preempt this one
 	}
 }
 
@@ -184,7 +185,7 @@ func (o *clientRequest) takeResult(answered *request.Request, r request.Reply) (
 	}
 	a := o.attempt.find(answered)
 	switch {
-	case o.list.hasSessions: // the time of one query says nothing about the next
+	case o.list.hasSessions: // only commands: one query's latency does not predict the next
 		o.list.lastLatency = c.since(a.sentAt)
 	case answered.Kind == request.OpenSession:
 		c.commands.results.bytesMax = r.SessionBytesMax
@@ -254,7 +255,7 @@ func (o *clientRequest) failure(cause error) error {
 		return fmt.Errorf("raft: %s: %w: %w", o.describe(), sentinel, cause)
 	}
 	last := proto.CloneOf(o.lastRejection)
-	last.Outcome = outcome // of all attempts
+	last.Outcome = outcome // the outcome of all attempts together
 	if isSilence(last) {
 		last.Detail += o.list.client.adviceOnSilence(last)
 	}

@@ -6,10 +6,11 @@ import (
 	"example.com/raftactor/internal/engine/session"
 )
 
-// A resultWindow keeps a client's results from evicting its session. The group stores each result
-// until a later command reports that the client has it, and evicts sessions when the stored results
-// exceed Config.SessionBytesMax. So the client estimates the size of the results from the recent
-// ones, and limits the commands that it sends beyond the oldest one without a result.
+// A resultWindow limits a client's commands in flight, so that their results do not get the
+// client's session evicted. The group stores each result until a later command reports that the
+// client has it, and evicts sessions when the stored results exceed Config.SessionBytesMax. So the
+// client estimates the size of the results from the recent ones, and limits the commands that it
+// sends beyond the oldest one without a result.
 type resultWindow struct {
 	// bytesMax is the group's limit, or zero if a member of an older release has not named it.
 	bytesMax uint64

@@ -14,9 +14,9 @@ import (
 // it. Both lead to retryOrFail. Except for abandonAll, the functions here expect the mutex to be
 // held.
 
-// onRejected handles the rejection of any attempt. The rejection of a late attempt ends the request
-// only if it is the final answer to a read. For a write, the attempt in flight may still take
-// effect.
+// onRejected handles the rejection of any attempt. If an older attempt is rejected, the request
+// ends only if it is a read and the rejection is final. A write continues, because its current
+// attempt may still take effect.
 func (w *clientWorker) onRejected(o *clientRequest, r *request.Request, rejected *raftpb.Rejected) {
 	if o.state == finished {
 		return
@@ -112,7 +112,7 @@ func (w *clientWorker) learnFrom(o *clientRequest, rejected *raftpb.Rejected) (n
 		}
 	case raftpb.Code_NOT_LEADER, raftpb.Code_DEADLINE:
 		w.tryNextMember(o.attempt.to)
-	case raftpb.Code_SESSION_EXPIRED: // unless another session has replaced it
+	case raftpb.Code_SESSION_EXPIRED: // open a new session, unless that has been done
 		if o.attemptsInDoubt == 0 && o.list.session == o.id.Session {
 			o.list.session = 0
 		}
@@ -130,8 +130,9 @@ func (o *clientRequest) isAboutToExpire() bool {
 	return ok && o.Context.Done() != nil && !o.mayLeaveLate() && time.Until(deadline) <= lastMoment
 }
 
-// recordRejection records a rejection for the request's error. The rejection for a missing member
-// does not replace a rejection that names the missing founders and the remedy.
+// recordRejection records a rejection for the request's error. A rejection that only reports an
+// unreachable or stopped member does not replace one that explains why the group is not
+// bootstrapped yet.
 func (o *clientRequest) recordRejection(r *raftpb.Rejected) {
 	if o.keepsLastRejection(r) {
 		return
@@ -160,7 +161,7 @@ func (o *clientRequest) isRetryable(code raftpb.Code) bool {
 		return o.onlyMember() == nil && o.list.client.term == 0 || o.first.Kind == request.Ready
 	case raftpb.Code_SESSION_EXPIRED:
 		return o.list.hasSessions && o.attemptsInDoubt == 0
-	case raftpb.Code_NO_SPACE: // a late attempt may have got the last room
+	case raftpb.Code_NO_SPACE: // an earlier attempt, still open, may have taken the space
 		return o.attempt.isLateOneOpen()
 	case raftpb.Code_NOT_LEADER, raftpb.Code_OVERLOADED, raftpb.Code_TRANSFERRING,
 		raftpb.Code_CHANGE_IN_PROGRESS, raftpb.Code_SUPERSEDED, raftpb.Code_DEADLINE,

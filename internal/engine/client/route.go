@@ -49,7 +49,7 @@ func (d *destination) send(attempt *request.Request) {
 		attempt.Reject(d.client.system, reject.Undelivered(d.pid, nil))
 	case d.isLocal:
 		d.process.SendUserMessage(d.pid, attempt)
-	case attempt.Batch() != nil: // the client has just left its own member
+	case attempt.Batch() != nil: // the route has just changed to a remote member
 		attempt.Reject(d.client.system, reject.Invalid("a batch cannot leave its actor system"))
 	default:
 		m, group, requests := attempt.ToMessage(), d.client.groupID.Load(), d.client.remoteRequests
@@ -68,7 +68,8 @@ func (d *destination) send(attempt *request.Request) {
 	}
 }
 
-// sendByRemoting keeps the requests in flight from overfilling a frame of Proto.Actor's remoting.
+// sendByRemoting sends an attempt through Proto.Actor's remoting. It uses async.SendRequest, which
+// keeps the requests in flight from exceeding the size limit of a remoting frame.
 func (d *destination) sendByRemoting(attempt *request.Request, envelope *actor.MessageEnvelope) {
 	system, requests, sender := d.client.system, d.client.remoteRequests, envelope.Sender
 	async.SendRequest(system, d.pid, d.process, &async.Tracked{

@@ -77,8 +77,8 @@ func (l *requestList) sendOrdered() {
 	}
 }
 
-// wakeWorkerIfNeeded gives the worker a turn if requests are queued, unless they can only proceed
-// after further results.
+// wakeWorkerIfNeeded wakes the worker if requests are queued, unless they have to wait for the
+// results of other requests anyway.
 func (l *requestList) wakeWorkerIfNeeded() {
 	hasUnordered := l.hasSessions && l.inState[queued] > l.queuedOrdered
 	hasOrdered := l.firstQueued != nil && !l.isSending
@@ -99,7 +99,7 @@ func (l *requestList) send(o *clientRequest) {
 // beginAttempt puts a request in flight, and returns the attempt that has to be sent.
 func (l *requestList) beginAttempt(o *clientRequest) (*destination, *request.Request) {
 	c, r := l.client, &o.first
-	if o.wasSent() { // a member may still hold the attempt before
+	if o.wasSent() { // a member may still be using the previous attempt
 		r = &request.Request{
 			Kind: r.Kind, Change: r.Change, AllowStale: r.AllowStale, MinIndex: r.MinIndex,
 		}
@@ -134,7 +134,8 @@ func (o *clientRequest) destination() *destination {
 	}
 }
 
-// prepareCommand gives the attempt of a command its session, its order, its fence and its version.
+// prepareCommand sets the session, the predecessor, the required term and the version in the
+// attempt r of a command.
 func (l *requestList) prepareCommand(o *clientRequest, r *request.Request) {
 	c, lowest := l.client, l.lowestSequence()
 	id := session.CommandID{Session: l.sessionOf(o), Sequence: o.id.Sequence, Lowest: lowest}

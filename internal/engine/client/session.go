@@ -42,7 +42,7 @@ func (w *clientWorker) onSessionOpened(r machine.Result, err error) {
 		return
 	}
 	if opening.isRetryable(opening.lastRejection.GetCode()) {
-		return // it was given up as unneeded; newer commands get another opening
+		return // it was dropped as unneeded; a newer command opens a session again
 	}
 	for _, o := range l.matching(l.lacksSession) {
 		o.lastRejection = opening.lastRejection

@@ -53,7 +53,7 @@ func (c *Client) queryShared(
 	q := c.shared.unused.Get().(*request.BatchedQuery)
 	q.Payload = payload
 	if isAnswered, err := c.shared.ShareUntil(ctx, q, q.Done); !isAnswered {
-		q.IsAbandoned.Store(true) // the applier may still have it, so it is not reused
+		q.IsAbandoned.Store(true) // the applier may still use q, so it is not reused
 		return machine.Result{}, err != nil, err
 	}
 	reply := q.Reply

@@ -27,15 +27,16 @@ type taps struct {
 type position struct {
 	group uint64
 	next  node.Index
-	// withResults distinguishes the streams of [Client.Results].
+	// withResults is true for a stream of [Client.Results], which also contains the results.
 	withResults bool
 }
 
-// A tap receives commands for its loops, on a goroutine of its own.
+// A tap is one subscription that several loops share. It receives their commands on a goroutine of
+// its own.
 type tap struct {
 	position
 	loops []*appliedLoop
-	// room has a token after a loop has made room in its queue, or has left.
+	// room is signaled when a loop has made room in its queue, or has left.
 	room   chan struct{}
 	cancel context.CancelFunc
 	ended  chan struct{}
@@ -51,7 +52,7 @@ type appliedLoop struct {
 	bytes    int
 	// err is the error that the loop gets after the commands in the queue.
 	err error
-	// changed has a token after a change of the other fields.
+	// changed is signaled when one of the other fields has changed.
 	changed chan struct{}
 }
 
@@ -157,7 +158,8 @@ func (ts *taps) start(c *Client, from position) *tap {
 	return t
 }
 
-// deliver queues a command, as soon as a loop has room. It reports whether the tap goes on.
+// deliver waits until at least one loop has room, and queues the command for each loop that does. A
+// loop with a full queue leaves the tap. deliver reports whether the tap continues.
 func (ts *taps) deliver(ctx context.Context, t *tap, a hooks.Applied, reached position) bool {
 	ts.mu.Lock()
 	for !slices.ContainsFunc(t.loops, (*appliedLoop).hasRoom) {
@@ -182,8 +184,8 @@ func (ts *taps) deliver(ctx context.Context, t *tap, a hooks.Applied, reached po
 	return ts.advance(t, reached)
 }
 
-// advance moves a tap to a position, or gives its loops to the tap that is there. It reports
-// whether the tap goes on. The caller holds mu.
+// advance moves a tap to the position reached. If another tap is already there, that tap takes over
+// the loops. advance reports whether t continues. The caller holds mu.
 func (ts *taps) advance(t *tap, reached position) bool {
 	other := ts.open[reached]
 	if other == nil || other == t {

@@ -36,7 +36,7 @@ func (w *clientWorker) onTick(now int64) {
 // checkRequests fails the requests whose time is over, and abandons the overdue attempts.
 func (w *clientWorker) checkRequests(l *requestList, now int64) {
 	if o := l.oldest; o != nil && o.state == finished && o.err == nil {
-		l.advancedAt = now // its result has arrived during a slow callback
+		l.advancedAt = now // its result arrived while a callback blocked the worker
 	}
 	// Commands share their contexts, which may end during the search. Search from the newest
 	// command to the oldest: if a command is found expired, all older commands with the same
@@ -76,7 +76,7 @@ func (w *clientWorker) startTicks() {
 		return
 	}
 	w.alarm, w.alarmAt, w.idle = w.clock.NewAlarm(func() { w.post(ticked{}) }), noTime, 0
-	if !w.stoppedAt.IsZero() { // the clock may have stood still
+	if !w.stoppedAt.IsZero() { // the clock may have been stopped while the client was idle
 		missed := ticksOf(time.Since(w.stoppedAt)) - (w.clock.Ticks() - w.stoppedTick)
 		w.discoverAt -= missed
 		w.ownCheckAt -= missed

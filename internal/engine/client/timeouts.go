@@ -7,25 +7,29 @@ import (
 	"example.com/raftactor/internal/platform/reenter"
 )
 
-// The pace refuses a command so that its caller can send it again. That must not cost a command
-// that would have been applied without the pace, so the timeout of Ask is extended in two cases:
+// Pacing (pace.go) holds commands back, and refuses those that would be late, so that their callers
+// can send them again. A command that would have been applied without pacing must not be lost in
+// this way, so the timeout of Ask is extended in two cases:
 //
-//   - No caller can repeat a command without a callback, so the pace never refuses it, and it does
-//     not time out while the group applies commands. It is held back, so that the commands of
-//     others find a short backlog. Without the pace, it would be in the log by now, so commands
-//     that were held back at the last result also outlast any outage. So do the commands behind
-//     them, because a slow command looks like an outage. If its caller's context or a closing
-//     client would end a command, it is sent at once, and so are the commands before it.
-//   - Within a deadline, no rule can both send each command that would succeed and know each
-//     outcome. So with the default timeout, a command that has waited in a backlog may await its
-//     result for askGrace longer, as long as results arrive.
+//   - A command without a callback has no caller that could repeat it. It is therefore never
+//     refused, and does not time out while the group applies commands. It is still held back, so
+//     that the commands of other senders find a short backlog. Without pacing, it would be in the
+//     log by now, so a command that was being held back when the last result arrived also survives
+//     an outage. The commands after it survive too, because one slow command looks like an outage.
+//     If its caller's context or a closing client would end a command, it is sent at once, together
+//     with the commands before it.
+//   - A command that is sent shortly before its deadline may succeed, or time out with an unknown
+//     outcome, and no rule can predict which. So with the default timeout, a command that has
+//     waited in a backlog may await its result for askGrace longer, as long as results arrive.
 //
-// The pace never plans with the grace. An actor's own callers often wait as long as Ask does, and
-// in a lasting overload each result would come too late for them. For the same reason, predictions
-// refuse commands with the default timeout as soon as one of them has proved the overload.
+// Pacing does not count on askGrace when it predicts whether a command finishes in time. An actor's
+// own callers often wait as long as Ask does, and in a lasting overload each result would come too
+// late for them. For the same reason, once a command has run out of time in an overload, commands
+// with the default timeout are refused as soon as they are predicted to be late.
 
 const (
-	// askGrace covers a wrong prediction for a command that is sent just before its deadline.
+	// askGrace is how long a command that was sent just before its deadline may await its result after
+	// that deadline.
 	askGrace = 500 * time.Millisecond
 	// refusalLead is how long before the default timeout a command that is held back is refused. A
 	// shared timeout may be 20 ms late, and the rest of the lead lets the refusal reach the actor's
@@ -50,21 +54,22 @@ func AskerOf(instance *reenter.Instance) Asker {
 
 func (a Asker) isActor() bool { return a.instance != nil }
 
-// isGone reports whether the command is one of Ask, and no callback will get its outcome.
+// isGone reports whether the command comes from Ask and its outcome will reach no callback: the
+// actor has passed none, or has ended.
 func (a Asker) isGone() bool {
 	return a.instance == noCallback || a.instance != nil && a.instance.Life().Err() != nil
 }
 
-// isUnawaited reports whether an ordered command counts as one without a callback. The command of
-// an actor that has ended counts only during [Client.Await]. Otherwise the group would be busy with
-// abandoned requests long after a peak.
+// isUnawaited reports whether an ordered command is treated as if it had no callback. The command
+// of an actor that has ended counts only during [Client.Await]. Otherwise the group would be busy
+// with abandoned requests long after a peak.
 func (o *clientRequest) isUnawaited() bool {
 	return o.hasNoCallback || o.Asker.instance == noCallback ||
 		o.list.client.awaits.Load() > 0 && o.Asker.isGone()
 }
 
-// effectiveContext returns the context that ends the request, except during its grace. That is the
-// caller's, unless [LiftTimeouts] applies.
+// effectiveContext returns the context whose end fails the request, not counting askGrace. That is
+// the caller's context, unless [LiftTimeouts] applies.
 func (o *clientRequest) effectiveContext() context.Context {
 	if o.list.client.timeoutLifts.Load() > 0 && o.Asker.isGone() {
 		return context.Background()
@@ -72,8 +77,8 @@ func (o *clientRequest) effectiveContext() context.Context {
 	return o.Context
 }
 
-// grantsGrace reports whether a command gets askGrace: it has the default timeout, and has waited
-// in a backlog that is making progress.
+// grantsGrace reports whether a command's timeout is extended by askGrace: it has the default
+// timeout, and has waited in a backlog that is making progress.
 func (l *requestList) grantsGrace(o *clientRequest) bool {
 	return o.HasDefaultTimeout && l.client.isPaced && o.waited() >= longWait && l.hasProgress() &&
 		o.Context.Err() == nil

@@ -51,7 +51,8 @@ func (o *clientRequest) operation() tracing.Operation {
 	return tracing.Query
 }
 
-// end records the leaders since the start of the request, and its outcome.
+// end adds the leader changes since the start of the request to its span, and ends the span if it
+// is the request's own.
 func (t *requestTrace) end(r machine.Result, err error) {
 	for l := t.leader.next.Load(); l != nil; l = l.next.Load() {
 		if l.isNew {
@@ -110,7 +111,8 @@ type leaderHistory struct {
 	last atomic.Pointer[knownLeader]
 }
 
-// A knownLeader is constant, except for next. id is zero if only the term is known.
+// A knownLeader is one element of a leaderHistory. It is immutable, except for next. id is zero if
+// only the term is known.
 type knownLeader struct {
 	term  node.Term
 	id    node.ID

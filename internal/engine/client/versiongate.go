@@ -24,8 +24,8 @@ type Versions struct {
 	Needed func(command []byte) uint32
 	// Status returns the status of a member.
 	Status func(context.Context) (*raftpb.Status, error)
-	// Running is done when there is no point in waiting any more, for example after the client is
-	// closed.
+	// Running is a context that ends when held commands should stop waiting, for example because the
+	// client is closed.
 	Running context.Context
 }
 
@@ -36,10 +36,10 @@ const checkPause, statusPause = 10 * time.Millisecond, 100 * time.Millisecond
 // A versionGate holds the commands that need a newer version than the group has, and the later
 // commands of their senders.
 //
-// The client has one order for all its commands, because a leader then tracks one number for each
-// client. A command that the group refuses for its version would hold up all later ones there. With
-// a gate, such a command does not enter that order until the group's status has the version. It has
-// not been sent until then, so its outcome is never in doubt.
+// All ordered commands of a client form one sequence, so that a leader has to track only one number
+// for each client. A command that the group refuses for its version would block all later commands
+// in that sequence. The gate keeps the command out of the sequence until the group's status shows
+// the version. It has not been sent until then, so its outcome is never in doubt.
 type versionGate struct {
 	Versions
 	backlog *backlog
@@ -83,7 +83,7 @@ func (g *versionGate) hold(sender *actor.PID, c Call) (isHeld bool, err error) {
 	if err := g.backlog.reserve(&c); err != nil {
 		return false, err
 	}
-	c.waitsForRoom = true // more may be held than fit in flight
+	c.waitsForRoom = true // the gate may release more commands than InFlightMax
 	if len(g.held) == 0 {
 		go g.run()
 	}
@@ -110,7 +110,7 @@ func (g *versionGate) run() {
 		case last = <-reports:
 		case <-time.After(checkPause):
 		case <-ctx.Done():
-			last = versionReport{version: g.Own} // the client rejects the commands
+			last = versionReport{version: g.Own} // release all: the client will fail them
 		}
 		var expired []heldCommand
 		expired, hasMore = g.advance(last.version)
@@ -124,7 +124,7 @@ func (g *versionGate) poll(ctx context.Context, reports chan<- versionReport) {
 	for ctx.Err() == nil {
 		status, err := g.Status(ctx)
 		r := versionReport{version: status.GetGroupVersion()}
-		if errors.Is(err, raftpb.ErrDenied) { // no status: send the commands to find out
+		if errors.Is(err, raftpb.ErrDenied) { // the status is forbidden: just try the commands
 			r.version = g.Own
 		} else if status.GetLeader() == 0 {
 			r.err = cmp.Or(err, errNoLeader)

@@ -8,8 +8,8 @@ import (
 )
 
 // A command that needs a newer version waits for the upgrade of the group, which may take hours.
-// Meanwhile no later ordered command can be applied, and the session keeps all later results. So
-// the client gives such a command up if it holds up one that the group would accept.
+// Meanwhile no later ordered command can be applied, and the session keeps all later results. The
+// client therefore fails the waiting command if it blocks a command that the group would accept.
 
 // refusalTicks is the time after which commands that need a newer version are no longer expected to
 // be accepted soon. A new leader refuses them for a moment, too.
@@ -28,7 +28,8 @@ type versionRefusals struct {
 	heldUp uint64
 }
 
-// holdsUpOthers records a rejection, and reports whether to give its command up.
+// holdsUpOthers records a rejection. It reports whether the command should fail, because it has
+// been refused for its version for refusalTicks and blocks later commands.
 func (w *clientWorker) holdsUpOthers(o *clientRequest, code raftpb.Code) bool {
 	r, now := &w.refusals, w.clock.Ticks()
 	if code == raftpb.Code_OUT_OF_ORDER {

@@ -74,9 +74,11 @@ func (l *requestList) reasonToWait(o *clientRequest) waitReason {
 
 func (o *clientRequest) isPaused() bool { return o.dueAt > o.list.client.now() || o.isDropped }
 
-// paceVerdict returns noReason, paced or tooLate.
+// paceVerdict decides whether pacing (pace.go) allows a command to be sent now. It returns noReason
+// if so, paced if the command must wait, and tooLate if it must fail.
 func (l *requestList) paceVerdict(o *clientRequest) waitReason {
-	// The outcome of a command that was sent may be unknown already.
+	// A command that was sent before is exempt: its outcome may be unknown already, so holding it back
+	// gains nothing.
 	if !o.isOrdered || !l.client.isPaced || o.wasSent() {
 		return noReason
 	}
@@ -105,7 +107,7 @@ func (l *requestList) paceVerdict(o *clientRequest) waitReason {
 	return l.awaitedVerdict(o, waited, time.Until(deadline))
 }
 
-// awaitedVerdict decides about a command whose caller waits for the outcome.
+// awaitedVerdict is the part of paceVerdict for a command whose caller waits for the outcome.
 func (l *requestList) awaitedVerdict(o *clientRequest, waited, left time.Duration) waitReason {
 	ahead, stalled := l.orderedInFlight, l.stalled()
 	switch {
@@ -118,14 +120,14 @@ func (l *requestList) awaitedVerdict(o *clientRequest, waited, left time.Duratio
 	case stalled > left, l.overload.isProved:
 		return l.probeVerdict(o, waited+left, left)
 	case ahead < backlogMin, l.pace.judge(ahead, stalled, waited, left) == noReason:
-		return noReason // an outage is no overload, and has an error of its own
+		return noReason // no results means an outage, which must not fail as an overload
 	}
 	return paced
 }
 
-// unawaitedVerdict decides about a command without a callback. It keeps the backlog of these
-// commands as short as the backlog of awaited commands, which have used about a third of their
-// timeout when their backlog is longest.
+// unawaitedVerdict is the part of paceVerdict for a command without a callback. It must not build a
+// longer backlog than awaited commands do. Those have used about a third of their timeout when
+// their backlog is longest, so it judges the command as if two thirds were left.
 func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	deadline, hasDeadline := o.Context.Deadline()
 	ahead, stalled := l.orderedInFlight, l.stalled()
@@ -133,7 +135,7 @@ func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 		return noReason
 	}
 	if l.client.term != 0 && stalled > longWait {
-		return noReason // it ends with its leadership, so it cannot wait for the group
+		return noReason // it is lost when the term ends, so send it now
 	}
 	timeout := o.waited() + time.Until(deadline)
 	// No result has arrived while the command waited, so it can time out, and must reach the log
@@ -147,8 +149,9 @@ func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	return noReason
 }
 
-// isJudged reports whether the pace applies to a command. A few new commands are exempt, unless
-// results have stopped arriving: even a few commands per timeout can keep a slow group overloaded.
+// isJudged reports whether pacing applies to a command. A new command is exempt while fewer than
+// backlogMin are in flight, unless results have stopped arriving: even a few commands per timeout
+// can keep a slow group overloaded.
 func (l *requestList) isJudged(waited time.Duration) bool {
 	return l.orderedInFlight >= backlogMin || waited >= longWait || l.stalled() > progressTime
 }

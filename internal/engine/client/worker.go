@@ -34,7 +34,8 @@ type clientWorker struct {
 	// retry timeout ends next. Both may be noTime.
 	alarmAt, nextCheckAt int64
 	idle                 int
-	// hasCallbacks is true once the client has had a request whose context only the worker watches.
+	// hasCallbacks is true once the client has had a request with a cancelable context that no
+	// goroutine waits for. The worker must then check the contexts at every tick.
 	hasCallbacks atomic.Bool
 	// isRealTime is true unless a test has set the timer. If it is true, stoppedAt is the time when
 	// the ticks last stopped, or zero, and stoppedTick is the clock's value at that time.
@@ -42,8 +43,8 @@ type clientWorker struct {
 	stoppedAt   time.Time
 	stoppedTick int64
 
-	// jitter lengthens the pauses that begin in this turn. They all use the same factor, which
-	// keeps their order.
+	// jitter is the random factor that lengthens the retry backoffs that begin in this turn. They all
+	// use the same factor, so that the retries keep their order.
 	jitter float64
 	// sessionRequest is the request that opens a session, or nil.
 	sessionRequest *clientRequest
@@ -69,11 +70,13 @@ type clientWorker struct {
 	// checkAt is the earliest time at which a late read triggers another request for the members'
 	// status.
 	checkAt int64
-	// ownCheckAt is the time of the next check of the own member, while the client is away from it.
-	// mayReturn is true once the first of these checks has begun.
+	// ownCheckAt is the time of the next check of the configured member in this actor system, while
+	// the client uses a different member (see own.go). mayReturn is true once the first of these
+	// checks has begun.
 	ownCheckAt int64
 	mayReturn  bool
-	// The worker asks for a deletion at the ticks from inquireAt to inquireUntil.
+	// The worker asks whether the group was deleted: next at the tick inquireAt, and until the tick
+	// inquireUntil.
 	inquireAt, inquireUntil int64
 	contact                 voterContact
 }
@@ -98,16 +101,17 @@ type (
 	// ones.
 	membersNeeded struct{}
 	ticked        struct{}
-	// workerStopped is posted too late to be delivered. It becomes a dead letter when Proto.Actor
-	// has finished with the worker, which is later than the message Stopped.
+	// workerStopped signals that Proto.Actor has finished with the worker, which is later than the
+	// message Stopped. It is posted while the worker stops, so it is never delivered, and becomes a
+	// dead letter at that moment.
 	workerStopped struct{}
 )
 
 const (
 	clientTick = 10 * time.Millisecond
 	idleTicks  = 2
-	// relaxedTicks is the time between two wake-ups while a local member has all requests. That
-	// member keeps their deadlines, and no attempt is late so soon.
+	// relaxedTicks is the time between two wake-ups while all requests go to a member in this actor
+	// system. That member enforces their deadlines, and no reply is overdue so soon.
 	relaxedTicks = 50
 	// pauseTicksMax limits the pause before an attempt. The first pause is one tick, and each
 	// further pause is twice as long. A member may ask for a longer pause.
@@ -136,7 +140,8 @@ func newClientWorker(c *Client, cfg Config) *clientWorker {
 	}
 	options := mailbox.Options{ // unlimited: the requests in flight bound the messages
 		Classify: func(any) (mailbox.Lane, int) { return mailbox.Control, 0 },
-		// All requests end with the worker, so its other messages are of no use to the application.
+		// Drop dead letters. All requests end with the worker, so its remaining messages are of no use to
+		// the application.
 		DeadLetter: func(_ *actor.ActorSystem, _ *actor.PID, message any) {
 			if _, isLast := message.(workerStopped); isLast {
 				persystem.EndStop(c.system)
@@ -192,7 +197,7 @@ func (w *clientWorker) Receive(ctx actor.Context) {
 func (w *clientWorker) handle(message any) {
 	c := w.client
 	switch m := message.(type) {
-	case woken: // each turn ends with that work
+	case woken: // Receive runs the callbacks and sends after each batch
 	case attemptRejected:
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -202,7 +207,7 @@ func (w *clientWorker) handle(message any) {
 		defer c.mu.Unlock()
 		w.onStranded(m.clientRequest, m.request)
 	case ownMemberLeft:
-		c.table.poll(m.member) // for adviceOnSilence
+		c.table.poll(m.member) // adviceOnSilence quotes the reply in errors
 	case ticked:
 		w.onTick(c.now())
 	case membersNeeded:
