@@ -51,7 +51,7 @@ type Config struct {
 	// Clocks replaces the clocks from which commands get their time. Both count nanoseconds, wall
 	// since 1970.
 	Clocks func() (wall, monotonic int64)
-	// IsDiskQuick makes all writes count as quick under the Scheduler.
+	// IsDiskQuick makes the member treat all writes as fast when it runs under the Scheduler.
 	IsDiskQuick bool
 	// NeverSleeps gives the member a turn at each tick, even if it is idle.
 	NeverSleeps bool
@@ -59,7 +59,8 @@ type Config struct {
 	Scheduler *mailbox.Scheduler
 }
 
-// Limits is raft.Limits, which documents the fields. A conversion there keeps the two equal.
+// Limits is raft.Limits, which documents the fields. Package raft converts between the two types,
+// so they cannot differ.
 type Limits struct {
 	TickInterval      time.Duration
 	HeartbeatInterval time.Duration

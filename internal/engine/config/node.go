@@ -11,10 +11,12 @@ import (
 const (
 	// IdleHeartbeatInterval is the heartbeat interval on a network that reports no problem.
 	IdleHeartbeatInterval = 5 * time.Second
-	// IdleHeartbeatSlack limits the delay of such a heartbeat while it waits for those of other
-	// groups. It divides the interval, so that only the first heartbeat of a pause is late.
+	// IdleHeartbeatSlack is how long an idle heartbeat may be delayed so that it is sent together with
+	// the heartbeats of other groups. It divides IdleHeartbeatInterval, so only the first idle
+	// heartbeat is delayed.
 	IdleHeartbeatSlack = IdleHeartbeatInterval / 10
-	// SleepMax is the longest time without a turn. A follower's heartbeat comes earlier.
+	// SleepMax is the longest time for which an idle member is not woken. It exceeds the heartbeat
+	// interval, so that a follower is normally woken by a heartbeat first.
 	SleepMax = IdleHeartbeatInterval + time.Second
 )
 
@@ -35,7 +37,7 @@ func (c Config) NodeConfig() node.Config {
 		RetainEntries: c.RetainEntries, SnapshotBytes: c.SnapshotBytes, RetainBytes: c.RetainBytes,
 	}
 	transport := hooks.TransportOf(c.Transport)
-	if transport.Addressed != nil { // which reports lost connections
+	if transport.Addressed != nil { // an AddressedTransport reports lost connections
 		n.IdleHeartbeatTicks = c.Ticks(IdleHeartbeatInterval)
 	}
 	if transport.Authenticated != nil {

@@ -70,7 +70,7 @@ func (c Config) Validate() error {
 	isOwn := func(m node.Member) bool { return m.ID == c.ID }
 	if len(c.Members) > 0 && !slices.ContainsFunc(c.Members, isOwn) {
 		fault("Members does not contain member %d; to join an existing group, leave it empty", c.ID)
-		full.Members = nil // the node would report it in its own words
+		full.Members = nil // avoids a second error from the node
 	}
 	return errors.Join(append(faults, full.NodeConfig().Validate())...)
 }
@@ -83,7 +83,8 @@ func (c Config) CheckAddress(address string) error {
 	return nil
 }
 
-// CheckFounderAddresses compares the configuration with the transport. It returns all faults.
+// CheckFounderAddresses checks that the initial members have distinct addresses, and that this
+// member's address is the transport's. It returns all faults.
 func (c Config) CheckFounderAddresses() error {
 	transport := hooks.TransportOf(c.Transport).Addressed
 	if transport == nil || len(c.Members) == 0 {
