@@ -13,7 +13,7 @@ import (
 // If other busy groups share the leader's store, the leader holds nothing back: its commands would
 // miss the store's next write, which happens anyway.
 
-// beginCollecting decides whether the commands of this turn wait for the next batch.
+// beginCollecting decides whether the commands of this turn are held back to form a larger batch.
 func (d *Dispatcher) beginCollecting() {
 	shared := d.member.StorageHooks.Shared
 	d.isSoleWriter = d.member.Node.Role() == node.Leader && shared != nil && shared.WritesAlone()

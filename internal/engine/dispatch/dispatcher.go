@@ -53,7 +53,7 @@ type Dispatcher struct {
 
 	// isSoleWriter is true if the member leads, and no other member writes to its store.
 	isSoleWriter bool
-	// isCollecting is true if the commands of this turn wait for the next batch.
+	// isCollecting is true if new commands are held back to form a larger batch.
 	isCollecting bool
 	batcher      batcher
 	// timer wakes the raft actor at deadline, when the next batch must stop waiting for commands. A

@@ -79,9 +79,10 @@ func (r rollCalls) hold(c *request.Request, err error, w *waitingRequests) bool 
 	return true
 }
 
-// lackOf returns what the group would lack if a member stopped, for example a majority. The node
-// reports every result of a stop check as an error, even the result that the member is not needed.
-// isResult is false if err is a real failure.
+// lackOf converts the result of a stop check, which asks whether a member can safely stop. It
+// returns what the group would lack without the member, for example a majority. The node reports
+// every result of a stop check as an error, even the result that the member is not needed. isResult
+// is false if err is a real failure.
 func lackOf(err error) (_ raftpb.StopChecked_Lack, isResult bool) {
 	switch {
 	case errors.Is(err, node.ErrNeededToStore):

@@ -64,10 +64,11 @@ func (d *Dispatcher) addressChange() *request.Request {
 	}}
 }
 
-// recordAddressBefore makes a leader record its own address before a request lets the group grow.
-// The request then gets CHANGE_IN_PROGRESS, and its client repeats it. Otherwise a new voter could
-// lead before the next tick, and never reach this member. Only members with an addressed transport
-// search for such a leader.
+// recordAddressBefore makes a leader write its own changed address to the configuration before it
+// adds or promotes a member. The request c then gets CHANGE_IN_PROGRESS, and its client repeats it.
+// Otherwise the new voter could become the leader before the next tick records the address, and
+// would never reach this member. That is unnecessary with an addressed transport, where a member
+// without a leader looks for the leader itself.
 func (d *Dispatcher) recordAddressBefore(c *request.Request) {
 	isGrowth := false
 	switch change := c.Change.(type) {

@@ -36,7 +36,7 @@ type waitingRequests struct {
 	// tickets is the Request.Ticket that was assigned last. The member numbers the commands of the
 	// application's actors as it sends them to a leader, so that requeue can keep their order.
 	tickets uint32
-	// lastSent is the command that most recently got a ticket, or nil.
+	// lastSent is the command that assignTicket has numbered last, or nil.
 	lastSent *request.Request
 	// leaderWaitEnd is the tick at which the requests of clients stop waiting for a leader: one
 	// election timeout after the member last reached a leader.
