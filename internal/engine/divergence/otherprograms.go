@@ -39,8 +39,9 @@ func (o *otherPrograms) record(v peerValue, isMember func(node.ID, node.Incarnat
 	}
 }
 
-// notes returns the note for a status with these members, if it needs one. Only voters count,
-// because only they can outvote a member.
+// notes returns a status note that names the voters among members that run a different executable
+// or version, or nil if there are none. Only voters count, because only their hashes can prove that
+// a member's state is wrong.
 func (o *otherPrograms) notes(members []*raftpb.MemberInfo) []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
