@@ -38,7 +38,8 @@ type removalDetector struct {
 	wasIncarnationListed bool
 	// isRemoved is true if event.Removed has been published, and the member was not added again.
 	isRemoved bool
-	// warningDue is the value of Clock at which the removal becomes a warning, or zero.
+	// warningDue is the tick at which the removal is logged as a warning if the member is still
+	// running, or zero.
 	warningDue int64
 	// hasJoined is true if the group had added this member before the removal, even if no entry has
 	// reached the member's log.
@@ -60,8 +61,9 @@ type removalDetector struct {
 
 const removalAdvice = "the group has removed this member: stop it, or add it again"
 
-// removalDelayMax is the time within which a removed member usually ends. The deletion of a group
-// begins with removals, which a member cannot tell from those of an operator.
+// removalDelayMax is the time within which a removed member usually stops. Only after this time is
+// the removal logged as a warning, because the deletion of a group also begins with removals, and a
+// member cannot distinguish those from an operator's removal.
 const removalDelayMax = 30 * time.Second
 
 // A PeerStatus delivers a peer's reply to GetStatus to the raft actor, which passes it to
@@ -119,7 +121,7 @@ func (d *removalDetector) reportRemoval(by node.ID) {
 	case isEmptyFounder && d.Keeper != nil && d.Keeper.MayJoin():
 		// The member will join automatically. This case is normal after a restore from a backup.
 		d.Logger.Debug("removed: "+detail, "by", uint64(by))
-	case !isEmptyFounder && d.Keeper != nil: // only such a member can be deleted
+	case !isEmptyFounder && d.Keeper != nil: // the group may be being deleted
 		d.Logger.Info("the group has removed this member", "by", uint64(by))
 		d.warningDue = d.Clock + d.Ticks(removalDelayMax)
 	default:
@@ -129,7 +131,7 @@ func (d *removalDetector) reportRemoval(by node.ID) {
 	d.Publish(&event.Removed{Group: d.Config.Group, Member: d.Config.ID})
 }
 
-// warnIfStillRunning logs a removal as a warning when that is due.
+// warnIfStillRunning logs a warning if the member still runs removalDelayMax after its removal.
 func (d *removalDetector) warnIfStillRunning() {
 	if d.warningDue != 0 && d.Clock >= d.warningDue {
 		d.warningDue = 0
