@@ -1,7 +1,9 @@
-// Package hooks declares what the engine can use beyond the public interfaces of its parts.
+// Package hooks declares the optional interfaces that the engine uses if a state machine, a store
+// or a transport implements them.
 //
 // The public interfaces are small and frozen, so that users can implement them. The library's own
-// parts can do more, and each has one contract here, which it asserts at compile time:
+// implementations can do more. This package declares a contract for each of them, which the
+// implementation asserts at compile time:
 //
 //	part            contract                         implemented by
 //	state machine   [Machine], through a [Provider]  internal/value; partitions of durable grains
@@ -13,8 +15,8 @@
 // Package keeper has the contract with the layer above a raft actor. Package host uses a store on
 // disk by its type, *persist.Store.
 //
-// A member resolves each contract once, when it starts, and keeps the result in a field that may be
-// nil.
+// A member checks for each contract once, when it starts, and keeps the result in a field that may
+// be nil.
 //
 // A user's wrapper, such as one that measures the store, has only the public methods. The other
 // methods stay available if the wrapper has a method Unwrap, which [As] follows. Otherwise [Hides]

@@ -18,8 +18,9 @@ type Position struct {
 // PositionOf returns the position of a command.
 func PositionOf(c machine.Command) Position { return Position{c.Index, c.Term, c.Time.UnixNano()} }
 
-// A History distinguishes the old entries of a member from new ones, without its wall clock. It is
-// safe for concurrent use.
+// A History distinguishes the entries that were proposed before a local event, such as the member's
+// start, from later ones. It does not rely on the member's wall clock. It is safe for concurrent
+// use.
 type History interface {
 	// Start returns the moment of the member's start, and Now returns the current moment.
 	Start() Moment
@@ -34,10 +35,11 @@ type History interface {
 	HasBegunEmpty() bool
 }
 
-// A Moment is a point in the life of a member.
+// A Moment is a point in time at a member, which can be compared with the time at which an entry
+// was proposed.
 type Moment interface {
-	// IsAfter reports whether the moment is after the proposal of a committed entry. In case of
-	// doubt, it returns false. It may wait for a heartbeat of the leader, until ctx is done.
+	// IsAfter reports whether a committed entry was proposed before this moment. In case of doubt, it
+	// returns false. It may wait for a heartbeat of the leader, until ctx is done.
 	IsAfter(ctx context.Context, entry Position) (bool, error)
 }
 

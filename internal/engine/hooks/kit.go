@@ -17,12 +17,13 @@ import (
 // of raftactortest have a Kit, so a real program links none of the code that injects failures into
 // requests. The methods are safe for concurrent use, and do not block.
 type Kit interface {
-	// NewClient returns the kit's part of a client.
+	// NewClient returns the interceptor for the requests of a new client of group.
 	NewClient(group string) ClientKit
-	// OnGrainCall returns the call to make instead of the program's call.
+	// OnGrainCall intercepts a call to a grain, and returns the call to make in its place.
 	OnGrainCall(GrainCall) Call
-	// OnTurn returns the error with which a durable grain's turn ends: the turn's own error,
-	// [ErrTurnDiscarded] or [ErrTurnRepeated].
+	// OnTurn intercepts the end of a durable grain's turn (the handling of one message). It returns
+	// the error with which the turn ends: the turn's own error, [ErrTurnDiscarded] or
+	// [ErrTurnRepeated].
 	OnTurn(Turn) error
 	// OnActivation reports the start of a grain.
 	OnActivation(kind, identity string)
@@ -61,12 +62,13 @@ type ClientKit interface {
 type Request interface {
 	Context() context.Context
 	Kind() RequestKind
-	// Command is valid until the call of the [ClientKit] returns.
+	// Command returns the command's bytes, which are valid until the [ClientKit] method returns.
 	Command() []byte
 	// Start makes the first attempt.
 	Start() error
-	// Admit adds the request to those in flight, without an attempt. isInDoubt makes the outcome of
-	// its failure unknown. Fail then ends it.
+	// Admit adds the request to the client's list without sending it, so that Fail can end it. With
+	// isInDoubt, the failure reports an unknown outcome. hasEnded is true if the request has already
+	// ended.
 	Admit(isInDoubt bool) (hasEnded bool, err error)
 	Fail(cause error)
 	// Await returns the outcome of a request without a callback.
@@ -94,7 +96,7 @@ type Call interface {
 	Await() (reply any, err error)
 }
 
-// A GrainCall is a call of the program that has not been sent.
+// A GrainCall is the program's call to a grain, before it is sent.
 type GrainCall struct {
 	Call
 	Kind, Identity string
@@ -109,7 +111,8 @@ type GrainCall struct {
 	Copy func(timeout time.Duration) Call
 }
 
-// A Turn is a turn of a durable grain whose code has run, and has returned Err.
+// A Turn describes the handling of one message by a durable grain, after the grain's code has
+// returned Err.
 type Turn struct {
 	Kind, Identity string
 	Message        proto.Message
@@ -125,7 +128,7 @@ var (
 	ErrTurnRepeated  = fmt.Errorf("%w, and repeats its message", ErrTurnDiscarded)
 )
 
-// A RaftActor is a member, from its start to its end.
+// A RaftActor describes a running member to the test kit.
 type RaftActor struct {
 	Group string
 	PID   *actor.PID

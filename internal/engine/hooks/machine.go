@@ -8,27 +8,27 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A Machine is a state machine with all its optional abilities. A field is zero if the state
-// machine lacks that ability.
+// A Machine is a state machine together with the optional interfaces that it implements. A field is
+// zero if the state machine does not implement it.
 type Machine struct {
 	machine.Machine
 
-	// Any program can implement these.
+	// These are the public optional interfaces, which any state machine can implement.
 
 	Batch   machine.BatchMachine
 	Checker machine.CommandChecker
 	Durable machine.DurableMachine
 	Hasher  machine.StateHasher
 
-	// A [Provider] sets these.
+	// Only the library's own state machines have the remaining fields. [Provider.SetHooks] sets them.
 
 	SlowQuerier SlowQuerier
 	Pager       Pager
 	LocalReader LocalReader
 	History     HistoryReader
 	Yielder     Yielder
-	// SetScratch gets the scratch space of the member's store, if that has any. It is called before
-	// the first Restore or Apply.
+	// SetScratch passes the state machine the space for temporary files on the store's volume, if the
+	// store offers any. It is called before the first Restore or Apply.
 	SetScratch func(Scratch)
 	// SplitResult splits a result of Apply into the plain result and its detail, an optional suffix
 	// of at most 255 bytes. Members and clients of earlier releases do not know the detail. So it
@@ -43,11 +43,11 @@ type Machine struct {
 
 // A Provider is one of the library's own state machines.
 type Provider interface {
-	// SetHooks adds its abilities to those of the public interfaces.
+	// SetHooks sets the fields of the Machine that the public interfaces do not cover.
 	SetHooks(*Machine)
 }
 
-// MachineOf returns a state machine with its abilities. That is m itself if it is a *Machine.
+// MachineOf resolves the optional interfaces of m. If m is already a *Machine, it returns m.
 func MachineOf(m machine.Machine) *Machine {
 	if resolved, ok := m.(*Machine); ok {
 		return resolved
@@ -63,8 +63,9 @@ func MachineOf(m machine.Machine) *Machine {
 	return h
 }
 
-// Losses returns the abilities that the state machine hides, if it is a wrapper. Unwrap is no
-// remedy here, because commands would then bypass the wrapper.
+// Losses returns the optional interfaces that the state machine hides, if it wraps a different
+// state machine. The wrapper must forward the methods: Unwrap is no remedy here, because commands
+// would then bypass the wrapper.
 func (h *Machine) Losses() (losses []Loss) {
 	add := func(isHidden bool, method, lost string) {
 		if isHidden {
@@ -79,17 +80,19 @@ func (h *Machine) Losses() (losses []Loss) {
 	return losses
 }
 
-// A Trial lists the indices of commands that are skipped if the state machine fails at them.
+// A Trial lists the indices of commands that are tried, and skipped only if the state machine fails
+// at them. These are the indices in Options.Skip that name no group.
 type Trial struct {
 	Indices []node.Index
 	// Setting lists all elements of Options.Skip, including those for other groups.
 	Setting []string
-	// Failures may be nil.
+	// Failures stores the commands that have failed in earlier runs. It may be nil.
 	Failures FailureNotes
 }
 
-// FailureNotes stores, across restarts, the commands at which a state machine has failed. A state
-// machine that cannot undo a trial skips these commands without a trial.
+// FailureNotes stores, across restarts, the commands at which a state machine has failed. If the
+// state machine cannot undo a failed command, the member skips these commands without trying them
+// again.
 type FailureNotes interface {
 	Load() ([]Position, error)
 	Save([]Position) error
@@ -97,7 +100,7 @@ type FailureNotes interface {
 
 // A SlowQuerier is a state machine with queries that wait, or take long.
 type SlowQuerier interface {
-	// IsSlow reports whether StartQuery answers a query, in place of Query.
+	// IsSlow reports whether a query must be answered by StartQuery instead of Query.
 	IsSlow(payload []byte) bool
 	// StartQuery is called on the applier's goroutine, like Query. answer then runs once, on a
 	// different goroutine. It must stop waiting when ctx is done, which is shortly before the
@@ -110,14 +113,15 @@ type SlowQuerier interface {
 type Pager interface {
 	// IsPageRequest reports whether a query asks for a further page of an answer.
 	IsPageRequest(payload []byte) bool
-	// Page answers such a query, in place of Query.
+	// Page answers a request for a further page, instead of Query.
 	Page(payload []byte) ([]byte, error)
 }
 
-// A LocalReader is a state machine with queries that must not see a state from before the member
-// has replayed its log. The raft actor calls the methods, even during Apply.
+// A LocalReader is a state machine that serves local reads: queries that need no leader, but must
+// not see the old states through which the member passes while it replays its log. The raft actor
+// calls the methods, even during Apply.
 type LocalReader interface {
-	// IsLocalRead reports whether a query is one of these.
+	// IsLocalRead reports whether a query is a local read.
 	IsLocalRead(payload []byte) bool
 	// IsEmpty reports whether the state machine has received neither a command nor a snapshot.
 	IsEmpty() bool
@@ -127,11 +131,12 @@ type LocalReader interface {
 // partitions of durable grains have. A requested transfer of the leadership waits for that work,
 // and so does the removal or demotion of the leader.
 type Yielder interface {
-	// PrepareToYield begins or continues to finish the work, and reports whether it is finished.
-	// The raft actor calls it in each tick until then, so it must not wait, and must report true
-	// after a limited time.
+	// PrepareToYield asks the state machine to finish its work in progress, and reports whether it has
+	// finished. The raft actor calls it in each tick until then, so it must not wait, and must report
+	// true after a limited time.
 	PrepareToYield() (isReady bool)
-	// Resume is called if the request has failed, and the member still leads.
+	// Resume lets the state machine start new work again. It is called if the transfer, removal or
+	// demotion has failed, and the member still leads.
 	Resume()
 }
 
@@ -139,7 +144,8 @@ type Yielder interface {
 // The member then does not fall back to replaying the log, which would hide the mistake.
 var ErrOtherProgram = errors.New("the snapshot is that of another program")
 
-// NilDetail is the detail of a result that is a nil protobuf message, which protobuf encodes just
-// like an empty message. It is the only detail that snapshots keep. Its bytes are the reserved
-// field 19000, so an earlier release that gets them within an answer skips them.
+// NilDetail is a suffix that marks a result as a nil protobuf message, which protobuf would
+// otherwise encode just like an empty message. It is the only result suffix (see
+// Machine.SplitResult) that snapshots keep. Its bytes are the reserved field 19000, so an earlier
+// release that gets them within an answer skips them.
 const NilDetail = "\xc0\xa3\x09\x00"

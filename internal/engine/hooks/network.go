@@ -26,8 +26,9 @@ type Network interface {
 	ForgetFailure(group string)
 }
 
-// A Sharer is the transport of a raftremote.Remote, whose Config is C. It lets the members and
-// clients of an actor system share their connections, without a public function for that.
+// A Sharer lets the members and clients of an actor system share their connections, without a
+// public function for that. The transport of a raftremote.Remote implements it, and C is the type
+// of its Config.
 type Sharer[C any] interface {
 	Share(*actor.ActorSystem, C) (_ node.Transport, release func(context.Context), _ error)
 }
@@ -38,10 +39,11 @@ type Link interface {
 	Disconnected() uint64
 	// Listening returns [node.PeersListening].Members for the last configuration.
 	Listening() uint64
-	// ChunkRoom returns the size of the largest chunk that the queue to a member takes now, or
-	// zero.
+	// ChunkRoom returns the size of the largest snapshot chunk that fits into the send queue to a
+	// member now, or zero.
 	ChunkRoom(to node.ID, address string) int
-	// RecordFailure keeps the reason of the member's failure, for requests from other systems.
+	// RecordFailure stores the reason why the member has failed, so that the link can report it to
+	// requests from other actor systems.
 	RecordFailure(reason error)
 }
 
@@ -55,35 +57,38 @@ type Advertiser interface {
 // A Receiver is the [node.Receiver] of a raft actor, as a [Network] uses it. Any goroutine may call
 // its methods. They do not block.
 type Receiver interface {
-	// ConnectivityChanged asks for further calls of [Link.Disconnected] and [Link.Listening].
+	// ConnectivityChanged notifies the member that the results of [Link.Disconnected] or
+	// [Link.Listening] may have changed.
 	ConnectivityChanged()
-	// Unsent reports a message that a full queue has dropped, which is no loss in the network.
+	// Unsent reports that a message was dropped because the send queue was full, and not lost in the
+	// network.
 	Unsent(*node.AppendEntries)
 
-	// Admits reports whether an envelope may be delivered, which one from another group of the same
-	// name may not. The link asks before it routes the member's requests for the sender's ID to the
-	// sender's address.
+	// Admits reports whether an envelope may be delivered. An envelope from a different group with the
+	// same name must not be. The link calls Admits before it records the sender's address as the route
+	// to the sender's ID.
 	Admits(*node.PeerEnvelope) bool
-	// Vouches reports whether the link may believe, without further proof, that the sender of an
-	// admitted envelope has moved away from the address that the member knows.
+	// Vouches reports whether the member trusts the sender of an admitted envelope to have moved to a
+	// new address. The link then accepts the new address without further proof.
 	Vouches(*node.PeerEnvelope) bool
-	// Refused gets an envelope whose sender the link has rejected.
+	// Refused passes the member an envelope whose sender the link has rejected.
 	Refused(*node.PeerEnvelope)
 
 	// HasDisk reports whether the member's log outlives its process.
 	HasDisk() bool
-	// HadDisk reports to a member without a disk that a peer remembers one at its address.
+	// HadDisk notifies a member that stores its log in memory that, according to a peer, the member at
+	// this address used to store it on a disk.
 	HadDisk()
 }
 
 // An EndedSender is the process that a [Network] returns for the sender of a request after its
 // connection has ended. No reply can reach that sender.
 type EndedSender interface {
-	// HasEnded has no effect.
+	// HasEnded only marks the type, and has no effect.
 	HasEnded()
 }
 
-// Transport contains the optional abilities of a [node.Transport]. Each field may be nil.
+// Transport contains the optional interfaces of a [node.Transport]. Each field may be nil.
 type Transport struct {
 	Addressed     node.AddressedTransport
 	Authenticated node.AuthenticatedTransport
@@ -93,7 +98,7 @@ type Transport struct {
 	Network       Network
 }
 
-// TransportOf returns the abilities of a transport.
+// TransportOf resolves the optional interfaces of a transport.
 func TransportOf(transport node.Transport) (t Transport) {
 	t.Addressed, _ = As[node.AddressedTransport](transport)
 	t.Authenticated, _ = As[node.AuthenticatedTransport](transport)
@@ -104,8 +109,8 @@ func TransportOf(transport node.Transport) (t Transport) {
 	return t
 }
 
-// LinkOf returns the abilities of a link, or nil, and those that the wrappers of the link and of
-// its transport hide.
+// LinkOf returns link as a [Link], or nil if it does not implement that interface. losses lists the
+// optional interfaces that are hidden by wrappers of the link or of the transport.
 func LinkOf(transport node.Transport, link node.Link) (l Link, losses []Loss) {
 	if Hides[Network](transport) {
 		losses = append(losses, NewLoss(transport, "the address, the limits and the problems of "+
@@ -119,7 +124,8 @@ func LinkOf(transport node.Transport, link node.Link) (l Link, losses []Loss) {
 	return l, losses
 }
 
-// ReceiverOf returns the abilities of a receiver, or nil, and those that its wrappers hide.
+// ReceiverOf returns inbox as a [Receiver], or nil if it does not implement that interface. losses
+// is not empty if a wrapper hides the interface.
 func ReceiverOf(inbox node.Receiver) (r Receiver, losses []Loss) {
 	if Hides[Receiver](inbox) {
 		losses = append(losses, NewLoss(inbox, "the quick failover after a lost connection, and "+

@@ -14,7 +14,8 @@ type Applied struct {
 // Results provides the latest commands of a state machine together with their results, which the
 // log does not contain. It is safe for concurrent use.
 type Results interface {
-	// After returns some of the commands that directly follow an index. The caller must not change
-	// them. Commands up to floor may be missing, so it returns none if index is below floor.
+	// After returns some of the commands that directly follow index. The caller must not change them.
+	// floor is the index up to which commands may no longer be available. If index is below floor,
+	// After returns no commands.
 	After(index node.Index) (next []Applied, floor node.Index)
 }

@@ -8,8 +8,8 @@ import (
 
 // A SharedStorage is a member's part of a store whose members share one log on one disk.
 type SharedStorage interface {
-	// Room returns the bytes of the commands that the member may accept now, from clients and from
-	// its leader.
+	// Room returns how many bytes of commands the member can store now: proposedBytes for commands
+	// from clients, and replicatedBytes for entries from its leader.
 	Room() (proposedBytes, replicatedBytes int64)
 	// NeedRoom asks the store to free space for a command, and reports whether the store has given
 	// up.
@@ -21,9 +21,10 @@ type SharedStorage interface {
 	HasOpenedFull() bool
 	// WriteAge returns the time for which the store has been busy with its current write, or zero.
 	WriteAge() time.Duration
-	// HasBacklog reports whether writes have queued up during a wait that ends now.
+	// HasBacklog reports whether the store's writes are queuing up, or have done so recently. wait is
+	// how long the caller has been waiting.
 	HasBacklog(wait time.Duration) bool
-	// WritesAlone reports whether the latest batch had the records of only one member.
+	// WritesAlone reports whether the store's latest write contained the records of only one member.
 	WritesAlone() bool
 }
 
@@ -36,18 +37,19 @@ type ScratchStorage interface {
 
 // A MemoryStorage is a storage whose data is lost when its process ends.
 type MemoryStorage interface {
-	// InMemory has no effect.
+	// InMemory only marks the type, and has no effect.
 	InMemory()
 }
 
-// Storage contains the optional abilities of a [node.Storage].
+// Storage contains the optional interfaces of a [node.Storage].
 type Storage struct {
 	// Shared may be nil.
 	Shared     SharedStorage
 	IsInMemory bool
 }
 
-// StorageOf returns the abilities of a storage, and those that its wrappers hide.
+// StorageOf resolves the optional interfaces of a storage. losses lists the interfaces that are
+// hidden by wrappers of the storage or its log.
 func StorageOf(storage node.Storage) (s Storage, losses []Loss) {
 	const unwrap = "add the method Unwrap() node.Storage"
 	s.Shared, _ = As[SharedStorage](storage)

@@ -24,7 +24,8 @@ func As[T, W any](outer W) (found T, ok bool) {
 const wrappersMax = 8
 
 // Hides reports whether a value wraps a T that [As] cannot find. A wrapper is a struct with exactly
-// one field that holds a W. With several, it is a composition, which has its own abilities.
+// one field that holds a W. A struct with several such fields combines implementations, and is not
+// expected to forward their optional methods.
 func Hides[T, W any](outer W) bool {
 	if _, ok := As[T](outer); ok {
 		return false
@@ -62,10 +63,11 @@ func wrappedBy(wrapper reflect.Value, kind reflect.Type) (inner reflect.Value) {
 	return inner
 }
 
-// A Loss describes what a user's wrapper hides, and how the wrapper can expose it.
+// A Loss describes an optional feature that is unavailable because a user's wrapper hides an
+// interface, and how to fix the wrapper.
 type Loss struct{ wrapper, lost, remedy string }
 
-// NewLoss returns the loss of a wrapper.
+// NewLoss returns a Loss that names the wrapper's type, the lost feature and the remedy.
 func NewLoss[W any](wrapper W, lost, remedy string) Loss {
 	return Loss{fmt.Sprintf("%T", wrapper), lost, remedy}
 }
