@@ -21,8 +21,9 @@ type Keeper interface {
 	Problems(*raftpb.Status) []*raftpb.Problem
 	// Notes returns further notes for a status. Any goroutine may call it.
 	Notes() []string
-	// DelaysFounding reports whether an empty founder still listens for an existing group. isEarly
-	// is true until the members of such a group have had the time to contact it.
+	// DelaysFounding reports whether a member that is about to bootstrap a group should wait, because
+	// the group may already exist. isEarly is true until the members of an existing group have had
+	// time to contact this member.
 	DelaysFounding(isEarly bool) bool
 	// Reluctance returns the reason why the member should not lead although it works, or "". The
 	// member calls it in each turn.
@@ -34,8 +35,8 @@ type Keeper interface {
 	MayJoin() bool
 	// IsLeaving reports whether the program has asked for the removal of the member.
 	IsLeaving() bool
-	// Screen decides about an envelope before the transport trusts its address. Any goroutine may
-	// call it.
+	// Screen decides whether to deliver an envelope to a member that does not know its group id yet.
+	// It runs before the transport trusts the sender's address. Any goroutine may call it.
 	Screen(Arrival) Admission
 	// Present returns a context that is done when the program has no use for the member any more,
 	// which may be long after a failure.
@@ -49,8 +50,8 @@ type Keeper interface {
 type Started struct {
 	Status func() *raftpb.Status
 	Wake   func()
-	// FinishCommands makes the member reject all further commands, and waits until the accepted
-	// ones have their results. It does not wait without a quorum.
+	// FinishCommands makes the member reject all further commands, and waits until the accepted ones
+	// have their results. It does not wait without a quorum.
 	FinishCommands func(context.Context)
 }
 
@@ -58,8 +59,8 @@ type Started struct {
 // has changed. The keeper then reads the status again, for the balancer.
 type FitnessChanged struct {
 	IsFit bool
-	// DoubtsProcess is true if the member is on probation for a fault that the other members in its
-	// process share: a stalled disk, a freeze or an outage.
+	// DoubtsProcess is true if the member has recently had a fault that also affects the other members
+	// in its process: a stalled disk, a suspension of the process, or a loss of the network.
 	DoubtsProcess bool
 }
 
@@ -92,11 +93,11 @@ type Halted struct {
 	// Status is the member's last status. Group is the id in its newest configuration, or zero.
 	Status *raftpb.Status
 	Group  node.GroupID
-	// MeterFailure shows the member as failed in the metrics. The keeper calls it for a failure
-	// after a normal stop. It does not wait.
+	// MeterFailure marks the member as failed in the metrics. The keeper calls it if it treats the
+	// member as failed although the raft actor has stopped normally. It does not wait.
 	MeterFailure func()
-	// HasPlainForwards reports that followers have sent the member commands without a session. If
-	// the connection ends while such a command is under way, its outcome is unknown.
+	// HasPlainForwards reports that followers have sent the member commands without a session. If the
+	// connection ends while one of these commands is in flight, its outcome is unknown.
 	HasPlainForwards bool
 }
 
@@ -104,5 +105,6 @@ type Halted struct {
 // problem. If Problem is nil, the member serves again.
 type Excluded struct{ Problem *raftpb.Problem }
 
-// Stopped is the last event. Watchers get Self in Terminated, and the keeper may change its address.
+// Stopped is the last event. Self is the PID that watchers receive in actor.Terminated. The keeper
+// may change its address.
 type Stopped struct{ Self *actor.PID }
