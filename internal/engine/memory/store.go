@@ -54,8 +54,8 @@ func (s *Store) Delete(group string, id node.ID) error {
 	return nil
 }
 
-// A memoLog is a [node.MemoLog]. A snapshot survives the restart of an actor, so the verdict that
-// its state is wrong has to survive, too.
+// A memoLog is a [node.MemoLog]. The memo records that the member's state has diverged. That record
+// must survive a restart of the actor, because a snapshot of the wrong state does, too.
 type memoLog struct {
 	*node.MemoryLog
 	memo []byte
