@@ -24,8 +24,8 @@ var _ actor.Dispatcher = (*Dispatcher)(nil)
 // NewDispatcher returns a dispatcher without a goroutine.
 func NewDispatcher() *Dispatcher { return &Dispatcher{work: make(chan func(), 1)} }
 
-// Transient is the dispatcher of other actors that call the state machine. It keeps no goroutine,
-// but like a [Dispatcher], it continues after a runtime.Goexit.
+// Transient is the dispatcher for the actors that call the state machine, except for the applier.
+// It keeps no goroutine, but like a [Dispatcher], it continues after a runtime.Goexit.
 var Transient actor.Dispatcher = transient{}
 
 type transient struct{}
