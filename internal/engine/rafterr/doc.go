@@ -1,3 +1,3 @@
-// Package rafterr describes the failures of members for other processes, and finds the facts in
-// the errors of requests: a member's failure, or the reason of a rejection.
+// Package rafterr encodes the failure of a member for other processes, and extracts structured
+// facts from the error of a request: a member's failure, or the reason of a rejection.
 package rafterr

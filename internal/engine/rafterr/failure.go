@@ -10,8 +10,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A MachineError is an error of the program's state machine that fails its member. Probes and
-// advice depend on its kind, because a restart seldom cures it.
+// A MachineError is an error of the program's state machine that fails its member. A restart seldom
+// cures it, so health probes and the advice to operators depend on its Kind.
 type MachineError struct {
 	Kind raftpb.Failure_Kind
 	// Index and Advice are as in [raftpb.Failure].
@@ -73,7 +73,8 @@ func FailureOf(err error) *raftpb.Failure {
 	return parseFailure(err.Error())
 }
 
-// findFailure differs from [errors.As] in that it goes on after a rejection without a failure.
+// findFailure searches the tree of err for a failure. Unlike [errors.As], it continues with the
+// other joined errors after a rejection that contains no failure.
 func findFailure(err error) *raftpb.Failure {
 	switch e := err.(type) {
 	case *raftpb.RejectedError:

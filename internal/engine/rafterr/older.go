@@ -12,7 +12,7 @@ import (
 // in our messages. So members still send these texts beside the fields. This file derives the facts
 // from a message without the fields. Only the files named older.go look for facts in texts.
 
-// The beginnings of texts that older releases compare.
+// These prefixes of error texts must not change, because older releases search for them.
 const (
 	// FailedText precedes the reason of a failure (0.3 and 0.4).
 	FailedText = "the member has failed: "
@@ -38,7 +38,8 @@ func parseReason(r *raftpb.RejectedError) raftpb.Rejected_Reason {
 
 var (
 	failedCommand = regexp.MustCompile(`the machine failed to apply (?:index (\d+):)?`)
-	// ownAdvice matches the advice. It captures the advice only if it was not cut off.
+	// ownAdvice matches the advice that a member appends to the error of a failed command. It captures
+	// the advice only if it was not cut off.
 	ownAdvice = regexp.MustCompile(
 		`; (?:("raftctl wal dump.*RAFTACTOR_SKIP=.*\.Skip)|"raftctl wal dump.*)$`)
 )
@@ -54,7 +55,7 @@ func parseFailure(text string) *raftpb.Failure {
 	switch command := failedCommand.FindStringSubmatch(f.Cause); {
 	case command != nil:
 		f.Kind = raftpb.Failure_COMMAND
-		f.Index, _ = strconv.ParseUint(command[1], 10, 64) // a batch has none
+		f.Index, _ = strconv.ParseUint(command[1], 10, 64) // the error of a batch has no index
 		if advice := ownAdvice.FindStringSubmatch(f.Cause); advice != nil {
 			f.Cause, f.Advice = strings.TrimSuffix(f.Cause, advice[0]), advice[1]
 		}

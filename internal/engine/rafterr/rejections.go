@@ -17,7 +17,8 @@ func IsPlaced(err error) bool { return reasonOf(err) == raftpb.Rejected_LEADER_P
 // IsOutranked reports whether a leader has rejected a transfer because of its higher priority.
 func IsOutranked(err error) bool { return reasonOf(err) == raftpb.Rejected_TARGET_OUTRANKED }
 
-// IsNotFounded reports whether a rejection, which may be nil, names missing founders.
+// IsNotFounded reports whether a rejection means that the group's bootstrap still waits for initial
+// members. r may be nil.
 func IsNotFounded(r *raftpb.Rejected) bool {
 	return r != nil && reasonOf(r.Err()) == raftpb.Rejected_NOT_FOUNDED
 }
