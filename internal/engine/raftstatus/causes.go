@@ -31,10 +31,11 @@ func CausesInGroup(s *raftpb.Status, group map[uint64]*raftpb.Status) []*raftpb.
 	})
 }
 
-// isCausedBy reports whether a problem is the effect of one that another member reports.
+// isCausedBy reports whether problem p is the effect of a problem in other, the status of a
+// different member.
 func isCausedBy(p *raftpb.Problem, other *raftpb.Status) bool {
 	switch p.Kind {
-	case raftpb.Problem_DISK_FULL: // a follower names its leader, whichever disks are full
+	case raftpb.Problem_DISK_FULL: // p.Member may be the leader, whichever disk is full
 		return p.Member != 0 && HasFullDisk(other)
 	case raftpb.Problem_DIVERGED:
 		return p.Member == other.GetId() && IsOutvoted(other)
@@ -42,7 +43,7 @@ func isCausedBy(p *raftpb.Problem, other *raftpb.Status) bool {
 		return p.Member != 0 && p.Member == other.GetId() && Has(other,
 			raftpb.Problem_MACHINE_BEHIND, raftpb.Problem_MACHINE_STALLED,
 			raftpb.Problem_STORAGE_STALLED)
-	case raftpb.Problem_REPLICATION_STALLED: // with a member, it is about the link to the leader
+	case raftpb.Problem_REPLICATION_STALLED: // if p.Member is set, the cause is the link
 		return p.Member == 0 && (Has(other, raftpb.Problem_STORAGE_STALLED) || AwaitsVoter(other))
 	}
 	return false

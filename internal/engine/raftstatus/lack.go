@@ -2,10 +2,11 @@ package raftstatus
 
 import "example.com/raftactor/raftpb"
 
-// LackWithout returns what a group has now, but would lack if a member stopped, as far as statuses
-// show. A disk or a state machine that has just begun to hang shows only when the leader actively
-// checks its voters (a roll call). Voters with full disks store no commands, but a majority of them
-// still serves reads.
+// LackWithout returns what the group would lose if member id stopped: its majority, its last
+// working state machine, or the connections for an election. It relies only on statuses. A disk or
+// a state machine that has just begun to hang shows only when the leader actively checks its voters
+// (a roll call). Voters with full disks store no commands, but a majority of them still serves
+// reads.
 func (r Ranking) LackWithout(id uint64) raftpb.StopChecked_Lack {
 	stopped := r.Stopping(id)
 	now, rest := r.Tally(), stopped.Tally()

@@ -12,12 +12,12 @@ import (
 // Older releases report some facts of a status only within texts for people. This file derives
 // these facts from a status without the fields, as package rafterr does for errors.
 
-// ImportConsentText begins the problem by which a founder consents to an import. Release 0.4
-// compares it.
+// ImportConsentText is the prefix of the problem by which an initial member without data reports
+// that it is ready to receive imported data. Release 0.4 searches for this text.
 const ImportConsentText = "this founder has no data, and is ready for the import"
 
-// ConsentsToImport reports whether a founder, whose status may be nil, waits for the import of its
-// group. Release 0.4 has only the text.
+// ConsentsToImport reports whether the member with status s is waiting for its group to be
+// bootstrapped from imported data. s may be nil. Release 0.4 reports that only in a problem's text.
 func ConsentsToImport(s *raftpb.Status) bool {
 	return slices.ContainsFunc(s.GetProblems(), func(p *raftpb.Problem) bool {
 		return p.AwaitedImport != nil ||

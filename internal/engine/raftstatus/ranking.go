@@ -20,9 +20,9 @@ type Ranked struct {
 	Fault Fault
 }
 
-// Rank ranks the members that the status view lists. view may be nil. answers contains the members'
-// own statuses by ID, as far as the caller has them. For the other members, Rank relies on view if
-// it comes from a leader.
+// Rank ranks the members that are listed in view, the status of one member. view may be nil.
+// answers contains the members' own statuses by ID, as far as the caller has them. For the other
+// members, Rank relies on view if it comes from a leader.
 func Rank(view *raftpb.Status, answers map[uint64]*raftpb.Status) Ranking {
 	var r Ranking
 	for _, m := range view.GetMembers() {
@@ -38,8 +38,9 @@ func (r Ranking) sorted() Ranking {
 	return r
 }
 
-// Confirmed returns the ranking in which the members without an answer are absent. A leader notices
-// a loss late, especially while its heartbeats pause.
+// Confirmed returns a ranking in which each member that has not returned its own status counts as
+// Absent. The leader's view is not enough, because a leader notices a loss late, especially while
+// its heartbeats pause.
 func (r Ranking) Confirmed() Ranking {
 	return r.withAbsent(func(m Ranked) bool { return m.Own == nil })
 }
@@ -79,15 +80,15 @@ func (r Ranking) Tally() Tally {
 	return t
 }
 
-// Successors returns the voters besides a leader that may lead, in the order in which to try them:
-// by their faults, then the fit ones by priority. Equals are in a random order, so that the groups
-// of a process do not all move to the same other process.
+// Successors returns the voters that may replace leader, in the order in which to try them: the
+// mildest fault first, then fit before unfit voters, then the highest priority. Equals are in a
+// random order, so that the groups of a process do not all move to the same other process.
 //
-// All requested transfers use this order. Callers only leave voters out, or move the voters of
-// older releases. A leader that hands over on its own initiative uses the rank in /node/choice.go,
-// so a new preference belongs in both places. The two share no code, because their inputs differ: a
-// status shows faults that the node does not rank, and reduces the node's four conditions to one
-// bit.
+// All requested transfers use this order. Callers do not sort again: they only omit voters, or
+// change the position of voters that run older releases. A leader that hands over on its own
+// initiative uses the rank in /node/choice.go, so a new preference belongs in both places. The two
+// share no code, because their inputs differ: a status shows faults that the node does not rank,
+// and reduces the node's four conditions to one bit.
 func (r Ranking) Successors(leader uint64) Ranking {
 	r = slices.DeleteFunc(r.Without(leader), func(m Ranked) bool {
 		return !m.Voter || m.neverLeads()

@@ -13,7 +13,7 @@ func Has(s *raftpb.Status, kinds ...raftpb.Problem_Kind) bool {
 	})
 }
 
-// IsLive reports whether the raft actor of a member runs, and gets turns.
+// IsLive reports whether the raft actor of a member is running and handles its messages.
 func IsLive(s *raftpb.Status) bool {
 	return !Has(s, raftpb.Problem_STOPPED, raftpb.Problem_STALLED)
 }
@@ -64,7 +64,8 @@ func Member(s *raftpb.Status, id uint64) *raftpb.MemberInfo {
 	return nil
 }
 
-// AwaitedImport returns the import to which a founder consents, or nil. The status may be nil.
+// AwaitedImport describes the import of data that an initial member is waiting for, or returns nil.
+// s may be nil.
 func AwaitedImport(s *raftpb.Status) *raftpb.Problem_AwaitedImport {
 	for _, p := range s.GetProblems() {
 		if p.AwaitedImport != nil {
@@ -74,8 +75,8 @@ func AwaitedImport(s *raftpb.Status) *raftpb.Problem_AwaitedImport {
 	return nil
 }
 
-// AddressOf returns the address of a member in a status, or of a founder of the import that the
-// status waits for. It returns "" if it has none.
+// AddressOf returns the address of member id in s, or "". It searches the configuration, and then
+// the initial members of an import that s is waiting for.
 func AddressOf(s *raftpb.Status, id uint64) string {
 	for _, m := range slices.Concat(s.GetMembers(), AwaitedImport(s).GetFounders()) {
 		if m.Id == id {
@@ -98,5 +99,6 @@ func IsIncarnation(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 }
 
 // LacksFitness reports whether a status, which may be nil, comes from a release that knows neither
-// fitness nor priorities. Such a member takes and keeps leaderships while its state machine hangs.
+// fitness nor priorities. A member of those releases can become and remain the leader while its
+// state machine hangs.
 func LacksFitness(s *raftpb.Status) bool { return s != nil && s.Priority == nil }

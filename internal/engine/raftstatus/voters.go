@@ -6,15 +6,15 @@ import "example.com/raftactor/raftpb"
 // members uses [FaultOf], so that the results agree.
 type Fault int
 
-// The faults, from mild to severe. Those after MachineStalled keep a voter from storing new
-// commands. Of these, the ones that end without a repair come first.
+// The faults are ordered from mild to severe. The faults after MachineStalled keep a voter from
+// storing new commands. Among those, the faults that end without a repair come first.
 const (
 	NoFault Fault = iota
 	// Disconnected: the voter counts for a majority, but lacks the connection to a voter that the
 	// leader reaches. So it may be unable to replace the leader.
 	Disconnected
-	// Distant: the voter counts for the majority of this leader, but its round trip is too long to
-	// elect another.
+	// Distant: the voter counts for the current leader's majority, but its round trip is too long to
+	// help elect a new leader.
 	Distant
 	// MachineStalled: the voter still counts for a majority, but cannot serve as the leader. Its
 	// state machine hangs, is far behind, or differs from the state of a majority.
@@ -22,11 +22,11 @@ const (
 	// LogBehind: the voter would take too long to receive the entries that precede a new one, for
 	// example over a slow link.
 	LogBehind
-	// NeedsSnapshot: it takes no entries until it has the leader's snapshot.
+	// NeedsSnapshot: the voter accepts no entries until it has received the leader's snapshot.
 	NeedsSnapshot
 	DiskFull
 	DiskStalled
-	// ActorStalled: its raft actor gets no turn.
+	// ActorStalled: the voter's raft actor has stopped handling its messages.
 	ActorStalled
 	// Absent: the voter has stopped, does not answer, or answers with a different incarnation than
 	// the group expects.
@@ -39,8 +39,8 @@ func (f Fault) Stores() bool { return f <= MachineStalled }
 // Applies reports whether a voter with this fault also applies new commands in time.
 func (f Fault) Applies() bool { return f <= Distant }
 
-// FaultOf returns the fault of a member in the status view. own is the member's own status, which
-// is more recent than a leader's knowledge, or nil.
+// FaultOf returns the fault of member m, which is listed in the status view. own is the member's
+// own status, which is more recent than a leader's knowledge, or nil.
 func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Fault {
 	isSilent := own == nil
 	if view.Role == raftpb.Status_LEADER {
@@ -82,16 +82,16 @@ func OwnFault(own *raftpb.Status) Fault {
 // progress. That is no fault yet, but the earliest sign of one.
 func IsMachineLate(own *raftpb.Status) bool { return own.MachineStalledMs >= 1000 }
 
-// isCatchingUp reports whether a member lacks committed entries, and knows that it is behind. A new
-// leader has not timed its lag yet.
+// isCatchingUp reports whether a member lacks committed entries, and knows that it is behind. This
+// check is needed because a new leader has not yet measured how far the member lags.
 func isCatchingUp(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) bool {
 	return view.Role == raftpb.Status_LEADER && Has(own, raftpb.Problem_CATCHING_UP) &&
 		max(m.MatchIndex, own.LastIndex) < view.CommitIndex
 }
 
 // HasLostStorage reports whether a member answers with a different incarnation than the group
-// expects. If both incarnations are known, they decide, because releases 0.2 and 0.3 keep reporting
-// the problem after it has ended.
+// expects. It compares the incarnations if both are known, and looks at the member's problems only
+// otherwise, because releases 0.2 and 0.3 keep reporting the problem after it has ended.
 func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 	if own != nil && m.Incarnation != 0 {
 		return m.Incarnation != own.Incarnation
@@ -103,12 +103,12 @@ func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 // one of these also applies them.
 type Tally struct {
 	Voters   int
-	Running  int // not absent
-	Storing  int // see [Fault.Stores]
-	Applying int // see [Fault.Applies]
-	Eligible int // apply commands, and could be elected
-	Electing int // store commands, and their votes arrive in time
-	Copies   int // see [IsCopy]
+	Running  int // voters that are not Absent
+	Storing  int // voters that store commands; see [Fault.Stores]
+	Applying int // voters that also apply them in time; see [Fault.Applies]
+	Eligible int // voters that apply commands, and could be elected
+	Electing int // voters that store commands, and whose votes arrive in time
+	Copies   int // voters known to store the leader's log; see [IsCopy]
 }
 
 // IsCopy reports whether m is a voter that is known to store the leader's log. The lack of a fault
@@ -118,9 +118,9 @@ func IsCopy(leader *raftpb.Status, m *raftpb.MemberInfo) bool {
 	return isCopy(m, FaultOf(leader, m, nil))
 }
 
-// IsUpToDate reports whether a voter or a learner stores the log of a leader, and has the last
-// change of the members. A leader notices a loss late, but a member that was lost before that
-// change lacks its entry.
+// IsUpToDate reports whether a voter or a learner stores the leader's log, including the last
+// membership change. The second condition matters because a leader notices a loss late: a member
+// that was lost before that change may show no fault, but lacks the entry.
 func IsUpToDate(leader *raftpb.Status, m *raftpb.MemberInfo) bool {
 	return FaultOf(leader, m, nil).Stores() && m.MatchIndex >= leader.MembersIndex
 }
