@@ -26,7 +26,8 @@ type Registry struct {
 type Member struct {
 	Group string
 	ID    node.ID
-	// Stamp is the white space with which the codec ends the group's commands, or "".
+	// Stamp is the suffix of white space that the codec appends to the group's commands (see
+	// codec.Stamp), or "".
 	Stamp string
 	// Owner is the *member.Member of the layer above, or nil for a member of raft.Spawn.
 	Owner any
@@ -73,7 +74,8 @@ func (r *Registry) Set(m *Member, s State, holds bool) (hasChanged bool) {
 	return r.set(m, s, holds)
 }
 
-// BeginErasure keeps the name of a member's group in use until end is called.
+// BeginErasure records that a member's data is being deleted. The name of its group counts as in
+// use until end is called.
 func (r *Registry) BeginErasure(m *Member) (end func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
