@@ -19,7 +19,7 @@ func New(code raftpb.Code, outcome raftpb.Outcome, format string, args ...any) *
 	return &raftpb.Rejected{Code: code, Outcome: outcome, Detail: detail}
 }
 
-// ForNow returns the rejection of a request that can succeed soon.
+// ForNow returns a rejection with RetryAfterMs set, for a request that may succeed soon.
 func ForNow(code raftpb.Code, outcome raftpb.Outcome, format string, args ...any) *raftpb.Rejected {
 	rejected := New(code, outcome, format, args...)
 	rejected.RetryAfterMs = RetryAfterMs
@@ -49,7 +49,7 @@ func Stopped(outcome raftpb.Outcome) *raftpb.Rejected {
 	return New(raftpb.Code_STOPPED, outcome, "the member has stopped; ask another one")
 }
 
-// Outvoted returns the rejection by a member whose state a majority contradicts.
+// Outvoted returns the rejection by a member whose state differs from the state of a majority.
 func Outvoted(outcome raftpb.Outcome) *raftpb.Rejected {
 	return ForNow(raftpb.Code_NOT_LEADER, outcome,
 		"this member has another state than a majority of the voters; ask another member")
