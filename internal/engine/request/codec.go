@@ -46,8 +46,9 @@ func (c *Request) replyMessage(r Reply) any {
 	}
 }
 
-// Decode decodes a request. It returns nil if there is nothing to do. system is that of the
-// member, and may be nil if sender is nil.
+// Decode converts a message to a request. It returns neither a request nor a rejection for a
+// [Forward] that was already handled. system is the member's actor system, and may be nil if sender
+// is nil.
 func Decode(
 	system *actor.ActorSystem, message any, sender *actor.PID,
 ) (*Request, *raftpb.Rejected) {
@@ -72,7 +73,7 @@ func Decode(
 	return c, nil
 }
 
-// decode decodes the message.
+// decode sets the fields of c from a protobuf request, or returns a rejection if it is invalid.
 func (c *Request) decode(message any) *raftpb.Rejected {
 	switch m := message.(type) {
 	case *raftpb.Propose:

@@ -11,8 +11,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// Copy copies a request with payload: an actor may reuse its buffer after it has sent the
-// request. The envelope and the copy are one allocation.
+// Copy returns a deep copy of a protobuf request, because an actor may reuse the message or its
+// buffer after sending it. It returns any other message unchanged. The envelope and the copy are
+// one allocation.
 func Copy(system *actor.ActorSystem, posted any) any {
 	message := actor.UnwrapEnvelopeMessage(posted)
 	if _, isOfClient := message.(*Request); isOfClient || IsNil(message) {

@@ -13,8 +13,8 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Forward is a request that a follower has received and its leader executes. In the leader's
-// system, it is the request that the transport delivers.
+// A Forward is a request that a follower has received and its leader executes. The transport
+// delivers it to the leader's mailbox.
 type Forward struct {
 	// These fields are set if a follower in this process has made the Forward.
 	followerRequest *Request
@@ -155,7 +155,8 @@ func (f *Forward) TooLarge() {
 			"split it, or raise the limit there"))
 }
 
-// reject rejects the request, unless it was claimed before. It reports whether it has done so.
+// reject rejects the request, unless it has already been executed or rejected. It reports whether
+// it has done so.
 func (f *Forward) reject(rejected *raftpb.Rejected) bool {
 	if !f.claimed.CompareAndSwap(false, true) {
 		return false
@@ -164,8 +165,8 @@ func (f *Forward) reject(rejected *raftpb.Rejected) bool {
 	return true
 }
 
-// claim returns the leader's request, or nil if the request was claimed before, or is answered
-// already.
+// claim marks the Forward as handled, and decodes the request for the leader. It returns nil if the
+// Forward was handled before, or if the follower's request is already answered.
 func (f *Forward) claim() (*Request, *raftpb.Rejected) {
 	if !f.claimed.CompareAndSwap(false, true) ||
 		f.followerRequest != nil && f.followerRequest.Answered.Load() {
@@ -185,7 +186,7 @@ func (f *Forward) OnReply(c *Request, r Reply) {
 		f.reply(encodeForwardedResult(c, &r))
 		return
 	}
-	// A PID without an address has no meaning in another system.
+	// The PID of an actor system without remoting has no meaning in a different system.
 	if r.Rejected.GetLeaderPid().GetAddress() == process.LocalAddress {
 		r.Rejected = proto.Clone(r.Rejected).(*raftpb.Rejected)
 		r.Rejected.LeaderPid = nil

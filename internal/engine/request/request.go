@@ -26,7 +26,7 @@ const (
 	Change
 	Transfer
 	Snapshot
-	StopCheck // a dry run of a roll call, which no client sends and no member forwards
+	StopCheck // asks whether a member can safely stop; never forwarded
 )
 
 // A Request is a request to a member. It gets one reply. The raft actor, which checks its deadline,
@@ -52,7 +52,7 @@ type Request struct {
 
 	// ForwardedTo is the leader to which this member has forwarded the request, or zero.
 	ForwardedTo node.ID
-	// usage counts the request, until it is released.
+	// usage is the Usage whose limits the request counts towards, or nil after Release.
 	usage atomic.Pointer[Usage]
 	// member contains the counters of the member that has admitted the request, or is nil. Admitted
 	// is the time of the admission. It is set only if there are metrics, or if this is the first
@@ -64,7 +64,8 @@ type Request struct {
 	// in flight.
 
 	Answered atomic.Bool
-	// Ticket numbers an actor's command among those that the member has sent to a leader.
+	// Ticket is the sequence number of an actor's command among the commands that the member has sent
+	// to a leader. The member uses it to keep their order in a retry.
 	Ticket uint32
 	// Version is the version that the command needs, if HasVersion is true. Initially, it is the
 	// sender's own version.
@@ -95,8 +96,9 @@ type Request struct {
 	// replaced as the leader. Owned by the raft actor.
 	IsStranded bool
 
-	// Index must be applied before the applier replies. For a command, it is the index of its
-	// entry, and Term is the entry's term. Set by the raft actor, and with IsFenced by the sender.
+	// Index must be applied before the applier replies. For a command, Index and Term identify its
+	// entry. The raft actor sets both, except that the sender of a command with IsFenced sets Term in
+	// advance.
 	Index node.Index
 	Term  node.Term
 }
@@ -116,13 +118,14 @@ type Responder interface {
 
 // A Repeater is a [Responder] that can send its command again: a client in this actor system.
 type Repeater interface {
-	// OnStranded is called at most once, by the raft actor. It must not block.
+	// OnStranded reports that the member has appended the command, but has then stalled and been
+	// replaced as the leader. It is called at most once, by the raft actor, and must not block.
 	OnStranded(c *Request)
 }
 
-// ReportStranded reports to a [Repeater], once, that its command is stranded. The raft actor calls
-// it. It does not reject the request, because that would discard the result that the member may
-// still deliver.
+// ReportStranded reports to a [Repeater], once, that its command waits at a stalled member that no
+// longer leads. The raft actor calls it. It does not reject the request, because that would discard
+// the result that the member may still deliver.
 func (c *Request) ReportStranded() {
 	if repeater, ok := c.Responder.(Repeater); ok && !c.IsStranded {
 		c.IsStranded = true
@@ -155,9 +158,10 @@ type Reply struct {
 	Rejected *raftpb.Rejected
 	// SessionBytesMax is the group's limit on stored results, for an opened session.
 	SessionBytesMax uint64
-	// DetailBytes is the length of the detail at the end of a command's result.
+	// DetailBytes is the length of the detail: an optional suffix of a command's result, which earlier
+	// releases do not know (see hooks.Machine.SplitResult).
 	DetailBytes uint8
-	// Lack is the result of a StopCheck.
+	// Lack is the result of a StopCheck: what the group would lack if the member stopped.
 	Lack raftpb.StopChecked_Lack
 }
 
@@ -218,7 +222,7 @@ func (c *Request) sendReply(system *actor.ActorSystem, r Reply) {
 // the sender gets a rejection instead.
 func (c *Request) sendAsync(system *actor.ActorSystem, r Reply, headers map[string]string) {
 	reply := async.WithHeaders(c.replyMessage(r), headers)
-	if len(r.Result) > async.RemotingFrameBytesMax/2 { // smaller ones fit with any headers
+	if len(r.Result) > async.RemotingFrameBytesMax/2 { // a smaller result fits, whatever the headers
 		sender, tag, outcome := c.Sender, c.tag, c.LostOutcome()
 		reply = &async.Tracked{Message: reply, OnTooLarge: func(reason string, _ bool) {
 			rejected := reject.New(raftpb.Code_TOO_LARGE, outcome, "the result is too large: %s",
@@ -235,7 +239,8 @@ func (c *Request) Reject(system *actor.ActorSystem, rejected *raftpb.Rejected) {
 }
 
 // IsIdempotent reports whether it is safe to send the request again when its outcome is unknown. A
-// command of a session is applied once, and an unused session is evicted.
+// command in a session is applied only once, and a session that was opened twice is eventually
+// evicted.
 func (c *Request) IsIdempotent() bool {
 	return c.Kind == OpenSession || c.Kind == Change ||
 		c.Kind == Propose && len(c.Payload) > 0 && c.Payload[0] == session.KindSessionCommand
@@ -272,7 +277,7 @@ func (c *Request) IsForLeader() bool {
 // TimeoutMax limits the timeout of a request.
 const TimeoutMax = 24 * time.Hour
 
-// LostOutcome is the outcome of a request without a reply.
+// LostOutcome returns the outcome to report if the request was sent, but its reply is lost.
 func (c *Request) LostOutcome() raftpb.Outcome {
 	if c.IsWrite() {
 		return raftpb.Outcome_UNKNOWN
@@ -280,5 +285,5 @@ func (c *Request) LostOutcome() raftpb.Outcome {
 	return raftpb.Outcome_NOT_APPLIED
 }
 
-// BytesMin is the size of a request in addition to its payload.
+// BytesMin is the size that a request counts towards the limits in addition to its payload.
 const BytesMin = 64

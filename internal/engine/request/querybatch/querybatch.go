@@ -1,13 +1,14 @@
-// Package querybatch encodes several queries of a value as one payload, and their answers as one
-// reply. The transport and the raft actor know the format, so that they authorize and count each
-// query.
+// Package querybatch encodes several queries to a raftactor.Value as one payload, and their answers
+// as one reply. The transport and the raft actor know the format, so that they authorize and count
+// each query.
 //
 // A batch is its tag, a byte with the number of parts, and each part after its length as a uvarint.
 package querybatch
 
 import "encoding/binary"
 
-// tag begins a batch. It is a kind of request to a value that releases up to 0.5 do not know.
+// tag is the prefix of a batch. A raftactor.Value reads it as a kind of request, which releases up
+// to 0.5 do not know.
 const tag = "\x00value\x00\x01b"
 
 // PartsMax limits the parts of a batch.
