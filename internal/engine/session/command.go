@@ -8,9 +8,9 @@ import (
 
 // Kinds of commands: the first byte of an encoded command. Numbers are unsigned varints.
 const (
-	KindCommand        byte = iota // command
+	KindCommand        byte = iota // followed by the command
 	KindSessionCommand             // session, sequence, sequence - lowest, command
-	KindOpenSession                // session, most sessions, most bytes of results | byEntry
+	KindOpenSession                // session, SessionsMax, BytesMax | byEntry
 )
 
 const (

@@ -14,10 +14,11 @@
 //
 // A command of an evicted session has no effect. But results are not in the log, and the next
 // release of a program may compute larger or smaller ones. If their size evicted sessions, a replay
-// would lose acknowledged commands, or apply rejected attempts. So only entries evict: when the
-// results in the leader's own table exceed the limit, the leader appends an opening entry with a
-// lower limit on the number of sessions (eviction.go). No client uses the session of that entry,
-// and the next opening raises the limit again. All releases apply such an entry alike.
+// would lose acknowledged commands, or apply rejected attempts. So sessions are evicted only by
+// opening entries, which open a session and contain the limits for all sessions. When the results
+// in the leader's own table exceed the limit, the leader appends an opening entry with a lower
+// limit on the number of sessions (eviction.go). No client uses the session of that entry, and the
+// next opening raises the limit again. All releases apply this entry alike.
 //
 // Up to release 0.5, the size of results did evict sessions. The last opening entry determines
 // which rule applies, so old logs keep their effect, and a leader of 0.5 brings its rule back for

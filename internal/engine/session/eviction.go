@@ -2,9 +2,9 @@ package session
 
 import "math"
 
-// byEntry is a flag bit in the byte limit of an opening entry. It means that only entries evict
-// sessions, and the size of results does not. Releases up to 0.5 never set it, and read it as a
-// limit that is never reached.
+// byEntry is a flag bit in the byte limit of an entry that opens a session. It means that sessions
+// are evicted only by these entries, and never directly by the size of their results. Releases up
+// to 0.5 never set it, and read it as a limit that is never reached.
 const byEntry = 1 << 63
 
 // BytesMaxDefault is the default limit on the results of all sessions.
@@ -13,11 +13,12 @@ const BytesMaxDefault = 64 << 20
 // BytesMax returns the limit on the results of all sessions.
 func (t *Table) BytesMax() uint64 { return t.bytesMax &^ byEntry }
 
-// Eviction reports whether the leader should append an opening entry of its own, and returns the
-// limit on sessions for that entry. The limit has room for the most recently used sessions whose
-// results fit, and for the session that the entry opens.
+// Eviction reports whether sessions must be evicted. The leader then appends an entry that opens a
+// session, with sessionsMax as its limit on the number of sessions. The limit has room for the most
+// recently used sessions whose results fit, and for the session that the entry opens.
 //
-// A table that follows the rule of an earlier release needs the entry only to end that rule.
+// A table that still evicts by the size of results, as releases up to 0.5 do, needs the entry only
+// to switch to the current rule.
 func (t *Table) Eviction() (sessionsMax int, isDue bool) {
 	if t.bytesMax&byEntry == 0 {
 		return math.MaxInt, t.Len() > 0
@@ -35,7 +36,7 @@ func (t *Table) Eviction() (sessionsMax int, isDue bool) {
 		if t.DropsData {
 			own -= s.dataBytes()
 		}
-		if own > t.BytesMax() { // it may be the most recently used one when the entry is applied
+		if own > t.BytesMax() { // evict all: s may soon be the most recently used session
 			return 1, true
 		}
 		bytes -= own
@@ -44,13 +45,14 @@ func (t *Table) Eviction() (sessionsMax int, isDue bool) {
 }
 
 // shed bounds the memory of a session until the entry that evicts it is applied. It also does so
-// during the replay of a log whose original program had smaller results. It drops each result whose
-// successors alone exceed the limit.
+// during the replay of a log whose original program had smaller results. It drops a result if the
+// session's later results exceed the limit even without it.
 //
-// A member of release 0.5 keeps those results, and a leader of 0.5 lets them count again. But a
-// client acknowledges results in order. So while a dropped result counts, the session exceeds the
-// limit without it, too, and all members evict the same sessions. shed keeps at least
-// BytesMaxDefault, because that leader may use the default limit instead of a lower one.
+// Dropping results must not make members evict different sessions. A member of release 0.5 keeps
+// those results, and under a leader of 0.5 their size counts again. But a client acknowledges
+// results in order. So as long as a dropped result would count, the later results count too, and
+// the session exceeds the limit on all members. shed keeps at least BytesMaxDefault, because that
+// leader may use the default limit instead of a lower one.
 func (t *Table) shed(s *session) {
 	keptBytes := max(t.BytesMax(), BytesMaxDefault)
 	for s.shedTo = max(s.shedTo, s.firstSequence); s.dataBytes() > keptBytes; s.shedTo++ {

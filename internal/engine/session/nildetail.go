@@ -21,7 +21,8 @@ func appendLength(b []byte, r *Result) []byte {
 	return b
 }
 
-// detailOf returns the detail that the padding of a length stands for.
+// detailOf returns hooks.NilDetail if the varint of a result's length was padded, and nil
+// otherwise.
 func detailOf(padding int) []byte {
 	if padding > 0 {
 		return []byte(hooks.NilDetail)

@@ -74,7 +74,7 @@ func (s *SuppressedIndices) encode(b []byte) []byte {
 	return b
 }
 
-// canMarkIdle reports whether there is an IdleFrom, and a varint has room for its mark.
+// canMarkIdle reports whether IdleFrom is set, and its varint is short enough to be padded.
 func (s *SuppressedIndices) canMarkIdle() bool {
 	return s.IdleFrom != 0 &&
 		uvarintBytes(uint64(s.IdleFrom))+idleSuppressedPadding <= binary.MaxVarintLen64
@@ -83,7 +83,8 @@ func (s *SuppressedIndices) canMarkIdle() bool {
 func (s *SuppressedIndices) decode(r *tableReader) {
 	*s = SuppressedIndices{From: node.Index(r.next())}
 	count, last := r.next(), node.Index(0)
-	// The list ends the table, so a wrong count shows before billions of numbers are read.
+	// The list is the last part of the table, so count must match the remaining bytes. That detects a
+	// corrupted count before billions of numbers are read.
 	r.require(count <= uint64(r.left) && uint64(r.left)/binary.MaxVarintLen64 <= count)
 	for ; count > 0 && r.err == nil; count-- {
 		step, padding := r.nextPadded()

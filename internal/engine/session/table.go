@@ -19,9 +19,10 @@ type Table struct {
 	sessionsMax, bytesMax, bytes uint64
 	// dataBytes is the part of bytes that the Data of results takes.
 	dataBytes uint64
-	// DropsData is set for members that do not always know the size of earlier results when they
-	// check the next command. The Data of results then evicts no session, so that all members evict
-	// the same sessions. Instead, the table drops Data when its size alone exceeds the limit.
+	// DropsData is set if the member does not always know the size of earlier results when it checks
+	// the next command, because its state machine is durable or applies batches. The Data of results
+	// then evicts no session, so that all members evict the same sessions. Instead, the table drops
+	// Data when its size alone exceeds the limit.
 	DropsData bool
 	// Suppressed are the commands that were not applied.
 	Suppressed SuppressedIndices
@@ -36,7 +37,7 @@ type session struct {
 	results []Result
 	first   int
 	bytes   uint64
-	// shedTo is a sequence below which no result has Data.
+	// shedTo is the sequence from which shed continues to drop results. No earlier result has Data.
 	shedTo uint64
 }
 
@@ -84,7 +85,8 @@ func (t *Table) Len() int { return len(t.sessions) }
 
 // Open opens a session, and applies its limits to all sessions. The limits always leave room for
 // one session. It returns the id of the session: the one in the command or, if that exists, the
-// next free one. The leader draws the id at random, so that no session of an earlier group has it.
+// next free one. The leader draws the id at random, so that it differs from the sessions of an
+// earlier group.
 func (t *Table) Open(c *Command) (id uint64) {
 	t.sessionsMax, t.bytesMax = max(c.SessionsMax, 1), max(c.BytesMax, sessionBytes)
 	id = max(c.Session, 1)
@@ -158,8 +160,8 @@ func (t *Table) setData(s *session, r *Result, data []byte) {
 	t.dataBytes += growth
 }
 
-// SetData completes a result that SetResult has stored without Data, unless it has been dropped
-// since. It needs DropsData.
+// SetData sets the Data of a result that SetResult has stored without it, unless the result has
+// been dropped since. Call it only if DropsData is set.
 func (t *Table) SetData(id *CommandID, data []byte) {
 	element := t.sessions[id.Session]
 	if element == nil {
@@ -264,7 +266,8 @@ func (t *Table) encode(b []byte) []byte {
 
 var errTable = errors.New("raft: reading a snapshot: invalid sessions")
 
-// decodeTable decodes a table. It is incomplete if the reader only checks.
+// decodeTable decodes a table. If r.keeps is false, it only validates the encoding, and the table
+// lacks its results.
 func decodeTable(r *tableReader) (*Table, error) {
 	t := &Table{sessionsMax: r.next(), bytesMax: r.next()}
 	for n := r.next(); n > 0 && r.err == nil; n-- {
@@ -282,7 +285,8 @@ func decodeTable(r *tableReader) (*Table, error) {
 func decodeSession(r *tableReader) *session {
 	s := &session{id: r.next(), firstSequence: r.next(), bytes: sessionBytes}
 	count := r.next()
-	// Decode accepts no command that would give a session more results.
+	// A session cannot have more than SequencesMax results, because Decode rejects the command that
+	// would exceed that.
 	r.require(s.firstSequence != 0 && count <= SequencesMax)
 	for ; count > 0 && r.err == nil; count-- {
 		result := Result{Index: node.Index(r.next()), Term: node.Term(r.next())}

@@ -23,7 +23,7 @@ type tableReader struct {
 	buffered *bufio.Reader
 	// left counts the bytes that are not decoded yet.
 	left int64
-	// keeps is false in a pass that only checks.
+	// keeps is false in the first pass, which only validates the table and discards the results.
 	keeps bool
 	// err is the first error.
 	err error
@@ -65,7 +65,7 @@ func (r *tableReader) nextPadded() (number uint64, padding int) {
 	return number, size - uvarintBytes(number)
 }
 
-// bytes reads length bytes. A pass that only checks skips them.
+// bytes reads length bytes. If keeps is false, it skips them and returns nil.
 func (r *tableReader) bytes(length uint64) []byte {
 	if r.require(length <= uint64(r.left)); r.err != nil {
 		return nil
@@ -86,7 +86,7 @@ func (r *tableReader) bytes(length uint64) []byte {
 func (r *tableReader) skip(length int64) {
 	r.left -= length
 	if length <= int64(r.buffered.Buffered()) {
-		_, _ = r.buffered.Discard(int(length)) // it fails only in a read
+		_, _ = r.buffered.Discard(int(length)) // cannot fail: the bytes are buffered
 	} else {
 		r.buffered.Reset(r.rest())
 	}
