@@ -30,7 +30,8 @@ import (
 )
 
 const (
-	// aloneMax is the number of concurrent calls that do not share, and so wait for no other.
+	// aloneMax is the number of concurrent calls up to which each call makes its own request, and so
+	// does not wait for any other.
 	aloneMax = 4
 	// holdMax limits the wait for the previous request, so that a slow route or a failover adds no
 	// more delay than that.
@@ -41,8 +42,9 @@ const (
 type Queue[Call, Reply any] struct {
 	// Send makes the request for some calls, on a goroutine of its own.
 	Send func(context.Context, []Call, *Explainer) Reply
-	// Start replaces Send in a queue whose calls get their own answers. It returns as soon as the
-	// member has the request. await returns when the request has ended.
+	// Start is an alternative to Send, for a queue in which each call receives its own answer instead
+	// of a common Reply. It returns as soon as the member has the request. await returns when the
+	// request has ended.
 	Start func(context.Context, []Call, *Explainer) (await func())
 	// CallsMax limits the calls of a request, unless it is zero.
 	CallsMax int
@@ -51,8 +53,8 @@ type Queue[Call, Reply any] struct {
 	callers atomic.Int64
 
 	mu sync.Mutex
-	// open is the request that further calls join, or nil. lastLeft and lastStarted are the
-	// channels left and started of the newest request. Guarded by mu.
+	// open is the request that further calls join, or nil. lastLeft and lastStarted are copies of the
+	// newest request's channels left and started. Guarded by mu.
 	open                  *request[Call, Reply]
 	lastLeft, lastStarted chan struct{}
 }
@@ -63,13 +65,14 @@ type request[Call, Reply any] struct {
 	calls    []Call
 	deadline time.Time
 
-	// waiting counts the callers. left is closed after the last one.
+	// waiting counts the callers that wait for the request. The channel left is closed when the last
+	// of them has returned.
 	waiting    atomic.Int64
 	explainer  Explainer
 	cancel     context.CancelFunc
 	done, left chan struct{}
-	// due is closed to end the wait for the previous request. started is nil unless the queue has
-	// Start.
+	// due is closed to send the request without waiting any longer for the previous one. started is
+	// closed when Queue.Start has returned, and is nil if the queue uses Send.
 	due, started chan struct{}
 	// reply is set before done is closed.
 	reply Reply
@@ -84,9 +87,9 @@ type Explainer struct {
 // rejection.
 func (e *Explainer) Set(explain func(cause error) error) { e.explain.Store(&explain) }
 
-// A requestContext is the context of a shared request. Its deadline tells a member when it can drop
-// the request. But it is done only when the last caller has left, so that this caller's error can
-// include the last rejection, too.
+// A requestContext is the context of a shared request. Its deadline informs the member when it can
+// drop the request. But the context is done only when the last caller has left, so that this
+// caller's error can include the last rejection, too.
 type requestContext struct {
 	context.Context
 	deadline time.Time
@@ -100,8 +103,8 @@ func (q *Queue[Call, Reply]) Enter(ctx context.Context) bool {
 	return q.Count() > aloneMax && ctx.Err() == nil && !tracing.IsTraced(ctx)
 }
 
-// Count is Enter for a caller that decides by itself. It returns the number of concurrent calls,
-// including this one.
+// Count counts a call until Exit, like Enter, but leaves it to the caller to decide whether to
+// share. It returns the number of concurrent calls, including this one.
 func (q *Queue[Call, Reply]) Count() int64 { return q.callers.Add(1) }
 
 // Callers returns the number of calls between Enter and Exit.
@@ -125,8 +128,8 @@ func (q *Queue[Call, Reply]) Share(
 	}
 }
 
-// ShareUntil is Share for a queue with Start, which must give each call's channel a value. It
-// returns that value, even if the request goes on.
+// ShareUntil is like Share, for a queue that uses Start. It waits for a value on done, which Start
+// must arrange to send for each call. It returns that value, even if the request is still running.
 func (q *Queue[Call, Reply]) ShareUntil(
 	ctx context.Context, call Call, done <-chan bool,
 ) (isAnswered bool, err error) {
@@ -140,9 +143,9 @@ func (q *Queue[Call, Reply]) ShareUntil(
 	}
 }
 
-// Flush returns when the member has the newest request, or when ctx is done. A call that does not
-// share could otherwise overtake earlier ones, which would then wait for it. Flush requires a queue
-// with Start.
+// Flush sends the pending shared request at once. It returns when the member has received the
+// newest request, or when ctx is done. A call that does not share could otherwise overtake earlier
+// calls, which would then wait for it. Flush requires a queue that uses Start.
 func (q *Queue[Call, Reply]) Flush(ctx context.Context) {
 	q.mu.Lock()
 	if r := q.open; r != nil {
@@ -238,7 +241,7 @@ func (q *Queue[Call, Reply]) send(
 	if earlier != nil {
 		select {
 		case <-earlier:
-			runtime.Gosched() // its last caller can join, too
+			runtime.Gosched() // let the previous request's last caller join, too
 		case <-r.due:
 		case <-time.After(holdMax):
 		}
