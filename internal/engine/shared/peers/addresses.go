@@ -91,7 +91,7 @@ func (b *AddressBook) AddressOf(id node.ID) string {
 	if !ok && b.Node.Role() == node.Leader {
 		m, _ = node.Configuration{Members: b.removed}.Member(id)
 	}
-	// Release 0.9 has stored addresses with spaces around them.
+	// Trim the address, because release 0.9 stored addresses with surrounding spaces.
 	return cmp.Or(b.moved[loggedAddress{ID: id, Address: m.Address}], strings.TrimSpace(m.Address))
 }
 
@@ -161,8 +161,9 @@ func (b *AddressBook) ConfigureLink() {
 	b.hasMoved = isMember && isUnlisted
 }
 
-// UnlistedAddress returns the address at which this member runs. It reports whether the transport
-// knows that address, and the newest configuration lists a different one, or none.
+// UnlistedAddress returns the address at which this member runs, according to the transport.
+// isUnlisted is true if the newest configuration lists a different address for the member, or none.
+// It is false if the transport does not know the address.
 func (b *AddressBook) UnlistedAddress() (address string, isUnlisted bool) {
 	if transport := b.TransportHooks.Addressed; transport != nil {
 		address = transport.Address()
