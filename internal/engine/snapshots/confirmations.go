@@ -25,7 +25,7 @@ type confirmations struct {
 type confirmation struct {
 	seq   uint64
 	index node.Index
-	// request gets the reply. If it is nil, the confirmation is the event SnapshotSaved.
+	// request is the request to answer. If it is nil, the event SnapshotSaved is published instead.
 	request *request.Request
 }
 
