@@ -1,9 +1,10 @@
 // Package stats measures a member for its status and its metrics. [Member] contains the counters,
 // and a [Meter] exports them to OpenTelemetry.
 //
-// OpenTelemetry's SDK limits the series of each instrument in a scope, and merges all further ones.
-// The program sets that limit, and this library cannot raise it. Every 200 members therefore get an
-// instrumentation scope of their own (registry.go).
+// OpenTelemetry's SDK limits the number of time series for each instrument in an instrumentation
+// scope, and merges all further series into one. The program sets that limit, and this library
+// cannot raise it. Every 200 members therefore get an instrumentation scope of their own
+// (registry.go).
 //
 // # Known gaps
 //

@@ -10,7 +10,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// An instrument is a row of the table in docs/reference/metrics.md.
+// An instrument describes one metric. docs/reference/metrics.md has a row for each.
 type instrument struct{ name, unit, description string }
 
 func (i instrument) options() (unit, description metric.InstrumentOption) {
@@ -75,7 +75,8 @@ type statusMetric struct {
 	outlastsFailure bool
 }
 
-// An observer gets a value, and the key and value of each further attribute.
+// An observer records one value of a metric. attribute lists additional attributes as alternating
+// keys and values.
 type observer func(value int64, attribute ...string)
 
 func gauge(name, unit, description string, value func(*raftpb.Status) int64) statusMetric {
@@ -87,7 +88,8 @@ func sum(name, unit, description string, read func(*raftpb.Status, observer)) st
 	return statusMetric{instrument: instrument{name, unit, description}, isSum: true, read: read}
 }
 
-// diskGauge has no value for a member without a disk: zero free bytes would raise an alarm.
+// diskGauge returns a gauge that reports no value for a member without a disk, because zero free
+// bytes would trigger an alert.
 func diskGauge(name, description string, value func(*raftpb.Status) int64) statusMetric {
 	read := func(s *raftpb.Status, o observer) {
 		if s.DiskBytes > 0 {
@@ -182,9 +184,9 @@ func readProblems(s *raftpb.Status, o observer) {
 	}
 }
 
-// readEffects reports those series of readProblems again whose problems are all effects of other
-// problems. An attribute of those series would be simpler, but would break the queries that match
-// them with others.
+// readEffects reports the metric raftactor.problem.effect: it repeats each series of readProblems
+// whose problems are all effects of other problems. An additional attribute on raftactor.problem
+// would be simpler, but would break the queries that join that metric with others.
 func readEffects(s *raftpb.Status, o observer) {
 	for _, p := range s.Problems {
 		isCauseInSeries := func(other *raftpb.Problem) bool {
@@ -197,13 +199,14 @@ func readEffects(s *raftpb.Status, o observer) {
 }
 
 func attributesOf(p *raftpb.Problem) []string {
-	if p.Kind == raftpb.Problem_DISK_FULL && p.Member != 0 { // an alert names the full one
+	if p.Kind == raftpb.Problem_DISK_FULL && p.Member != 0 { // so alerts can skip healthy members
 		return []string{"kind", p.Kind.String(), "disk", "other"}
 	}
 	return []string{"kind", p.Kind.String()}
 }
 
-// readSpareVoters counts from the leader's status alone.
+// readSpareVoters reports how many voters the group may still lose. Only the leader reports it,
+// from its own status.
 func readSpareVoters(s *raftpb.Status, o observer) {
 	if s.Role != raftpb.Status_LEADER {
 		return

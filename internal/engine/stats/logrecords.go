@@ -14,11 +14,12 @@ import (
 // LogRecordsMax is the number of log records in a [Status].
 const LogRecordsMax = 64
 
-// The attributes "leader" and "term" of the log records with these messages become the fields of
-// their events.
+// LeaderChanged and LeaderLost are the messages of the log records for a change of the leader. The
+// attributes "leader" and "term" of these records are copied to raftpb.Event.LeaderChange.
 const LeaderChanged, LeaderLost = "leader changed", "no leader is known"
 
-// LevelEvent is for a record that is Info among the member's events, and Debug in the log.
+// LevelEvent is the level of a record that appears as Info among the recent events in the status,
+// but only as Debug in the application's log.
 const LevelEvent = slog.LevelInfo - 1
 
 // A LogRecorder is a slog.Handler that keeps the latest records at LevelEvent or above, and passes
@@ -27,7 +28,7 @@ type LogRecorder struct {
 	slog.Handler
 	mu     sync.Mutex
 	latest []*raftpb.Event // guarded by mu
-	number uint64          // of the last one; guarded by mu
+	number uint64          // of the latest record; guarded by mu
 }
 
 // Enabled implements [slog.Handler].

@@ -27,8 +27,8 @@ type Meter struct {
 	metrics *metrics
 }
 
-// Failed tells a [Meter] that its member has failed. The metrics show the failure until the context
-// is done, or the member starts again.
+// Failed notifies a [Meter] that its member has failed. The metrics show the failure until Until is
+// done, or the member starts again.
 type Failed struct{ Until context.Context }
 
 // Receive starts and stops the meter with its actor.
@@ -54,7 +54,7 @@ func (m *Meter) Start() error {
 	}
 	m.metrics = made
 	m.Stats.metrics.Store(made)
-	for _, c := range made.counters[:rejections] { // so that the first event is an increase
+	for _, c := range made.counters[:rejections] { // so the first event shows as an increase
 		c.Add(context.Background(), 0, made.attributeSet)
 	}
 	return nil

@@ -17,11 +17,12 @@ import (
 // provider: then their methods do nothing. All methods are safe for concurrent use.
 type metrics struct {
 	key memberKey
-	// part is the index of the scope with the gauges. Guarded by the registry's mutex.
+	// part is the index of the instrumentation scope that contains the member's gauges (see partSize).
+	// Guarded by the registry's mutex.
 	part int
 	// status returns nil when the member has stopped. After a failure, the pointer itself is nil.
 	status atomic.Pointer[func() *raftpb.Status]
-	// member has the attributes of all measurements: group and member.
+	// member contains the attributes of all measurements: group and member.
 	member             attribute.Set
 	attributeSet       metric.MeasurementOption
 	counters           [len(counters)]metric.Int64Counter
@@ -102,7 +103,7 @@ func (m *metrics) attributes(more ...string) metric.MeasurementOption {
 	return metric.WithAttributeSet(attribute.NewSet(attributes...))
 }
 
-// failedStatus stands for any member that has failed.
+// failedStatus is the status from which the metrics of a failed member are read.
 var failedStatus = &raftpb.Status{Problems: []*raftpb.Problem{{Kind: raftpb.Problem_STOPPED}}}
 
 func (m *metrics) unregister() {

@@ -30,14 +30,16 @@ type Registry struct {
 	// Guarded by mu.
 
 	members map[memberKey]*metrics
-	// parts has an element for each scope.
+	// parts has an element for each instrumentation scope. Members are spread over several scopes,
+	// called parts: see partSize.
 	parts []partCounts
 	// counterParts maps each member that this system has ever had to the scope with its counters.
 	counterParts map[memberKey]int
-	// system has the instruments for the whole actor system. It is nil without members.
+	// system is the registration of the instruments that measure the whole actor system. It is nil
+	// without members.
 	system metric.Registration
 
-	// clocks has each Clock of a member as a key.
+	// clocks is the set of the members' Clocks, stored as keys.
 	clocks sync.Map
 }
 
@@ -51,7 +53,8 @@ type memberKey struct {
 
 // A Clock counts the time for timeouts. It is safe for concurrent use.
 type Clock interface {
-	// Withheld returns the time that has passed without counting.
+	// Withheld returns the time that has not counted towards timeouts, because the process was
+	// suspended or short of CPU.
 	Withheld() time.Duration
 }
 
@@ -88,10 +91,11 @@ func (r *Registry) add(m *Meter) (*metrics, error) {
 
 // counterPart returns the scope for the counters and histograms of a member. The SDK keeps their
 // series after the member has stopped, and an exporter without labels for scopes fails the whole
-// scrape if one series is in two scopes. So a restarted member returns to its former scope. The
-// series into which the SDK merges the excess must be unique, too, so only the first scope takes
-// more than its share. New scopes for that excess would let the series of deleted groups grow
-// without a limit.
+// scrape if one series is in two scopes. So a restarted member returns to its former scope.
+//
+// When all scopes are full, further members go to the first scope. The SDK's overflow series must
+// be unique, too, so only one scope may overflow. Creating new scopes instead would let the series
+// of deleted groups grow without a limit.
 func (r *Registry) counterPart(key memberKey) int {
 	if part, isKnown := r.counterParts[key]; isKnown {
 		return part
@@ -106,9 +110,9 @@ func (r *Registry) counterPart(key memberKey) int {
 	return part
 }
 
-// meterOf returns the meter of a part. The scopes differ in their versions. They cannot differ in
-// their names, by which views select, and older exporters for Prometheus fail at scopes that differ
-// only in their attributes.
+// meterOf returns the meter for the instrumentation scope with the index part. The scopes differ
+// only in their versions. They cannot differ in their names, because views select by name. Nor can
+// they differ only in their attributes, because older exporters for Prometheus then fail.
 func meterOf(provider metric.MeterProvider, part int) metric.Meter {
 	if part == 0 {
 		return provider.Meter(scopeName)

@@ -8,7 +8,7 @@ import (
 )
 
 // Member contains the counters of a member. Any goroutine may update and read them, so that status
-// and metrics need no turn.
+// and metrics do not have to wait for the raft actor.
 type Member struct {
 	// IsRestoring is true until the state machine has restored the snapshot from which it starts.
 	// Cleared by the applier.
@@ -90,6 +90,6 @@ func (v *Member) Latencies() (proposals, syncs *raftpb.Latency) {
 
 var processStart = time.Now()
 
-// Now returns the time since the start of the process. Each request stores such a time, and a
-// Duration is smaller than a time.Time.
+// Now returns the time since the start of the process. Each request stores a timestamp, and a
+// Duration takes less memory than a time.Time.
 func Now() time.Duration { return time.Since(processStart) }

@@ -9,7 +9,7 @@ import (
 // textBytesMax limits a text in a status, which has up to 64 log records.
 const textBytesMax = 8 << 10
 
-// WireText returns a text as a status can carry it: valid UTF-8 of a limited size.
+// WireText converts text to a form that a status can contain: valid UTF-8 of a limited size.
 func WireText(text string) string {
 	return strings.ToValidUTF8(printable.Shorten(text, textBytesMax), "\uFFFD")
 }
