@@ -19,8 +19,9 @@ type chunk struct {
 	// copies contains a copy of the data of each command that was sent. All subscribers share it.
 	copies [][]byte
 
-	// copied caches the messages that were built last, from the command at position first on.
-	// Subscribers that have received the same number of messages share them.
+	// copied caches the messages that were built last, for the commands from position first on.
+	// Subscribers that have received the same number of messages need identical messages, and share
+	// them.
 	copied []raftpb.Applied
 	first  int
 }
@@ -104,7 +105,7 @@ type LogRequest struct{ From node.Index }
 
 // LogChunk is a part of the log for the hub. It passes through the applier, which marks duplicates.
 type LogChunk struct {
-	// From is From of the LogRequest that the chunk answers, or zero.
+	// From is copied from the LogRequest that the chunk answers, or is zero.
 	From    node.Index
 	Entries []node.Entry
 	// Suppressed are the indices of duplicates, in ascending order. The state machine has not
@@ -113,7 +114,8 @@ type LogChunk struct {
 	Versions   Versions
 	// First is the first index in the log, if it has changed.
 	First node.Index
-	// Gap is a range without commands, so a subscriber misses nothing if it was compacted.
+	// Gap is a range of the log without commands. A subscriber misses nothing if that range was
+	// compacted.
 	Gap Gap
 }
 

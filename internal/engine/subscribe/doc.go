@@ -1,5 +1,6 @@
-// Package subscribe sends applied commands to subscribers, as far as their credit goes. The [Hub]
-// asks the member for the log with a [LogRequest], and gets a [LogChunk].
+// Package subscribe sends applied commands to subscribers, with flow control: each subscriber
+// grants credit for a number of commands. The [Hub] asks the member for the log with a
+// [LogRequest], and gets a [LogChunk].
 //
 // A queue of commands for each subscriber would either grow without a limit or hold up the state
 // machine. Subscribers get their commands from the log instead, so a slow subscriber costs the

@@ -24,8 +24,8 @@ import (
 // state machine. Their requests are handled on the senders' goroutines.
 //
 // The hub reads the log one chunk at a time, for the subscription that has waited longest, and
-// sends the chunk to all subscriptions whose next index is in it. So it has one chunk in memory,
-// and each subscriber has what its credit allows.
+// sends the chunk to all subscriptions whose next index is in it. The hub thus holds only one chunk
+// in memory, and the messages that wait at a subscriber are limited by its credit.
 type Hub struct {
 	groupID        func() uint64
 	now            func() hooks.Moment
@@ -57,12 +57,13 @@ type Hub struct {
 	started   uint64 // counts subscriptions
 	open      bool   // the member runs
 	chunk     chunk  // reused
-	// exclusion is the reason why the member gets no more commands, or "".
+	// exclusion is the reason why the member may not serve subscriptions, for example because it was
+	// removed from the group, or "".
 	exclusion string
 	// results is nil unless the state machine keeps its results.
 	results hooks.Results
-	// catchUp is the argument of the last SetCatchUp. seeking lists the subscriptions that depend
-	// on it.
+	// catchUp is the argument of the last SetCatchUp. seeking lists the subscriptions that are still
+	// looking for their first command, which depends on catchUp (start.go).
 	catchUp CatchUp
 	seeking []*subscription
 }
@@ -85,7 +86,8 @@ type probeSubscribers struct{}
 
 func (probeSubscribers) IgnoreDeadLetterLogging() {}
 
-// commandsPassed reports how many bytes of a subscription the connection has taken so far.
+// commandsPassed reports how many bytes of a subscription's commands have been passed to the
+// connection so far.
 type commandsPassed struct {
 	subscription *subscription
 	bytes        uint64
@@ -98,8 +100,8 @@ const (
 	ProbeInterval = time.Minute
 	// ReplayBytesMax limits the size of a chunk.
 	ReplayBytesMax = 1 << 20
-	// ChunkMessagesMax limits the messages for one chunk. The remaining subscribers are first in
-	// the next turn.
+	// ChunkMessagesMax limits the messages that the hub sends for one chunk. The subscribers that were
+	// left out are served first from the next chunk.
 	ChunkMessagesMax = 1 << 14
 )
 
@@ -109,7 +111,7 @@ type Config struct {
 	GroupID func() uint64
 	// Now returns the current moment. It is safe for concurrent use.
 	Now func() hooks.Moment
-	// CatchUp holds until the first SetCatchUp.
+	// CatchUp is the member's initial progress, which applies until the first SetCatchUp.
 	CatchUp CatchUp
 
 	System         *actor.ActorSystem
@@ -170,8 +172,9 @@ func (h *Hub) readMore() {
 	}
 }
 
-// SetExclusion makes each subscription end once it has received all applied commands, because no
-// more will come. An empty reason lets the subscriptions continue.
+// SetExclusion records why the member may no longer serve subscriptions. Each subscription then
+// ends once it has received all applied commands, because no more will come. An empty reason lets
+// the subscriptions continue.
 func (h *Hub) SetExclusion(reason string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -179,7 +182,8 @@ func (h *Hub) SetExclusion(reason string) {
 	h.readMore()
 }
 
-// endIfExcluded ends the subscriptions that wait in vain. The caller holds mu.
+// endIfExcluded ends the subscriptions that have received all applied commands, if SetExclusion has
+// set a reason. The caller holds mu.
 func (h *Hub) endIfExcluded(applied node.Index) {
 	for e := h.ready.Front(); e != nil && h.exclusion != ""; {
 		s := e.Value.(*subscription)
@@ -189,8 +193,8 @@ func (h *Hub) endIfExcluded(applied node.Index) {
 	}
 }
 
-// stopped returns the end of a subscription that has to go on at another member. The caller holds
-// mu.
+// stopped returns the last message for a subscription that has to continue at a different member.
+// The caller holds mu.
 func (h *Hub) stopped(s *subscription) *raftpb.SubscriptionEnded {
 	end := EndOf(raftpb.SubscriptionEnded_STOPPED, s.next)
 	end.Detail = h.exclusion
@@ -205,7 +209,7 @@ func (h *Hub) remove(s *subscription) {
 	s.reply(EndOf(raftpb.SubscriptionEnded_UNSUBSCRIBED, s.next))
 	delete(h.subscriptions, h.keyOf(s.subscriber))
 	h.Count.Add(-1)
-	s.call = nil // it leaves seeking at the next SetCatchUp
+	s.call = nil // the next SetCatchUp then removes it from h.seeking
 	h.setUnready(s)
 }
 
@@ -255,8 +259,8 @@ func (h *Hub) Receive(ctx actor.Context) {
 }
 
 // removeTerminated removes a subscriber, unless a new actor of the same name has subscribed since.
-// A subscriber that has only lost its connection is told that its subscription has ended, as soon
-// as remoting reconnects. The caller holds mu.
+// A subscriber that has only lost its connection is notified that its subscription has ended, as
+// soon as remoting reconnects. The caller holds mu.
 func (h *Hub) removeTerminated(m *actor.Terminated) {
 	s := h.subscriptions[h.keyOf(m.Who)]
 	if s == nil {

@@ -14,8 +14,9 @@ import (
 )
 
 // HandleInline handles the requests of subscribers on the sender's goroutine. It returns false for
-// a GrantCredit of an unknown subscriber: if it was sent before the member started, its Subscribe
-// is in the request lane. A request must have a subscriber or a sender.
+// a GrantCredit of an unknown subscriber, so that the message goes to the mailbox: a Subscribe that
+// was sent before the member started may still be waiting there. A request must have a subscriber
+// or a sender.
 func (h *Hub) HandleInline(message any, sender *actor.PID) bool {
 	switch m := message.(type) {
 	case *raftpb.Subscribe:
@@ -34,7 +35,8 @@ func (h *Hub) HandleInline(message any, sender *actor.PID) bool {
 	return true
 }
 
-// requester returns the sender of a request if it needs a reply of its own, or nil.
+// requester returns the sender of a request if the request names a different actor as its
+// subscriber. The sender then needs a reply of its own. Otherwise requester returns nil.
 func (h *Hub) requester(subscriber, sender *actor.PID) *actor.PID {
 	if subscriber == nil || sender == nil || h.keyOf(subscriber) == h.keyOf(sender) {
 		return nil

@@ -21,21 +21,22 @@ func (h *Hub) SetResults(results hooks.Results) {
 
 // firstResult returns the first index from which the member can send results.
 func (h *Hub) firstResult() node.Index {
-	if h.results == nil || h.exclusion != "" { // an excluded member may have been outvoted
+	if h.results == nil || h.exclusion != "" { // the member's state may have diverged
 		return node.Index(h.Applied.Load()) + 1
 	}
 	_, floor := h.results.After(0)
 	return floor + 1
 }
 
-// readsResults reports whether a subscription gets its next command without the log.
+// readsResults reports whether a subscription gets its next command from the results that the state
+// machine keeps, instead of from the log.
 func (h *Hub) readsResults(s *subscription) bool {
 	return s.withResults && !s.isSeeking() && h.results != nil && h.exclusion == "" &&
 		s.next >= h.firstResult()
 }
 
-// publishResults is [subscription.publish] for a subscription with results. The state machine has
-// reached at least the index applied.
+// publishResults is [subscription.publish] for a subscription with results. applied is a lower
+// bound on the state machine's applied index.
 func (h *Hub) publishResults(
 	s *subscription, process actor.Process, applied node.Index, countMax int,
 ) (count int) {
@@ -76,9 +77,9 @@ func (s *subscription) sendResult(process actor.Process, a *hooks.Applied, group
 	s.sendApplied(process, m)
 }
 
-// skipToResults is for a subscription whose next index is before the first result. It skips the
-// entries of the chunk that are not commands, because a snapshot may end with such entries. It
-// reports whether the subscription can continue.
+// skipToResults advances a subscription whose next index is before the first available result. It
+// skips the entries of the chunk that are not commands, because a snapshot may end with such
+// entries. It reports whether the subscription can continue.
 func (h *Hub) skipToResults(s *subscription) bool {
 	k := h.chunk.search(s.next)
 	if k == len(h.chunk.commands) {
@@ -89,7 +90,8 @@ func (h *Hub) skipToResults(s *subscription) bool {
 	return h.readsResults(s)
 }
 
-// resultMissing returns the end of a subscription whose next result the member cannot send.
+// resultMissing returns the last message for a subscription whose next result the member cannot
+// send.
 func (h *Hub) resultMissing(s *subscription) *raftpb.SubscriptionEnded {
 	if h.exclusion != "" {
 		return h.stopped(s)

@@ -19,19 +19,20 @@ type CatchUp struct {
 	// Commit is the member's commit index, and Snapshot the last entry of its snapshot.
 	Commit   node.Index
 	Snapshot hooks.Position
-	// Target is a commit index of the leader. It is zero until the member knows both a commit index
-	// and the leader's time.
+	// Target is a commit index that the leader has confirmed. Later commands count as new. It is zero
+	// until the member knows both this index and the leader's time.
 	Target node.Index
 	// HasLeader reports whether the member knows a leader now.
 	HasLeader bool
-	// IsLate reports that a group with a majority would have elected a leader by now.
+	// IsLate reports that the member has been running for so long that its group would have elected a
+	// leader by now, if it had a majority.
 	IsLate bool
 	// IsDone reports that the state machine has no old commands left to apply.
 	IsDone bool
 }
 
-// SetCatchUp lets the subscriptions seek their start. It reports whether the hub needs further
-// calls.
+// SetCatchUp updates the member's progress, and advances the subscriptions that are still looking
+// for their first command. It reports whether the hub needs further calls.
 func (h *Hub) SetCatchUp(c CatchUp) (isNeeded bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -57,7 +58,7 @@ func (h *Hub) nextFromNow(applied node.Index) node.Index {
 	return max(applied, h.catchUp.Commit) + 1
 }
 
-// beginSeeking makes a new subscription seek its start.
+// beginSeeking makes a new subscription skip the commands that were proposed before this moment.
 func (h *Hub) beginSeeking(s *subscription) {
 	s.call = h.now()
 	if h.seek(s); s.isSeeking() {
@@ -65,12 +66,14 @@ func (h *Hub) beginSeeking(s *subscription) {
 	}
 }
 
-// awaitsLeader reports whether a subscription cannot tell old commands from new ones yet.
+// awaitsLeader reports whether a subscription cannot distinguish old commands from new ones yet,
+// because the member has not learned the leader's commit index and time.
 func (h *Hub) awaitsLeader(s *subscription) bool { return s.isSeeking() && h.catchUp.Target == 0 }
 
-// seek advances a subscription as far as it can without the log. SubscriptionStarted does not wait
-// long for a leader, and no requester waits long for its reply. The subscriber may then get old
-// commands, but it misses no new one.
+// seek advances a subscription towards its first command, as far as possible without reading the
+// log. If there is no leader for a long time, or a requester has long waited for its reply, seek
+// starts the subscription at its current index. The subscriber may then get old commands, but it
+// misses no new one.
 func (h *Hub) seek(s *subscription) {
 	c := &h.catchUp
 	if !h.awaitsLeader(s) && c.Snapshot.Index >= s.next && s.isOld(c.Snapshot) {
@@ -80,8 +83,9 @@ func (h *Hub) seek(s *subscription) {
 	if isFound || c.IsLate && (h.awaitsLeader(s) || s.requester != nil) {
 		h.endSeeking(s)
 	} else if !c.HasLeader && s.requester != nil {
-		// The requester may be the start of a program, which cannot wait for the other members. The
-		// subscriber goes on seeking, so its own SubscriptionStarted may have a higher index.
+		// Reply to the requester now: it may be a program that is just starting, and cannot wait for the
+		// other members. The subscription keeps skipping old commands, so the subscriber's own
+		// SubscriptionStarted may have a higher index.
 		s.reply(s.startedAfter(s.next - 1))
 	}
 }

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// CreditDefault is the credit of a Subscribe without one.
+	// CreditDefault is the number of commands that a subscriber may receive if its Subscribe sets no
+	// credit.
 	CreditDefault = 1024
 	// QueuedBytesMax limits the size of the commands that wait for the connection to a subscriber
 	// in another system. The last command may exceed it.
@@ -31,9 +32,10 @@ type subscription struct {
 	process *actor.ActorProcess
 	isLocal bool   // it lives in this system
 	order   uint64 // the order in which the subscriptions began
-	// withResults is WithResults of the Subscribe.
+	// withResults is copied from Subscribe.WithResults.
 	withResults bool
-	// ready is the element in the hub's list, or nil without credit.
+	// ready is the subscription's element in Hub.ready, or nil while it cannot receive commands, for
+	// example for lack of credit.
 	ready *list.Element
 
 	// granted limits the number of messages. grantedBytes limits their size, which the last message
@@ -41,7 +43,8 @@ type subscription struct {
 	granted, grantedBytes uint64
 	// number counts the messages, and sentBytes is their size.
 	number, sentBytes uint64
-	// passedBytes have been passed to the connection, if the subscriber is in another system.
+	// passedBytes is the part of sentBytes that has been passed to the connection, if the subscriber
+	// is in another system.
 	passedBytes uint64
 	// oversized is the last command that exceeds remoting's default size limit, or nil.
 	oversized *oversizedCommand
@@ -53,8 +56,8 @@ type subscription struct {
 	started        bool       // SubscriptionStarted was sent
 	// groupID returns Status.GroupId.
 	groupID func() uint64
-	// call is the moment of the Subscribe while the subscription seeks its start, and otherwise
-	// nil.
+	// call is the moment of the Subscribe, as long as the subscription skips the commands that were
+	// proposed before it (start.go). Otherwise it is nil.
 	call hooks.Moment
 	// requester is the sender of the Subscribe, if that is not the subscriber itself. It is nil
 	// once the sender has a reply.
@@ -118,8 +121,9 @@ func (s *subscription) start(process actor.Process) {
 	}
 }
 
-// startedAfter returns the first message. It sets even an unknown group ID: programs dereference
-// the field, and clients take an omitted ID for release 0.2.
+// startedAfter returns the SubscriptionStarted for a subscription that begins after index. It sets
+// GroupId even if the ID is unknown: programs dereference the field, and clients assume that a
+// member without it runs release 0.2.
 func (s *subscription) startedAfter(index node.Index) *raftpb.SubscriptionStarted {
 	return &raftpb.SubscriptionStarted{PreviousIndex: uint64(index), GroupId: new(s.groupID())}
 }
@@ -155,7 +159,8 @@ func (s *subscription) sendApplied(process actor.Process, m *raftpb.Applied) {
 	s.send(process, m)
 }
 
-// oversizedNow returns a command that may just have broken the connection, or nil.
+// oversizedNow returns the command above remoting's default size limit that was sent within the
+// last minute, or nil. That command may have broken the connection.
 func (s *subscription) oversizedNow() *oversizedCommand {
 	if s.oversized == nil || time.Since(s.oversized.sent) > time.Minute {
 		return nil

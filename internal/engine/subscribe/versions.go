@@ -6,8 +6,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Versions are the versions of a group, in the order of the log. The applier only appends to them,
-// so the hub can share them.
+// Versions lists the application versions that a group has had, in the order of the log. The
+// applier only appends to the list, so the hub can share it.
 type Versions []Version
 
 // A Version is the version of a group from an index on.
