@@ -14,7 +14,7 @@ type Alarm struct {
 	ticker *Ticker
 	wake   func()
 
-	// mu is taken after the ticker's.
+	// mu must be locked after Ticker.mu, if both are needed.
 	mu sync.Mutex
 	// Guarded by mu.
 
@@ -27,7 +27,8 @@ type Alarm struct {
 
 	// Guarded by ticker.mu.
 
-	// heapAt is the time by which the heap orders the alarm. heapIndex is negative outside of it.
+	// heapAt is the time by which the heap orders the alarm. heapIndex is its position in the heap, or
+	// negative if it is not in the heap.
 	heapAt    int64
 	heapIndex int
 }

@@ -11,12 +11,12 @@ import (
 )
 
 // A systemTimer serves all members and clients of an actor system. A timer for the whole process
-// would cross the bubbles of testing/synctest.
+// would be shared between the bubbles of testing/synctest, which is not allowed.
 type systemTimer struct {
 	source timer.Source
 
 	mu sync.Mutex
-	// tickers are those of the members and clients, by interval. Guarded by mu.
+	// tickers contains the ticker for each interval. Guarded by mu.
 	tickers map[time.Duration]*Ticker
 }
 
@@ -28,8 +28,8 @@ var systemTimers = persystem.NewSlot(func(system *actor.ActorSystem) *systemTime
 	return &systemTimer{source: source, tickers: map[time.Duration]*Ticker{}}
 })
 
-// Of returns the ticker of a member or a client. It is shared with the others in the system,
-// unless a test has set a timer.
+// Of returns the ticker for a member or a client. All members and clients of the system share one
+// ticker for each interval. If a test passes its own timer, Of returns a new ticker for it.
 func Of(system *actor.ActorSystem, own timer.Source, interval time.Duration) *Ticker {
 	if own != nil {
 		return New(own, interval)

@@ -7,8 +7,8 @@
 // # A shortage of CPU
 //
 // While goroutines wait long for a CPU, replies are late in all groups at once. The groups would
-// start elections, which take even more CPU. The ticks therefore slow down during such a shortage,
-// which package lag detects.
+// start elections, which take even more CPU. The ticker therefore slows down while package lag
+// detects a shortage of CPU.
 //
 // Package lag sees goroutines that wait for a CPU, but not those that wait at a lock. Members that
 // queue at a shared lock would hide the shortage, and all elections would time out. A member's turn
@@ -32,14 +32,15 @@ type Ticker struct {
 	// ticks counts the ticks that have passed, and calls counts the calls of the source that have
 	// reported them. Both are written with mu held.
 	ticks, calls atomic.Int64
-	// uncounted is ticks minus calls, in one number.
+	// uncounted is ticks minus calls. It is stored separately, so that it can be read atomically.
 	uncounted atomic.Int64
 	// suspension is the latest suspension, or nil.
 	suspension atomic.Pointer[Suspension]
 	// probes counts the calls of AllowProbe in the current tick.
 	probes atomic.Int64
-	// changed lists the alarms that were set in the current tick. It has no lock, because thousands
-	// of members would wait at that lock, where the gauge cannot see them.
+	// changed is a linked list of the alarms that were set in the current tick. It is lock-free,
+	// because thousands of members would queue at a lock. The gauge does not see goroutines that wait
+	// at a lock, so it would miss a shortage of CPU.
 	changed atomic.Pointer[Alarm]
 
 	mu sync.Mutex
@@ -49,8 +50,9 @@ type Ticker struct {
 	// alarms counts the open alarms. subscription is nil while there are none.
 	alarms       int
 	subscription *timer.Subscription
-	// gauge detects a shortage of CPU. If it is nil, all calls count. withheld counts the ticks of
-	// the calls that were skipped because of a shortage.
+	// gauge detects a shortage of CPU. If it is nil, every call from the source counts. withheld is
+	// the number of ticks that are held back during a shortage, and are added with the next call that
+	// counts.
 	gauge    *lag.Gauge
 	withheld int64
 }
@@ -73,12 +75,13 @@ func (t *Ticker) Ticks() int64 { return t.ticks.Load() }
 // of a suspension in one call.
 func (t *Ticker) Calls() int64 { return t.calls.Load() }
 
-// Withheld returns the time that has not counted as a call: the process was short of CPU, or
-// suspended. It never decreases.
+// Withheld returns the total time that has not counted towards timeouts, because the process was
+// short of CPU or suspended. It never decreases.
 func (t *Ticker) Withheld() time.Duration { return time.Duration(t.uncounted.Load()) * t.interval }
 
 // A Suspension is a time in which the process did not run, as after SIGSTOP, in a long pause of its
-// virtual machine, or while it was swapped out. Each one is a new value.
+// virtual machine, or while it was swapped out. Each suspension is a new allocation, so that
+// pointers can be compared.
 type Suspension struct{ Ticks int64 }
 
 // suspensionTicksMin is the length of the shortest suspension. A busy host misses single ticks.
@@ -88,11 +91,12 @@ const suspensionTicksMin = 4
 // suspension.
 func (t *Ticker) LastSuspension() *Suspension { return t.suspension.Load() }
 
-// probesMax limits the probes of all members in a tick.
+// probesMax limits how many members may ask other actor systems for their status in one tick.
 const probesMax = 8
 
-// AllowProbe reports whether a member may ask other systems for their status in this tick. So
-// thousands of groups without a leader take no more CPU for that than a few hundred.
+// AllowProbe reports whether a member may ask other systems for their status in this tick. With
+// this limit, thousands of groups without a leader spend no more CPU on these requests than a few
+// hundred.
 func (t *Ticker) AllowProbe() bool { return t.probes.Add(1) <= probesMax }
 
 // NewAlarm returns an alarm that is not set. wake must be quick, and must not use the alarm.
@@ -127,7 +131,7 @@ func (t *Ticker) tick(elapsed int) {
 		return
 	}
 	t.calls.Add(1)
-	now := t.ticks.Add(t.withheld) // first: an alarm that misses takeChanges sees this tick
+	now := t.ticks.Add(t.withheld) // first: a concurrent Set must see the new count
 	t.uncounted.Add(max(t.withheld-1, 0))
 	t.withheld = 0
 	t.probes.Store(0)
@@ -144,7 +148,8 @@ func (t *Ticker) addChange(a *Alarm) {
 	}
 }
 
-// takeChanges moves the changed alarms in the heap. It is called with mu held.
+// takeChanges updates the heap positions of the alarms that were set since the last call. The
+// caller holds mu.
 func (t *Ticker) takeChanges() {
 	for a := t.changed.Swap(nil); a != nil; {
 		at, next := a.takeChange()
