@@ -13,7 +13,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// System is the name of the library in the attributes of the semantic conventions.
+// System is the library's name in the attributes that OpenTelemetry's semantic conventions define.
 const System = "raftactor"
 
 // The attributes for which the semantic conventions have no name.
@@ -70,7 +70,7 @@ func TypeOf(err error) string {
 	if rejected, ok := errors.AsType[*raftpb.RejectedError](err); ok {
 		return rejected.Code.String()
 	}
-	if errors.Is(err, raftpb.ErrOverloaded) { // in the client
+	if errors.Is(err, raftpb.ErrOverloaded) { // the client itself has rejected the request
 		return raftpb.Code_OVERLOADED.String()
 	}
 	return semconv.ErrorTypeOther.Value.AsString()

@@ -17,8 +17,8 @@ func IsTraced(ctx context.Context) bool {
 	return parent.SpanContext().IsSampled() || parent.IsRecording()
 }
 
-// unsetProvider is the placeholder that package otel has until the program sets a global provider.
-// It is nil if another package has done that before.
+// unsetProvider is the placeholder that package otel returns until the program sets a global
+// provider. It is nil if a provider was already set when this package was initialized.
 var unsetProvider = func() trace.TracerProvider {
 	if p := otel.GetTracerProvider(); fmt.Sprintf("%T", p) == "*global.tracerProvider" {
 		return p
@@ -27,8 +27,8 @@ var unsetProvider = func() trace.TracerProvider {
 }()
 
 // WithMessage is [WithHeaders] for the message that an actor is handling. Without a global
-// provider, it calls no method of turn, because a caller that wants no result has never had to pass
-// a working context.
+// provider, it calls no method of turn, because callers that want no result may pass an
+// actor.Context that does not work.
 func WithMessage(ctx context.Context, turn actor.Context) context.Context {
 	if turn == nil || otel.GetTracerProvider() == unsetProvider {
 		return ctx
@@ -46,7 +46,7 @@ func WithHeaders(ctx context.Context, headers actor.ReadonlyMessageHeader) conte
 	return otel.GetTextMapPropagator().Extract(ctx, headerCarrier{headers})
 }
 
-// A headerCarrier is a carrier that is only read.
+// A headerCarrier adapts the headers of a message for a propagator. It is read-only.
 type headerCarrier struct{ actor.ReadonlyMessageHeader }
 
 var _ propagation.TextMapCarrier = headerCarrier{}

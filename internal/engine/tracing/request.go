@@ -30,12 +30,13 @@ const (
 // safe for concurrent use. The methods of nil do nothing.
 type Request struct{ span trace.Span }
 
-// requestKey is the key of the Request that a context serves. One call of a program, such as the
-// read of a large state, may take many requests. These add their events to its span.
+// requestKey is the context key of the current Request. One call of a program, such as the read of
+// a large state, may take many requests. They add their events to that call's span, instead of
+// starting spans of their own.
 type requestKey struct{}
 
 // Begin starts the span of a request, and returns the context for its work. query is the name of a
-// query, or empty. It returns nil if ctx is outside of a trace, or serves a request already.
+// query, or empty. It returns nil if ctx is outside of a trace, or already contains a Request.
 func Begin(
 	ctx context.Context, operation Operation, group, query string,
 ) (context.Context, *Request) {
@@ -55,7 +56,7 @@ func Begin(
 	return context.WithValue(ctx, requestKey{}, r), r
 }
 
-// Of returns the request that a context serves, or nil.
+// Of returns the Request that Begin has stored in ctx, or nil.
 func Of(ctx context.Context) *Request {
 	r, _ := ctx.Value(requestKey{}).(*Request)
 	return r
