@@ -10,8 +10,8 @@
 // acknowledgement shows which chunks are lost, and the transfer continues there. The more time both
 // sides have spent on the transfer, the longer they wait for an outage to end.
 //
-// The offer of a compressed snapshot contains both its plain and its stored size. The sender
-// decompresses the snapshot, unless the acknowledgement asks for the stored bytes.
+// The offer of a compressed snapshot contains both its uncompressed ("plain") and its stored size.
+// The sender decompresses the snapshot, unless the acknowledgement asks for the stored bytes.
 //
 // [Sender] and [Receiver] are actors. The raft actor delivers chunks, acknowledgements and ticks to
 // them through a [Transfer], which limits the waiting messages.

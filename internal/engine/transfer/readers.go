@@ -40,7 +40,8 @@ type PartRequest struct {
 	Index node.Index
 	// With zero Bytes, the part is as large as possible.
 	Offset, Bytes int64
-	// AcceptsCompressed asks for the stored form, in place of the plain one.
+	// AcceptsCompressed asks for the data as it is stored, which may be compressed, instead of the
+	// uncompressed data.
 	AcceptsCompressed bool
 }
 
@@ -78,7 +79,7 @@ func (r *Readers) Read(
 		form = compress.Stored(s.plain)
 	}
 	size = form.Size()
-	if offset > size && bytes > 0 { // a reader requests parts ahead
+	if offset > size && bytes > 0 { // a client reads ahead, possibly past the end
 		return s.meta, size, nil, nil
 	}
 	if offset < 0 || offset > size || bytes < 0 {

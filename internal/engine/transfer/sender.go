@@ -29,9 +29,9 @@ type Sender struct {
 	DelayTicks   int
 	TickInterval time.Duration
 
-	// reader reads the plain form, unless the receiver has asked for the compressed form, in which
-	// case isCompressed is set. compressedSize is zero if the compressed form is not offered, or no
-	// longer.
+	// reader reads the uncompressed data, or the compressed data if the receiver has asked for that,
+	// in which case isCompressed is set. compressedSize is the size that the sender offers, and is
+	// zero if the snapshot is not compressed or the receiver has declined.
 	reader         node.SnapshotReader
 	isCompressed   bool
 	compressedSize int64
@@ -46,7 +46,8 @@ type Sender struct {
 	// inflightMax is the receiver's limit. It is zero until the receiver has accepted the offer.
 	inflightMax int
 	window      stream.Window
-	// offers lists the value of sent at each offer that has no reply yet, the oldest first.
+	// offers contains, for each unanswered offer, the value that sent had when the offer was made,
+	// oldest first. An offer is an empty chunk that asks how much has arrived.
 	offers []int64
 
 	clock clock
@@ -123,25 +124,25 @@ func (s *Sender) onAck(ctx actor.Context, m *node.SnapshotAck) {
 		s.offers = nil
 		s.clock.onProgress()
 		s.chooseForm(m.WantsCompressed)
-	case m.WantsCompressed != s.isCompressed: // it has restarted with other options
+	case m.WantsCompressed != s.isCompressed: // the peer has restarted with other options
 		s.end(ctx, errForgotten)
 		return
 	case m.Received > s.acked && m.Received <= s.reader.Size():
 		s.onProgress(m.Received)
-	case len(s.offers) == 0 || m.Received > 0 && m.Received != s.acked: // it is outdated
+	case len(s.offers) == 0 || m.Received > 0 && m.Received != s.acked: // a stale reply
 	case m.Received < s.acked:
 		s.end(ctx, errForgotten)
 		return
 	case s.offers[0] == s.acked:
 		s.offers = s.offers[1:]
-	default: // an offer has arrived without the chunks before it
+	default: // an offer has arrived, but earlier chunks have not: resend them
 		s.sent, s.isComplete, s.inflights, s.offers = s.acked, false, nil, nil
 	}
 	s.sendChunks(ctx)
 }
 
-// chooseForm selects the plain or the compressed form, according to the receiver's reply to the
-// offer.
+// chooseForm selects the uncompressed or the compressed data, according to the receiver's reply to
+// the offer.
 func (s *Sender) chooseForm(wantsCompressed bool) {
 	if !wantsCompressed || s.compressedSize == 0 {
 		s.compressedSize = 0

@@ -16,8 +16,8 @@ import (
 const (
 	// ChunkBytes limits the size of a chunk.
 	ChunkBytes = stream.PartBytesMax
-	// InflightMax limits the chunks that are not acknowledged. A receiver of release 0.4 or an
-	// earlier one drops chunks when many wait, so its limit is olderInflightMax.
+	// InflightMax limits the chunks that are not acknowledged. A receiver of release 0.4 or earlier
+	// drops chunks when many wait, so olderInflightMax applies to it instead.
 	InflightMax, olderInflightMax = stream.WindowBytesMax / ChunkBytes, 8
 	// WaitingMax limits the messages that wait for a sender or a receiver whose storage hangs.
 	WaitingMax = 2 * InflightMax
@@ -42,9 +42,9 @@ var (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// firstChecksum returns the checksum of no data. It depends on the form, so that a receiver never
-// stores a form that it has not asked for: a chunk may reach a process that has just restarted with
-// other options, or with an older release.
+// firstChecksum returns the initial value of the checksum. It differs for compressed and
+// uncompressed data, so that a receiver never stores a form that it has not asked for: a chunk may
+// reach a process that has just restarted with different options, or with an older release.
 func firstChecksum(isCompressed bool) uint32 {
 	if isCompressed {
 		return 1
@@ -52,7 +52,7 @@ func firstChecksum(isCompressed bool) uint32 {
 	return 0
 }
 
-// openPlain opens a snapshot in its plain form.
+// openPlain opens a snapshot, and decompresses it if necessary.
 func openPlain(storage node.Storage, meta node.SnapshotMeta) (node.SnapshotReader, error) {
 	stored, err := storage.OpenSnapshot(meta)
 	if err != nil {
@@ -74,7 +74,7 @@ type Transfer struct {
 	IsIncoming bool
 	// Size is the size of the snapshot, and Bytes is how much of it the receiver has written.
 	Size, Bytes atomic.Int64
-	// Address is the address of a sender's peer, which may move during an outage.
+	// Address is the receiver's address in an outgoing transfer. It may change during an outage.
 	Address atomic.Pointer[string]
 	// PID is the sender or the receiver.
 	PID *actor.PID

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// FirstPartBytes is the size of a stream's first part. That is the reply to an ordinary
+	// FirstPartBytes is the size of a stream's first part. The first part is the reply to an ordinary
 	// request, which a client repeats when it is late.
 	FirstPartBytes   = 64 << 10
 	firstWindowBytes = partsPerWindow * FirstPartBytes
@@ -28,7 +28,7 @@ const (
 	probeInterval = 2 * time.Second
 	// retryPause is the time before a rejected request is repeated.
 	retryPause = 100 * time.Millisecond
-	// IdleMax is the time without progress after which both sides give a stream up.
+	// IdleMax is the time without progress after which both sides abandon a stream.
 	IdleMax = time.Minute
 )
 
@@ -38,7 +38,7 @@ var errIdle = fmt.Errorf("%w: no progress for %v", raftpb.ErrNotApplied, IdleMax
 type Config struct {
 	System *actor.ActorSystem
 	Member *actor.PID
-	// Closed ends the stream with ErrClosed.
+	// Closed is a channel that ends the stream with ErrClosed when it is closed.
 	Closed <-chan struct{}
 	// First is the first part.
 	First []byte
@@ -49,7 +49,8 @@ type Config struct {
 	// at least as long as it has already been reading, since starting over would cost that time.
 	OutageMin time.Duration
 
-	// Encode returns the message for a request. Decode gets each reply that is no rejection.
+	// Encode returns the message for a request. Decode converts each reply, other than a rejection, to
+	// a part.
 	Encode func(Request) proto.Message
 	Decode func(reply any) (Part, error)
 	// End is sent to the member when the stream ends, unless it is nil.
@@ -82,7 +83,8 @@ type Reader struct {
 	inflightMax     int
 	window          Window
 	lastID          uint32
-	// firstProbeID is the first probe since the last progress, or zero.
+	// firstProbeID is the request ID of the first probe since the last progress, or zero. A probe is a
+	// small request whose reply shows that earlier replies are lost.
 	firstProbeID uint32
 
 	startedAt, progressAt time.Time
@@ -96,7 +98,7 @@ type inflight struct {
 	id        uint32
 	startedAt time.Time
 	isSent    bool
-	// reply is nil until the final one has arrived.
+	// reply is the part or the final rejection. It is nil until one of them has arrived.
 	reply any
 }
 
@@ -122,7 +124,7 @@ func NewReader(ctx context.Context, cfg Config) *Reader {
 		cancel(nil)
 		r.idle.Stop()
 		remove()
-		if cfg.End != nil { // without a sender, it overtakes the requests that wait in the link
+		if cfg.End != nil { // it has no sender, so it overtakes the queued requests
 			async.Post(cfg.System, cfg.Member, cfg.End)
 		}
 	})
@@ -212,7 +214,7 @@ func (r *Reader) send(id uint32, message proto.Message) {
 
 // wait handles one reply, or the end of a pause.
 func (r *Reader) wait() error {
-	if len(r.inbox) > 0 && r.ctx.Err() == nil { // a slow caller is not a silent member
+	if len(r.inbox) > 0 && r.ctx.Err() == nil { // queued replies first: only the caller was slow
 		return r.onReply(<-r.inbox)
 	}
 	until := r.probeAt

@@ -12,18 +12,18 @@ const (
 	// A part is late if it takes longer than lateRoundTrips times the shortest round trip, plus
 	// some slack. That leaves TCP time for its retransmissions.
 	lateRoundTrips = 4
-	// A window below smallWindowBytes costs little memory. It has more slack, so that it does not
-	// give way to all other traffic.
+	// A window below smallWindowBytes costs little memory. Its parts may therefore be later
+	// (smallWindowSlack) before it shrinks, so that other traffic does not starve the stream.
 	smallWindowBytes             = 2 << 20
 	smallWindowSlack, largeSlack = time.Second, 200 * time.Millisecond
 )
 
 // A Window limits the bytes of a stream that have not reached their consumer. It doubles in each
-// round trip until parts begin to wait: for the link, or for the consumer. So it is several times
-// as large as the route needs, and a slow stream takes little memory.
+// round trip until parts begin to wait for the link or for the consumer. It thus settles at a few
+// times the bytes that the route needs in flight, and a slow stream takes little memory.
 type Window struct {
 	bytes int64
-	// shortest is the lowest time that a part has taken, if hasArrived.
+	// shortest is the lowest time that a part has taken. It is valid if hasArrived is true.
 	shortest   time.Duration
 	hasArrived bool
 }
@@ -37,7 +37,8 @@ func (w *Window) Bytes() int64 { return w.bytes }
 // PartBytes returns the size of the next part.
 func (w *Window) PartBytes() int64 { return min(w.bytes/partsPerWindow, PartBytesMax) }
 
-// OnConsumed records the time that a part has taken, from its start to its consumer.
+// OnConsumed adjusts the window after a part has reached its consumer. took is the time since the
+// part was requested or sent.
 func (w *Window) OnConsumed(bytes int64, took time.Duration) {
 	if !w.hasArrived || took < w.shortest {
 		w.shortest, w.hasArrived = took, true
