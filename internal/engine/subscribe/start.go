@@ -71,9 +71,9 @@ func (h *Hub) beginSeeking(s *subscription) {
 func (h *Hub) awaitsLeader(s *subscription) bool { return s.isSeeking() && h.catchUp.Target == 0 }
 
 // seek advances a subscription towards its first command, as far as possible without reading the
-// log. If there is no leader for a long time, or a requester has long waited for its reply, seek
-// starts the subscription at its current index. The subscriber may then get old commands, but it
-// misses no new one.
+// log. Once CatchUp.IsLate is set, seek starts the subscription at its current index if the member
+// still lacks CatchUp.Target, or if a requester waits for its reply. The subscriber may then get
+// old commands, but it misses no new one.
 func (h *Hub) seek(s *subscription) {
 	c := &h.catchUp
 	if !h.awaitsLeader(s) && c.Snapshot.Index >= s.next && s.isOld(c.Snapshot) {
