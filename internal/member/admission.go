@@ -13,7 +13,8 @@ import (
 // errJoining is the error of an attempt that the caller should retry.
 var errJoining = errors.New("the member is still looking for its leader, joining or leaving")
 
-// admission keeps a member's requests to join from undoing its removal.
+// admission serializes a member's requests to join and to leave, so that a late request to join
+// cannot undo the member's removal.
 type admission struct {
 	// turn is a lock that is held while the member asks to join, or tries to remove itself.
 	turn chan struct{}
@@ -21,8 +22,9 @@ type admission struct {
 	// the member's own log shows that the addition is committed. Until then, only the leader knows
 	// the outcome.
 	asked atomic.Pointer[raft.Status]
-	// isOver is true once the group has added the member since its start, or the member has removed
-	// itself. If the member is missing from the group after that, it was removed on purpose.
+	// isOver is true once the member must send no more requests to join: the group has added it since
+	// its start, or it has removed itself. If the member is missing from the group after that, it was
+	// removed on purpose.
 	isOver atomic.Bool
 	// isRemoved is true if the member has learned of its removal after isOver was set.
 	isRemoved atomic.Bool
@@ -55,7 +57,8 @@ func (a *admission) request(ctx context.Context, c *client.Client, own, leader *
 	})
 }
 
-// isAheadOf reports whether the member's own status may not reflect its request to join yet.
+// isAheadOf reports whether the member has sent a request to join whose outcome its own status may
+// not show yet.
 func (a *admission) isAheadOf(own *raft.Status) bool {
 	switch {
 	case a.asked.Load() == nil:

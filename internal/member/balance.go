@@ -16,11 +16,11 @@ import (
 
 const (
 	// balanceDelay is how long the leaders must stay unchanged before transfers begin. This lets a
-	// start or a failover finish first, and one comparison covers the changes of many groups.
+	// start or a failover finish first, and lets one round cover the changes of many groups.
 	// balanceDelayMax limits the wait if the leaders keep changing.
 	balanceDelay, balanceDelayMax = time.Second, 30 * time.Second
-	// balancePause is the time between two batches of transfers. It lets the members' placements
-	// catch up with the last batch.
+	// balancePause is the time between two batches of transfers. It gives the members time to learn of
+	// the new leaders from the last batch.
 	balancePause = 50 * time.Millisecond
 	// transfersMax limits the transfers of a process that run at the same time.
 	transfersMax = 32
@@ -82,7 +82,7 @@ func (b *balancer) run() {
 	switch {
 	case tried > 0:
 		b.timer.Reset(balancePause)
-	case b.hasChanged, isDeferred: // no event shows that another process was upgraded
+	case b.hasChanged, isDeferred: // poll, because no event reports an upgrade
 		b.waitingSince = time.Now()
 		b.timer.Reset(jitteredDelay())
 	default:
@@ -130,12 +130,14 @@ func leadersOf(members []*Member) []*Member {
 	})
 }
 
-// mayReplace reports whether the member may ask the leader in p for its leadership.
+// mayReplace reports whether the member may ask the current leader, which p describes, to transfer
+// the leadership to it.
 func (m *Member) mayReplace(p *placement) bool {
 	return p != nil && p.leader != "" && p.mayLead && m.refusedTerm.Load() != p.term
 }
 
-// A comparison counts the leaders of this process and another, in the groups in which both vote.
+// A comparison counts how many groups this process leads, and how many one other process leads,
+// among the groups in which both vote.
 type comparison struct {
 	// ours and theirs count the groups that this process and the other process lead.
 	ours, theirs int

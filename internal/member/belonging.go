@@ -12,9 +12,9 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// exclusionDelay is how long streams continue after the member is excluded from its group. If the
-// member was removed because the group is being deleted, or because it is leaving, the streams can
-// then end with that more precise cause.
+// exclusionDelay is how long streams of applied commands continue after the member has been removed
+// from its group, or the group has been superseded. If the member was removed because the group is
+// being deleted, or because it is leaving, the streams can then end with that more precise cause.
 const exclusionDelay = time.Second
 
 // belonging tracks the period during which a member belongs to its group. The zero value is ready
@@ -29,7 +29,8 @@ type belonging struct {
 	// period is the context that Belonging returns. It is created on first use, and end cancels it.
 	period context.Context
 	end    context.CancelCauseFunc
-	// exclusion ends the period after a delay. It is nil while the member belongs to the group.
+	// exclusion is the timer that cancels period after exclusionDelay. It is nil unless that delay
+	// applies.
 	exclusion *time.Timer
 	// hasEnded is true if an exclusion has canceled period.
 	hasEnded bool
@@ -78,7 +79,8 @@ func (m *Member) setExclusion(p *raft.Problem) {
 		})
 		return
 	}
-	// The state is in doubt, so local reads must end at once. Spawn may not have returned the PID.
+	// The member's state may be wrong, so local reads must end at once. Build the PID here, because
+	// Spawn may not have returned it yet.
 	self := actor.NewPID(async.Address(m.system), raft.Name(m.Name(), m.id))
 	cause := &raft.UnhealthyError{Member: self, Problems: problems}
 	if p.Kind == raft.Problem_DIVERGED {

@@ -17,16 +17,18 @@ import (
 )
 
 const (
-	// strangersMax limits the number of strangers that a member tracks.
+	// strangersMax limits how many senders from groups that it has not chosen a member tracks.
 	strangersMax = 64
-	// strangerAge is how long a stranger is remembered after its last message.
+	// strangerAge is how long the member remembers a sender from a group that it has not chosen, after
+	// the sender's last message.
 	strangerAge = 15 * time.Second
 )
 
 // A choice decides which group a member follows until it has a group id. An empty node follows any
-// leader, and a namesake of its group may still have a member with this ID at this address. So the
-// member chooses the group that answers at its contacts, and only that group's messages reach the
-// node. The sender of any other message is a stranger, whose status [options.classify] examines.
+// leader, and a different group with the same name may still list a member with this ID at this
+// address. So the member chooses the group that answers at its contacts (Join and Founders), and
+// only that group's messages reach the node. The sender of any other message is a stranger, whose
+// status [options.classify] examines.
 //
 // It is safe for concurrent use.
 type choice struct {
@@ -42,10 +44,11 @@ type choice struct {
 
 	// chosen is the id of the chosen group, in the form of Status.GroupId, or zero.
 	chosen uint64
-	// hasAnswered is true if a group has answered at a contact since the start.
+	// hasAnswered is true if a member of some group has answered at an address in Join or Founders
+	// since this member's start.
 	hasAnswered bool
-	// waiting lists the contacts that were seen waiting for a group. Entries are never removed, so
-	// a lost reply changes no decision.
+	// waiting lists the members at the addresses in Join and Founders that were seen running without a
+	// group. Entries are never removed, so a lost reply changes no decision.
 	waiting map[raft.ID]bool
 	// sameFounding is the id of a group that was founded with the member's Founders, or zero.
 	sameFounding uint64
@@ -74,7 +77,7 @@ func newChoice(m *Member, cfg Config) *choice {
 // screen implements [keeper.Keeper.Screen].
 func (c *choice) screen(a keeper.Arrival) keeper.Admission {
 	if len(c.options.contacts) == 0 {
-		return keeper.Admit // the options name no group
+		return keeper.Admit // no Join or Founders, so any group is accepted
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -115,8 +118,8 @@ func admitIf(isAdmitted bool) keeper.Admission {
 	return keeper.Drop
 }
 
-// recordStranger records a message from a stranger, and starts the examination unless it is
-// running. It returns what to do with the message. The caller holds mu.
+// recordStranger records a message from a group that the member has not chosen, and starts examine
+// unless it is running. It returns what to do with the message. The caller holds mu.
 func (c *choice) recordStranger(address string, group uint64) keeper.Admission {
 	s := c.strangers[address]
 	if s == nil && len(c.strangers) == strangersMax {
@@ -148,22 +151,24 @@ func (c *choice) sourceID() uint64 {
 	return raftstatus.PublicGroupID(c.source)
 }
 
-// delaysFounding reports whether the member may belong to the group of a stranger.
+// delaysFounding reports whether the member must not bootstrap a group yet, because an existing
+// group has contacted it and may turn out to be its own.
 func (c *choice) delaysFounding() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.hasOpenStranger()
 }
 
-// mayHaveGroup reports whether the member has chosen a group, or may belong to a stranger's group.
+// mayHaveGroup reports whether the member has chosen a group, or has been contacted by a group that
+// may turn out to be its own.
 func (c *choice) mayHaveGroup() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.chosen != 0 || c.hasOpenStranger()
 }
 
-// hasOpenStranger reports whether any stranger is not yet known to be from a namesake. The caller
-// holds mu.
+// hasOpenStranger reports whether any sender in strangers may still turn out to belong to the
+// member's group. The caller holds mu.
 func (c *choice) hasOpenStranger() bool {
 	for _, s := range c.strangers {
 		if s.standing != foreign {
@@ -185,7 +190,8 @@ func (c *choice) choose(answers ...*raft.Status) (chosen uint64, isAnswered bool
 	return c.chosen, len(groups) > 0
 }
 
-// examine classifies the strangers repeatedly, until none is left or the member has a group.
+// examine repeatedly asks the senders in strangers for their status, to find out whether they
+// belong to the member's group. It returns when none is left, or the member has a group.
 func (c *choice) examine(ctx context.Context) {
 	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
 		addresses := c.remainingStrangers()
@@ -215,8 +221,8 @@ func (c *choice) remainingStrangers() []string {
 	return slices.Collect(maps.Keys(c.strangers))
 }
 
-// classify updates the standing of a stranger, and reports whether it has just been accepted. The
-// stranger's status and the contacts' statuses may be nil.
+// classify decides whether the sender at address belongs to the member's group, and reports whether
+// it has just been accepted. The sender's status and the contacts' statuses may be nil.
 func (c *choice) classify(address string, status *raft.Status, contacts []*raft.Status) bool {
 	own := c.member.ownStatus()
 	chosen, isAnswered := c.choose(contacts...)

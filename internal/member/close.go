@@ -17,7 +17,8 @@ import (
 
 var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w", raft.ErrStopped)
 
-// onStopped closes a member whose actor was stopped from outside.
+// onStopped runs when the raft actor has stopped. If something outside this package has stopped the
+// actor, it also closes the member.
 func (m *Member) onStopped() {
 	if m.Running().Err() == nil && !m.IsGone() {
 		m.End(errors.Join(errActorStopped, m.host.Close(context.Background())))
@@ -87,9 +88,9 @@ func (m *Member) answerAccepted(ctx context.Context) {
 }
 
 // awaitFollowers waits until the followers of a stopped leader know that it no longer leads, so
-// that the connections stay open until then. It waits only if followers have forwarded plain
-// commands, because they keep forwarding them until they notice. The transport declines those
-// commands, and the followers keep them for the next leader.
+// that the connections stay open until then. It waits only if followers have forwarded commands
+// without a session, which cannot be retried: the followers keep forwarding them until they notice
+// the stop. The transport declines those commands, and the followers keep them for the next leader.
 func (m *Member) awaitFollowers(ctx context.Context) {
 	if !m.hasHalted() || !m.last.HasPlainForwards || m.last.Failure != nil {
 		return
@@ -110,6 +111,6 @@ func (m *Member) awaitFollowers(ctx context.Context) {
 				break
 			}
 		}
-		_, _ = c.BriefStatus(ctx, pid) // meanwhile, the peer gets the last replies
+		_, _ = c.BriefStatus(ctx, pid) // one more round trip delivers the last replies
 	})
 }

@@ -25,8 +25,8 @@ func (cfg Config) contacts() []string {
 	return addresses
 }
 
-// trace returns the addresses at which this process can ask about the group of a stored member, as
-// a [group.Trace]. It leaves out the process's own address.
+// trace returns what this process needs to ask other processes about the group of the stored member
+// own: mainly their addresses. It leaves out the process's own address.
 func (cfg Config) trace(own persist.MemberInfo) group.Trace {
 	t := group.TraceOf(own, cfg.contacts()...)
 	t.Addresses = slices.DeleteFunc(t.Addresses, func(address string) bool {

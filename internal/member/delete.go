@@ -17,7 +17,7 @@ func (m *Member) Delete(ctx context.Context) error {
 	err, isPartial := cmp.Or(m.Err(), raft.ErrClosed), false
 	advise := func(err error) error { return err }
 	if m.phase() != phaseGone {
-		if release, ok := m.host.Hold(); ok { // the connections outlive the member
+		if release, ok := m.host.Hold(); ok { // keep the connections open after the member ends
 			d := m.StartDeletion(ctx, false, m.isBeingDeleted, release)
 			err, isPartial, advise = d.Wait(ctx), d.IsPartial(), d.Advise
 		}
@@ -48,7 +48,7 @@ func (m *Member) Delete(ctx context.Context) error {
 			return m.DeletionError(err)
 		}
 	}
-	if !isClosed(m.stopped) { // the state machine hangs; the erasure will close the host
+	if !isClosed(m.stopped) { // the state machine hangs; runErasure will close the host
 		return nil
 	}
 	return m.host.CloseAfterDeletion(ctx)

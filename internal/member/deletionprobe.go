@@ -14,13 +14,14 @@ import (
 // probePauseMin and probePauseMax bound the backoff between the checks of a [deletionProbe].
 const probePauseMin, probePauseMax = time.Second, 16 * time.Second
 
-// probeGap is the minimum time between two probes of a process. It bounds their cost when thousands
-// of groups have no leader.
+// probeGap is the minimum time between two probes that the members of one process make. It bounds
+// their cost when thousands of groups have no leader.
 const probeGap = 4 * time.Millisecond
 
-// A deletionProbe detects that a member has missed the deletion of its group. Such a member never
-// has a leader again. So while the member has no leader, even if it has failed, the probe asks the
-// other processes for a tombstone. It is safe for concurrent use.
+// A deletionProbe detects that a member has missed the deletion of its group. That member would
+// never have a leader again. So while the member has no leader, even if it has failed, the probe
+// asks the other processes for a tombstone, the record of a deletion. It is safe for concurrent
+// use.
 type deletionProbe struct {
 	member *Member
 
@@ -109,8 +110,8 @@ func (m *Member) findsTombstone(ctx context.Context, own *raft.Status) bool {
 	if asked := m.admission.asked.Load(); asked != nil && own.GroupId == 0 {
 		return m.FindsTombstone(ctx, asked.GroupId, asked.Members)
 	}
-	// Until the member knows its group id, its log may come from a predecessor of the group, and
-	// the predecessor may have been deleted.
+	// Until the member knows its group id, its log may come from an earlier group from which this one
+	// was recovered, and that earlier group may have been deleted.
 	groupID := cmp.Or(own.GroupId, m.choice.sourceID())
 	if former, isEmptied := m.host.Repair.Former(m.Name()); isEmptied && groupID == 0 {
 		return m.findsFormerTombstone(ctx, former)

@@ -8,8 +8,8 @@
 // A namesake is a different group with the same name, such as the group that a restore has
 // replaced. A namesake may still list a member with this ID at this address, and an empty node
 // follows any leader. A member without a group id therefore chooses the group that answers at its
-// contacts, which are the addresses in Join and Founders. It treats any other sender as a stranger
-// (choice.go).
+// contacts, which are the addresses in Join and Founders. A sender from any other group is called a
+// stranger, and its messages do not reach the node (choice.go).
 //
 // The link trusts the addresses in the envelopes that it sees, and would route the member's
 // requests to a stranger's address. A member without a group id therefore screens each envelope
@@ -21,19 +21,19 @@
 // (namesake.go).
 //
 // A recovered or restored member must not serve beside another group of its name, or supersede that
-// group with older data. It looks for such a rival both before and after its start (rivals.go). So
-// if two rivals start at the same time, at least one sees the other. The group from which the
-// member was recovered counts as a rival only while that group still works, and only if the member
-// would take the place of one of its members.
+// group with older data. It looks for that other group, called a rival, both before and after its
+// start (rivals.go). So if two rivals start at the same time, at least one sees the other. The
+// group from which the member was recovered counts as a rival only while that group still works,
+// and only if the member would take the place of one of its members.
 //
 // # Healing
 //
 // A corrupted store does not open, because its members may have lost votes and acknowledged
 // entries. A repair turns them into empty members with new incarnations, which their groups replace
 // like any member that has lost its data. But a corrupted log may be the best remaining copy, and
-// then a salvage needs it. An automatic repair therefore happens only if each affected group is
-// deleted, or its leader confirms a read without this process (heal.go). The store is shared, so
-// one group without a majority prevents the repair for all.
+// is then needed to recover the group. An automatic repair therefore happens only if each affected
+// group is deleted, or its leader confirms a read without this process (heal.go). The store is
+// shared, so one group without a majority prevents the repair for all.
 //
 // A program may know its groups only from the store. So the name of an emptied member, which is
 // read from the files that the repair has set aside, stays reserved until the member has rejoined
@@ -42,11 +42,11 @@
 //
 // # The end of a member
 //
-// A member is starting, running, failed, erasing or gone. One function changes its phase, and keeps
-// the registry and the contexts of the group in step with it (phase.go).
+// A member is starting, running, failed, erasing or gone. One function changes its phase, and
+// updates the registry and the group's contexts to match (phase.go).
 //
-// A lone founder whose data is gone would found a second group at its next start. A member that has
-// left its group therefore keeps a tombstone.
+// The only founder of a group would bootstrap a second group if it started again without its data.
+// A member that has left its group therefore keeps a tombstone: a small file that records the fact.
 //
 // A deleted member normally ends only when its name is free, so that the program can open a new
 // group at once. But a state machine may hang forever. The member then writes its tombstone, waits
@@ -73,7 +73,7 @@
 //   - Whether a member founds or joins: identity.go, join.go.
 //   - The start after a repair of the store: /internal/host/repaired.go.
 //   - Returning to the group, becoming a voter: step.go, vote.go.
-//   - The loop of a member's life: life.go.
+//   - The control loop of a member: life.go.
 //   - A removal during a join: admission.go.
 //   - Whether a group works, was deleted or is silent: /internal/group/fate.go, for heal.go,
 //     rivals.go and /internal/raftctl/stillworks.go.
@@ -84,8 +84,9 @@
 //
 // # Known gaps
 //
-//   - If the leader stops just as its first forwarded plain commands arrive, it does not wait for
-//     the followers, and those commands can get an unknown outcome. A drain prevents that.
+//   - If the leader stops just as the first forwarded commands without a session arrive, it does
+//     not wait for the followers, and those commands can get an unknown outcome. A drain prevents
+//     that.
 //   - If members have exchanged their addresses, the group works, but ADDRESS_CHANGED lasts, and
 //     the removal of a process fails. Starting one of them at an unused address first ends the
 //     problem.

@@ -17,8 +17,8 @@ const drainPause = 100 * time.Millisecond
 
 // Drain hands all leaderships of an actor system to voters in other processes. Until [Resume], the
 // system asks for no leaderships, and hands over any that it wins, even if Drain has returned an
-// error. The error names the groups that have no other leader when ctx ends, or that have no other
-// voter.
+// error. The error names groups that this system still leads or may lead again when ctx ends, or
+// that have no other voter.
 func Drain(ctx context.Context, system *actor.ActorSystem) error {
 	return processes.Of(system).drain(ctx)
 }

@@ -15,7 +15,7 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// unopenedMax limits the names in a report.
+// unopenedMax limits how many group names a message lists as not reopened after a repair.
 const unopenedMax = 5
 
 // CheckReopened returns an error if a repair has emptied a member that its group still needs, and
@@ -30,15 +30,16 @@ func CheckReopened(system *actor.ActorSystem) error {
 	return nil
 }
 
-// AwaitsSilentGroup reports whether a repair has emptied the member whose status is own, and its
-// group has no majority from which the member could get the data.
+// AwaitsSilentGroup reports whether a repair of the store has emptied the member whose status is
+// own, and its group has no majority from which the member could get the data.
 func AwaitsSilentGroup(system *actor.ActorSystem, own *raft.Status) bool {
 	isSilent := func(r *host.Repair) bool { return r.IsSilent(own.Group) }
 	return own.LastIndex == 0 && own.Leader == 0 &&
 		slices.ContainsFunc(host.Repairs(system), isSilent)
 }
 
-// repairProblem returns nil unless a repair has left work for the program or its operator.
+// repairProblem returns the problem REPAIRED if, after a repair of the store, the program still has
+// to reopen groups, or the operator has to delete the former files. Otherwise it returns nil.
 func (m *Member) repairProblem() *raft.Problem {
 	var detail string
 	if names := m.host.Repair.Unopened(); len(names) > 0 {
@@ -67,7 +68,8 @@ func describeUnopened(names []string) string {
 		persist.RepairedFile)
 }
 
-// findsFormerTombstone reports whether the former group of an emptied member is deleted.
+// findsFormerTombstone reports whether the group to which a member belonged before a repair emptied
+// it has been deleted.
 func (m *Member) findsFormerTombstone(ctx context.Context, former rescue.Survivor) bool {
 	trace := group.TraceOf(former.MemberInfo)
 	var others []*raft.MemberInfo

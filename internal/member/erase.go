@@ -57,13 +57,14 @@ func (m *Member) erase(cause erasureCause) *erasure {
 		return e
 	}
 	m.advance(erasureBegun, nil)
-	go m.runErasure(e, release, m.shared.registry.BeginErasure(&m.entry)) // Open waits meanwhile
+	go m.runErasure(e, release, m.shared.registry.BeginErasure(&m.entry)) // Open waits for it
 	return e
 }
 
-// runErasure ends the member only when its name is free, so that the program can open a new group
-// at once. But a state machine may hang forever, and keep the storage open. Then the tombstone is
-// enough: the data is deleted when the state machine returns, or at the next start.
+// runErasure stops the member, writes its tombstone, and deletes its data. It ends the member only
+// when the group's name is free, so that the program can open a new group at once. But a state
+// machine may hang forever, and keep the storage open. Then the tombstone is enough: the data is
+// deleted when the state machine returns, or at the next start.
 func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	m.process.Stop(m.pid)
 	<-m.halted
@@ -86,7 +87,7 @@ func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	if err == nil && canErase {
 		err = m.host.Erase(m.Name(), m.id)
 	}
-	if err != nil && !isClosed(e.ended) { // before a new member can take its place
+	if err != nil && !isClosed(e.ended) { // report it before a new member can take the name
 		m.endErasure(e, err)
 	}
 	releaseName()
@@ -104,7 +105,8 @@ func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 // member has ended, and fetch the tombstone.
 const inquiryTime = 250 * time.Millisecond
 
-// awaitInquiries delays the end of the last member of a process, because the port closes with it.
+// awaitInquiries waits for inquiryTime if the last member of a process is deleted. The port closes
+// with that member, and clients could then no longer learn of the deletion.
 func (m *Member) awaitInquiries(e *erasure) {
 	hasPort := m.host.TransportHooks.Addressed != nil
 	if e.cause == groupDeleted && hasPort && len(m.shared.running()) == 0 {
@@ -144,7 +146,7 @@ func (m *Member) closeAfterLeaving(ctx context.Context) error {
 	switch {
 	case !m.host.IsDurable(), isGone && e == nil:
 		return m.Close(ctx)
-	case !isGone: // otherwise the call is repeated, and has the same result
+	case !isGone: // if it is gone, this is a repeated call with the same result
 		e = m.erase(memberLeft)
 	}
 	return m.closeAfter(ctx, e, "Leave")

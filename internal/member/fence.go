@@ -12,7 +12,8 @@ import (
 	"example.com/raftactor/internal/engine/client"
 )
 
-// A Fence proposes commands during one leadership. It is safe for concurrent use.
+// A Fence proposes commands that can take effect only within one term in which this member leads.
+// It is safe for concurrent use.
 type Fence struct {
 	member  *Member
 	leading context.Context
@@ -67,7 +68,7 @@ func (f *Fence) reportFailure(_ raft.Result, err error) {
 }
 
 // LogFailure logs the error of a command that has no callback. The member's shutdown does not
-// report that error: every leadership may end with failed commands, and the next leader continues
+// return that error: every leadership may end with failed commands, and the next leader continues
 // from the replicated state.
 func (f *Fence) LogFailure(err error) { f.member.Client().Failures().Log(err) }
 

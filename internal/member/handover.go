@@ -18,8 +18,8 @@ import (
 
 var errNoOtherVoter = fmt.Errorf("%w: there is no other voter", raft.ErrFailedPrecondition)
 
-// An occasion is the reason for a handover. Each occasion has stricter requirements for the
-// successor than the one before.
+// An occasion is the reason for a transfer of the leadership. Each value has stricter requirements
+// for the new leader than the previous value.
 type occasion int
 
 const (
@@ -83,7 +83,8 @@ const (
 )
 
 // mayStayLeader reports whether the member leads, or has just lost its leadership and may well win
-// the election that follows. A transfer that fails may depose a leader all the same.
+// the election that follows. The second case occurs because even a failed transfer may depose the
+// leader.
 func (m *Member) mayStayLeader(ctx context.Context) bool {
 	own := m.ownStatus()
 	if own.GetLeader() == 0 && raftstatus.Member(own, uint64(m.id)).GetVoter() &&
@@ -126,7 +127,7 @@ func (m *Member) handOver(ctx context.Context, known *peers, own *raft.Status, w
 }
 
 // successors returns the voters that may take the leadership, in the order in which to try them.
-// The error explains why the list may be empty, and is set even if it is not.
+// err is always set: it is the error to report if the list is empty.
 func (m *Member) successors(
 	ctx context.Context, known *peers, own *raft.Status, why occasion,
 ) (ids []raft.ID, err error) {
@@ -143,7 +144,8 @@ func (m *Member) successors(
 		if voter.Address != "" {
 			status, failure = known.status(ctx, m, voter)
 		}
-		// A voter that has moved may answer only the leader's messages.
+		// A voter that has changed its address may be unreachable for the status request, and still
+		// answer the leader's Raft messages. So also consider the leader's view of it.
 		isFitForLeader := info.Fault != raftstatus.Absent && !info.Unfit
 		isBehind, stall := m.checkOlderSuccessor(ctx, own, voter, status, why)
 		switch {
@@ -161,7 +163,7 @@ func (m *Member) successors(
 			err = fmt.Errorf("%s is unfit to lead", voter.Address)
 		case isBehind:
 			last = append(last, voter.ID)
-		default: // the transfer shows any other failure
+		default: // the transfer itself will report any other failure
 			ids = append(ids, voter.ID)
 		}
 	}

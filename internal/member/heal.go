@@ -36,8 +36,8 @@ type Peers struct {
 	Connect func() (*host.Host, error)
 }
 
-// CheckHealing returns nil if each group that would lose data works without this process, or is
-// deleted.
+// CheckHealing implements [host.Peers]. It returns nil if each group that would lose data in a
+// repair of the store works without this process, or is deleted.
 func (p Peers) CheckHealing(loss rescue.Loss, kept []string) error {
 	release, err := p.connect()
 	if err != nil {
@@ -89,7 +89,7 @@ func (p Peers) awaitMajority(ctx context.Context, trace group.Trace) (err error)
 		if silence == nil || len(trace.Addresses) == 0 {
 			return silence
 		}
-		if err == nil || ctx.Err() == nil { // the last attempt is cut short
+		if err == nil || ctx.Err() == nil { // keep the cause, not the final timeout
 			err = silence
 		}
 	}
@@ -107,7 +107,8 @@ func remedyFor(lost rescue.Survivor) string {
 	return startOthers
 }
 
-// Fates returns the fate of each member's group. It asks each group once, without retries.
+// Fates finds out, for each member, whether its group works, was deleted, or does not answer. It
+// asks each group once, without retries.
 func (p Peers) Fates(ctx context.Context, members []rescue.Survivor) []group.Fate {
 	release, err := p.connect()
 	if err != nil {
@@ -139,7 +140,7 @@ func (p Peers) Hidden(ctx context.Context, known []string) (hidden []rescue.Surv
 	}
 	for _, address := range p.Config.trace(persist.MemberInfo{}).Addresses {
 		limited, cancel := context.WithTimeout(ctx, group.StepTimeout)
-		list, _ := group.ListAt(limited, p.System, address) // other processes may know the groups
+		list, _ := group.ListAt(limited, p.System, address) // on an error, try the next process
 		cancel()
 		names := slices.DeleteFunc(list.GetNames(), func(name string) bool { return isKnown[name] })
 		isOurs := make([]bool, len(names))
@@ -182,6 +183,6 @@ func (p Peers) connect() (release func(), err error) {
 	return func() {
 		ctx, cancel := context.WithTimeout(context.Background(), group.StatusTimeout)
 		defer cancel()
-		_ = h.Close(ctx) // it has no store
+		_ = h.Close(ctx) // only closing a store can fail
 	}, nil
 }

@@ -15,7 +15,7 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 	if cfg.Dir != "" && cfg.Join != "" {
 		m.idFile = host.IDFile(cfg.Dir, m.Name())
 	}
-	if !cfg.isFounder() && cfg.ID != 0 && stored.IsNewSuccessor() { // it has no group to join
+	if !cfg.isFounder() && cfg.ID != 0 && stored.IsNewSuccessor() { // just restored
 		return nil, m.keepID(m.id)
 	}
 	if !cfg.isFounder() {
@@ -24,9 +24,9 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 		}
 		return nil, err
 	}
-	hasNetwork := cfg.Address != "" // otherwise Spawn reports data of other founders
+	hasNetwork := cfg.Address != "" // without one, Spawn reports a mismatch of the founders
 	switch {
-	case m.host.Repair.MayHaveEmptied(m.Name()): // others may have its data
+	case m.host.Repair.MayHaveEmptied(m.Name()): // other members may have its data
 		if !stored.HasData() {
 			m.formerFiles = m.host.Repair.FormerFilesOf(m.Name())
 			m.mayBeNew = m.formerFiles == ""
@@ -34,17 +34,18 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 		return nil, nil
 	case m.hasLeftBefore() && !stored.HasData(): // the group runs without it
 		return nil, nil
-	case hasNetwork && stored.LastIndex > 0 && len(stored.Founders) == 0: // it has joined
+	case hasNetwork && stored.LastIndex > 0 && len(stored.Founders) == 0: // it joined
 		return nil, nil
 	case hasNetwork && stored.HasData() && !isSameFounding(stored.Founders, cfg.Founders):
-		return nil, nil // as after a restore
+		return nil, nil // the founders differ, as after a restore
 	case stored.HasData():
 		return cfg.Founders, nil
 	}
 	if other := m.host.OtherMember(m.Name(), m.id); other != 0 {
 		return nil, wrongDirError(cfg.Dir, other, m.id)
 	}
-	// The group may live on without any of its founders.
+	// Do not bootstrap if a group answers at the addresses in Join. The group may still exist although
+	// none of its founders has its data.
 	if cfg.Join != "" {
 		if _, isAnswered := m.choice.choose(m.groupsAtContacts()...); isAnswered {
 			return nil, nil
@@ -75,7 +76,7 @@ func (cfg Config) joinerID(successor raft.ID) (uint64, error) {
 	case successor == node.None:
 		return cfg.ID, nil
 	case isFounder && cfg.ID == 0 && containsID(host.IDFile(cfg.Dir, cfg.Name), successor):
-		return 0, nil // join reads the ID; in cfg, it would make the process a founder
+		return 0, nil // join reads the ID; setting cfg.ID would make this a founder
 	case isFounder, cfg.ID != 0 && raft.ID(cfg.ID) != successor:
 		return 0, fmt.Errorf("the data in the Dir %q was restored or recovered as member %d, and "+
 			"ID or Founders make this process another member: start the process of member %[2]d "+
@@ -96,9 +97,9 @@ func isSameFounding(stored []node.Member, given []raft.Member) bool {
 	})
 }
 
-// withholdsVote reports whether message requests a vote for a founding that this member must
-// prevent: either a repair may have set aside the group's data, or the group is to be imported. One
-// withheld vote is enough, because a founding needs the votes of all founders.
+// withholdsVote reports whether message requests a vote to bootstrap an empty group, and this
+// member must prevent that: either a repair may have set aside the group's data, or the group is to
+// be imported. One withheld vote is enough, because a bootstrap needs the votes of all founders.
 func (m *Member) withholdsVote(message node.Message) bool {
 	var last node.Index
 	switch request := message.(type) {

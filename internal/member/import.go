@@ -41,7 +41,7 @@ const (
 	// listeningTimeouts is the number of election timeouts for which an empty founder delays its
 	// consent, so that a running group has time to contact it.
 	listeningTimeouts = 4
-	// largeImportBytes is the snapshot size from which an import is followed by a garbage
+	// largeImportBytes is the snapshot size at or above which an import is followed by a garbage
 	// collection. Smaller imports skip it, because a process may import thousands of small groups.
 	largeImportBytes = 32 << 20
 )
@@ -51,15 +51,16 @@ type awaitedImport struct {
 	// importer is the founder with the lowest ID.
 	importer raft.Member
 	founders []raft.Member
-	// mayFound is false if the member would not found an empty group either.
+	// mayFound is false if the member would not bootstrap a group even without the import. isRepaired
+	// is true if, in addition, its store was repaired.
 	mayFound, isRepaired bool
 	listensUntil         time.Time
 	// isRunning is true if the importer's process has last replied that the import is running.
 	isRunning atomic.Bool
 }
 
-// importOnce imports the group's data if that is this member's job, and returns what the store then
-// has.
+// importOnce imports the group's data if this member is the founder that has to do so. It returns
+// what the store then contains.
 func (m *Member) importOnce(cfg Config, stored host.Stored, mayFound bool) (host.Stored, error) {
 	if stored.HasData() && stored.SnapshotGroup == 0 { // an import would have left a snapshot
 		return stored, errors.New("the group was bootstrapped without the Import, and lacks its " +
@@ -96,7 +97,7 @@ func newAwaitedImport(cfg Config, mayFound bool) *awaitedImport {
 		importer: slices.MinFunc(cfg.Founders, byID), founders: cfg.Founders,
 		mayFound: mayFound, isRepaired: !mayFound && host.IsRepaired(cfg.Dir),
 	}
-	if cfg.Join != "" { // the group may have members that are no founders
+	if cfg.Join != "" { // the group may have members that are not founders
 		timeout := cmp.Or(cfg.Limits.ElectionTimeout, electionTimeout)
 		a.listensUntil = time.Now().Add(listeningTimeouts * timeout)
 	}
@@ -164,7 +165,7 @@ func describeDissent(founder raft.Member, s *raft.Status) string {
 	switch {
 	case s == nil:
 		cause = "does not answer: start it, and check its address and certificate"
-	case s.LastIndex == 1: // the entry of an ordinary founding
+	case s.LastIndex == 1: // it has bootstrapped without an import
 		cause = "runs, but probably without Options.Import: set it there, and restart that founder"
 	}
 	return fmt.Sprintf("founder %d=%s %s", founder.ID, founder.Address, cause)
@@ -195,7 +196,7 @@ func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, int64
 		return host.Stored{}, 0, fmt.Errorf("the index is %d, want at most %d", index,
 			uint64(importIndexMax))
 	}
-	// An index below 2 would make the group look as if its founding had not finished.
+	// An index below 2 would make the group look as if its bootstrap had not finished.
 	index = max(index, 2)
 	data := &measuredView{view: view}
 	first := host.FirstState{
@@ -203,7 +204,7 @@ func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, int64
 	}
 	if cfg.CheckImport != nil {
 		first.Check = func(snapshot io.Reader) error {
-			release() // the Restore of a durable machine may wait for its open views
+			release() // a durable state machine's Restore may wait for its open views
 			return cfg.CheckImport(snapshot)
 		}
 	}
@@ -238,7 +239,8 @@ func (m *Member) watchImport(ctx context.Context) {
 	}
 }
 
-// importProblem returns the problem of an empty founder that knows no group, or nil.
+// importProblem returns the problem FOUNDING for a founder that has no data and waits for an
+// import, or nil.
 func (m *Member) importProblem(own *raft.Status) *raft.Problem {
 	a := m.awaited
 	if a == nil || own.LastIndex > 1 || own.Leader != 0 {
@@ -257,7 +259,8 @@ func (m *Member) importProblem(own *raft.Status) *raft.Problem {
 	return a.consent()
 }
 
-// consent returns the problem by which a founder consents to the import.
+// consent returns the problem FOUNDING by which a founder signals to the importing founder that it
+// has no data, and agrees to the import.
 func (a *awaitedImport) consent() *raft.Problem {
 	awaited := &raftpb.Problem_AwaitedImport{Running: a.isRunning.Load()}
 	for _, f := range a.founders {

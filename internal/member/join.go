@@ -22,7 +22,7 @@ import (
 const (
 	// joinTimeout limits the time in which a new member is added to the group.
 	joinTimeout = 10 * time.Second
-	// joinersMax limits the IDs that a new member tries.
+	// joinersMax limits how many IDs a joining member tries, if concurrent joiners take them first.
 	joinersMax = 32
 	// reservedIDs is the range of IDs that joining members leave to operators. Automatic IDs differ
 	// between the groups of a process, so without this range an operator could hardly find an ID
@@ -36,8 +36,8 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 	if descriptors.AreLacking(err) {
 		return 0, err
 	}
-	// A crash may leave the file empty, or with zeros. If the store does not know the ID either,
-	// the group knows it by the address.
+	// A crash may leave the file empty, or with zeros. If the store does not know the ID either, the
+	// member finds it by its address in the group's configuration.
 	isBlank := strings.Trim(string(text), "\x00") == ""
 	if isBlank && err == nil && cfg.ID == 0 {
 		if id := m.host.JoinedMember(m.Name()); id != node.None {
@@ -61,8 +61,8 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 	m.choice.choose(found)
 	switch {
 	case found.GetRole() != raft.Status_LEADER && id != 0 && len(cfg.Founders) > 0:
-		return id, m.keepID(id) // processes start in any order, and the loop joins later
-	case err != nil && hasData: // a founder that now starts with Join, before the others
+		return id, m.keepID(id) // processes start in any order; life.run joins later
+	case err != nil && hasData: // a former founder, started with Join before the others
 		return id, nil
 	case err != nil && len(cfg.Founders) > 0:
 		return 0, fmt.Errorf("the address %s is not in Founders, so this process is joining at "+
@@ -86,8 +86,9 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 	return id, m.keepID(id)
 }
 
-// keepID records that the member has its ID, so that a restart does not undo a removal. The member
-// finds its log by this file, so the file is durable before the log begins.
+// keepID writes the member's ID to its ID file, so that a restart does not join again and undo a
+// removal. The member finds its log by this ID, so the file must be durable before the log is
+// created.
 func (m *Member) keepID(id raft.ID) error {
 	if m.idFile == "" || containsID(m.idFile, id) {
 		return nil
@@ -107,7 +108,7 @@ func (m *Member) findGroup(ctx context.Context, cfg Config) (*raft.Status, error
 	defer outsider.Disconnect()
 	status, err := outsider.Status(ctx)
 	if errors.Is(err, raft.ErrStopped) && async.Sleep(ctx, group.PauseMax) == nil {
-		status, err = outsider.Status(ctx) // its member may have been starting
+		status, err = outsider.Status(ctx) // the contact's member may have been starting
 	}
 	if err != nil {
 		return nil, err

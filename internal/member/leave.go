@@ -40,7 +40,7 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 
 // removeSelf makes one attempt to remove this member.
 func (m *Member) removeSelf(ctx context.Context) error {
-	incarnation := uint64(0) // the group may still list an earlier incarnation
+	incarnation := uint64(0) // any, because the group may list an earlier one
 	own, err := m.Status(ctx)
 	switch s := (situation{own: own}); {
 	case err != nil: // the request reports the cause
@@ -51,7 +51,7 @@ func (m *Member) removeSelf(ctx context.Context) error {
 	case s.isFollowing():
 		incarnation = own.Incarnation
 	case s.isEmpty() && own.Leader == 0 && !m.admission.isOver.Load():
-		return errJoining // a request would wait for the join, and hold it up
+		return errJoining // a removal now would wait for the join, and block it
 	}
 	if err := m.Client().RemoveIncarnation(ctx, m.id, incarnation); !rafterr.IsNotAMember(err) {
 		return err
@@ -59,7 +59,8 @@ func (m *Member) removeSelf(ctx context.Context) error {
 	return nil
 }
 
-// removeJoiner asks the leader, because the member does not know whether the group has added it.
+// removeJoiner removes this member while it does not know yet whether the group has added it. It
+// therefore sends the request directly to the leader.
 func (m *Member) removeJoiner(ctx context.Context, own *raft.Status) error {
 	leader, err := m.findOwnLeader(ctx, own)
 	if err == nil {

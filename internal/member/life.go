@@ -31,17 +31,19 @@ type life struct {
 	probe    deletionProbe
 	deletion unfinishedDeletion
 
-	// woken contains a token after an event that no step has seen yet. isRunning is true while a
-	// goroutine executes run, and before start, so that no event starts that goroutine too early.
+	// woken is signaled by each event, and cleared before each step. isRunning is true while a
+	// goroutine executes run. It is also true before start, so that no event starts that goroutine too
+	// early.
 	woken     chan struct{}
 	isRunning atomic.Bool
 
-	// uninvited are the founders that the member has yet to add. Owned by run.
+	// uninvited lists the configured founders that this member still has to add to its group, for
+	// example after a recovery. Owned by run.
 	uninvited []raft.Member
 
 	hasNews, hasJoined atomic.Bool
-	// hasWithheldVote is true if the member has dropped a request to vote for a founding. See
-	// [Member.withholdsVote].
+	// hasWithheldVote is true if the member has dropped a request to vote for the bootstrap of an
+	// empty group. See [Member.withholdsVote].
 	hasWithheldVote atomic.Bool
 	// hadDisk is true if the member stores its data in memory, but a peer remembers it with a disk.
 	hadDisk atomic.Bool
@@ -51,10 +53,10 @@ type life struct {
 	votedAs atomic.Uint64
 	// failure is the error of the last step, or nil.
 	failure atomic.Pointer[error]
-	// idHolder is the different member that the leader's last status lists under this member's ID,
-	// or nil.
+	// idHolder is set if the leader's last status lists a different member, at a different address,
+	// under this member's ID. Otherwise it is nil.
 	idHolder atomic.Pointer[raft.MemberInfo]
-	// rivalry describes the second group that watchRivals sees, or is nil.
+	// rivalry describes a second group with the same name that watchRivals has found, or is nil.
 	rivalry atomic.Pointer[string]
 
 	misplaced misplacedFounders
@@ -132,11 +134,12 @@ func (l *life) onNews(from string) {
 	l.hasNews.Store(true)
 }
 
-// Problems implements [keeper.Keeper]. The problems are derived from the same situation as the
-// steps, so the member's readiness agrees with what the loop does.
+// Problems implements [keeper.Keeper]. The problems are derived from the same facts (see situation)
+// as the control loop's steps, so the member's readiness agrees with what the loop does.
 func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 	s := l.observe(own)
-	// An import needs the restart of the other founders, which AWAITING_VOTE would advise against.
+	// Do not report AWAITING_VOTE while waiting for an import. It advises against stopping other
+	// members, but the import may need the other founders to restart.
 	if problem := l.member.importProblem(own); problem != nil {
 		problems = append(problems, problem)
 	} else if s.awaitsVote() {
@@ -255,7 +258,7 @@ func (l *life) Screen(a keeper.Arrival) keeper.Admission {
 		return keeper.Drop
 	}
 	if detail := l.misplaced.check(l.member.choice.options.founders, a); detail != "" {
-		// The program's logger may block, and a keeper must not.
+		// Log on a new goroutine, because the program's logger may block, and Screen must not.
 		go l.member.Logger().Warn("the founders disagree about an address", "detail", detail)
 	}
 	return l.member.choice.screen(a)
@@ -276,7 +279,8 @@ const hasLeftDetail = "this member has left its group: stop it, add it again, or
 // staysOutside reports whether the member left its group before this start, and Join is not set.
 func (l *life) staysOutside() bool { return l.cfg.Join == "" && l.member.hasLeftBefore() }
 
-// observe records whether the member has become a voter, and returns its situation.
+// observe records whether the member has become a voter, and returns the facts from which the next
+// step is chosen.
 func (l *life) observe(own *raft.Status) situation {
 	s := situation{own: own}
 	if s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP) {
@@ -290,7 +294,7 @@ func (l *life) observe(own *raft.Status) situation {
 	return s
 }
 
-// start takes the first steps.
+// start starts the control loop, and the probe for a missed deletion of the group.
 func (l *life) start(ctx context.Context) {
 	l.probe.start()
 	context.AfterFunc(l.member.Present(), l.probe.stop)
@@ -363,8 +367,9 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 	return s.next(), l.take(ctx, s)
 }
 
-// findOwnLeader returns the leader's status. A member without a group id looks only in the chosen
-// group: a namesake may run at one of the addresses that it finds on the way.
+// findOwnLeader returns the leader's status. A member without a group id looks only in the group
+// that it has chosen to follow: a different group with the same name may run at one of the
+// addresses that it finds on the way.
 func (m *Member) findOwnLeader(ctx context.Context, own *raft.Status) (*raft.Status, error) {
 	if own.GroupId == 0 {
 		own = proto.CloneOf(own)
@@ -388,7 +393,7 @@ func (l *life) take(ctx context.Context, s situation) error {
 			return err
 		}
 	}
-	if s.leader != nil { // the member cannot forward the request
+	if s.leader != nil { // the member has no leader to forward to, so ask directly
 		client = m.NewClient(m.Peer(s.leader, s.leader.Id))
 		defer client.Close()
 	}
@@ -412,7 +417,8 @@ func (l *life) take(ctx context.Context, s situation) error {
 	}
 }
 
-// checkNotCopy returns an error if the member still runs at the address that the leader knows.
+// checkNotCopy returns an error if a different process still runs this member at the address that
+// the leader knows. This member's storage is then a copy, and must not take over.
 func (l *life) checkNotCopy(ctx context.Context, s situation) error {
 	ctx, cancel := context.WithTimeout(ctx, group.StatusTimeout)
 	defer cancel()

@@ -28,7 +28,7 @@ const (
 )
 
 // list returns one page of the groups. A program opens the listed groups, so listing a deleted
-// group would make the program found it again. A member without a leader therefore looks for a
+// group would make the program bootstrap it again. A member without a leader therefore looks for a
 // tombstone now, instead of waiting for its next probe.
 func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
 	names := a.process.registry.Names()
@@ -78,7 +78,7 @@ func (a *agent) describe(ctx context.Context, name string) *raftpb.ListedGroup {
 	}
 	all := a.process.registry
 	isGone := len(all.InGroup(name, registry.Spawned)) == 0 && listed.Failure == ""
-	if isGone || all.IsErasing(name) { // since the start of the request
+	if isGone || all.IsErasing(name) { // it has ended since the request began
 		return nil
 	}
 	return listed
@@ -92,7 +92,7 @@ func WithoutDeleted(
 	for k, name := range list.Names {
 		tombstones, id := host.Tombstones(system, name), list.Groups[k].GroupId
 		if dir != "" {
-			stored, _ := tombstone.Read(dir, name) // the start of a member reports damage
+			stored, _ := tombstone.Read(dir, name) // a damaged file is reported when a member starts
 			tombstones = append(tombstones, stored...)
 		}
 		if id == 0 && len(tombstones) > 0 { // an older release lists no group ids

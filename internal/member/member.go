@@ -21,8 +21,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A Member is a member in this process. Its Group sends the requests through its raft actor, and
-// ends when the member fails or is closed. All methods are safe for concurrent use.
+// A Member is a member in this process. The embedded Group sends its requests through the member's
+// raft actor, and ends when the member fails or is closed. All methods are safe for concurrent use.
 type Member struct {
 	*group.Group
 	system *actor.ActorSystem
@@ -45,8 +45,8 @@ type Member struct {
 	lifecycle
 	// entry lists the member in its actor system.
 	entry registry.Member
-	// doubtsDeletion is true if the member has seen a tombstone, but too few members may have one
-	// for the deletion to be complete.
+	// doubtsDeletion is true if the deletion of the group may be incomplete: the member has seen a
+	// tombstone, but too few members may have one.
 	doubtsDeletion atomic.Bool
 	// isLeaving is true while Leave requests the removal, and stays true if it succeeds. hasLeft is
 	// true once the removal has succeeded.
@@ -56,8 +56,8 @@ type Member struct {
 	// formerFiles is the directory in which a repair may have left this member's data. It is set
 	// only if the member has started without data.
 	formerFiles string
-	// mayBeNew is true if only the marker file of a repair has kept this founder from founding its
-	// group.
+	// mayBeNew is true if this founder has not bootstrapped its group only because the store is marked
+	// as repaired. The group may in fact be new.
 	mayBeNew bool
 	// awaited is nil unless this member has started as an empty founder with Config.Import.
 	awaited *awaitedImport
@@ -81,7 +81,8 @@ type Member struct {
 	hasSteppedDown atomic.Bool
 	// hasWarnedOfOlder keeps the attempts of a drain from repeating a log record.
 	hasWarnedOfOlder atomic.Bool
-	// doubtsProcess is DoubtsProcess of the last [keeper.FitnessChanged].
+	// doubtsProcess is true if the member has recently had a fault that affects its whole process. It
+	// is copied from the last [keeper.FitnessChanged].
 	doubtsProcess atomic.Bool
 }
 
@@ -98,15 +99,16 @@ func (m *Member) PID() *actor.PID {
 }
 
 // CanAskOthers reports whether the member's client fails over to other members when this member
-// cannot serve a request. That requires a log that lists the others, and that their version is not
-// older than this member's.
+// cannot serve a request. The member's log must list the other members, and their version must not
+// be older than this member's.
 func (m *Member) CanAskOthers() bool {
 	s := m.ownStatus()
 	return s.GetLastIndex() > 0 && s.GetVersion() <= s.GetGroupVersion()
 }
 
-// SetHeldAlarm reports why an alarm is held back, as a problem that keeps the operator from
-// removing a skip. An empty text ends the problem.
+// SetHeldAlarm reports that the leader holds back an alarm (a scheduled command) because the
+// command fails. detail describes the failure. It does so with the problem SKIPPING, so that the
+// operator does not remove the skip setting yet. An empty detail ends the problem.
 func (m *Member) SetHeldAlarm(detail string) {
 	if detail == "" {
 		m.heldAlarm.Store(nil)

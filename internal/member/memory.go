@@ -10,9 +10,9 @@ import (
 const (
 	// memoryInterval is the time between two measurements of the heap.
 	memoryInterval = 5 * time.Second
-	// The note appears when the heap exceeds memoryNearPercent of the limit, and disappears when it
-	// falls to memoryAmplePercent. The gap keeps a heap near the threshold from being logged
-	// repeatedly.
+	// The status note about memory appears when the heap exceeds memoryNearPercent of the limit, and
+	// disappears when it falls to memoryAmplePercent. The gap keeps a heap near the threshold from
+	// being logged repeatedly.
 	memoryNearPercent, memoryAmplePercent = 80, 70
 )
 
@@ -22,7 +22,7 @@ type memoryWatch struct {
 	process *process
 	// timer is nil while the process has no members. Guarded by the mutex of the process.
 	timer *time.Timer
-	// note is nil while the memory is ample.
+	// note is the warning for the members' statuses, or nil while there is enough memory.
 	note atomic.Pointer[string]
 }
 

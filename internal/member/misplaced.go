@@ -51,7 +51,8 @@ func (m *misplacedFounders) check(founders []raft.Member, a keeper.Arrival) stri
 	return detail
 }
 
-// notes describes the misplaced founders that still send.
+// notes returns a status note for each founder that has recently sent messages from an unexpected
+// address.
 func (m *misplacedFounders) notes() (notes []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

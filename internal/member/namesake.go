@@ -10,7 +10,7 @@ import (
 	"example.com/raftactor/internal/host"
 )
 
-// options are what the configuration of a member shows about its group.
+// options contains the parts of a member's configuration that help to identify its group.
 type options struct {
 	// contacts are the addresses in Join and Founders, and founders the members in Founders.
 	// Neither includes this member.
@@ -19,8 +19,8 @@ type options struct {
 	// startsEmpty is true if the member may start without its data while no contact answers. If
 	// only Join is set, that requires a repaired store.
 	startsEmpty bool
-	// patience is how long the member waits for its contacts to answer, before it follows a
-	// stranger that the options do not confirm.
+	// patience is how long the member waits for its contacts to answer, before it follows a group that
+	// has contacted it, but that the options do not confirm.
 	patience time.Duration
 }
 
@@ -40,38 +40,40 @@ func optionsOf(cfg Config) options {
 	}
 }
 
-// A standing is what a member knows about the group of a stranger.
+// A standing is a member's verdict on a group that has contacted it: whether that is its own group.
 type standing int
 
 const (
 	undecided standing = iota
-	// accepted: it is the member's group.
+	// accepted means that it is the member's group.
 	accepted
-	// foreign: it is a namesake.
+	// foreign means that it is a different group with the same name.
 	foreign
-	// ambiguous: it may be either, and an operator has to decide.
+	// ambiguous means that it may be either, and an operator has to decide.
 	ambiguous
 )
 
-// evidence contains the facts that decide a stranger's standing while no group answers at the
-// contacts.
+// evidence contains the facts that decide whether a stranger, the sender of an unexpected message,
+// belongs to the member's group. It is used while no group answers at the addresses in Join and
+// Founders.
 type evidence struct {
 	own *raft.Status
 	// stranger is the stranger's status, or nil if it has not answered.
 	stranger *raft.Status
 	// waiting lists the IDs of the contacts that were seen waiting for a group.
 	waiting map[raft.ID]bool
-	// hasSameFounding: the stranger's group was founded with the member's Founders.
+	// hasSameFounding is true if the stranger's group was bootstrapped with the member's Founders.
 	hasSameFounding bool
-	// hasAnswered: a group has answered at a contact earlier.
+	// hasAnswered is true if a group has answered earlier at an address in Join or Founders.
 	hasAnswered bool
 	// waited is the time since the stranger's first message.
 	waited time.Duration
 }
 
-// classify returns the standing of a stranger. The contacts may be down, and then the stranger must
-// not take the place of their group. But they may also have left the group for good, and then only
-// a stranger can bring back a member that has lost its data. The first of these rules applies:
+// classify decides whether a stranger, the sender of an unexpected message, belongs to the member's
+// group. The member's contacts (Join and Founders) may be down, and then the stranger must not take
+// the place of their group. But they may also have left the group for good, and then only a
+// stranger can bring back a member that has lost its data. The first of these rules applies:
 //
 //   - The stranger's group is foreign if it does not list the member. It is also foreign if it
 //     lists a founder's ID at a different address, unless it was founded with the member's
@@ -81,7 +83,7 @@ type evidence struct {
 //     foreign if it lists an earlier incarnation of the member, and the member has only Join and no
 //     repaired store.
 //   - It is ambiguous if it lacks a founder that does not seem to have left it.
-//   - Otherwise it is accepted when no contact has answered for the member's patience.
+//   - Otherwise it is accepted when no contact has answered for options.patience.
 func (o options) classify(e evidence) standing {
 	listed := raftstatus.Member(e.stranger, e.own.Id)
 	switch {
@@ -118,7 +120,8 @@ func (o options) foundersElsewhere(s *raft.Status) (addresses []string) {
 	return addresses
 }
 
-// matchesFounding reports whether all other founders have these addresses, by ID.
+// matchesFounding reports whether addresses, which maps IDs to addresses, lists each of the other
+// founders at the address in this member's Founders.
 func (o options) matchesFounding(addresses map[uint64]string) bool {
 	return !slices.ContainsFunc(o.founders, func(founder raft.Member) bool {
 		return addresses[uint64(founder.ID)] != founder.Address
@@ -126,8 +129,8 @@ func (o options) matchesFounding(addresses map[uint64]string) bool {
 }
 
 // names reports whether the group in s lists all other founders or, if there are none, all
-// contacts. A partial match proves nothing: several hosts of a namesake may have moved to this
-// member's group.
+// contacts. A partial match proves nothing: several hosts of a different group with the same name
+// may have moved to this member's group.
 func (o options) names(s *raft.Status) bool {
 	if len(o.founders) > 0 {
 		return len(o.foundersOutside(s)) == 0

@@ -12,8 +12,9 @@ import (
 
 // This file contains the choice of leaders in groups that still have members of release 0.2 or 0.3.
 
-// isRelease02 reports whether a status, which may be nil, comes from a member of 0.2. Such a member
-// cannot read all snapshots of a later leader, so it should lead while it is in the group.
+// isRelease02 reports whether a status, which may be nil, comes from a member of 0.2. That release
+// cannot read all snapshots of a leader of a later release, so the member should lead while it is
+// in the group.
 func isRelease02(s *raft.Status) bool { return s != nil && s.RequiredVersion == nil }
 
 // mayHaveRelease02 reports whether any of others runs release 0.2, or has not answered in time.
@@ -27,10 +28,11 @@ func (p *peers) mayHaveRelease02(m *Member, others []raft.Member) bool {
 	return false
 }
 
-// checkOlderSuccessor asks a voter of 0.2 or 0.3 for its status, because it reports no fitness to
-// its leader. It returns an error if the voter is stalled. The voter reports a hanging state
-// machine only after seconds, so isBehind reports whether it has applied less than this leader.
-// neighbour is the status of any member in the voter's process, or nil.
+// checkOlderSuccessor checks whether a voter of release 0.2 or 0.3 can take over the leadership. It
+// asks for the voter's status, because those releases report no fitness to the leader. It returns
+// an error if the voter is stalled. The voter reports a hanging state machine only after seconds,
+// so isBehind reports whether it has applied less than this leader. neighbour is the status of any
+// member in the voter's process, or nil.
 func (m *Member) checkOlderSuccessor(
 	ctx context.Context, own *raft.Status, voter raft.Member, neighbour *raft.Status, why occasion,
 ) (isBehind bool, _ error) {
@@ -39,7 +41,7 @@ func (m *Member) checkOlderSuccessor(
 	}
 	s, err := new(peers).status(ctx, m, voter)
 	if err != nil {
-		return false, nil // the transfer shows the failure
+		return false, nil // the transfer itself will report the failure
 	}
 	if raftstatus.OwnFault(s).Applies() {
 		return s.AppliedIndex < own.AppliedIndex, nil

@@ -31,6 +31,6 @@ func (p *peers) status(ctx context.Context, m *Member, peer raft.Member) (*raft.
 	if err == nil || isSilent {
 		return status, err
 	}
-	p.answers.Delete(peer.Address) // the error concerns one group only
+	p.answers.Delete(peer.Address) // this error may not apply to other groups
 	return ask()
 }

@@ -107,7 +107,8 @@ func (m *Member) advance(c change, failure error) {
 	p, next := m.shared, m.phase().after(c, m.hasHalted())
 	m.current.Store(int32(next))
 
-	// The registry comes first: a program that sees the end of a context may look at it at once.
+	// Update the registry first: a program that sees one of the group's contexts end may read the
+	// registry at once.
 	if next == phaseGone {
 		m.isFailed = false
 	} else if !m.isFailed && failure != nil {
@@ -121,7 +122,8 @@ func (m *Member) advance(c change, failure error) {
 	if next == phaseGone {
 		m.EndPresence()
 	}
-	// After halted, the raft actor calls End itself, when it has logged the failure.
+	// The change halted needs no End here: the raft actor calls End itself, once it has logged the
+	// failure.
 	switch {
 	case c == erased && m.erasure.cause == groupDeleted:
 		m.EndAsDeleted()

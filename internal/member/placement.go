@@ -10,11 +10,12 @@ import (
 // A placement describes where a group's leader is, as far as one member knows. It is immutable.
 type placement struct {
 	term uint64
-	// isLeader: this member leads. Then voters are the addresses of the other voters.
+	// isLeader is true if this member leads. voters then lists the addresses of the other voters.
 	isLeader bool
 	voters   []string
-	// leader is the address of another process that leads, if this member votes. Then others are
-	// all members besides this one, and mayLead reports whether this one is fit to take its place.
+	// leader is the address of the leader, if that is in another process and this member votes. others
+	// then lists all members except this one, and mayLead reports whether this member is fit to
+	// replace the leader.
 	leader  string
 	others  []raft.Member
 	mayLead bool

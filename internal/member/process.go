@@ -20,7 +20,8 @@ type process struct {
 	memory    memoryWatch
 	// probeTurn is a lock that a [deletionProbe] holds during its turn.
 	probeTurn chan struct{}
-	// registry lists the members that run, have failed or are being erased as [registry.Owned].
+	// registry lists, with the state [registry.Owned], the members that run, have failed or are being
+	// erased.
 	registry *registry.Registry
 	// imports maps the name of a group to the founder that is importing its data.
 	imports sync.Map
@@ -46,7 +47,8 @@ func newProcess(system *actor.ActorSystem) *process {
 
 // open announces a member that has started. The member replaces the failed members of its group.
 // OpenLocal is an exception: its members, which have no contacts, start in the order of their IDs,
-// and must not replace each other. Such a member therefore keeps the failed members with lower IDs.
+// and must not replace each other. A member without contacts therefore does not replace failed
+// members with lower IDs.
 func (p *process) open(m *Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -70,7 +72,7 @@ func (p *process) setListed(m *Member, isListed bool) {
 	case hasChanged:
 		p.listedCount--
 	}
-	p.memory.setRunning(p.listedCount > 0 && m.IdleGate() == nil) // a simulation shares its heap
+	p.memory.setRunning(p.listedCount > 0 && m.IdleGate() == nil) // not in a simulation
 }
 
 // membersOf returns the listed members of one group, in any phase.

@@ -15,7 +15,7 @@ import (
 )
 
 // checkOtherGroups runs checkRivals and checkPredecessor concurrently, because each may wait for
-// lost hosts.
+// hosts that no longer answer.
 func (m *Member) checkOtherGroups(cfg Config, stored host.Stored) error {
 	predecessor := make(chan error)
 	go func() { predecessor <- m.checkPredecessor(cfg, stored.Predecessor) }()
@@ -53,7 +53,7 @@ const rivalRemedy = "to join that group, keep this directory, and start with ano
 
 // checkPredecessor returns an error if this member was just recovered from a group that still
 // works, and would take the place of one of its members. At an address that the old group does not
-// use, the recovery is taken for a drill, and is allowed.
+// use, the recovery is assumed to be an exercise, and is allowed.
 func (m *Member) checkPredecessor(cfg Config, old node.Configuration) error {
 	if old.Group == 0 {
 		return nil
@@ -62,7 +62,7 @@ func (m *Member) checkPredecessor(cfg Config, old node.Configuration) error {
 		MemberName: persist.MemberName{Group: m.Name(), ID: m.id}, Configuration: old,
 	})
 	isOld := func(s *raft.Status) bool { return s.GetGroupId() == trace.ID }
-	if !slices.ContainsFunc(m.statusesAt(trace.Addresses), isOld) { // lost hosts cost one wait
+	if !slices.ContainsFunc(m.statusesAt(trace.Addresses), isOld) { // wait for lost hosts only once
 		return nil
 	}
 	leader := trace.AskAfterElection(m.Running(), m.system).Leader
@@ -83,9 +83,10 @@ func describeLeader(s *raft.Status) string {
 		cmp.Or(raftstatus.AddressOf(s, s.Leader), s.Address))
 }
 
-// watchRivals reports a group that appears at the contacts of a restored or recovered member.
-// That member has only Join, so it cannot add the founders, and they do not find it. It watches
-// until one of the contacts is in its group.
+// watchRivals reports a second group with the same name that appears at the Join addresses of a
+// restored or recovered member. That member has no Founders, so it cannot add the old founders to
+// its group, and they may bootstrap a new one. watchRivals returns once a member at one of those
+// addresses has joined this member's group.
 func (l *life) watchRivals(ctx context.Context) {
 	m := l.member
 	defer l.rivalry.Store(nil)

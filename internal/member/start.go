@@ -37,8 +37,8 @@ type Config struct {
 	Logger        hclog.Logger
 	// MinVersion is passed on as MinVersion of [group.Config].
 	MinVersion func(command []byte) uint32
-	// Stamp is the white space that a value appends to its commands, or "". Authorize sees the
-	// commands without it.
+	// Stamp is the white space that a raftactor.Value appends to its commands (see codec.Stamp), or
+	// "". The transport's Authorize function sees the commands without it.
 	Stamp string
 	// Import returns the state with which a new group begins, and the index after which its first
 	// command comes. If it is nil, a new group is empty.
@@ -101,11 +101,11 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		if stored, err = m.importOnce(cfg, stored, len(founders) > 0); err != nil {
 			return err
 		}
-		if !stored.HasData() || !isSameFounding(stored.Founders, founders) { // another one imports
+		if !stored.HasData() || !isSameFounding(stored.Founders, founders) { // still no import
 			founders = nil
 		}
 	}
-	if cfg.ID == 0 && m.id != 1 { // the group or the directory had the ID
+	if cfg.ID == 0 && m.id != 1 { // the ID came from the group or the ID file
 		stored = m.host.Stored(m.Name(), m.id)
 	}
 	m.storedFounders = stored.Founders
@@ -119,10 +119,11 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		return err
 	}
 	m.pid = actor.NewPID(m.pid.Address, m.pid.Id)
-	// Keep the process itself, because a different member may take this name later.
+	// Keep the actor's process, not only its PID, because a different member may take this name later.
 	m.process, _ = m.system.ProcessRegistry.GetLocal(m.pid.Id)
 	m.Enter(m.pid)
-	// Check again: if two rivals start at the same time, at least one now finds the other.
+	// Check again: if two groups with the same name start at the same time, at least one now finds the
+	// other.
 	if err := m.checkRivals(cfg, stored); err != nil {
 		return errors.Join(err, m.Close(context.Background()))
 	}

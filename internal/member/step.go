@@ -23,29 +23,33 @@ const (
 	invite    step = "add the founders"
 )
 
-// A situation contains everything that the next step depends on.
+// A situation contains the facts from which a member's control loop chooses its next step.
 type situation struct {
 	own *raft.Status
 	// leader is the leader's status, or nil before askLeader.
 	leader *raft.Status
-	// hasNews is true if there is a sign that the group runs without this member.
+	// hasNews is true if the member has just learned that its group has a leader that it does not
+	// follow, or that the group expects a different incarnation of it.
 	hasNews bool
-	// mayJoin is true if the member has not been in the group since its start. If the group does
-	// not list it, that is therefore not an operator's removal.
+	// mayJoin is true if the member has not been in the group since its start. If the group does not
+	// list the member, no operator has removed it, so it may join.
 	mayJoin bool
 	// joinBase is the leader's MembersIndex before a request to join whose outcome is unknown, or
-	// zero. The member may have the log by now, although the next leader has dropped the addition.
-	// While the index stays the same, the member was never added, so no operator has removed it.
+	// zero. The member may have received the log, although the next leader has dropped its addition,
+	// and would then look removed. If the leader's MembersIndex still equals joinBase, the member was
+	// never added, so it may ask again.
 	joinBase uint64
-	// wantsVote: the member is not configured as a learner, and no operator has demoted it.
+	// wantsVote is true if the member should become a voter: it is not configured as a learner, and no
+	// operator has demoted it.
 	wantsVote bool
-	// mayInvite: the member knows founders, is none of them, and has started as the only member,
-	// as after a recovery. Empty founders would not find it, and found another group.
+	// mayInvite is true if the member should add the configured founders to its group. It is not one
+	// of them, and has started as the only member, as after a recovery. Founders without data would
+	// not find it, and would bootstrap a different group.
 	mayInvite bool
 }
 
-// next returns the next step. A member that follows a leader needs only its own status, and so does
-// one that waits for an election.
+// next returns the next step. A member that follows a leader, or that waits for an election,
+// decides from its own status, without asking the leader.
 func (s situation) next() step {
 	switch {
 	case raftstatus.Has(s.own, raft.Problem_SUPERSEDED):
@@ -77,7 +81,7 @@ func (s situation) nextByLeader() step {
 	switch {
 	case s.idHolder() != nil: // two processes may have the same ID
 		return rest
-	case hasLostStorage: // only one process listens at an address, so the earlier one has ended
+	case hasLostStorage: // same address, so the earlier incarnation has ended
 		return replace
 	case known.Address != s.own.Address:
 		return move
@@ -95,7 +99,8 @@ func (s situation) idHolder() *raft.MemberInfo {
 	return known
 }
 
-// self returns this incarnation of the member in its own configuration, or nil.
+// self returns the member's entry in its own configuration, or nil if the configuration does not
+// list this incarnation.
 func (s situation) self() *raft.MemberInfo {
 	if m := raftstatus.Member(s.own, s.own.Id); m != nil && raftstatus.IsIncarnation(m, s.own) {
 		return m

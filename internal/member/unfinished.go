@@ -20,11 +20,11 @@ import (
 // the same as after ordinary removals. Only this member knows that the advice to delete the group
 // is right.
 type unfinishedDeletion struct {
-	// file keeps the note across restarts, or is "".
+	// file is the path at which note is stored across restarts, or "".
 	file string
-	// note is nil without a deletion. Any goroutine reads it.
+	// note describes the deletion in progress, or is nil. Any goroutine may read it.
 	note atomic.Pointer[deletionNote]
-	// saved is the note in the file. Owned by the goroutine of the life.
+	// saved is the note that was last written to the file. Owned by the goroutine of life.run.
 	saved *deletionNote
 }
 
@@ -41,7 +41,8 @@ func (d *unfinishedDeletion) load(file string) {
 	}
 }
 
-// record does not wait, so the raft actor may call it.
+// record stores a note in memory, together with the addresses of earlier notes. It does not block,
+// so the raft actor may call it.
 func (d *unfinishedDeletion) record(note deletionNote) {
 	if earlier := d.note.Load(); earlier != nil {
 		note.Addresses = append(note.Addresses, earlier.Addresses...)

@@ -15,12 +15,14 @@ import (
 // itself if the new majority would depend on it. It waits until the lost voter is back, or has been
 // removed.
 //
-// A lone voter has no such choice, because a group can only grow from one to three by way of two.
+// A group with one voter is exempt, because it can only grow to three voters by way of two.
 //
 // Nor does a member wait under a leader of release 0.4 or earlier. In a Proto.Cluster, that leader
-// removes a lost voter only when there is a fourth, so each would wait for the other.
+// removes a lost voter only when there is a fourth voter, so the leader and the new member would
+// wait for each other.
 
-// checkVoteIsSafe returns an error if the vote of this member would make the group depend on it.
+// checkVoteIsSafe returns an error if promoting this member to a voter would make the group's
+// majority depend on it.
 func (m *Member) checkVoteIsSafe(ctx context.Context, own *raft.Status) error {
 	if voters := len(raftstatus.Voters(own)); voters == 1 || voters%2 == 0 {
 		return nil
@@ -34,7 +36,8 @@ func (m *Member) checkVoteIsSafe(ctx context.Context, own *raft.Status) error {
 	return checkVoteUnder(leader)
 }
 
-// checkVoteUnder is checkVoteIsSafe for the status of the leader of an odd number of voters.
+// checkVoteUnder is the part of checkVoteIsSafe that examines the leader's status. The group has an
+// odd number of voters.
 func checkVoteUnder(leader *raft.Status) error {
 	if leader.Release == "" { // 0.4 or earlier
 		return nil

@@ -22,7 +22,8 @@ const stopTimeout = time.Second
 // ends.
 func (m *Member) WhileLeading(props func(*Fence) *actor.Props) (stop func()) {
 	wanted, cancel := context.WithCancel(m.Running())
-	// end ends the latest leadership for the actor, so that it is over when stop returns.
+	// end cancels the context of the latest leadership. stop calls it, so that the actor's fence has
+	// ended when stop returns.
 	var end atomic.Pointer[context.CancelFunc]
 	go func() {
 		for {
@@ -69,7 +70,7 @@ type parent struct {
 // run returns when the child has ended. It stops the child when the leadership ends.
 func (p *parent) run(system *actor.ActorSystem) {
 	p.stopped = make(chan struct{})
-	strategy := actor.NewOneForOneStrategy(10, 10*time.Second, p.decide) // as the default one
+	strategy := actor.NewOneForOneStrategy(10, 10*time.Second, p.decide) // default limits
 	props := actor.PropsFromFunc(p.receive, actor.WithSupervisor(strategy))
 	pid := system.Root.SpawnPrefix(props, "raft-leading")
 	select {
@@ -86,7 +87,8 @@ func (p *parent) run(system *actor.ActorSystem) {
 	}
 }
 
-// decide restarts the child only during the leadership. Otherwise a panic in Stopping revives it.
+// decide is the supervisor's decision: it restarts the child only during the leadership. Otherwise
+// a panic in Stopping would revive the child.
 func (p *parent) decide(any) actor.Directive {
 	if p.fence.leading.Err() != nil {
 		return actor.StopDirective
