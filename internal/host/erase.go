@@ -35,7 +35,7 @@ const lastWritesTimeout = time.Minute
 // IDFile returns the file in which a member that has joined keeps its ID.
 func IDFile(dir, group string) string { return groupfile.ID(dir, group) }
 
-// DeletionFile returns the file that notes an unfinished deletion of a group, or "" without a
+// DeletionFile returns the file that records an unfinished deletion of a group, or "" without a
 // directory.
 func (h *Host) DeletionFile(group string) string {
 	if !h.IsDurable() {
@@ -64,7 +64,8 @@ func (h *Host) CheckErase() error {
 	return nil
 }
 
-// TryBury makes a trial write, and returns the error that [Host.Bury] would probably return now.
+// TryBury checks whether the deletion of a group could be recorded. It makes a trial write, and
+// returns the error that [Host.Bury] would probably return now.
 func (h *Host) TryBury(group string) error {
 	if !h.IsDurable() {
 		return nil
@@ -89,8 +90,9 @@ func (h *Host) retryWrite(write func() error) error {
 	return err
 }
 
-// Bury records durably that a member has left its group, or that its group is deleted. From then
-// on, [Host.FinishErasing] deletes the data of a deleted group, even after a crash.
+// Bury writes a tombstone, which records durably that a member has left its group, or that its
+// group is deleted. From then on, [Host.FinishErasing] deletes the data of a deleted group, even
+// after a crash.
 func (h *Host) Bury(group string, t tombstone.Tombstone) error {
 	if err := h.addTombstone(group, t); err != nil {
 		return fmt.Errorf("recording the deletion: %w", err)
@@ -106,7 +108,7 @@ func (h *Host) FinishErasing(group string) (tombstone.List, error) {
 		return list, err
 	}
 	for _, id := range h.disk().MembersOf(group) {
-		stored, unread := h.read(group, id, 0) // a member that is in use has been checked
+		stored, unread := h.read(group, id, 0) // fails if in use, but then it was checked
 		if unread == nil && list.IsDeleted(stored.Group(), stored.Incarnation) {
 			err = errors.Join(err, h.Erase(group, id))
 		}
@@ -114,7 +116,7 @@ func (h *Host) FinishErasing(group string) (tombstone.List, error) {
 	return list, err
 }
 
-// cleanedDirs are the directories in which an actor system has finished the deletions.
+// cleanedDirs lists the directories for which an actor system has already run finishDeletions.
 type cleanedDirs struct {
 	mu   locks.Mutex
 	dirs []string // guarded by mu
@@ -152,7 +154,7 @@ func (h *Host) Erase(group string, id node.ID) error {
 		if err := groupfile.RemoveID(dir, group); err != nil {
 			return err
 		}
-		_ = FailureFileOf(dir, group).Save(nil) // rarely exists, and matches no later command
+		_ = FailureFileOf(dir, group).Save(nil) // harmless if it remains
 		_ = os.Remove(h.DeletionFile(group))
 	}
 	h.Repair.Resolve(group)

@@ -14,12 +14,12 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// Peers are the other processes, which know what has become of the groups of a damaged store.
+// Peers asks the other processes what has become of the groups of a damaged store.
 type Peers interface {
 	// CheckHealing returns an error if any group may need the data that a repair would discard. The
 	// groups in kept do not lose their data.
 	CheckHealing(loss rescue.Loss, kept []string) error
-	// Fates returns the fate of each member's group.
+	// Fates finds out, for each member, whether its group works, was deleted, or does not answer.
 	Fates(context.Context, []rescue.Survivor) []group.Fate
 	// Hidden returns the members that other processes list at this process's address, except the
 	// members of the known groups.
@@ -67,7 +67,8 @@ func describeDamage(found *persist.Inspection) string {
 	return fmt.Sprintf("%s at offset %d: %s", d.File, d.Offset, d.Detail)
 }
 
-// keptFilesInterval is the time between two checks whether the former files of a store still exist.
+// keptFilesInterval is the time between two checks whether the files that a repair has set aside
+// still exist.
 const keptFilesInterval = 2 * time.Second
 
 // keptFiles caches the directories in which repairs have kept the former files of a store. A raft
@@ -77,7 +78,8 @@ type keptFiles struct {
 	stop context.CancelFunc
 }
 
-// watchKeptFiles polls for the former files of a store, until they are gone or stop is called.
+// watchKeptFiles polls for the files that a repair of the store has set aside, until they are gone
+// or stop is called.
 func watchKeptFiles(dir string) *keptFiles {
 	ctx, stop := context.WithCancel(context.Background())
 	k := &keptFiles{stop: stop}
@@ -90,8 +92,8 @@ func watchKeptFiles(dir string) *keptFiles {
 	return k
 }
 
-// KeptFiles returns the directories with the former files of a store that heals itself. It does
-// not wait for the disk.
+// KeptFiles returns the directories into which automatic repairs have moved the store's former
+// files. It does not wait for the disk.
 func (h *Host) KeptFiles() []string {
 	if h.kept == nil {
 		return nil

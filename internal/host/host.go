@@ -34,10 +34,11 @@ type Config struct {
 	Store raft.Store
 	// Heal lets a damaged store in Dir repair itself.
 	Heal bool
-	// Peers is needed if Dir is damaged or repaired. It may use the connections.
+	// Peers asks the other processes about the groups of a store that is damaged or was repaired. It
+	// is needed only in that case, and may use the host's connections.
 	Peers Peers
-	// Address is the member's address. If it is empty, the host opens connections only for a
-	// client.
+	// Address is the member's advertised address, and Listen the address to bind. Without an Address,
+	// the host opens connections only if IsClient or Remote is set.
 	Address, Listen string
 	IsClient        bool
 	TLS             TLS
@@ -59,13 +60,15 @@ type Host struct {
 	TransportHooks hooks.Transport
 	// LacksDir is true if Store is in memory because the configuration sets neither Dir nor Store.
 	LacksDir bool
-	// Repair is never nil.
+	// Repair tracks the members that a repair of the store has emptied. It is never nil.
 	Repair *Repair
 	own    *persist.Store // the store in Config.Dir, or nil
-	// kept is nil unless own heals itself.
+	// kept lists the files that automatic repairs have set aside. It is nil unless the store was
+	// opened with Config.Heal.
 	kept *keptFiles
 
-	// lock is the lock file of a durable store, as Open has found it.
+	// lock identifies the lock file of a durable store at the time of Open. checkDir uses it to detect
+	// that the directory was replaced.
 	lock       fs.FileInfo
 	tombstones *tombstones
 	// holds counts the calls of Hold that are not released.
@@ -80,7 +83,8 @@ type Host struct {
 
 // Open opens the connections and the store. After an error, nothing is left open.
 func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
-	// The member would open a real port, and waiting for that would stop the test's fake time.
+	// Reject a simulated directory in a real actor system. The member would open a real port, and
+	// waiting for that port would stop the test's fake time.
 	if disk.IdleGate(cfg.Dir) != nil && persystem.IdleGate(system) == nil {
 		return nil, errors.New("the options are those of a process of raftactortest, but the " +
 			"actor system is not: use the one that the test passes to the program")
@@ -142,7 +146,8 @@ func (h *Host) Losses() []hooks.Loss {
 		"and the checks of stored data at the start", "add the method Unwrap() raft.Store")}
 }
 
-// FounderStore returns the store for one of several founders.
+// FounderStore returns the store to use for a member that bootstraps a group together with other
+// founders. It opens members with [persist.Store.OpenFounder] if the host owns the store.
 func (h *Host) FounderStore() raft.Store {
 	if h.own == nil {
 		return h.Store
@@ -244,8 +249,9 @@ func (h *Host) release(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// CloseAfterDeletion is Close for the host of a deleted group, whose deletion may still hold it. If
-// ctx ends first, it returns nil, and the host closes in the background.
+// CloseAfterDeletion is like Close, for the host of a deleted group. The deletion may still be
+// running, and delay the close through [Host.Hold]. If ctx ends first, it returns nil, and the host
+// closes in the background.
 func (h *Host) CloseAfterDeletion(ctx context.Context) error {
 	if err := h.Close(ctx); !errors.Is(err, ctx.Err()) {
 		return err

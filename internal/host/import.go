@@ -21,7 +21,8 @@ type FirstState struct {
 	// Index is the index of the snapshot. Version is the version of the program.
 	Index   node.Index
 	Version uint32
-	// Voters are the founders. The importing one gets its incarnation from the store.
+	// Voters are the group's initial members. The incarnation of the importing member is filled in
+	// from its store.
 	Voters []node.Member
 	// Data is the state machine's part of the snapshot.
 	Data io.WriterTo

@@ -24,7 +24,8 @@ import (
 )
 
 const (
-	// inquiryPauseMin and inquiryPauseMax bound the backoff between two inquiries at the peers.
+	// inquiryPauseMin and inquiryPauseMax bound the backoff between two rounds of asking the peers
+	// about the groups of emptied members.
 	inquiryPauseMin, inquiryPauseMax = 2 * time.Second, 16 * time.Second
 	// silencesMax is the number of consecutive inquiries without a working leader after which a
 	// group counts as silent. One is not enough, because the group's other processes may still be
@@ -32,15 +33,17 @@ const (
 	silencesMax = 2
 )
 
-// A Repair tracks the members that a repair of the store has emptied. The name of each stays
-// reserved until the member has rejoined its group, or is forgotten. When none is left, the
-// repair's marker file is removed, unless the damage may have hidden some names. The zero value
-// stands for a store without a marker. A Repair is safe for concurrent use.
+// A Repair tracks the members that a repair of the store has emptied. The name of each member's
+// group stays reserved until the member has rejoined the group, or the group turns out to be
+// deleted. When no emptied member is left, the repair's marker file is removed, unless the damage
+// may have hidden some names. The zero value stands for a store without a marker. A Repair is safe
+// for concurrent use.
 type Repair struct {
 	dir    string
 	logger hclog.Logger
-	// hiddenIn is HiddenIn of the [rescue.Loss]. lacksNames is true if hiddenIn is set, or if the
-	// former files are gone.
+	// hiddenIn is a directory whose damage may hide the names of further members, or "" (see
+	// [rescue.Loss]). lacksNames is true if hiddenIn is set, or if the files that the repair has set
+	// aside are gone.
 	hiddenIn   string
 	lacksNames bool
 
@@ -66,9 +69,10 @@ func IsRepaired(dir string) bool {
 	return err == nil && dir != ""
 }
 
-// resumeRepair reads the former files of a store that no member uses yet. It asks the peers about
-// the emptied members once before it returns, and then periodically until ctx is done. h provides
-// only the store, and no connections.
+// resumeRepair finds the members that a repair has emptied, from the files that the repair has set
+// aside. No member may use the store yet. resumeRepair asks the peers about the groups of the
+// emptied members once before it returns, and then periodically until ctx is done. h provides only
+// the store, and no connections.
 func resumeRepair(
 	ctx context.Context, h *Host, peers Peers, gate *idle.Gate, logger hclog.Logger,
 ) *Repair {
@@ -126,8 +130,9 @@ func (r *Repair) members() (all []rescue.Survivor) {
 	return all
 }
 
-// ask records the fates of the groups, and forgets the deleted ones. A member that already exists
-// in the store again finds the tombstone itself, and deletes its data.
+// ask asks the peers whether the group of each emptied member works or was deleted, and forgets the
+// deleted groups. It does not forget a member that already exists in the store again: that member
+// finds the tombstone itself, and deletes its data.
 func (r *Repair) ask(ctx context.Context, h *Host, peers Peers) {
 	members := r.members()
 	if len(members) == 0 {
@@ -137,7 +142,7 @@ func (r *Repair) ask(ctx context.Context, h *Host, peers Peers) {
 		switch v := members[k]; {
 		case ctx.Err() != nil:
 			return
-		case !IsRepaired(r.dir): // the operator has given the members up
+		case !IsRepaired(r.dir): // the operator has deleted the marker file
 			r.Resolve(v.Group)
 		case fate.IsDeleted && len(h.own.MembersOf(v.Group)) == 0:
 			r.forget(h, v)
@@ -172,7 +177,8 @@ func (r *Repair) forget(h *Host, v rescue.Survivor) {
 	r.Resolve(v.Group)
 }
 
-// Resolve records that a group has its member in this process again, or needs none.
+// Resolve stops tracking the emptied member of a group, because the member has its data again, or
+// is no longer needed.
 func (r *Repair) Resolve(group string) {
 	r.SetOpened(group)
 	r.mu.Lock()
@@ -183,7 +189,7 @@ func (r *Repair) Resolve(group string) {
 	if e == nil {
 		return
 	}
-	_ = rescue.Resolve(r.dir, e.former) // otherwise the next start asks again
+	_ = rescue.Resolve(r.dir, e.former) // after an error, the next start asks again
 	if isLast {
 		r.end()
 	}

@@ -19,7 +19,7 @@ import (
 // A sharedStore is opened by its first user, and closed by its last one.
 type sharedStore struct {
 	all *stores
-	dir string // canonical
+	dir string // absolute, without symbolic links
 	// holders counts the users, including those that wait for mu. Guarded by all.mu.
 	holders int
 
@@ -27,10 +27,12 @@ type sharedStore struct {
 	users  int            // guarded by mu
 	store  *persist.Store // does not change while there are users
 	logger *logging.Queue // guarded by mu
-	// repair is nil while the store is closed. stopRepair ends its inquiries.
+	// repair tracks the members that a repair has emptied, and is nil while the store is closed.
+	// stopRepair stops its requests to the peers.
 	repair     atomic.Pointer[Repair]
 	stopRepair context.CancelFunc
-	// kept is set with store, and is nil unless the store heals itself.
+	// kept lists the files that automatic repairs have set aside. It is set together with store, and
+	// is nil without Config.Heal.
 	kept *keptFiles
 }
 

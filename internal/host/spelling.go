@@ -31,7 +31,7 @@ func spellings(path string) (paths []string) {
 	name := filepath.Base(path)
 	for _, parent := range spellings(filepath.Dir(path)) {
 		paths = append(paths, filepath.Join(parent, name))
-		siblings, _ := os.ReadDir(parent) // there may be none
+		siblings, _ := os.ReadDir(parent) // after an error, there are no siblings
 		for _, sibling := range siblings {
 			if sibling.Name() != name && Trim(sibling.Name()) == Trim(name) {
 				paths = append(paths, filepath.Join(parent, sibling.Name()))
@@ -43,6 +43,6 @@ func spellings(path string) (paths []string) {
 
 // HasFiles reports whether a directory contains anything other than the lost+found of a new volume.
 func HasFiles(dir string) bool {
-	entries, _ := os.ReadDir(dir) // the store reports an error
+	entries, _ := os.ReadDir(dir) // opening the store reports the error
 	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != "lost+found" })
 }

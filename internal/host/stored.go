@@ -24,7 +24,8 @@ type Stored struct {
 	// IsJustRecovered is true if the member has been alone in its group since a recovery.
 	IsJustRecovered bool
 	// Predecessor is the last configuration of the group that the member was recovered from. It is
-	// zero once the member has accepted a command. Recoveries in a row count as one.
+	// zero once the member has accepted a command. After several recoveries without a command between
+	// them, it describes the group before the first.
 	Predecessor node.Configuration
 }
 
@@ -83,12 +84,12 @@ func describe(log node.Log) Stored {
 		Incarnation: log.Incarnation(), SnapshotGroup: snapshot.Configuration.Group,
 	}
 	configurations := []node.Configuration{snapshot.Configuration}
-	entries, _ := log.Configurations() // the start reports errors
+	entries, _ := log.Configurations() // starting the member reports any error
 	for _, e := range entries {
 		c, _ := node.DecodeConfiguration(e.Data)
 		configurations = append(configurations, c)
 	}
-	isAlone := false // in the newest group, so far
+	isAlone := false // whether the newest group has had only one member so far
 	for _, c := range configurations {
 		if c.Group != 0 && !slices.Contains(s.Groups, c.Group) {
 			s.Groups, isAlone = append(s.Groups, c.Group), true
@@ -100,7 +101,8 @@ func describe(log node.Log) Stored {
 		s.Predecessor = predecessorOf(log, configurations, entries)
 	}
 	if isAlone && len(s.Groups) == 1 && s.SnapshotGroup != 0 {
-		// Each start adds a term with an empty entry. All further entries are commands.
+		// Each start of the member adds one term with one empty entry. Any entries beyond these and the
+		// configurations are commands.
 		starts := uint64(log.HardState().Term - snapshot.Term)
 		s.IsJustRestored = snapshot.Configuration.Members[0].Address == "" &&
 			uint64(s.LastIndex-snapshot.Index) <= starts+uint64(len(entries))
@@ -140,8 +142,8 @@ func (h *Host) NewSuccessor(group string) node.ID {
 }
 
 // JoinedMember returns the ID of the member in the directory that has joined the group, or zero
-// unless there is exactly one. Such a member stores no founders, unlike a member that was founded,
-// restored or imported.
+// unless there is exactly one. A member that has joined stores no founders, unlike a member that
+// has bootstrapped its group, or was restored or imported.
 func (h *Host) JoinedMember(group string) node.ID {
 	if h.own == nil {
 		return node.None

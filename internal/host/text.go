@@ -21,8 +21,9 @@ var comment = regexp.MustCompile(`(?m)(^|[ \t])#.*`)
 // HasComment reports whether a value has text that a shell would drop as a comment.
 func HasComment(value string) bool { return comment.MatchString(value) }
 
-// WithoutComments returns a list of patterns without its comments. Spaces separate the patterns, so
-// each word of a comment would otherwise admit certificates.
+// WithoutComments removes the shell comments from a list of patterns for certificate names. Spaces
+// separate the patterns, so each word of a comment would otherwise count as a pattern, and admit
+// certificates.
 func WithoutComments(list string) string { return Trim(comment.ReplaceAllString(list, "")) }
 
 // SplitList splits lists at commas and white space, and returns all their items.

@@ -15,7 +15,7 @@ type TLS struct {
 	Name string
 	// Cert, Key and CA each replace one of these files.
 	Cert, Key, CA string
-	// Members and Clients are lists of patterns.
+	// Members and Clients are lists of patterns for the certificate names of members and of clients.
 	Members, Clients string
 	Cluster          string
 	Shared           bool

@@ -13,7 +13,8 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// tombstones finds the tombstones of an actor system. It lives as long as the system.
+// tombstones locates the tombstones (the records of deleted members) in the stores of an actor
+// system. It lives as long as the system.
 type tombstones struct {
 	mu sync.Mutex
 	// Guarded by mu.
@@ -47,7 +48,7 @@ func Tombstones(system *actor.ActorSystem, name string) tombstone.List {
 	found, dirs := slices.Clone(all.inMemory[name]), slices.Collect(maps.Keys(all.dirs))
 	all.mu.Unlock()
 	for _, dir := range dirs {
-		list, _ := tombstone.Read(dir, name) // the start of a member reports damage
+		list, _ := tombstone.Read(dir, name) // a damaged file is reported when a member starts
 		found = append(found, list...)
 	}
 	return found

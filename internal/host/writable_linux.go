@@ -21,7 +21,7 @@ func (h *Host) CheckWritable() error {
 	const workingDir, readAndWrite, effectiveUser = -100, 6, 0x200
 	number := strings.Repeat("[0-9a-f]", 16)
 	for _, pattern := range []string{"", "snapshots", lockName, number + ".wal", number + ".end"} {
-		paths, _ := filepath.Glob(filepath.Join(rescue.Escape(h.dir()), pattern)) // it is valid
+		paths, _ := filepath.Glob(filepath.Join(rescue.Escape(h.dir()), pattern)) // always valid
 		for _, path := range paths {
 			err := syscall.Faccessat(workingDir, path, readAndWrite, effectiveUser)
 			if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {

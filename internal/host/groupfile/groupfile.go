@@ -1,15 +1,15 @@
 // Package groupfile names the files that belong to one group.
 //
-// Such a file is normally named after its group, which is the name that older releases look for.
-// But that name may be taken: by a file of the program or, where the file system ignores case, by
-// the file of another group, such as "Ann" for "ann". Windows also reserves some names, such as
-// "con". The file then has a [Unique] name instead.
+// The file is normally named after its group, because older releases look for that name. But that
+// name may be taken: by a file of the program or, where the file system ignores case, by the file
+// of another group, such as "Ann" for "ann". Windows also reserves some names, such as "con". The
+// file then has a [Unique] name instead.
 //
 // The names of groups are ASCII, so no file system normalizes them. They have at most 128 bytes,
 // which leaves room for every suffix.
 //
 // A unique name contains a hash, and older releases do not look for it. Only a file whose plain
-// name is taken gets such a name, so that a rollback still finds all other files.
+// name is taken gets a unique name, so that a rollback still finds all other files.
 package groupfile
 
 import (

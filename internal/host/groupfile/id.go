@@ -33,7 +33,7 @@ func RemoveID(dir, group string) error {
 		}
 		file := filepath.Join(dir, name)
 		text, err := descriptors.ReadFile(file)
-		if descriptors.AreLacking(err) { // after other errors, a member gets no ID from it either
+		if descriptors.AreLacking(err) { // with other errors, no member can read the ID either
 			return err
 		}
 		if _, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err != nil {
@@ -42,7 +42,7 @@ func RemoveID(dir, group string) error {
 		if err := os.RemoveAll(file); err != nil {
 			return err
 		}
-		synced.Dir(dir) // the next member of this name must not take the ID
+		synced.Dir(dir) // so that no later member reads the old ID after a crash
 	}
 	return nil
 }

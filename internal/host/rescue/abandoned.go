@@ -71,8 +71,8 @@ func findAbandoned(dir string, groups map[persist.MemberName]node.GroupID) (all 
 }
 
 // joinedID returns the ID with which the process of a directory has joined a group, or zero. A
-// repair leaves the ID file in place, so for a directory of former files, joinedID also looks in
-// the parent.
+// repair moves the store's files into a subdirectory, but leaves the ID file in place. If dir is
+// that subdirectory, joinedID therefore also looks in its parent.
 func joinedID(dir, group string) node.ID {
 	dir = filepath.Clean(dir)
 	id := groupfile.ReadID(dir, group)

@@ -15,7 +15,8 @@ import (
 
 // A directory cannot be renamed if it is a mount point, and a container may have no shell. So
 // raftctl empties a directory by moving its files into a new subdirectory. That subdirectory is not
-// named like the [Copies], because the next store must not treat its groups as its own.
+// named "old-N" like the [Copies] of a repair, because the next store would then treat the groups
+// in it as its own.
 const (
 	asidePrefix = "aside-"
 	// movingDir holds the files until all are moved, so that they stay together if the command is
@@ -28,15 +29,15 @@ var (
 	copyName  = regexp.MustCompile(`^old-\d+$`)
 )
 
-// Contents returns the names in a directory, except those that may also occur in the directory of
-// an empty store.
+// Contents returns the names in a directory, except those that do not count as data: the lock file,
+// the directories of the volume itself, and the directories that [SetAside] has created.
 func Contents(dir string) (names []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		name := e.Name()
 		isOfVolume := e.IsDir() && (name == "lost+found" || name[0] == '.')
 		isAside := e.IsDir() && asideName.MatchString(name)
-		if !isOfVolume && !isAside && name != "LOCK" { // an interrupted command may leave only that
+		if !isOfVolume && !isAside && name != "LOCK" { // an interrupted command may leave LOCK
 			names = append(names, name)
 		}
 	}
@@ -98,8 +99,8 @@ func lastAside(dir string) (last int) {
 	return last
 }
 
-// Leftovers returns the directories with the former files of recoveries, repairs and [SetAside]. It
-// leaves out those that an operator has renamed.
+// Leftovers returns the subdirectories in which recoveries, repairs and [SetAside] have kept
+// earlier files of the store. It omits subdirectories that an operator has renamed.
 func Leftovers(dir string) (paths []string, err error) {
 	entries, err := os.ReadDir(dir)
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool {

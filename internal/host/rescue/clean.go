@@ -29,15 +29,15 @@ func OnlyCopies(dir string, leftovers []string) ([]Survivor, error) {
 		return nil, err
 	}
 	return slices.DeleteFunc(slices.Clone(former), func(v Survivor) bool {
-		tombstones, _ := tombstone.Read(dir, v.Group) // a damaged one proves nothing
+		tombstones, _ := tombstone.Read(dir, v.Group) // a damaged file proves nothing
 		return !HasEntries(v.MemberInfo) || slices.ContainsFunc(tombstones, v.isEndedBy) ||
 			slices.ContainsFunc(present, v.isContinuedBy) ||
 			slices.ContainsFunc(former, v.isSucceededBy) // the successor is checked instead
 	}), nil
 }
 
-// membersBelow returns the members in leftovers and in their own leftovers, except those of repairs
-// that have ended.
+// membersBelow returns the members in the directories leftovers and, recursively, in their
+// [Leftovers]. It skips the directories of repairs that have ended.
 func membersBelow(leftovers []string) (all []Survivor, err error) {
 	for _, dir := range leftovers {
 		if HasStore(dir) && !hasRejoined(dir) {
@@ -60,10 +60,10 @@ func membersBelow(leftovers []string) (all []Survivor, err error) {
 	return all, nil
 }
 
-// isContinuedBy reports whether the member now has the data of v's group, as opposed to a group
-// that was merely founded under the same name. The id of a restored group does not show its descent
-// from v if the backup predates another restore or recovery. But the log of a restored group never
-// contains the first entry, so such a log counts, too.
+// isContinuedBy reports whether now, a member of the current store, has the data of v's group, as
+// opposed to a new group that merely has the same name. The id of a restored group does not show
+// its descent from v if the backup predates another restore or recovery. But the log of a restored
+// group never contains the first entry, so a log without that entry counts, too.
 func (v Survivor) isContinuedBy(now Survivor) bool {
 	id := v.Configuration.Group
 	return now.Group == v.Group && HasEntries(now.MemberInfo) &&
@@ -74,8 +74,8 @@ func (v Survivor) isSucceededBy(other Survivor) bool {
 	return other.Group == v.Group && v.precedes(other.Configuration.Group)
 }
 
-// isEndedBy reports whether t belongs to v's group or its successor, and not merely to a group of
-// the same name.
+// isEndedBy reports whether tombstone t belongs to v's group, or to a group that was restored or
+// recovered from it, and not merely to a group of the same name.
 func (v Survivor) isEndedBy(t tombstone.Tombstone) bool {
 	return t.Group == v.Configuration.Group || v.precedes(t.Group)
 }
@@ -85,8 +85,9 @@ func (v Survivor) precedes(id node.GroupID) bool {
 	return id == v.Configuration.Group.Successor(uint32(id>>32))
 }
 
-// storeFile matches the paths in a store that persist/FORMAT.md lists, and the notes of members and
-// clusters. It omits the files that only their content distinguishes from files of the program.
+// storeFile matches the paths in a store that persist/FORMAT.md lists, and the small files that
+// members and clusters add. It omits the files whose names could also be the program's: isStoreFile
+// checks their content.
 var storeFile = regexp.MustCompile(`^(` + strings.Join([]string{
 	`LOCK`, persist.RepairedFile, rejoinedFile, unfinishedFile + `(\.tmp)?`,
 	`[0-9a-f]{16}\.(wal|end|spare)`, `new-\d+\.(spare|tmp)`, `migration\.tmp`,
@@ -139,7 +140,7 @@ func isStoreFile(dir, name string) bool {
 	case filepath.Dir(name) == tombstone.Subdir:
 		return tombstone.IsFile(filepath.Join(dir, name))
 	case filepath.Dir(name) == "." && filepath.Ext(name) == ".member":
-		text, _ := os.ReadFile(filepath.Join(dir, name)) // an unreadable one stays
+		text, _ := os.ReadFile(filepath.Join(dir, name)) // an unreadable file is kept
 		_, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
 		return err == nil
 	}

@@ -13,9 +13,10 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// HasStore reports whether a directory has segments or snapshots, or the record of a lost log.
+// HasStore reports whether a directory contains log segments or snapshots, or evidence that it has
+// lost its log.
 func HasStore(dir string) bool {
-	snapshots, _ := filepath.Glob(filepath.Join(Escape(dir), "snapshots", "*.snap")) // it is valid
+	snapshots, _ := filepath.Glob(filepath.Join(Escape(dir), "snapshots", "*.snap")) // always valid
 	if hasLog(dir) || len(snapshots) > 0 {
 		return true
 	}
@@ -32,7 +33,9 @@ func WithFormerFiles(dirs []string) (all []string) {
 	return all
 }
 
-// FormerFiles returns the [Copies] of a store, if it was repaired.
+// FormerFiles returns the directories in which repairs have kept the earlier files of a store.
+// While the marker of a repair exists, these are all [Copies]. Otherwise they are the copies whose
+// repair has ended.
 func FormerFiles(dir string) []string {
 	if _, err := os.Stat(filepath.Join(dir, persist.RepairedFile)); err != nil {
 		return slices.DeleteFunc(Copies(dir), func(path string) bool { return !hasRejoined(path) })
@@ -54,9 +57,9 @@ func Copies(dir string) []string {
 	return former
 }
 
-// Escape returns a pattern that matches only the path.
+// Escape returns a glob pattern that matches only path.
 func Escape(path string) string {
-	if runtime.GOOS == "windows" { // a backslash escapes nothing, and no name has * or ?
+	if runtime.GOOS == "windows" { // no backslash escapes, and names cannot contain * or ?
 		return strings.ReplaceAll(path, "[", "[[]")
 	}
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
@@ -99,7 +102,7 @@ func isOfUnfinishedStore(dir, name string) bool {
 		snapshots, err := os.ReadDir(filepath.Join(dir, name))
 		return err == nil && len(snapshots) == 0
 	case "0000000000000000.end":
-		return !HasStore(dir) // otherwise it is the record of a lost log
+		return !HasStore(dir) // with a store, this file shows that its log was lost
 	}
 	return spareName.MatchString(name)
 }

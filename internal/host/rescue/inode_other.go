@@ -2,5 +2,5 @@
 
 package rescue
 
-// inodeOf returns zero: files have no such number here.
+// inodeOf returns zero, because this platform has no inode numbers.
 func inodeOf(string) uint64 { return 0 }

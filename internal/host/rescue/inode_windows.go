@@ -13,6 +13,6 @@ func inodeOf(name string) uint64 {
 	}
 	defer file.Close()
 	var info syscall.ByHandleFileInformation
-	_ = syscall.GetFileInformationByHandle(syscall.Handle(file.Fd()), &info) // or info stays zero
+	_ = syscall.GetFileInformationByHandle(syscall.Handle(file.Fd()), &info) // on error, zero
 	return uint64(info.FileIndexHigh)<<32 | uint64(info.FileIndexLow)
 }

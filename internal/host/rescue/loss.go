@@ -15,7 +15,8 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// rejoinedFile marks the former files of a repair that has ended.
+// rejoinedFile marks a directory with the files that a repair has set aside, once that repair has
+// ended.
 const rejoinedFile = "rejoined"
 
 // A Loss lists the members that a repair empties, as the damaged files show them.
@@ -26,8 +27,8 @@ type Loss struct {
 	HiddenIn string
 }
 
-// PlannedLoss returns the loss of a repair that has not begun. The plan itself knows only the
-// members before the first damaged place.
+// PlannedLoss returns the members that a planned repair would empty. It reads the store again,
+// because the plan lists only the members before the first damaged place.
 func PlannedLoss(plan *persist.RepairPlan) Loss {
 	loss := totalLoss(plan.Found, nil)
 	loss.Members = slices.DeleteFunc(loss.Members, func(v Survivor) bool {
@@ -37,16 +38,16 @@ func PlannedLoss(plan *persist.RepairPlan) Loss {
 }
 
 // totalLoss returns all members of a damaged store. An interrupted repair spreads the files over
-// several directories, which are given in parts, so a segment is not lost if one of them contains
-// it.
+// several directories. parts lists these directories, and a segment does not count as lost if one
+// of them contains it.
 func totalLoss(found *persist.Inspection, parts []string) (loss Loss) {
 	var err error
-	if loss.Members, err = Members(found); err != nil { // as at an unreadable sector
+	if loss.Members, err = Members(found); err != nil { // such as an unreadable sector
 		loss.Members = inspectedMembers(found)
 	}
-	// Damage to the end file or to a snapshot hides no group, because these files name no group
-	// that the log lacks. If the log has lost its tail together with the end file, the remaining
-	// files contain no data of a group that only the tail named.
+	// Damage to the end file (which records the end of the log) or to a snapshot hides no group,
+	// because these files name no group that the log lacks. If the log has lost its tail together with
+	// the end file, the remaining files contain no data of a group that only the tail named.
 	isSegment := func(d *persist.DamageError) bool {
 		hasIt := func(dir string) bool { return hasFile(dir, d.File) }
 		isElsewhere := !hasIt(found.Dir) && slices.ContainsFunc(parts, hasIt)
@@ -60,8 +61,9 @@ func totalLoss(found *persist.Inspection, parts []string) (loss Loss) {
 	return loss
 }
 
-// OpenLoss returns the members in the former files of a repaired store, one for each group, except
-// those that [Resolve] has recorded, and those of deleted groups.
+// OpenLoss returns the members that past repairs of a store have emptied, and that still need their
+// data, one for each group. It reads the files that the repairs have set aside, and omits the
+// members that [Resolve] has recorded, and the members of deleted groups.
 func OpenLoss(dir string) (loss Loss) {
 	copies := slices.DeleteFunc(Copies(dir), hasRejoined)
 	newest := map[string]Survivor{}
@@ -76,7 +78,7 @@ func OpenLoss(dir string) (loss Loss) {
 		}
 		for _, v := range part.Members {
 			switch later, isKnown := newest[v.Group]; {
-			case k > 0 && HasDeleted(dir, v.Group): // perhaps a successor with a different id
+			case k > 0 && HasDeleted(dir, v.Group): // deleted later, perhaps under a new id
 			case !isKnown:
 				newest[v.Group] = v
 			case !HasEntries(later.MemberInfo): // it was emptied twice
@@ -85,7 +87,7 @@ func OpenLoss(dir string) (loss Loss) {
 			}
 		}
 	}
-	resolved, _ := os.ReadFile(filepath.Join(dir, persist.RepairedFile)) // else none is resolved
+	resolved, _ := os.ReadFile(filepath.Join(dir, persist.RepairedFile)) // error: none resolved
 	lines := slices.Sorted(strings.Lines(string(resolved)))
 	for _, group := range slices.Sorted(maps.Keys(newest)) {
 		v := newest[group]
@@ -125,7 +127,7 @@ func resolvedLine(v Survivor) string {
 
 // staysOutside reports whether a member is empty because it has left its group.
 func staysOutside(v Survivor, dir string) bool {
-	list, _ := tombstone.Read(dir, v.Group) // a damaged one proves nothing
+	list, _ := tombstone.Read(dir, v.Group) // a damaged file proves nothing
 	_, hasLeft := list.Left()
 	return hasLeft && !HasEntries(v.MemberInfo)
 }

@@ -10,9 +10,9 @@ import (
 )
 
 // A recovery must not take the directory of a member whose group still works, but a drill may
-// recover a copy of that directory. Both contain the same data. To tell them apart, a member writes
-// the inode number of the store's lock file into that file. A copy of the file has a different
-// inode number.
+// recover a copy of that directory. Both contain the same data. To distinguish them, a member
+// writes the inode number of the store's lock file into that file. A copy of the file has a
+// different inode number.
 
 const inodePrefix = "inode "
 
@@ -20,7 +20,7 @@ const inodePrefix = "inode "
 func MarkOriginal(dir string) {
 	lock := filepath.Join(dir, "LOCK")
 	if text, err := os.ReadFile(lock); err == nil && string(text) != markOf(lock) {
-		_ = synced.WriteFile(lock, []byte(markOf(lock)), 0o600) // without a mark, it is no copy
+		_ = synced.WriteFile(lock, []byte(markOf(lock)), 0o600) // unmarked means not a copy
 	}
 }
 

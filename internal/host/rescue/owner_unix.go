@@ -20,9 +20,9 @@ func KeepOwner(dir string, change func() error) error {
 	if os.Geteuid() != 0 || owner == nil {
 		return change()
 	}
-	root, err := os.OpenRoot(base) // no link leads out of it
+	root, err := os.OpenRoot(base) // does not follow links out of base
 	if err != nil {
-		return change() // which reports the cause
+		return change() // change reports the cause
 	}
 	defer root.Close()
 	top, _ := filepath.Rel(base, dir) // base is a prefix

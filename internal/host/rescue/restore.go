@@ -11,7 +11,7 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// Restore founds a group with one member in a directory, with the state in a backup.
+// Restore creates, in a directory, a group with one member whose state comes from a backup.
 func Restore(dir string, id node.ID, backup *persist.Backup) error {
 	if err := checkNew(dir, func(group string) bool { return group == backup.Group }); err != nil {
 		return err
@@ -79,7 +79,7 @@ func installSnapshot(m node.Storage, meta node.SnapshotMeta, backup *persist.Bac
 		return err
 	}
 	defer w.Abort()
-	stored := compress.Stored(backup.SnapshotReader) // the plain form may not fit the volume
+	stored := compress.Stored(backup.SnapshotReader) // uncompressed, it may not fit on the disk
 	if _, err := io.Copy(w, io.NewSectionReader(stored, 0, stored.Size())); err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ func compareIDs(a, b entryID) int {
 type Salvage struct {
 	group    string
 	snapshot *persist.Backup // the newest intact one, or nil
-	base     entryID         // of the snapshot
+	base     entryID         // the last entry that the snapshot covers
 	// entries are those after the snapshot, including truncated ones.
 	entries map[entryID]node.Entry
 	// previous maps an entry to the term of the entry before it, if some log contains both without
@@ -78,7 +78,8 @@ func (s *Salvage) readSnapshots(v *Survivor, ignored AbandonedMembers) error {
 	return nil
 }
 
-// owners are the members that the intact records of a directory name.
+// owners maps the incarnations in a directory's log to their members, as far as the intact records
+// show.
 type owners struct {
 	names     map[node.Incarnation]persist.MemberName
 	deleted   map[node.Incarnation]bool
@@ -92,7 +93,7 @@ func readOwners(dir string) (owners, error) {
 	logged := map[node.Incarnation]node.GroupID{}
 	err := persist.Salvage(dir, func() {}, func(r *persist.RecordInfo) error {
 		o.names[r.Incarnation] = cmp.Or(r.Member, o.names[r.Incarnation])
-		o.deleted[r.Incarnation] = r.Kind == "delete" // the last record of a member
+		o.deleted[r.Incarnation] = r.Kind == "delete" // a member's last record decides
 		if r.Entry.Kind == node.EntryConfiguration {
 			c, _ := node.DecodeConfiguration(r.Entry.Data) // a member has validated it
 			logged[r.Incarnation] = c.Group

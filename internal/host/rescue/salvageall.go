@@ -94,7 +94,7 @@ func groupsIn(dir string, o owners) (groups []string) {
 // Groups returns the names of the groups, in order.
 func (all *Salvages) Groups() []string { return slices.Sorted(maps.Keys(all.salvages)) }
 
-// Survivors returns the members of a group, one for each of its directories.
+// Survivors returns the stored members of a group, one for each directory that was read.
 func (all *Salvages) Survivors(group string) []Survivor { return all.survivors[group] }
 
 // Log returns the newest log of a group, as [Salvage.Log] does.
@@ -113,8 +113,8 @@ func (all *Salvages) Log(group string) (*SalvagedLog, error) {
 	return log, err
 }
 
-// Found founds a group for each log in a directory, all or none. It calls progress after each
-// group, possibly from several goroutines.
+// Found creates, in a directory, a new group from each of logs. It creates all of them or none. It
+// calls progress after each group, possibly from several goroutines.
 func (all *Salvages) Found(dir string, logs []*SalvagedLog, progress func()) error {
 	var members []newMember
 	for _, l := range logs {

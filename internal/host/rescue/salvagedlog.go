@@ -9,8 +9,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A SalvagedLog is the newest log whose continuity a [Salvage] can prove. It is valid until the
-// Salvage is closed.
+// A SalvagedLog is the newest log that a [Salvage] can prove to be contiguous. It is valid until
+// the Salvage is closed.
 type SalvagedLog struct {
 	// Snapshot is the index of the log's snapshot, or zero. Last is the index of its last entry.
 	// Newest is the index of the newest entry that any record names.
@@ -34,14 +34,15 @@ func (s *Salvage) Log() (*SalvagedLog, error) {
 	}, nil
 }
 
-// newestLog returns the newest log that provably continues the snapshot. The highest term at each
-// index would be wrong: an entry of an older term can replace one of a newer term (figure 3.7).
+// newestLog returns the newest log that provably continues the snapshot. Taking the entry with the
+// highest term at each index would be wrong: an entry of an older term can replace one of a newer
+// term (figure 3.7).
 func (s *Salvage) newestLog() (entries []node.Entry) {
 	before := func(id entryID) entryID {
 		if term, ok := s.previous[id]; ok {
 			return entryID{id.index - 1, term}
 		}
-		return entryID{id.index - 1, id.term} // if it exists, one leader has appended both
+		return entryID{id.index - 1, id.term} // the same leader has appended both entries
 	}
 	last, connected := s.base, map[entryID]bool{s.base: true}
 	for _, id := range slices.SortedFunc(maps.Keys(s.entries), compareIDs) {
@@ -49,7 +50,8 @@ func (s *Salvage) newestLog() (entries []node.Entry) {
 			last, connected[id] = id, true
 		}
 	}
-	// A later leader, whose entries are not connected, may have replaced uncommitted entries.
+	// A later leader has entries that do not connect to this log, and may have replaced its
+	// uncommitted entries. Keep only the committed ones.
 	if last.term < s.newest.term {
 		last = s.base
 		for id := range s.committed {
@@ -65,7 +67,8 @@ func (s *Salvage) newestLog() (entries []node.Entry) {
 	return entries
 }
 
-// write fills an empty member. Only the last write makes it the voter of a group.
+// write writes the salvaged snapshot and entries to an empty member. Only the last write makes the
+// member a voter of a group.
 func (s *Salvage) write(m node.Storage, id node.ID, entries []node.Entry) error {
 	log := m.Log()
 	err := log.SetHardState(node.HardState{Term: max(s.newest.term, s.base.term)})

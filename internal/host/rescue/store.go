@@ -70,7 +70,7 @@ func createAll(dir string, members []newMember, progress func()) error {
 // or until the directory is back in its earlier state after an error.
 func createMarked(dir string, groups []string, members []newMember, progress func()) error {
 	wasFinished, replaced := CheckFinished(dir) == nil, replaceableMembers(dir)
-	var failure error // of the creation
+	var failure error // from creating the members
 	err := WithStore(dir, func(s *persist.Store) error {
 		if err := markUnfinished(dir, groups); err != nil {
 			return err
@@ -92,7 +92,7 @@ func createMarked(dir string, groups []string, members []newMember, progress fun
 	if err == nil && (failure == nil || wasFinished) {
 		err = markFinished(dir)
 	}
-	return cmp.Or(failure, err) // a failed store repeats its error
+	return cmp.Or(failure, err) // err may only repeat failure
 }
 
 // replaceableMembers returns the members in a directory that are unfinished or have no entries, by
@@ -150,7 +150,7 @@ func withNewStore(dir string, change func() error) error {
 	}
 	if marker := filepath.Join(dir, unfinishedFile); !slices.Contains(before, marker) {
 		synced.Dir(dir)
-		_ = os.Remove(marker) // after the members
+		_ = os.Remove(marker) // last, once the members' removal is durable
 	}
 	if errors.Is(missing, os.ErrNotExist) {
 		_ = os.Remove(dir)

@@ -8,7 +8,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// recoverLog founds the successor of the group in the newest configuration of a log.
+// recoverLog turns a log into the log of a new group, in which member id is the only voter. The new
+// group's id is derived from the id in the log's newest configuration.
 func recoverLog(log node.Log, id node.ID) error {
 	newest := log.Snapshot().Configuration
 	entries, err := log.Configurations()
@@ -24,10 +25,10 @@ func recoverLog(log node.Log, id node.ID) error {
 	return node.Recover(log, id, successorOf(newest.Group))
 }
 
-// preventReplay compacts the start of an outvoted survivor's log, so that members that join receive
-// its snapshot. If they replayed the complete log, they would compute the former majority's state,
-// and outvote the survivor again. Any other survivor keeps its log, because subscribers on any
-// member may need it from the start.
+// preventReplay compacts the start of the log of a survivor whose state differed from the
+// majority's (it is outvoted), so that members that join receive its snapshot. If they replayed the
+// complete log, they would compute the former majority's state, and outvote the survivor again. Any
+// other survivor keeps its log, because subscribers on any member may need it from the start.
 func preventReplay(log node.Log, id node.ID) error {
 	const foundingEnd = 2 // the founders, and the first leader's entry
 	if log.FirstIndex() > foundingEnd || log.Snapshot().Index < foundingEnd ||
@@ -37,7 +38,8 @@ func preventReplay(log node.Log, id node.ID) error {
 	return log.Compact(log.Snapshot(), foundingEnd)
 }
 
-// isOutvoted reports whether a member would start as outvoted. It does not change the log.
+// isOutvoted reports whether the log records that the member's state differed from the state of a
+// majority. It does not change the log.
 func isOutvoted(log node.Log, id node.ID) bool {
 	n, err := node.New(node.Config{ID: id, Version: math.MaxUint32}, log)
 	return err == nil && n.Outvoted().Index != 0

@@ -7,7 +7,7 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// A Survivor is a member of the group in a directory.
+// A Survivor is a member whose data was found in a directory.
 type Survivor struct {
 	persist.MemberInfo
 	Dir string

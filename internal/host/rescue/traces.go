@@ -110,7 +110,7 @@ func UnnamedEntries(dir string) (int, error) {
 func LeftMembers(dirs ...string) (all []Survivor) {
 	for _, dir := range dirs {
 		for _, name := range tombstone.Names(dir) {
-			list, _ := tombstone.Read(dir, name) // a damaged one proves nothing
+			list, _ := tombstone.Read(dir, name) // a damaged file proves nothing
 			if t, ok := list.Left(); ok {
 				v := Survivor{Dir: dir}
 				v.Group, v.Configuration.Group = name, t.Group

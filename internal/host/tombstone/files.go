@@ -48,7 +48,7 @@ func MayExist(dir string) bool {
 
 // IsFile reports whether a file in [Subdir] has tombstones, and so is not the program's.
 func IsFile(path string) bool {
-	text, _ := readShared(path) // an unreadable one proves nothing
+	text, _ := readShared(path) // an unreadable file proves nothing
 	return text != ""
 }
 
@@ -76,8 +76,9 @@ func Read(dir, name string) (List, error) {
 	return append(older, newer...), err
 }
 
-// creating is held by a Write that creates Subdir. While Subdir is empty, a concurrent Write would
-// mistake it for a directory of the program. The key is the directory of the store.
+// creating is a lock that is held by a Write that creates Subdir. While Subdir is empty, a
+// concurrent Write would mistake it for a directory of the program. The key is the directory of the
+// store.
 var creating locks.Keyed
 
 // Write replaces the tombstones of a name, durably and atomically. No concurrent call may write the
@@ -102,7 +103,7 @@ func Write(dir, name string, list List) error {
 		return replace(fallback, text)
 	}
 	err = replace(usual, text)
-	if former == "" && errors.Is(err, fs.ErrPermission) { // the directory is the program's
+	if former == "" && errors.Is(err, fs.ErrPermission) { // Subdir belongs to the program
 		return replace(fallback, text)
 	}
 	if err != nil {
@@ -131,7 +132,8 @@ func parse(text, file, name string) (list List, err error) {
 	return list, nil
 }
 
-// readShared is readText for a file in Subdir. It returns nothing for a file of the program.
+// readShared is like readText, for a file in Subdir, which the program may use, too. It returns ""
+// for a file that belongs to the program.
 func readShared(file string) (string, error) {
 	text, err := readText(file)
 	if errors.Is(err, fs.ErrPermission) || err == nil && !hasTombstones(text) {
@@ -226,7 +228,8 @@ func replace(name string, text []byte) error {
 	return errors.Join(osfile.SyncDir(subdir), osfile.SyncDir(filepath.Dir(subdir)))
 }
 
-// checkSimulatedDisk returns the error of a simulation's disk for a new file.
+// checkSimulatedDisk returns the error that a simulated disk injects for writing a new file.
+// Outside of a simulation, it returns nil.
 func checkSimulatedDisk(name string, text []byte) error {
 	if d := disk.Below(name); d != nil {
 		return d.Change(int64(len(text)))

@@ -13,10 +13,10 @@ import (
 // be files of the program, for which [Read] returns none.
 func Names(dir string) (names []string) {
 	for _, subdir := range []string{Subdir, FallbackSubdir} {
-		// After an error, the directory is missing, or the program's.
+		// An error means that the directory is missing, or belongs to the program.
 		entries, _ := descriptors.Open(os.ReadDir, filepath.Join(dir, subdir))
 		for _, e := range entries {
-			name, _, _ := strings.Cut(e.Name(), "+") // as from groupfile.Unique
+			name, _, _ := strings.Cut(e.Name(), "+") // cut the hash that groupfile.Unique adds
 			names = append(names, name)
 		}
 	}
