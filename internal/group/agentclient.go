@@ -87,12 +87,14 @@ func GrainsAt(
 	return ask[*raftpb.GrainReport](ctx, system, address, request)
 }
 
-// errNoAgent is the error of a system that runs, and has no agent.
+// errNoAgent is the error for an actor system that runs, but has no agent: the process that answers
+// requests to the whole system.
 var errNoAgent = errors.New("the process has opened no group with Open or OpenMachine, or its " +
 	"release of raftactor is too old for this request; a member of raft.Spawn is not listed, and " +
 	"answers only requests that name its group (raftctl --group): see docs/start/remoting.md")
 
-// ask sends one request to the agent at an address. An empty address stands for this system.
+// ask sends one request to the agent, which answers for the whole actor system, at an address. An
+// empty address stands for this system.
 func ask[Reply proto.Message](
 	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
 ) (Reply, error) {

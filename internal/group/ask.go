@@ -20,7 +20,7 @@ type Ask func(ctx context.Context, member *actor.PID) (*raft.Status, error)
 
 // IDOf returns the id in the name of a member.
 func IDOf(member *actor.PID) uint64 {
-	id, _ := strconv.ParseUint(path.Base(member.Id), 10, 64) // see raft.Name
+	id, _ := strconv.ParseUint(path.Base(member.Id), 10, 64) // raft.Name ends with the ID
 	return id
 }
 
@@ -57,7 +57,8 @@ func (ask Ask) only(isOfGroup func(*raft.Status) bool) Ask {
 // use, and safe for concurrent use.
 type Silence struct{ errs sync.Map } // the error for each address
 
-// Skip returns an Ask that records silent addresses, and repeats their errors without a request.
+// Skip returns an Ask that records the addresses at which a request times out. For these addresses,
+// it then returns the same error at once, without a request.
 func (s *Silence) Skip(ask Ask) Ask {
 	return func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		if err, isSilent := s.errs.Load(member.Address); isSilent {

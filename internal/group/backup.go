@@ -38,9 +38,9 @@ func (g *Group) runningMember(ctx context.Context) *actor.PID {
 const backupPatience = 1500 * time.Millisecond
 
 // Backup writes a copy of the group's state, which includes all commands that were acknowledged
-// before the call. It prefers the member to which g sends its requests. A status shows a fault only
-// after a second, and a member that does not finish in time may merely be slow. So Backup tries the
-// members in rounds, and doubles its timeout with each round.
+// before the call. It prefers the member to which g sends its requests. That member may have a
+// fault that its status does not show yet, but a member that does not finish in time may also
+// merely be slow. So Backup tries the members in rounds, and doubles its timeout with each round.
 func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 	for patience := backupPatience; ; patience *= 2 {
 		sources := g.backupSources(ctx, patience > backupPatience)

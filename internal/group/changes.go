@@ -39,7 +39,7 @@ func (g *Group) AddVoter(ctx context.Context, id uint64, address string) error {
 			return nil
 		}
 		if errors.Is(err, raft.ErrFailedPrecondition) {
-			if attempt%attemptsPerCheck == 1 { // most members have caught up by then
+			if attempt%attemptsPerCheck == 1 { // not at once: most members catch up first
 				conflict = g.reviewConflict(ctx, address, conflict)
 			}
 			if async.Sleep(ctx, promotionPause) == nil {

@@ -20,7 +20,8 @@ type fencedClients struct {
 	open []*client.Client // guarded by mu
 }
 
-// NewFencedClient returns a client whose commands are only accepted in the term of a leadership.
+// NewFencedClient returns a client whose commands are accepted only while the member leads in term.
+// leading ends with that leadership.
 func (g *Group) NewFencedClient(leading context.Context, term raft.Term) *client.Client {
 	c, _ := client.NewWithConfig(g.system, client.Config{ // the configuration is valid
 		Members: g.entries, Term: term, Version: &g.cfg.Version, Logger: g.cfg.Logger,
@@ -44,7 +45,8 @@ func (g *Group) CloseFencedClient(c *client.Client) {
 	})
 }
 
-// setOrder applies Config.MinVersion to a new client of the program's commands.
+// setOrder makes a new client order commands separately for each sender, if Config.MinVersion is
+// set. A command that needs a newer version then holds up only its own sender.
 func (g *Group) setOrder(running context.Context, c *client.Client) {
 	if g.cfg.MinVersion == nil {
 		return
@@ -60,7 +62,8 @@ func (g *Group) setOrder(running context.Context, c *client.Client) {
 }
 
 // connectTimeout limits how long RequestBytesMax waits for a connection, because its caller may be
-// an actor. Without the size limit, encoding a huge command would take longer than this wait.
+// an actor. The wait is worthwhile: without a connection the size limit is unknown, and encoding a
+// huge command in vain would take longer.
 const connectTimeout = 250 * time.Millisecond
 
 // RequestBytesMax returns the size above which no connected member accepts a request. It is

@@ -16,11 +16,12 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Deletion first removes all members but one, by ordinary membership changes. From then on, no
-// set of the removed members can elect a leader, whatever entries they have missed, and whichever
-// release they run. The tombstone of the last member then deletes the group, in one durable step. A
-// failure before that step leaves a smaller group that works. After that step, the removed members
-// delete their data, either on request or when their probe finds a tombstone.
+// A Deletion is the deletion of a group in progress. It first removes all members but one, by
+// ordinary membership changes. From then on, no set of the removed members can elect a leader,
+// whatever entries they have missed, and whichever release they run. The last member's tombstone, a
+// file that records the deletion, then deletes the group, in one durable step. A failure before
+// that step leaves a smaller group that works. After that step, the removed members delete their
+// data, either on request or when their probe finds a tombstone.
 //
 // A group whose members have failed cannot remove members. It is deleted only when the voters
 // without a tombstone are not a majority. So a deletion that has found no leader counts those
@@ -35,15 +36,17 @@ type Deletion struct {
 	// hasFoundLeader is true if the group has had a leader during this deletion, and has not failed
 	// since.
 	hasFoundLeader bool
-	// hasAvoidedLateLeader is true once the deletion has tried to choose a different last member
-	// than a leader whose state machine lags.
+	// hasAvoidedLateLeader is true once the deletion has tried to move the leadership away from a
+	// leader whose state machine lags, so that a different member stays to the end.
 	hasAvoidedLateLeader bool
-	// newest is the status with the newest list of voters that is known without a leader.
+	// newest is the status with the newest known list of voters. It is used if the group has no
+	// leader.
 	newest *raft.Status
 	// cause is the error of the last step that has failed before the context ended, or nil.
 	cause error
 
-	// final is done from the point of no return on, and isDeleted is set when the group is deleted.
+	// final is canceled at the point of no return: when the first tombstone is requested. isDeleted is
+	// set once the group is deleted.
 	final     context.Context
 	setFinal  context.CancelFunc
 	isDeleted atomic.Bool
@@ -82,7 +85,7 @@ func (g *Group) StartDeletion(
 	d.via.Enter(g.entries[0])
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(g.present, func() {
-		if !isOwnDeleted() { // Close waits for the deletion
+		if !isOwnDeleted() { // cancel, because Close waits for the deletion
 			cancel()
 		}
 	})
@@ -138,7 +141,7 @@ func (d *Deletion) run(
 	}
 	d.record(first)
 	d.newest = first
-	if d.via.routes.To(first.Address) != first.Address { // the others may need a route, too
+	if d.via.routes.To(first.Address) != first.Address { // learn routes to the others, too
 		Survey{Ask: d.ask(StatusTimeout)}.Each(ctx, entries)
 	}
 	if !force {
@@ -180,7 +183,7 @@ func (d *Deletion) repeatStep(ctx context.Context) (isDone bool, err error) {
 			return isDone, nil
 		case errors.Is(err, raft.ErrDenied), errors.Is(err, errCannotDelete):
 			return false, d.explain(err)
-		case d.isOwnDeleted(): // by another deletion, before this one has learned the group's id
+		case d.isOwnDeleted(): // a concurrent deletion was faster
 			return false, ErrDeleted
 		case ctx.Err() == nil || d.cause == nil:
 			d.cause = err
@@ -237,7 +240,7 @@ func (d *Deletion) step(ctx context.Context) (isDone bool, err error) {
 		d.identify(ctx, next)
 		return false, d.remove(ctx, to, next.Id)
 	}
-	err = d.deleteDecisive(ctx, leader, true) // others may have joined meanwhile
+	err = d.deleteDecisive(ctx, leader, true) // only if no member has joined meanwhile
 	return err == nil, err
 }
 
@@ -261,7 +264,9 @@ func (d *Deletion) remove(ctx context.Context, leader *actor.PID, id uint64) err
 	return err
 }
 
-// deleteDecisive deletes the member whose tombstone deletes the group.
+// deleteDecisive asks the member with status s to write its tombstone, and to delete its data. This
+// is the deletion's point of no return. With onlyIfAlone, the request fails if the group still has
+// other members.
 func (d *Deletion) deleteDecisive(ctx context.Context, s *raft.Status, onlyIfAlone bool) error {
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -12,7 +12,8 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// errTooFewDeleted is the error of a deletion whose tombstones are not known to be enough.
+// errTooFewDeleted is the error of a deletion in which too few members are known to have a
+// tombstone, so that the others might continue the group.
 var errTooFewDeleted = fmt.Errorf("some members are deleted, but a quorum has not confirmed it, "+
 	"and could continue the group, so repeat the deletion where a member is left: %w",
 	raft.ErrUnknown)
@@ -35,7 +36,7 @@ func (d *Deletion) deleteFailed(ctx context.Context) error {
 	err := errNoLeader
 	for _, s := range failed {
 		limited, cancel := context.WithTimeout(ctx, leaderTimeout)
-		err = d.request(limited, s.Address, s.Incarnation, true) // before the point of no return
+		err = d.request(limited, s.Address, s.Incarnation, true) // a dry run first
 		cancel()
 		if err != nil {
 			continue
@@ -71,7 +72,8 @@ func (g *Group) ConfirmDeletion(
 	return nil
 }
 
-// IsPartial reports whether some members may have a tombstone, although the group can go on.
+// IsPartial reports whether some members may have a tombstone, although too few are known to have
+// one for the group to be deleted.
 func (d *Deletion) IsPartial() bool { return d.isPartial.Load() }
 
 // blockingFailures returns the failed voters if the other voters are not a majority. It also

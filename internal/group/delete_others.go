@@ -32,8 +32,8 @@ func (d *Deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo,
 			case reply.Err == nil:
 				failures[k] = d.request(limited, member.Address, reply.Status.Incarnation, false)
 			case errors.Is(reply.Err, raft.ErrStopped) && member.Incarnation != 0:
-				// It may have found a tombstone itself, and still wait for its state machine or its
-				// disk.
+				// The member has stopped. It may have found a tombstone itself, and still be waiting for its
+				// state machine or its disk.
 				if d.request(limited, member.Address, member.Incarnation, false) == nil {
 					failures[k] = nil
 				}

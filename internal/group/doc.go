@@ -9,25 +9,26 @@
 // could announce the deletion, but a majority would have to store it first, and members of release
 // 0.2 could not read it. A deletion therefore removes all members but one, by ordinary changes
 // (delete.go). From then on, Raft itself keeps any set of the removed members from electing a
-// leader. The last member then writes its tombstone, which contains the group id and the member's
-// incarnation. This one durable step deletes the group.
+// leader. The last member then writes its tombstone, a small file that contains the group id and
+// the member's incarnation. This one durable step deletes the group.
 //
 // Each process writes its tombstone before it deletes data. If it crashes in between, the next
 // raftactor.Open or raftactor.StoredGroups finishes the work. A process drops the messages of a
 // group whose tombstone it has, and does not count that group when a founder looks for a group to
 // join.
 //
-// Failed members cannot be removed if the other members are not a majority. Such a group is deleted
-// when so many members have a tombstone that the rest cannot form a majority, even after a restart
-// (delete_failed.go). A failed member may have missed changes of the voters, so a majority of the
-// voters must answer first.
+// Failed members cannot be removed if the other members are not a majority. That group counts as
+// deleted when so many members have a tombstone that the rest cannot form a majority, even after a
+// restart (delete_failed.go). A failed member may have missed changes of the voters, so a majority
+// of the voters must answer first.
 //
 // # The fate of a group
 //
 // A directory shows a group as it was when its process stopped. Healing, repair and recovery would
-// do harm if they acted on that alone, so they all ask the other processes the same question
-// (fate.go). An emptied member joins a group that works, is forgotten if the group was deleted, and
-// waits if the group does not answer. A recovered member refuses to replace a group that works.
+// do harm if they acted on that alone, so they all ask the other processes whether the group still
+// works (fate.go). An emptied member joins a group that works, is forgotten if the group was
+// deleted, and waits if the group does not answer. A recovered member refuses to replace a group
+// that works.
 //
 // # Removing a voter
 //
@@ -60,8 +61,8 @@
 //   - If the apply function hangs, the data of a deleted group stays until the process restarts.
 //     Its entries keep the shared log from shrinking, Close waits, and Open of the name fails.
 //   - If a deletion ends with ErrUnknown because too many members have failed, the others may keep
-//     the group running. So does a quorum that is unreachable during a forced deletion, until it
-//     loses its leader and finds a tombstone. Repeating the deletion there helps.
+//     the group running. A quorum that is unreachable during a forced deletion also keeps the group
+//     running, until it loses its leader and finds a tombstone. Repeating the deletion there helps.
 //   - If the caller of a deletion dies in its last step, and the last member's process has no other
 //     group, that process closes its port. The other members find no tombstone, and report REMOVED
 //     until a forced deletion at each of them.

@@ -29,7 +29,7 @@ func (f *Failure) Unwrap() error { return &f.FailedError }
 func (g *Group) SetFailure(f *Failure) { g.failure.Store(f) }
 
 // Failure returns the failure of the member in this process. It returns nil if the member has not
-// failed, and after EndPresence.
+// failed, or has been closed, deleted or opened again since.
 func (g *Group) Failure() *Failure {
 	if g.present.Err() != nil {
 		return nil

@@ -18,8 +18,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Trace is what a directory records about a group. The group may have continued without that
-// directory, so healing, repair and recovery ask for the group's [Fate] before they act.
+// A Trace contains what is needed to find a group again: its name, its id and its addresses, as a
+// directory records them. The group may have continued without that directory, so healing, repair
+// and recovery ask for the group's [Fate] before they act.
 type Trace struct {
 	Name string
 	// ID is the group id, in the form of Status.GroupId. Zero matches any group with the name.
@@ -28,7 +29,8 @@ type Trace struct {
 	Addresses []string
 }
 
-// TraceOf returns the trace of a stored member. Its addresses include contacts.
+// TraceOf returns the Trace of a stored member's group. Its addresses are contacts, and the
+// addresses of the other members in the stored configuration.
 func TraceOf(own persist.MemberInfo, contacts ...string) Trace {
 	t, c := Trace{Name: own.Group, Addresses: slices.Clone(contacts)}, own.Configuration
 	if c.Group != 0 {

@@ -34,7 +34,8 @@ type Config struct {
 	Logger hclog.Logger
 }
 
-// InFlight contains the limits on commands in flight for [client.Config]. They must be valid.
+// InFlight contains the limits on commands in flight for [client.Config]. They must pass its
+// validation.
 type InFlight struct {
 	CountMax, BytesMax int
 	NoPacing           bool
@@ -49,26 +50,29 @@ type Group struct {
 	// contacts has one PID for each address in Config.Contacts. Each addresses whichever member of
 	// the group runs there.
 	contacts []*actor.PID
-	// entries are the members to which client sends its requests.
+	// entries are the members to which client sends its requests: the member in this process, or the
+	// contacts of an [Outsider].
 	entries []*actor.PID
 	client  *client.Client
 	// routes is nil in a process with a member, which has to reach the advertised addresses.
 	routes *Routes
 	// discover makes the client look for the group's other members, once. It is nil unless requests
-	// may go to those members instead of the entries: see [ConnectLasting].
+	// may also go to discovered members: see [ConnectLasting].
 	discover func()
 	// lastHeard lists addresses of members that were not known at the start, or is nil.
 	lastHeard atomic.Pointer[[]string]
 
 	running context.Context
 	end     context.CancelCauseFunc
-	// accepting ends before running if the accepted commands are finished first.
+	// accepting is the context that Accepting returns. It ends before running if FinishCommands is
+	// called, so that the accepted commands can finish.
 	accepting    context.Context
 	endAccepting context.CancelFunc
 	fenced       fencedClients
 	// lacksLimit is true if the last call of RequestBytesMax found no connection.
 	lacksLimit atomic.Bool
-	// present ends with EndPresence. After a failure, it lasts longer than running.
+	// present ends when the member in this process is closed, deleted or opened again (EndPresence). A
+	// failure ends running, but not present.
 	present     context.Context
 	endPresence context.CancelFunc
 	failure     atomic.Pointer[Failure]
@@ -118,8 +122,8 @@ func (g *Group) NewClient(members ...*actor.PID) *client.Client {
 	return c
 }
 
-// NewPollingClient returns a sibling of Client for many long-polling requests, so that they do not
-// count against the limits of other requests. It ends with g.
+// NewPollingClient returns a second client of the same members, for many long-polling requests, so
+// that they do not count against the limits of other requests. It ends with g.
 func (g *Group) NewPollingClient() *client.Client {
 	c := g.client.NewSibling(math.MaxUint16)
 	context.AfterFunc(g.running, c.Close)
@@ -147,7 +151,8 @@ func (g *Group) EndAsDeleted() {
 	g.End(ErrDeleted)
 }
 
-// Present returns a context that is done after EndPresence.
+// Present returns a context that is done when the member in this process is closed, deleted or
+// opened again. A failure of the member does not end it.
 func (g *Group) Present() context.Context { return g.present }
 
 // EndPresence records that the member in this process was closed, deleted or opened again.

@@ -11,10 +11,10 @@ import (
 )
 
 // A leader removes a voter only if a majority of the remaining ones replies to a new round of
-// messages. Leaders of the releases 0.2 and 0.3 trust their last contact instead, which may be from
-// before a loss. So the caller asks the remaining voters, too. The caller may not reach every voter
-// that the leader reaches, so it never rejects the removal: it only gives the leader time to notice
-// a loss.
+// messages. Leaders of releases 0.2 and 0.3 rely on each voter's last reply instead, although the
+// voter may have been lost since. So the caller asks the remaining voters, too. The caller may not
+// reach every voter that the leader reaches, so it never rejects the removal: it only gives the
+// leader time to notice a loss.
 
 // lossTimeout is the time in which a leader notices a silent process, with the default timeouts.
 const lossTimeout = 2 * time.Second
@@ -71,7 +71,8 @@ func (g *Group) awaitLosses(ctx context.Context, leader *raft.Status, id uint64)
 	}
 }
 
-// patienceWithin returns lossTimeout, but leaves half of the context's time to the removal.
+// patienceWithin returns lossTimeout, but at most half of the time left in ctx, so that the rest
+// remains for the removal.
 func patienceWithin(ctx context.Context) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
 		return min(lossTimeout, time.Until(deadline)/2)

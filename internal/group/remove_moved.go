@@ -33,7 +33,7 @@ func (g *Group) checkAddress(ctx context.Context, leader *raft.Status, m *raft.M
 		}
 	}
 	r.follow(g.candidates()...)
-	var moved error // the address may still answer, if it is only spelled differently
+	var moved error // keep waiting: the address may only be spelled differently
 	for len(awaited) > 0 || moved != nil {
 		q := r.next(0)
 		if q == nil {

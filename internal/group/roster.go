@@ -42,8 +42,9 @@ func (r *roster) record(s *raft.Status) {
 	}
 }
 
-// recordRemoved adds the members at the contacts that an earlier attempt has removed. They might
-// find no tombstone, because the port of a process closes with its last member.
+// recordRemoved adds to r.known the members at the contacts that an earlier, interrupted deletion
+// has removed. They might never find a tombstone by themselves, because the port of a process
+// closes with its last member.
 func (r *roster) recordRemoved(ctx context.Context) {
 	others := slices.DeleteFunc(slices.Clone(r.via.contacts), func(contact *actor.PID) bool {
 		isThere := func(m *raft.MemberInfo) bool { return m.Address == contact.Address }
@@ -86,8 +87,8 @@ func (r *roster) findLeader(ctx context.Context) (*raft.Status, error) {
 	return survey.Leader(ctx, first.Status, append(known, r.via.contacts...))
 }
 
-// ask returns an Ask that fails for a member that belongs to another group by now. It returns the
-// last status of one that has failed.
+// ask returns an Ask that fails for a member that belongs to a different group by now. For a member
+// that has failed, the Ask returns its last status. It also records disk faults.
 func (r *roster) ask(timeout time.Duration) Ask {
 	ask := Ask(r.via.askAlsoFailed).within(timeout).only(r.isOfGroup)
 	return func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
@@ -113,7 +114,7 @@ func (r *roster) isOfGroup(s *raft.Status) bool {
 	switch {
 	case s.GroupId != 0 && r.groupID != 0:
 		return s.GroupId == r.groupID
-	case s.GroupId != 0: // an ID does not prove it: the new group has the same founders
+	case s.GroupId != 0: // compare incarnations: a new group may reuse the member IDs
 		return known.GetIncarnation() == s.Incarnation
 	}
 	// An unknown incarnation matches any storage. That is unsafe once the member in this process

@@ -24,12 +24,13 @@ type round struct {
 	// requests are in the order in which they were made.
 	requests []*request
 	arrivals chan arrival
-	// since is the start of the patience: the arrival of the first status, or the start of the
-	// latest request after that. It is zero until the first status arrives.
+	// since is the time from which a patience is counted: the arrival of the first status, or the
+	// start of the latest request after that. It is zero until the first status arrives.
 	since time.Time
 }
 
-// A request has neither a status nor an error while it is open.
+// A request is one request for a member's status. While it is open, its Reply has neither a status
+// nor an error.
 type request struct {
 	Reply
 	isOpen bool

@@ -28,7 +28,8 @@ func (r *Routes) Record(asked string, s *raft.Status) {
 	}
 }
 
-// forget drops the route through an address. Behind a load balancer, it may lead elsewhere by now.
+// forget drops the route through the address asked, after a request has failed there. Behind a load
+// balancer, that address may lead to a different member by now.
 func (r *Routes) forget(asked string) {
 	if r != nil {
 		r.advertised.Delete(asked)

@@ -13,13 +13,14 @@ import (
 	"example.com/raftactor/internal/engine/rafterr"
 )
 
-// Statuses requests the statuses of a group's members, with or without their details.
+// Statuses makes requests for the statuses of a group's members. [Group.Brief] returns one that
+// omits the details.
 type Statuses struct {
 	g       *Group
 	request func(*client.Client, context.Context, *actor.PID) (*raft.Status, error)
 }
 
-// Brief returns the requests that leave out the details, as [client.Client.BriefStatus] does.
+// Brief returns a Statuses whose requests omit the details, as [client.Client.BriefStatus] does.
 func (g *Group) Brief() Statuses { return Statuses{g, (*client.Client).BriefStatus} }
 
 func (g *Group) detailed() Statuses { return Statuses{g, (*client.Client).Status} }
@@ -133,7 +134,7 @@ func (g *Group) Peer(status *raft.Status, id uint64) *actor.PID {
 }
 
 // reachable returns the PID of member with the address to dial. If member has no address, it uses
-// the address of the first entry.
+// the address of g.entries[0].
 func (g *Group) reachable(member *actor.PID) *actor.PID {
 	return actor.NewPID(cmp.Or(g.routes.To(member.Address), g.entries[0].Address), member.Id)
 }
@@ -147,7 +148,8 @@ func (g *Group) survey(ask Ask) Survey {
 	return Survey{Group: g.cfg.Name, Ask: ask, Patience: StatusTimeout, HeadStart: headStart}
 }
 
-// discovered returns the members that may replace the entries, and the id of their group.
+// discovered returns the members that the client has discovered beyond g.entries, and the id of
+// their group. It returns none unless g comes from [ConnectLasting].
 func (g *Group) discovered() (members []*actor.PID, group uint64) {
 	if g.discover == nil {
 		return nil, 0
@@ -155,14 +157,15 @@ func (g *Group) discovered() (members []*actor.PID, group uint64) {
 	return g.client.Discovered()
 }
 
-// hasChoice reports whether a status may come from a member other than the first entry.
+// hasChoice reports whether g knows more than one member to ask for a status.
 func (g *Group) hasChoice() bool {
 	found, _ := g.discovered()
 	return len(g.entries)+len(found) > 1
 }
 
-// entryStatus returns the firstStatus of the entries or, if none replies, of discovered members.
-// Once the first entry has left the group, it is asked only if no other member replies.
+// entryStatus returns a status from g.entries, as chosen by firstStatus. If none of them replies,
+// it asks the discovered members. Once g.entries[0] has left the group, it is asked only if no
+// other member replies.
 func (g *Group) entryStatus(ctx context.Context, ask Ask) (*raft.Status, error) {
 	hasLeft := g.discover != nil && g.client.HasFirstLeft()
 	if hasLeft {
@@ -179,7 +182,8 @@ func (g *Group) entryStatus(ctx context.Context, ask Ask) (*raft.Status, error) 
 	return status, err
 }
 
-// discoveredStatus returns the firstStatus of some entries and the discovered members, or nil.
+// discoveredStatus is like firstStatus, for the given entries followed by the discovered members.
+// It returns nil if none replies.
 func (g *Group) discoveredStatus(ctx context.Context, ask Ask, entries ...*actor.PID) *raft.Status {
 	found, group := g.discovered()
 	members := slices.Concat(entries, found)
@@ -187,7 +191,7 @@ func (g *Group) discoveredStatus(ctx context.Context, ask Ask, entries ...*actor
 		return nil
 	}
 	ask = ask.InGroupOf(&raft.Status{GroupId: group}).within(StatusTimeout)
-	status, _ := g.firstStatus(ctx, members, ask) // the caller reports the error of the entries
+	status, _ := g.firstStatus(ctx, members, ask) // the caller has its own error to report
 	return status
 }
 

@@ -14,7 +14,7 @@ import (
 	"example.com/raftactor/internal/group/verdict"
 )
 
-// A Survey asks members of a group for their statusconcurrently. Any of them may be down, silent,
+// A Survey asks members of a group for their status concurrently. Any of them may be down, silent,
 // out of date, or in another group of this name. Each method waits only as long as its result
 // needs, and leaves no request open.
 type Survey struct {
@@ -23,8 +23,8 @@ type Survey struct {
 	// Patience limits the wait for the other members after one has replied, so that a frozen member
 	// does not use up the caller's time. With zero, only the context limits the wait.
 	Patience time.Duration
-	// HeadStart is how long the survey waits for a preferred member, although a different member
-	// could provide the result. First and Leader require it.
+	// HeadStart is how long the survey waits for its preferred member alone, before it asks or accepts
+	// a different member. First and Leader require it.
 	HeadStart time.Duration
 }
 

@@ -14,12 +14,12 @@ import (
 var errNoLeader = errors.New("raftactor: the group has no leader")
 
 // Leader returns the leader's status. It begins with first, the status of any member of the group.
-// The leader that first names has a head start. Then the survey asks the contacts, and all members
-// that any status of the group names.
+// The survey asks the leader that this status names, and waits up to HeadStart for it. Then the
+// survey asks the contacts, and all members that any status of the group names.
 //
-// Patience does not limit the wait for a member that is named as the leader: only Ask does. That
-// member may be lost, and the others may elect a new leader. So the survey asks them again
-// meanwhile, after pauses that grow up to a second.
+// Patience does not limit the wait for a member that is named as the leader: only Ask's own timeout
+// does. That member may be lost, and the others may elect a new leader. So the survey asks the
+// others again meanwhile, after pauses that grow up to a second.
 //
 // A leader that is cut off may not know of its successor. If another member has a higher term, the
 // survey returns the old leader only if no successor replies.

@@ -14,7 +14,8 @@ func Compare(a, b Verdict) int {
 		cmp.Compare(a.margin(), b.margin()))
 }
 
-// margin returns the number of members whose loss stops the group.
+// margin returns how many members the group would have to lose to stop working, or zero if it does
+// not work.
 func (v Verdict) margin() int {
 	if !v.Works {
 		return 0
@@ -22,9 +23,9 @@ func (v Verdict) margin() int {
 	return v.spare + 1
 }
 
-// OfAll returns one verdict for the groups of a process. Its reason is the most common one among
-// the groups that its title counts, because a process that is down gives all its groups the same
-// reason.
+// OfAll returns one verdict for the groups of a process. Its Title counts the groups in the worst
+// state, and its Reason is the most common reason among them. One reason is usually enough, because
+// a process that is down causes the same reason in all its groups.
 func OfAll(groups []Verdict) Verdict {
 	if len(groups) == 0 {
 		return Verdict{
@@ -83,7 +84,8 @@ func withoutSpare(groups []Verdict) (count int) {
 	return count
 }
 
-// commonReason returns the most common reason, and the number of groups that share it.
+// commonReason returns a sentence with the most common reason, and the number of groups that share
+// it.
 func commonReason(groups []Verdict) string {
 	counts, common := map[string]int{}, ""
 	for _, v := range groups {

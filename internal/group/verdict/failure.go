@@ -49,8 +49,8 @@ func describeFailures(failures []failure) string {
 }
 
 // explainFailures names the failed members, of which there must be at least one, and gives the
-// cause of the first failure and its remedy. It also returns that failure as skippable, unless some
-// member has applied the command that failed.
+// cause of the first failure and its remedy. skippable is that first failure, so that the operator
+// can be offered to skip its command. It is nil if some member has applied the command.
 func (g *Group) explainFailures() (text string, skippable *raftpb.Failure) {
 	failures := g.failures()
 	members, first := describeFailures(failures), failures[0].Failure

@@ -18,10 +18,12 @@ func (g *Group) isFounded() bool {
 	return false
 }
 
-// isEmptyFounder reports whether a member knows only the founders in its options.
+// isEmptyFounder reports whether a member has no data: it has no group id, and its log contains at
+// most the bootstrap entry.
 func isEmptyFounder(s *raft.Status) bool { return s.GetGroupId() == 0 && s.GetLastIndex() <= 1 }
 
-// explainFounding completes the verdict on a group of which only waiting founders answer.
+// explainFounding sets the title and the reason of v, for a group whose answering members are all
+// still waiting for the bootstrap.
 func (g *Group) explainFounding(v *Verdict) {
 	var isAwaited, isRunning bool
 	for _, s := range g.Answers {

@@ -9,7 +9,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// FaultOf returns the fault of a member in Best.
+// FaultOf returns the fault of member m, which is listed in g.Best.
 func (g *Group) FaultOf(m *raft.MemberInfo) raftstatus.Fault {
 	return raftstatus.FaultOf(g.Best, m, g.Answers[m.Id])
 }
@@ -33,7 +33,7 @@ const makeRoom = "Make space on the full disk of member %s: enlarge the volume, 
 
 // remedy returns the advice for a group that lacks a majority. It follows from what the members
 // report. Recovery discards data, so it needs proof: silent members may be a working majority
-// beyond a broken network. skippable is the value for the [Verdict]'s field of that name.
+// beyond a broken network. skippable is a failure whose command the operator may skip, or nil.
 func (g *Group) remedy(tally raftstatus.Tally) (_ string, skippable *raftpb.Failure) {
 	gone, ids := 0, map[raftstatus.Fault][]string{}
 	for _, m := range raftstatus.Voters(g.Best) {

@@ -38,7 +38,8 @@ func (g *Group) notes() (notes []Note) {
 	return append(notes, g.Strangers()...)
 }
 
-// describeDouble describes a process that answers as a member which runs elsewhere.
+// describeDouble describes a second process that answers under the ID of a member that runs
+// elsewhere.
 func describeDouble(s *raft.Status) string {
 	detail := fmt.Sprintf("another process at %s also runs as this member", s.Address)
 	var kinds []string

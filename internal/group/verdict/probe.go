@@ -9,9 +9,10 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A probe of a process covers all its groups. Suppose that a fault shared by all members of one
-// group failed the probe. The probe would then fail in all their processes, the other groups would
-// lose those processes, and a rollout would never continue. So both probes follow one rule:
+// A health probe of a process (/readyz or /livez) covers all its groups. Suppose that a fault
+// shared by all members of one group failed the probe. The probe would then fail in all their
+// processes, the other groups would lose those processes, and a rollout would never continue. So
+// both probes follow one rule:
 //
 //	The trouble of a member fails the probe of its process, unless the other members show that
 //	the effect of the probe would not help.
@@ -20,17 +21,18 @@ import (
 // of /livez is a restart. The methods in this file take Own as the member in trouble. If it has
 // failed, Own is its last status.
 
-// FailsReadiness reports whether an unready member fails /readyz of a process that serves other
-// groups. It does if the member lacks data that its group has, or if the group can serve requests
-// elsewhere.
+// FailsReadiness reports whether the unready member g.Own should make /readyz fail for a process
+// that also serves other groups. It should if the member lacks data that its group has, or if the
+// group can serve requests elsewhere.
 //
-// hasPeers reports whether one of those groups needs another process. If none does, this process
-// may be cut off without noticing, so the silence of another member proves nothing.
+// hasPeers reports whether one of the process's working groups has a voter in a different process,
+// which suggests that the network works. Without that evidence, this process may be cut off, so the
+// silence of another member means nothing.
 func (g *Group) FailsReadiness(hasPeers bool) bool {
 	switch {
 	case raftstatus.IsReady(g.Own): // the group is not the cause
 		return true
-	case hasPeers && g.hasLeft(g.Own): // as in a deletion; no wait brings the member back
+	case hasPeers && g.hasLeft(g.Own): // as in a deletion; waiting would not help
 		return false
 	case g.lacksData():
 		return !hasPeers || !g.isAwaitedEverywhere()
@@ -47,9 +49,9 @@ func (g *Group) lacksData() bool {
 			raft.Problem_FOUNDING)
 }
 
-// isAwaitedEverywhere reports whether Own waits for a founding or an import, and no running member
-// knows a founded group. A founder whose directory was emptied looks the same until it reaches
-// another founder, so the process of at least one other founder must have replied.
+// isAwaitedEverywhere reports whether the group does not exist yet on any running member, and Own
+// is waiting for its bootstrap or its import. A founder whose directory was emptied looks the same
+// until it reaches another founder, so the process of at least one other founder must have replied.
 func (g *Group) isAwaitedEverywhere() bool {
 	hasReplied := func(m *raft.MemberInfo) bool { return m.Id != g.Own.Id && !g.isSilent(m) }
 	return raftstatus.Has(g.Own, raft.Problem_FOUNDING) && g.Own.LastIndex <= 1 &&
@@ -68,8 +70,10 @@ func (g *Group) servesElsewhere() bool {
 	if isReadyExceptFor(g.Own, g.isOfLeader) { // all commands pass through the leader
 		return false
 	}
-	// Equally slow members become unready, and ready again, at slightly different times. But a
-	// member is unfit long before it is unready, and a follower also for some seconds afterwards.
+	// If Own is merely slow, count only members that are also fit to lead. Equally slow members become
+	// unready, and ready again, at slightly different times, so readiness alone would mislead. But a
+	// slow member is unfit long before it is unready, and a follower stays unfit for some seconds
+	// afterwards.
 	isOnlySlow := isReadyExceptFor(g.Own, isDelay)
 	for _, s := range g.Answers {
 		if raftstatus.IsReady(s) && (!isOnlySlow || s.UnfitReason == "") {
@@ -81,7 +85,7 @@ func (g *Group) servesElsewhere() bool {
 
 // canElect reports whether an election is about to make a majority of the voters ready.
 func (g *Group) canElect() bool {
-	if raftstatus.AwaitsVoter(g.Leader) { // that may take hours
+	if raftstatus.AwaitsVoter(g.Leader) { // the voter may need hours to catch up
 		return false
 	}
 	voters, electing := raftstatus.Voters(g.Best), 0
@@ -115,9 +119,10 @@ func endsWithElection(p *raft.Problem) bool {
 		p.Kind == raft.Problem_AWAITING_VOTE
 }
 
-// FailsLiveness reports whether a member with a failure fails /livez. It does, unless the failure
-// would come back after a restart. isDurable reports whether the member's log outlives the process.
-// If the process has no live group, a restart harms none, and is worth a try in case of doubt.
+// FailsLiveness reports whether a failed member should make /livez fail, so that its process is
+// restarted. It should, unless the failure would come back after the restart. isDurable reports
+// whether the member's log outlives the process. If the process has no live group, a restart harms
+// no group, and is worth a try in case of doubt.
 func (g *Group) FailsLiveness(own *raftpb.Failure, isDurable, hasLiveGroup bool) bool {
 	others := g.failures()
 	isOfAnyMachine := slices.ContainsFunc(others, func(f failure) bool {
@@ -128,9 +133,9 @@ func (g *Group) FailsLiveness(own *raftpb.Failure, isDurable, hasLiveGroup bool)
 		return true
 	case own.Kind == raftpb.Failure_DIVERGED:
 		return !isDurable
-	case !isDurable && len(g.Own.Members) == 1: // the log ends with the process
+	case !isDurable && len(g.Own.Members) == 1: // a restart discards the log
 		return true
-	case isOfMachine(own) && isOfAnyMachine: // two restarts would cost other groups their majority
+	case isOfMachine(own) && isOfAnyMachine: // restarting both would break other groups
 		return false
 	case g.hasGotFurther():
 		return true
@@ -139,8 +144,9 @@ func (g *Group) FailsLiveness(own *raftpb.Failure, isDurable, hasLiveGroup bool)
 	return !isOfMachine(own) && !slices.ContainsFunc(others, isSame)
 }
 
-// hasGotFurther reports whether another member has applied everything that Own has committed,
-// without a newer version or a skip.
+// hasGotFurther reports whether a different member has applied everything that Own has committed,
+// without running a newer version or skipping a command. Own's failure is then not caused by the
+// log, and a restart may cure it.
 func (g *Group) hasGotFurther() bool {
 	for id, s := range g.Answers {
 		isCorrected := s.Version > g.Own.Version || raftstatus.Has(s, raft.Problem_SKIPPING)

@@ -14,7 +14,7 @@ import (
 // member that has answered and has not left must be ready, too, because it may be about to join.
 func (g *Group) CheckReady() error {
 	if v := g.Verdict(); !v.Passes() {
-		if s := g.firstUnready(); s != nil && len(g.Answers) == 1 { // only its status has details
+		if s := g.firstUnready(); s != nil && len(g.Answers) == 1 { // add the details of its status
 			return fmt.Errorf("%w. %s %s", unreadyError(s), v.Title, v.Reason)
 		}
 		return errors.New(v.Title + " " + v.Reason)
@@ -55,8 +55,8 @@ func (g *Group) firstUnready() (first *raft.Status) {
 }
 
 // hasLeft reports whether a member is outside the group for good. A founder that finds its group
-// running without it, as after a recovery, reports REMOVED, too, and then joins. It has only its
-// own founding entry, and so no group id.
+// running without it, as after a recovery, reports REMOVED, too, and then joins. That founder is
+// recognized by its log, which contains only the bootstrap entry, and so no group id.
 func (g *Group) hasLeft(s *raft.Status) bool {
 	isNewFounder := s.GroupId == 0 && s.LastIndex == 1
 	return raftstatus.Has(s, raft.Problem_REMOVED) && raftstatus.Member(g.Best, s.Id) == nil &&

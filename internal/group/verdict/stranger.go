@@ -28,7 +28,8 @@ func (g *Group) IsOfAnotherGroup(s *raft.Status) bool {
 	return false
 }
 
-// Strangers returns a note for each [StrangerError] that the problems do not cover.
+// Strangers returns a note for each address at which a different group of the same name has
+// answered (see [StrangerError]), unless a problem already reports that member.
 func (g *Group) Strangers() (notes []Note) {
 	for _, id := range slices.Sorted(maps.Keys(g.Errors)) {
 		err, ok := errors.AsType[StrangerError](g.Errors[id])

@@ -36,12 +36,13 @@ type Verdict struct {
 	// Notes lists the members' notes.
 	Notes []Note `json:"notes,omitempty"`
 
-	// isUnknown: the verdict is about the member that was asked, and the group may work.
+	// isUnknown is true if the verdict is only about the member that was asked, and the group itself
+	// may work.
 	isUnknown bool
 	// isElecting is true if the group lacks only a leader, and has enough voters to elect one.
 	isElecting bool
 	spare      int // the number of members that a working group may lose
-	// skippable is the failure at a command that the reason offers to skip, or nil.
+	// skippable is the failure whose command Reason suggests skipping, or nil.
 	skippable *raftpb.Failure
 }
 
@@ -59,14 +60,16 @@ type Group struct {
 	// Own is the status of the member that was asked first. Leader is the status of the leader with
 	// the highest term, or nil. Best is the status with the newest list of members.
 	Own, Leader, Best *raft.Status
-	// Answers are the statuses by id, without those of other groups.
+	// Answers contains the members' statuses by id. It omits statuses from different groups of the
+	// same name.
 	Answers map[uint64]*raft.Status
 	// Errors contains the errors of the status requests, by id. The caller sets it.
 	Errors    map[uint64]error
 	namesakes []*raft.Status // the members that answer with another group id
 	doubles   []*raft.Status // further processes that answer as one of the members
 	leaders   []string
-	// asked is the failed member that was asked first, or 0.
+	// asked is the ID of the member that was asked first, if that member has failed (see WithoutOwn).
+	// Otherwise it is 0.
 	asked uint64
 }
 
@@ -85,7 +88,7 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 			g.Best = s
 		}
 		if s.Role == raft.Status_LEADER {
-			if !raftstatus.Has(s, raft.Problem_REMOVED) { // it may not know of its successor
+			if !raftstatus.Has(s, raft.Problem_REMOVED) { // a removed leader may be outdated
 				g.leaders = append(g.leaders, fmt.Sprint(id))
 			}
 			if s.Term >= g.Leader.GetTerm() {
@@ -105,7 +108,7 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 	}
 	g.Best = cmp.Or(g.Leader, g.Best)
 	if awaited := raftstatus.AwaitedImport(own); awaited != nil && len(g.Best.Members) == 0 {
-		g.Best = &raft.Status{Group: own.Group, Members: awaited.Founders} // as in other new groups
+		g.Best = &raft.Status{Group: own.Group, Members: awaited.Founders} // list the founders
 	}
 	return g
 }
@@ -209,7 +212,7 @@ func (g *Group) Verdict() Verdict {
 		!(isIdleOnStalledDisk(g.Leader) && g.hasSuccessor()):
 		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)
 	default:
-		v.Works, v.spare = true, max(tally.Spare(), 0) // a ready leader may be at a slow command
+		v.Works, v.spare = true, max(tally.Spare(), 0) // negative during a slow command
 		v.Title = "The group works, " + tolerance(v.spare, v.spare < tally.Voters-tally.Needed())
 		v.Level, v.Reason = g.working(lost, silent, v.Problems)
 	}
@@ -242,8 +245,9 @@ func (v Verdict) deletion() *Problem {
 // still serves requests.
 func isMissingDisk(p *raft.Problem) bool { return p.Kind == raft.Problem_DISK_MISSING }
 
-// isIdleOnStalledDisk reports whether a leader is unready only because of the writes of other
-// groups. It serves reads, and hands over when a write of its own stalls.
+// isIdleOnStalledDisk reports whether a leader is unready only because the writes of other groups
+// have stalled on the shared disk. That leader still serves reads, and transfers the leadership
+// when a write of its own stalls.
 func isIdleOnStalledDisk(leader *raft.Status) bool {
 	isStall := func(p *raft.Problem) bool { return p.Kind == raft.Problem_STORAGE_STALLED }
 	return leader.AppliedIndex == leader.LastIndex && isReadyExceptFor(leader, isStall)
