@@ -2,8 +2,9 @@ package mailbox
 
 import "slices"
 
-// A Batch contains the messages that an actor receives in one turn: those that were waiting in each
-// lane, within the limits of [Options]. At least one lane is not empty.
+// A Batch contains the messages that an actor receives in one turn, that is, in one call of
+// Receive: those that were waiting in each lane, within the limits of [Options]. At least one lane
+// is not empty.
 //
 // An element is a message as it was posted: bare, or in an *actor.MessageEnvelope if it has a
 // sender or a header. [actor.UnwrapEnvelope], [actor.UnwrapEnvelopeMessage] and

@@ -5,8 +5,8 @@
 //		Overloaded: func(any) any { return &Rejected{Code: Overloaded} },
 //	})))
 //
-// The actor receives one [Batch] per turn. It receives all other messages as from Proto.Actor's own
-// mailbox:
+// A turn is one call of the actor's Receive. The actor receives its waiting user messages as one
+// [Batch] per turn. All other messages arrive as they do from Proto.Actor's own mailbox:
 //
 //	func (m *member) Receive(ctx actor.Context) {
 //		switch message := ctx.Message().(type) {

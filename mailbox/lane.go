@@ -12,9 +12,10 @@ type laneQueue struct {
 	bytes    int    // the size of these messages
 	rejected uint64 // messages ever rejected
 
-	// Owned by the turn.
+	// Owned by the goroutine that runs the turns.
 	taking buffer
-	// taking[:delivered] is cleared, and taking[delivered:borrowed] is in the current turn.
+	// The messages in taking[:delivered] were delivered in earlier turns, and are cleared. The current
+	// turn uses taking[delivered:borrowed].
 	delivered, borrowed int
 }
 

@@ -15,28 +15,29 @@ import (
 // All methods are safe for concurrent use.
 type Mailbox struct {
 	options    Options
-	singleLane bool // every user message is exclusive
-	// run runs turns until the mailbox is idle. It is called when an idle mailbox has work, and
-	// does not wait. parked reports that an earlier run waits for more work.
+	singleLane bool // deliver every user message alone, not in a batch
+	// run is called when an idle mailbox has work. It arranges for turns to run until the mailbox is
+	// idle again, and does not wait for them. parked reports that the goroutine of an earlier call is
+	// waiting for more work.
 	run func(m *Mailbox, parked bool)
 
 	intercept atomic.Pointer[func(request any, sender *actor.PID) bool]
 
 	// Set by RegisterHandlers, before any turn.
 	invoker actor.MessageInvoker
-	process actor.Process // the actor in the registry; nil if the invoker is no actor
+	process actor.Process // the actor's registry entry; nil if the invoker is not an actor
 
 	mu sync.Mutex
 	// Guarded by mu.
 	owner     owner                // nil until RegisterHandlers
-	system    laneQueue            // every message is exclusive
-	lanes     [laneCount]laneQueue // exclusive messages are in the Request lane
+	system    laneQueue            // its messages are delivered one at a time
+	lanes     [laneCount]laneQueue // messages that are delivered alone go to Request
 	awake     bool                 // a turn is running or about to run, so a post need not call run
 	parked    bool                 // idle after a turn, and not stopped
 	suspended bool
 	stopped   bool
 
-	// Owned by the turn.
+	// Owned by the goroutine that runs the turns.
 	batch *Batch
 }
 
@@ -102,7 +103,7 @@ func newMailbox(options Options, run func(*Mailbox, bool)) *Mailbox {
 	m := &Mailbox{
 		options: options,
 		run:     run,
-		awake:   true, // until Start
+		awake:   true, // so that no post runs a turn before Start
 		batch:   new(Batch),
 	}
 	for lane := range m.lanes {
@@ -234,7 +235,7 @@ func (m *Mailbox) RegisterHandlers(invoker actor.MessageInvoker, _ actor.Dispatc
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.owner = owner
-	// Without an owner, the mailbox cannot reject messages.
+	// The limits apply only from now on, because the mailbox needs its owner to reject a message.
 	m.lanes[Peer].bytesMax = m.options.PeerBytesMax
 	m.lanes[Request].bytesMax = m.options.RequestBytesMax
 	m.lanes[Request].messagesMax = m.options.RequestsMax

@@ -62,8 +62,8 @@ type Options struct {
 	// Classify returns the lane of a message and its size in bytes. The mailbox calls it once per
 	// message, so it must be quick. By default every message is a Request without a size.
 	Classify func(message any) (lane Lane, bytes int)
-	// Copy returns the message to queue for a request, in its envelope if it has one. If that is a
-	// copy, the sender may modify the request afterwards. By default the request itself is queued.
+	// Copy returns the message to queue for a request, in its envelope if it has one. If Copy returns
+	// a copy, the sender may modify the request afterwards. By default the request itself is queued.
 	Copy func(posted any) (queued any)
 
 	// PeerBytesMax limits the bytes that wait in the Peer lane.

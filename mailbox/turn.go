@@ -82,7 +82,8 @@ func (m *Mailbox) deliver(t turn) {
 	}
 }
 
-// finishTurn is deferred by deliver.
+// finishTurn ends a turn: it reports a panic to Proto.Actor, releases the turn's user messages, and
+// checks whether the actor has stopped. deliver defers it.
 func (m *Mailbox) finishTurn(t turn) {
 	if reason := recover(); reason != nil {
 		if t.kind == batchMessage {
