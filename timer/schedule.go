@@ -41,7 +41,7 @@ func (s *schedule) next() (due time.Duration, ok bool) {
 // runDue calls the subscribers that are due at now. The caller holds mu, which is unlocked during
 // the calls.
 func (s *schedule) runDue(now time.Duration) {
-	for i := 0; i < len(s.subscriptions); i++ { // a call may append
+	for i := 0; i < len(s.subscriptions); i++ { // a subscriber may add subscriptions
 		if next := s.subscriptions[i]; next.due <= now && !next.cancelled {
 			elapsed := 1 + (now-next.due)/next.interval
 			next.due += elapsed * next.interval

@@ -18,7 +18,7 @@ type Subscription struct {
 	interval time.Duration
 
 	// Guarded by schedule.mu.
-	due       time.Duration // the next call
+	due       time.Duration // the time of the next call
 	cancelled bool
 }
 

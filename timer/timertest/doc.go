@@ -7,7 +7,7 @@
 //		simulate(t, uint64(n+1))
 //	}
 //
-// It runs for a few seconds, or for as long as the flag -for says:
+// It runs for a few seconds, or for as long as the flag -for specifies:
 //
 //	go test ./node -run TestRandomFaults -for 1h -timeout 0
 package timertest
