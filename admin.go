@@ -82,6 +82,9 @@ func (h *handle) TransferLeadership(ctx context.Context, id uint64) error {
 // StepDown transfers the leadership to another voter, if this member leads. The member then takes
 // no part in leader balancing until it is opened again. For a value of [Connect], StepDown does
 // nothing.
+//
+// [Resume] also lets the member take part in balancing again, and get the leadership back by its
+// priority.
 func (h *handle) StepDown(ctx context.Context) error {
 	if h.member == nil {
 		return nil

@@ -63,6 +63,8 @@ func GroupsAt(
 // Pass the same options as to [Open]. With Options.Heal, StoredGroups repairs a corrupted
 // directory. The result includes the groups that a repair has emptied, unless another process
 // reports that they were deleted.
+//
+// Joining a group takes several round trips, so open many groups concurrently.
 func StoredGroups(system *actor.ActorSystem, o Options) ([]string, error) {
 	if (o.Dir == "") == (o.Store == nil) {
 		return nil, errors.New("raftactor: listing the stored groups: set either Dir or Store")

@@ -38,6 +38,10 @@ type Import struct {
 // An import works with Options.Dir, with a Store of package persist, and in memory. A group of
 // [OpenLocal] needs it at every start.
 //
+// To add the new group to a running service in a rolling deployment, restart the first founder
+// last. Processes that serve other groups stay ready while the new group waits for its import. The
+// status of the other founders has the field awaited_import.running meanwhile.
+//
 // # Failures
 //
 // An import is atomic. If load fails or the process crashes, the directory contains all of the data

@@ -86,6 +86,7 @@ func (h *handle) checkLeading(hasProps bool) (err error) {
 //
 // Tokens may decrease after a recovery or a restore, because the new group continues from the term
 // of its data. A recovery and a restore also change Status.GroupId.
+// The other system therefore needs no reset if it keeps a separate token for each GroupId.
 func (l *Leadership[C, R]) Token() uint64 { return uint64(l.fence.Term()) }
 
 // Context returns a context that ends with the leadership.

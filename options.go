@@ -38,6 +38,9 @@ type Options struct {
 	// Dir is the member's data directory. If it is empty, the data is only in memory, and a restart
 	// loses it. The groups of one actor system can share a directory, and then share one store and
 	// its fsyncs.
+	//
+	// A member that used to have a Dir reports DISK_MISSING without it. To move a member into
+	// memory on purpose, set Store to [raft.NewMemoryStore].
 	Dir string
 	// Heal lets a process repair a corrupted Dir at its start, and fetch its data from the other
 	// processes. It does so only if each affected group has a working quorum without this member,
@@ -45,6 +48,9 @@ type Options struct {
 	//
 	// Only the first call of Open or StoredGroups for a Dir looks at Heal. The check costs one
 	// extra read of all files. Heal is an error together with Store, and OpenLocal ignores it.
+	//
+	// A member that finds corruption while it runs fails the liveness probe, so an orchestrator
+	// restarts the process, and the repair runs.
 	Heal bool
 	// Compress compresses snapshots with zstd: in Dir, in transfers to other members that set this
 	// option, and in the backups that this member or client writes. It also covers durable grains.
@@ -65,6 +71,8 @@ type Options struct {
 	//
 	// A member with data stays in the group of its data, and an empty member that finds its group
 	// joins it. Without Founders and Join, this member bootstraps a group alone.
+	//
+	// Empty founders first listen for two seconds, in which a running group can contact them.
 	Founders string
 	// Join is the address of a member of an existing group, such as "db1:7001", or several
 	// comma-separated addresses. The new member becomes a voter when it has caught up, if the group
@@ -77,6 +85,7 @@ type Options struct {
 	// the lowest ID imports the data, once. See [NewImport].
 	Import *Import
 	// Learner keeps the member from voting. It still receives all commands. Learner needs Join.
+	// Without it, a member that you demote stays a learner only until its next start.
 	Learner bool
 	// Priority chooses the leader: the healthy member with the highest priority leads. The range is
 	// 0 to 1,000. With [NeverLeads], the member votes, but transfers the leadership away whenever
@@ -84,6 +93,10 @@ type Options struct {
 	Priority int
 	// Address is the HOST:PORT at which the others reach this member. The default is its address in
 	// Founders. A joining member needs it, unless Remote is set.
+	//
+	// If a host name has several IP addresses, the first one that answers is used. Connected
+	// members need no name server, not even for a failover, but a restarted process does. A failed
+	// lookup appears as a note in the status.
 	Address string
 	// Listen is the address to listen on, if it differs from Address. ":7001" means all interfaces.
 	Listen string
@@ -109,6 +122,11 @@ type Options struct {
 	// of your commands. The commands of this process then wait until all members have this version,
 	// unless a [VersionedCommand] needs only an older one. Once a command has needed the version,
 	// older programs can no longer be members.
+	//
+	// Keep all voters running until that first command is applied. A voter that is down can count
+	// as not upgraded, even if it has run the new version before. After the next snapshot,
+	// subscribers can no longer get the commands of earlier versions, even if the log still
+	// contains them.
 	Version uint32
 	// OrderPerActor changes what happens to a command that waits for a newer Version. By default,
 	// all commands of Ask and Submit share one order. If the waiting command blocks a command that

@@ -40,6 +40,8 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // second, and counted in the metric raftactor.client.unhandled_failures. Errors from the apply
 // function are neither logged nor counted.
 //
+// Unlike the messages of a subscription, a callback does not restart the actor's receive timeout.
+//
 // # Supervision
 //
 // If the actor stops or restarts, its pending callbacks are dropped, and their commands are applied

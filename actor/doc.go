@@ -59,4 +59,8 @@
 // meter provider. Also pass that provider to otel.SetMeterProvider, or protoactor-go of 2024 frees
 // no stopped actor. Logs use hclog (see also [NewSlogHandler]). Neither a logger nor an event
 // handler can block a member. See docs/operating/monitoring.md and docs/reference/metrics.md.
+//
+// If 4,096 log records are waiting for a slow logger, the member drops further records, and logs
+// their number. Elections and single messages are logged at the levels Debug and Trace, and so is
+// the leader of a group with one member.
 package raft

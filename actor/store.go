@@ -14,6 +14,9 @@ var ErrInUse = node.ErrInUse
 //
 // If you wrap one of the library's stores, give the wrapper a method Unwrap() Store. The library
 // then still finds the optional features of the wrapped store.
+//
+// A wrapper that changes the stored bytes or the names of groups must not have Unwrap, because the
+// library may read the inner store directly.
 type Store interface {
 	// Open returns the storage of a member, and creates it at the first call. It returns [ErrInUse]
 	// if the member is open, or if its last writes are not complete. Open may wait for the disk.

@@ -38,6 +38,7 @@
 //     of that process passes until another member is fit.
 //   - If a different group hangs in each process, every /readyz fails, although all groups work. A
 //     probe with ?group=NAME is right in both cases.
+//   - The charts cover up to ten minutes, and only the time in which a page was open.
 package admin
 
 // # Where to start

@@ -86,6 +86,9 @@
 //     adds data, the field is dropped with a warning, even if the method only reads an old name
 //     into a new field. The start saves the result, so start each grain once without StrictFields.
 //
+// Some changes are never noticed. After "*s.Open = Invoice{}", the new struct inherits the field.
+// After "s.Last = s.Open", the copy lacks it.
+//
 // A field that is unknown in one struct and missing in another looks like a move, so the grain
 // fails to start. This also affects unrelated fields, for example if you remove Account.Note and
 // later add Address.Note. Declare the old field again, or give the new one a different name.
@@ -109,6 +112,15 @@
 // If most voters return without their directories, the founders bootstrap the group again, and the
 // other processes abandon the old group after one lease duration. If two clusters of one name meet,
 // the cluster without the founders stops its grains, and joins the other after ten seconds.
+//
+// If only the founders have stopped, they join the running processes when they return. A founder
+// that bootstraps the group again no longer counts for the old quorum.
+//
+// # Restoring a backup
+//
+// If the data is too large for one host, divide the backup's files among the founders, and restore
+// each share with that founder's --id. If a backup is less than 30 seconds old, its messages
+// between partitions wait for the rest of that time.
 //
 // # The protocol
 //
@@ -200,6 +212,11 @@
 //   - If many messages were running in several crashes, they run one at a time, which can take
 //     minutes. Other messages run between them.
 //
+// The partition cannot identify a callback, a continuation, a timer or an event that crashes its
+// process, because it stores none of them. If the grain's start triggers it again, the crashes
+// continue until you deploy a fix. Let such a turn only set a reminder, and do the risky work in
+// the reminder's turn.
+//
 // Smaller gaps:
 //
 //   - Rarely, a process that has just started finds that the cluster's group does not list its
@@ -213,6 +230,8 @@
 //   - If a new field makes a state larger than 512 KiB, the state can be read, but the grain's
 //     start does not save what UnmarshalJSON has changed.
 //   - A child actor that hangs appears in the status only when its grain stops or restarts.
+//   - During a shutdown, a slow call of a durable grain delays the other calls of its partition. Do
+//     slow work in a worker grain.
 package raftcluster
 
 // # Where to start

@@ -50,7 +50,7 @@ type Options struct {
 	Durable []string
 	// StrictFields discards the turn of a durable grain that may lose or misplace a field which
 	// only another version of the program knows, as after a rollback. Without it, such a turn
-	// commits, and logs a warning. docs/reference/encoding.md lists the cases.
+	// commits, and logs a warning. The package comment lists the cases.
 	StrictFields bool
 	// Partitions is the number of Raft groups among which the durable grains are divided. It must
 	// be the same in all members, and can never change. Default 16, which serves up to 16 processes

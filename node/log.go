@@ -11,6 +11,8 @@ import "sort"
 //
 // Entries are immutable, and so is the memory of a slice that [Log.Entries] has returned: it may be
 // in flight to a peer, so later entries must not overwrite it.
+//
+// A wrapper around one of the library's logs must also implement [MemoLog].
 type Log interface {
 	// Incarnation returns the current incarnation of the storage. It is never zero.
 	Incarnation() Incarnation

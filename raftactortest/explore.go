@@ -70,6 +70,9 @@ type Scenario[A any] struct {
 // of goroutines or the election timeouts, so a failure may need several attempts. The command
 // raftreplay repeats a run exactly.
 //
+// The sooner a test fails, the closer its output is to the cause, so call t.Error in Work or in a
+// fake service where you can.
+//
 // # Faults
 //
 // Each run has ten faults, one at a time and in a random order. They last for up to 6 s, and hit a

@@ -33,6 +33,19 @@
 // The package publishes [PeerReachable], [PeerUnreachable] and [PeerRefused] on the event stream of
 // the actor system.
 //
+// # Dropped messages
+//
+// The metric raftactor.link.dropped has one of these reasons:
+//
+//   - unreachable: there was no connection, or the queue was full. A leader sends such entries
+//     later.
+//   - too_large: the message exceeds the CommandBytesMax of the receiver.
+//   - unknown: the message is of a kind that only newer versions know.
+//   - no_member: the message was for a member that is not in this system.
+//   - not_admitted: the sending process is not authorized to act as the sending member.
+//   - not_authorized: the request is invalid, or the sender may not send it.
+//   - unexpected: the message was a reply without a request.
+//
 // # Proto.Actor's remoting
 //
 // Members do not need Proto.Actor's remoting. An application can have both, each with its own port,
@@ -69,7 +82,7 @@
 //     DENIED or SESSION_EXPIRED.
 //   - The member dials the sender to reply, so advertise an address that the member reaches. Spawn
 //     the actor after remoting has started, or its commands are applied without replies. With TLS,
-//     the sender needs a certificate for its host (docs/operating/tls.md).
+//     the sender needs a certificate for its host (see package certs).
 //   - Remoting puts up to 1,000 waiting messages into one frame, and a frame above the receiver's
 //     limit breaks the connection. All requests in flight must therefore fit into 32 MiB on a
 //     port of this package or with remoting.Prepare, and into 4 MiB elsewhere. To raise the limit,
@@ -126,6 +139,9 @@
 //     tunnel.
 //   - A link that carries only a few KB/s, or has a delay of 750 ms or more, needs longer timeouts
 //     in raft.Limits. Otherwise requests time out while the status is healthy.
+//   - A group that floods a link fills the router's queue, which delays the messages of all groups.
+//     Leaders can change if the delay exceeds half of ElectionTimeout. On a slow link, BBR keeps
+//     that queue short: sysctl net.ipv4.tcp_congestion_control=bbr.
 package raftremote
 
 // # Where to start

@@ -12,6 +12,17 @@ import (
 // certificate must contain the URI raft://CLUSTER. To accept certificates without these URIs, set
 // Members and Clients. A member's certificate must be valid for both server and client
 // authentication. Set all fields before the first use.
+//
+// # Changing the issuer
+//
+// To move a running group to a different issuer:
+//
+//  1. Restart the members one by one, and then the clients, with both CAs and the patterns. If the
+//     cluster name in the old URIs is not "raftactor", set Cluster (RAFTACTOR_TLS_CLUSTER) to that
+//     name.
+//  2. Restart each process with its new certificate. Replacing the files is not enough, because a
+//     running process keeps its name.
+//  3. Remove the old CA.
 type TLS struct {
 	// Certificate is this system's certificate, with its private key.
 	Certificate tls.Certificate
@@ -31,6 +42,7 @@ type TLS struct {
 	Cluster string
 	// Shared allows systems to have the same name, as with one certificate for all. Any holder of
 	// that certificate can then speak for the members of all these systems.
+	// To revoke the access of one process, you must replace the certificate in all of them.
 	Shared bool
 
 	files *tlsFiles // nil unless LoadTLS has read them

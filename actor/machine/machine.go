@@ -16,6 +16,9 @@ import (
 //
 // One goroutine at a time calls the methods. Elections and replication continue, however long a
 // method takes. Only this member's commands and queries wait.
+//
+// A wrapper around a state machine must implement each optional method of the inner one:
+// ApplyBatch, AppliedIndex, CheckCommand and HashState.
 type Machine interface {
 	// Apply applies a committed command, and returns its result for the client. It must neither
 	// keep nor change command.Data. It must not change the result later, because the group keeps

@@ -22,6 +22,12 @@ import (
 	"example.com/raftactor/raftactortest"
 )
 
+// These declarations keep the subscribers of topics in a value. docs/grains/cluster.md tells users
+// to copy them. A running cluster needs two deployments to adopt the store. The first only opens
+// the value, and restarts the founders before the other processes. The second passes the kind.
+//
+// A topic delivers nothing to a durable grain. Subscribe an ordinary grain instead, which passes
+// each message on with Cluster.Request.
 type (
 	Topics      = raftactor.Map[string, []byte]
 	TopicChange struct {
@@ -147,7 +153,7 @@ func TestATopicWithAStoreKeepsAnActorInAMember(t *testing.T) {
 	})
 }
 
-// adopting returns the program of a member that has had a number of the guide's two deployments.
+// adopting returns the program of a member that has had a number of the two deployments.
 func adopting(
 	deployments int, subscriber actor.ReceiveFunc,
 ) raftactortest.Program[*cluster.Cluster] {

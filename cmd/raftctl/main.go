@@ -1,6 +1,40 @@
 // Command raftctl is for operators. It administers running groups, inspects and repairs the
 // directory of a store, and bootstraps a group again after the loss of its quorum. It also creates
 // certificates.
+//
+// # JSON output
+//
+// With --json, the commands print these lines:
+//
+//   - status: the status of each member that replies, including "verdict".
+//   - status --all: {"groups":2,"verdict":{...}}, and then
+//     {"group":"a","verdict":{...},"members":[...]} for each group.
+//   - events: {"member":1,"event":{...}} for each event.
+//   - members list: {"id":1,"address":"db1:7001","voter":true,"leader":true} for each member.
+//   - snapshot, and backup to a file: {"member":1,"index":42}. With --all, each group has a line
+//     that also contains "group".
+//
+// A status has protobuf's JSON form: commit_index is commitIndex, 64-bit numbers are strings, and
+// fields that are zero are left out. A verdict has the fields works, level, title, reason and
+// problems, and notes if there are any.
+//
+// The commands for grains print one line for each row:
+//
+//   - A grain has the fields kind, identity, stateBytes and problem. Outside of lists, it also has
+//     stored in base64, and state if that is JSON.
+//   - A message has the fields id, kind, identity, type, text, due, reminder, periodMs, failures,
+//     cause and runningMs.
+//   - The end of a page has the field after.
+//
+// # Lists of grains
+//
+// A list ends after 100 rows, and prints the position to pass as --after for the next page.
+// "--limit 0" prints all rows. If a partition does not answer, the list is incomplete, and the exit
+// code is 1. Put "--" before an identity that begins with a hyphen.
+//
+// "grains broken" lists the grains that hang, and a sample from each partition of the grains that a
+// call has failed to activate in the last minute. "grains messages" lists a message from another
+// partition only once it has arrived.
 package main
 
 import (

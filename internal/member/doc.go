@@ -112,4 +112,11 @@
 //     it.
 //   - After a recovery, the first Open of each group waits about 2 s for connections to the lost
 //     hosts.
+//   - An empty member that hears from two groups of one name joins the group at the addresses in
+//     its Founders and Join. If no group answers there within 10 s, it may join a group that
+//     contacts it.
+//   - Members of raft.Spawn take no part in leader balancing.
+//   - Open rejects restored or recovered data only if it reaches the old group before the new group
+//     has accepted a command. A restored member can reach the old group only if its Founders or
+//     Join names another member.
 package member

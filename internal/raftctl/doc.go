@@ -38,4 +38,6 @@
 //     not notice a working group that has moved to unknown addresses.
 //   - On Windows, "certs" fails for an IPv6 address, because the name of a file cannot have a
 //     colon.
+//   - "process drain" takes only one address, so it cannot work through forwarded ports. It needs
+//     to reach the other processes at their advertised addresses.
 package raftctl

@@ -54,4 +54,7 @@
 //     its context ends.
 //   - No member reports DISK_MISSING if all processes lose Dir at the same time, or if the peers
 //     run release 0.6.
+//   - A process that catches up on many groups may briefly report STORAGE_STALLED.
+//   - A process that is short of CPU lengthens its timeouts to avoid needless elections, so a
+//     failover takes longer, especially with thousands of groups.
 package health

@@ -29,4 +29,6 @@
 //     that sync publishes no SnapshotSaved for it.
 //   - A backup of a new snapshot waits for that sync, so it times out at a member whose log hangs,
 //     even if the member can still write snapshot files.
+//   - The transfer of a snapshot resumes after a network outage, but starts over after a restart or
+//     a leader change.
 package snapshots

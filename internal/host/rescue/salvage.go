@@ -24,6 +24,9 @@ func compareIDs(a, b entryID) int {
 }
 
 // A Salvage is the intact data of a group in several directories, which may all be damaged.
+// It combines the newest intact snapshot with the entries that are intact in any directory,
+// including the files that a repair has moved aside. It ends before the first entry that is
+// corrupted everywhere, or that a later leader may have replaced.
 type Salvage struct {
 	group    string
 	snapshot *persist.Backup // the newest intact one, or nil
