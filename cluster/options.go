@@ -59,7 +59,8 @@ type Options struct {
 	// Zone names the failure domain of this process, such as a rack or an availability zone. The
 	// three replicas of a partition are in as many zones as possible. With three zones or more, the
 	// cluster chooses its voters so that it can lose any one zone. With fewer, its status has a
-	// note. A member without Zone counts as a zone of its own.
+	// note. Set it in all members: for the votes, a member without Zone counts as a zone of its
+	// own, but for the replicas, all members without Zone count as one zone.
 	Zone string
 	// PreferFiveVoters keeps five voters even if one zone then has most of them. With the zones a,
 	// a, a, b and c, the cluster can then lose any two processes, but not zone a. Set it in all
