@@ -1,6 +1,6 @@
 // Command cloudrun runs any program on bench's model of cloud hardware.
 //
-//	cloudrun [-volume fast|slow] [-rtt 1ms] [-volumes 3] [PROGRAM [ARGUMENT...]]
+//	cloudrun [-volume fast|slow] [-rtt 1ms] [-volumes 3] [-gib 16] [PROGRAM [ARGUMENT...]]
 //
 // The program finds its empty volumes at $VOLUMES/1, $VOLUMES/2 and so on. Its network has only
 // loopback, on which each packet is delayed. cloudrun first prints the model's assumptions and its
@@ -37,6 +37,8 @@ func main() {
 	}
 	c.Model.DefineFlags(set)
 	set.IntVar(&c.Volumes, "volumes", 3, "the `number` of volumes: $VOLUMES/1 and so on")
+	set.Int64Var(&c.Model.FileGiB, "gib", 0,
+		"give each volume this `size` in GiB, and keep it in a temporary file instead of memory")
 	_ = set.Parse(c.Args) // exits after an error
 	os.Exit(report(cloud.Run(c, func(host *cloud.Host) int {
 		return report(runOn(host, c.Volumes, set.Args()))

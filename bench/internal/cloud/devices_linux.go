@@ -32,7 +32,7 @@ type devices struct {
 func serveDevices(m Model) error {
 	signal.Ignore(endSignals...) // the guest needs its volumes until it has ended
 	d := devices{
-		files: newVolumeFiles(m.Volume), oneWay: m.RoundTrip / 2,
+		files: newVolumeFiles(m), oneWay: m.RoundTrip / 2,
 		input: make([]byte, fuseRequestBytesMax),
 	}
 	err := errors.Join(unix.SetNonblock(fuseFD, true), unix.SetNonblock(tunFD, true))

@@ -13,8 +13,8 @@ import (
 // fuseRequestBytesMax bounds a request or a reply, with its headers.
 const fuseRequestBytesMax = requestKiBMax<<10 + pageBytes
 
-// volumeFiles is a FUSE file system in which each number names a file of volumeBytes. Each opening
-// of a file creates an empty volume, which lasts until the file is closed.
+// volumeFiles is a FUSE file system in which each number names a file. Each opening of a file
+// creates an empty volume, which lasts until the file is closed.
 //
 // go-fuse only decodes and encodes the messages. Its own server replies when a method returns, so
 // each request would have to sleep on a goroutine, with the imprecision of Go's timers.
@@ -23,7 +23,7 @@ type volumeFiles struct {
 	fuse.RawFileSystem
 
 	protocol   *fuse.ProtocolServer
-	volumeType VolumeType
+	model      Model
 	volumes    map[uint64]openVolume // by file handle
 	lastHandle uint64
 	due        time.Time // of the reply to the current request
@@ -74,9 +74,9 @@ func mountFUSE(device int) (mount int, err error) {
 	return unix.Fsmount(config, unix.FSMOUNT_CLOEXEC, unix.MOUNT_ATTR_NOATIME)
 }
 
-func newVolumeFiles(v VolumeType) *volumeFiles {
+func newVolumeFiles(m Model) *volumeFiles {
 	f := &volumeFiles{
-		RawFileSystem: fuse.NewDefaultRawFileSystem(), volumeType: v,
+		RawFileSystem: fuse.NewDefaultRawFileSystem(), model: m,
 		volumes: map[uint64]openVolume{}, reply: make([]byte, fuseRequestBytesMax),
 	}
 	f.protocol = fuse.NewProtocolServer(f, &fuse.MountOptions{
@@ -101,11 +101,12 @@ func (f *volumeFiles) handle(now time.Time, request []byte) ([]byte, time.Time, 
 // attributesValidity keeps the kernel from asking again.
 const attributesValidity = 365 * 24 * time.Hour
 
-func attributesOf(node uint64) fuse.Attr {
+func (f *volumeFiles) attributesOf(node uint64) fuse.Attr {
 	if node == fuse.FUSE_ROOT_ID {
 		return fuse.Attr{Ino: node, Mode: unix.S_IFDIR | 0o700, Nlink: 1}
 	}
-	return fuse.Attr{Ino: node, Mode: unix.S_IFREG | 0o600, Nlink: 1, Size: volumeBytes}
+	size := uint64(f.model.volumeBytes())
+	return fuse.Attr{Ino: node, Mode: unix.S_IFREG | 0o600, Nlink: 1, Size: size}
 }
 
 // Lookup implements [fuse.RawFileSystem].
@@ -117,7 +118,7 @@ func (f *volumeFiles) Lookup(
 		return fuse.ENOENT
 	}
 	out.NodeId = fuse.FUSE_ROOT_ID + 1 + number
-	out.Attr = attributesOf(out.NodeId)
+	out.Attr = f.attributesOf(out.NodeId)
 	out.SetEntryTimeout(attributesValidity)
 	out.SetAttrTimeout(attributesValidity)
 	return fuse.OK
@@ -127,19 +128,23 @@ func (f *volumeFiles) Lookup(
 func (f *volumeFiles) GetAttr(
 	_ <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOut,
 ) fuse.Status {
-	out.Attr = attributesOf(in.NodeId)
+	out.Attr = f.attributesOf(in.NodeId)
 	out.SetTimeout(attributesValidity)
 	return fuse.OK
 }
 
 // Open implements [fuse.RawFileSystem].
 func (f *volumeFiles) Open(_ <-chan struct{}, _ *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
-	memory, err := newSparseMemory(volumeBytes)
+	newMemory := newSparseMemory
+	if f.model.FileGiB > 0 {
+		newMemory = newFileMemory
+	}
+	memory, err := newMemory(f.model.volumeBytes())
 	if err != nil {
 		return fuse.ToStatus(err)
 	}
 	f.lastHandle++
-	f.volumes[f.lastHandle] = openVolume{memory, newThrottle(f.volumeType)}
+	f.volumes[f.lastHandle] = openVolume{memory, newThrottle(f.model.Volume)}
 	out.Fh, out.OpenFlags = f.lastHandle, fuse.FOPEN_DIRECT_IO|fuse.FOPEN_PARALLEL_DIRECT_WRITES
 	return fuse.OK
 }

@@ -2,6 +2,8 @@ package cloud
 
 import (
 	"bytes"
+	"errors"
+	"os"
 
 	"golang.org/x/sys/unix"
 )
@@ -18,8 +20,24 @@ type sparseMemory struct {
 }
 
 func newSparseMemory(size int64) (*sparseMemory, error) {
-	data, err := unix.Mmap(-1, 0, int(size), unix.PROT_READ|unix.PROT_WRITE,
-		unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_NORESERVE)
+	return mapMemory(-1, size, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_NORESERVE)
+}
+
+// newFileMemory returns a memory that the kernel can write out to a nameless temporary file.
+func newFileMemory(size int64) (*sparseMemory, error) {
+	file, err := os.CreateTemp("", "raftactor-volume-")
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	if err := errors.Join(os.Remove(file.Name()), file.Truncate(size)); err != nil {
+		return nil, err
+	}
+	return mapMemory(int(file.Fd()), size, unix.MAP_SHARED)
+}
+
+func mapMemory(fd int, size int64, flags int) (*sparseMemory, error) {
+	data, err := unix.Mmap(fd, 0, int(size), unix.PROT_READ|unix.PROT_WRITE, flags)
 	if err != nil {
 		return nil, err
 	}

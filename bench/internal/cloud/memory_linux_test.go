@@ -8,8 +8,13 @@ import (
 )
 
 func TestSparseMemoryIsLikeASlice(t *testing.T) {
+	t.Run("in memory", func(t *testing.T) { compareWithSlice(t, newSparseMemory) })
+	t.Run("in a file", func(t *testing.T) { compareWithSlice(t, newFileMemory) })
+}
+
+func compareWithSlice(t *testing.T, newMemory func(int64) (*sparseMemory, error)) {
 	const size = 8 * pageBytes
-	m, err := newSparseMemory(size)
+	m, err := newMemory(size)
 	if err != nil {
 		t.Fatal(err)
 	}

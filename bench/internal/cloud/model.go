@@ -12,6 +12,10 @@ type Model struct {
 	Volume VolumeType
 	// RoundTrip is added to the round trip of each connection on 127.0.0.1. Zero adds nothing.
 	RoundTrip time.Duration
+	// FileGiB, if positive, is the size of each volume, whose data is then in a temporary file. That
+	// serves data sets larger than memory, but the host's disk can add to the volume's latency. By
+	// default, a volume has 8 GiB and is in memory.
+	FileGiB int64
 }
 
 // A VolumeType has the limits of each volume. Reads and writes share them.
@@ -41,8 +45,16 @@ const (
 	linkBytesPerSecond = 1e9
 	// requestKiBMax is the size from which a request counts as several operations.
 	requestKiBMax = 256
-	volumeBytes   = 8 << 30
+	// inMemoryBytes is the size of a volume without FileGiB.
+	inMemoryBytes = 8 << 30
 )
+
+func (m Model) volumeBytes() int64 {
+	if m.FileGiB > 0 {
+		return m.FileGiB << 30
+	}
+	return inMemoryBytes
+}
 
 const roundTripMax = time.Second
 

@@ -28,8 +28,10 @@ func TestGrainsHoldMoreDataThanMemory(t *testing.T) {
 	c.step("a rolling restart", mustSucceed, func() {
 		for _, h := range hosts[:3] {
 			c.stop(h)
+			began := time.Now()
 			c.start(h)
 			c.awaitCalm()
+			c.Logf("a start: %v", time.Since(began).Round(100*time.Millisecond))
 		}
 	})
 	c.step("a join", mustSucceed, func() {
@@ -57,7 +59,7 @@ func TestGrainsHoldMoreDataThanMemory(t *testing.T) {
 	c = connect(c.fleet, data, ledger{backedUp, c.high})
 	defer c.close()
 	c.awaitCalm()
-	c.report("the restore", began, 0, nil)
+	c.report("the restore", began, impact{})
 	c.step("waking all grains", mayFail, c.wakeAll)
 	c.audit()
 }
@@ -80,7 +82,7 @@ func begin(t *testing.T, data settings) *client {
 	c.awaitCalm()
 	began := time.Now()
 	c.fill()
-	c.report("filling", began, 0, nil)
+	c.report("filling", began, impact{})
 	return c
 }
 
@@ -95,18 +97,20 @@ func (c *client) step(name string, d demand, work func()) {
 	defer stop()
 	work()
 	c.awaitCalm()
-	longest, failures := stop()
-	c.report(name, began, longest, failures)
-	if d == mustSucceed && len(failures) > 0 {
+	result := stop()
+	result.longestTell = c.takeLongestTell()
+	c.report(name, began, result)
+	if failures := result.failures; d == mustSucceed && len(failures) > 0 {
 		c.Errorf("%s: %d calls have failed, the first with: %v", name, len(failures), failures[0])
 	}
 }
 
-func (c *client) report(step string, began time.Time, longest time.Duration, failures []error) {
+func (c *client) report(step string, began time.Time, result impact) {
 	peak := c.takePeak()
-	c.Logf("%s: %v; memory %d MiB, disk %d MiB; longest call %v, %d failed", step,
-		time.Since(began).Round(time.Second), peak>>20, c.diskBytes()>>20,
-		longest.Round(time.Millisecond), len(failures))
+	c.Logf("%s: %v; memory %d MiB, disk %d MiB; longest call %v, longest Tell %v; %d calls failed",
+		step, time.Since(began).Round(time.Second), peak>>20, c.diskBytes()>>20,
+		result.longestCall.Round(time.Millisecond), result.longestTell.Round(time.Millisecond),
+		len(result.failures))
 	if peak > limitBytes {
 		c.Errorf("%s: a process has used %d MiB, and the limit is %d", step, peak>>20, limitBytes>>20)
 	}

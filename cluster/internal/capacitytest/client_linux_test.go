@@ -14,6 +14,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	raftcluster "example.com/raftactor/cluster"
@@ -71,44 +74,70 @@ func (c *client) fill() {
 	callers.Wait()
 }
 
-// startLoad makes 20 calls a second to random records. stop returns their errors.
-func (c *client) startLoad() (stop func() (longest time.Duration, failures []error)) {
+// An impact is the effect of a step on the load.
+type impact struct {
+	longestCall, longestTell time.Duration
+	failures                 []error
+}
+
+// startLoad makes 20 calls a second. One in ten probes Tell, and the others add to random records.
+func (c *client) startLoad() (stop func() impact) {
 	ctx, cancel := context.WithCancel(c.Context())
 	var calls sync.WaitGroup
-	var mu sync.Mutex
-	var longest time.Duration
-	var failures []error
+	var mu sync.Mutex // guards result
+	var result impact
 	calls.Go(func() {
 		for ; ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
 			calls.Go(func() {
 				began := time.Now()
-				err := c.add(rand.IntN(c.Grains))
+				err := c.callAtRandom()
 				mu.Lock()
 				defer mu.Unlock()
-				if longest = max(longest, time.Since(began)); err != nil {
-					failures = append(failures, err)
+				result.longestCall = max(result.longestCall, time.Since(began))
+				if err != nil {
+					result.failures = append(result.failures, err)
 				}
 			})
 		}
 	})
-	return func() (time.Duration, []error) {
+	return func() impact {
 		cancel()
 		calls.Wait()
-		return longest, failures
+		return result
 	}
 }
 
-// awaitCalm waits until all replicas are where they belong and up to date, and no message waits.
+func (c *client) callAtRandom() error {
+	if rand.IntN(10) > 0 {
+		return c.add(rand.IntN(c.Grains))
+	}
+	_, err := c.cluster.Request(fmt.Sprint(rand.IntN(16)), "probe", timestamppb.Now())
+	return err
+}
+
+// takeLongestTell returns the longest delay of a probe since the last call.
+func (c *client) takeLongestTell() time.Duration {
+	reply, err := c.cluster.Request("sink", "probe", &emptypb.Empty{})
+	c.check(err)
+	return reply.(*durationpb.Duration).AsDuration()
+}
+
+// awaitCalm waits until the replicas are spread over all running members and up to date, and no
+// message waits.
 func (c *client) awaitCalm() {
 	c.Helper()
 	for began := time.Now(); ; time.Sleep(500 * time.Millisecond) {
 		status := c.provider.Status(c.Context())
 		isCalm := len(status.Problems) == 0 && len(status.Partitions) > 0
+		holders := map[string]bool{}
 		for _, p := range status.Partitions {
+			for _, address := range p.Copies {
+				holders[address] = true
+			}
 			isCalm = isCalm && p.Bytes > 0 && p.Waiting == 0 &&
 				fmt.Sprint(p.Copies) == fmt.Sprint(p.Wanted)
 		}
-		if isCalm {
+		if isCalm && len(holders) == len(c.running()) {
 			c.ask("status", "--all", "--wait")
 			return
 		}

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/raftctl"
 )
@@ -41,7 +43,7 @@ func newFleet(t *testing.T, data settings) *fleet {
 	var founders []string
 	for k := range 4 {
 		h := &host{settings: data}
-		h.Dir, h.Address, h.Remoting = filepath.Join(t.TempDir(), "data"), f.address(k), f.address(k)
+		h.Dir, h.Address, h.Remoting = f.dir(k), f.address(k), f.address(k)
 		if f.hosts = append(f.hosts, h); k < 3 {
 			h.ID = uint64(k + 1)
 			founders = append(founders, fmt.Sprint(h.ID, "=", h.Address))
@@ -53,6 +55,17 @@ func newFleet(t *testing.T, data settings) *fleet {
 	}
 	f.hosts[3].Join = f.hosts[0].Address
 	return f
+}
+
+// dir returns a new directory. Under bench's cloudrun, it is on the host's own volume.
+func (f *fleet) dir(host int) string {
+	volumes := os.Getenv("VOLUMES")
+	if volumes == "" {
+		return filepath.Join(f.TempDir(), "data")
+	}
+	dir := filepath.Join(volumes, fmt.Sprint(host+1), "data")
+	f.Cleanup(func() { f.check(os.RemoveAll(dir)) })
+	return dir
 }
 
 // address returns a free port. No outgoing connection takes it, because those use 127.0.0.1.
@@ -77,6 +90,21 @@ func (f *fleet) start(hosts ...*host) {
 		process := proctest.Start(f.T, h.Address, cmd)
 		h.process = process
 		go f.watchMemory(process, cmd.Process.Pid)
+		go evictFiles(process, h.Dir)
+	}
+}
+
+// evictFiles drops a process's files from the page cache every second. In a container, the cache
+// counts towards the memory limit, so it holds only a small part of the data.
+func evictFiles(p *proctest.Process, dir string) {
+	for ; !p.HasEnded(); time.Sleep(time.Second) {
+		_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
+			if file, err := os.Open(path); err == nil { // the file may have vanished
+				_ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
+				file.Close()
+			}
+			return nil
+		})
 	}
 }
 
@@ -132,15 +160,14 @@ func (f *fleet) stop(h *host) {
 	h.process = nil
 }
 
-// running returns the addresses of the members that run, with commas.
-func (f *fleet) running() string {
-	var addresses []string
+// running returns the addresses of the members that run.
+func (f *fleet) running() (addresses []string) {
 	for _, h := range f.hosts {
 		if h.process != nil {
 			addresses = append(addresses, h.Address)
 		}
 	}
-	return strings.Join(addresses, ",")
+	return addresses
 }
 
 func (f *fleet) raftctl(args ...string) {
@@ -154,5 +181,6 @@ func (f *fleet) raftctl(args ...string) {
 // ask runs a command of raftctl at the running members.
 func (f *fleet) ask(args ...string) {
 	f.Helper()
-	f.raftctl(append(args, "--insecure", "--at", f.running(), "--timeout", patience.String())...)
+	at := strings.Join(f.running(), ",")
+	f.raftctl(append(args, "--insecure", "--at", at, "--timeout", patience.String())...)
 }

@@ -18,6 +18,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
@@ -69,10 +72,12 @@ func configure(system *actor.ActorSystem, s settings) (*cluster.Cluster, *raftcl
 	}}
 	var kinds []*cluster.Kind
 	if s.Dir != "" {
-		o.Durable, o.StatesOnDisk, o.MemoryBytesMax = []string{"record", "waker"}, true, heapLimitBytes
+		o.Durable = []string{"record", "waker", "probe"}
+		o.StatesOnDisk, o.MemoryBytesMax = true, heapLimitBytes
 		kinds = []*cluster.Kind{
 			cluster.NewKind("record", actor.PropsFromProducer(s.newRecord)),
 			cluster.NewKind("waker", actor.PropsFromFunc(s.wake)),
+			cluster.NewKind("probe", actor.PropsFromProducer(newProbe)),
 		}
 	}
 	provider, err := raftcluster.New(o)
@@ -132,4 +137,26 @@ func (s settings) wake(ctx actor.Context) {
 		}
 		ctx.Respond(m)
 	}
+}
+
+// newProbe returns a grain that measures the delay of Tell. Each probe passes a Timestamp on to the
+// probe "sink", which answers Empty with the longest delay since the previous Empty.
+func newProbe() actor.Actor {
+	var longest time.Duration
+	return actor.ReceiveFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			raftcluster.Keep(ctx, &longest)
+		case *timestamppb.Timestamp:
+			if ctx.Sender() == nil {
+				longest = max(longest, time.Since(m.AsTime()))
+				return
+			}
+			raftcluster.Tell(ctx, "probe", "sink", m)
+			ctx.Respond(m)
+		case *emptypb.Empty:
+			ctx.Respond(durationpb.New(longest))
+			longest = 0
+		}
+	})
 }
