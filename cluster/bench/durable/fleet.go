@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -30,7 +31,10 @@ type settings struct {
 	Dir, Address, Founders, Join string
 	Partitions                   int
 	// Postgres is a connection string, or empty.
-	Postgres string
+	Postgres     string
+	StatesOnDisk bool
+	// Build is the path of the members' program, or empty for this program.
+	Build string
 }
 
 func newCluster(s settings) (*cluster.Cluster, *raftcluster.Provider) {
@@ -39,7 +43,8 @@ func newCluster(s settings) (*cluster.Cluster, *raftcluster.Provider) {
 		pool = must(pgxpool.New(context.Background(), s.Postgres+" pool_max_conns=16"))
 	}
 	provider := must(raftcluster.New(raftcluster.Options{
-		Durable: []string{durableKind}, Partitions: s.Partitions,
+		Durable: []string{durableKind, largeKind}, Partitions: s.Partitions,
+		StatesOnDisk: s.StatesOnDisk,
 		Raft: raftactor.Options{
 			ID: s.ID, Dir: s.Dir, Address: s.Address, Founders: s.Founders, Join: s.Join,
 			Insecure: true,
@@ -49,6 +54,7 @@ func newCluster(s settings) (*cluster.Cluster, *raftcluster.Provider) {
 	newLeased := func() actor.Actor { return &leasedAccount{pool: pool} }
 	kinds := cluster.WithKinds(
 		cluster.NewKind(durableKind, actor.PropsFromProducer(newDurable)),
+		cluster.NewKind(largeKind, actor.PropsFromProducer(newLargeAccount)),
 		cluster.NewKind(leasedKind, actor.PropsFromProducer(newLeased)))
 	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(slog.DiscardHandler)
@@ -98,7 +104,11 @@ func (f *fleet) add(address, founders, join string) {
 		s.ID, s.Address = uint64(len(f.settings)+1), ""
 	}
 	f.settings = append(f.settings, s)
-	f.processes = append(f.processes, must(child.Start(s, os.Stderr)))
+	f.processes = append(f.processes, s.start())
+}
+
+func (s settings) start() *child.Process {
+	return must(child.StartBuild(cmp.Or(s.Build, must(os.Executable())), s, os.Stderr))
 }
 
 // stop ends the client and the processes, and removes their data.
@@ -121,7 +131,7 @@ func (f *fleet) grow(count int) {
 
 // restart starts a process again that was killed.
 func (f *fleet) restart(k int) {
-	f.processes[k] = must(child.Start(f.settings[k], os.Stderr))
+	f.processes[k] = f.settings[k].start()
 	f.settle()
 }
 

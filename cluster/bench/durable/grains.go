@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -47,6 +48,31 @@ func (a *durableAccount) Receive(ctx actor.Context) {
 		}
 		ctx.Respond(&a.balance)
 	}
+}
+
+// The grains of largeKind have a state of about 10 KB. They add an Int64Value like the others, and
+// stop afterwards if it is negative.
+const largeKind = "large"
+
+func newLargeAccount() actor.Actor {
+	var state struct {
+		Balance int64
+		Text    string
+	}
+	return actor.ReceiveFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			raftcluster.Keep(ctx, &state)
+		case *wrapperspb.Int64Value:
+			if state.Text == "" {
+				state.Text = strings.Repeat("x", 10_000)
+			}
+			state.Balance += m.Value
+			if ctx.Respond(wrapperspb.Int64(state.Balance)); m.Value < 0 {
+				ctx.Stop(ctx.Self())
+			}
+		}
+	})
 }
 
 // A leasedAccount has a fenced row in PostgreSQL, as docs/grains/cluster.md describes it. It reads

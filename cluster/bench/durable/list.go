@@ -29,8 +29,11 @@ func measureLists(f *fleet) {
 			}
 			took = time.Since(began)
 		})
-		fmt.Printf("| a list of %d grains: time; the client's largest live heap | "+
-			"%.1f s; %.1f MB |\n", grains, took.Seconds(), float64(peak)/1e6)
+		if grains < count {
+			panic("the list is incomplete")
+		}
+		fmt.Printf("| a list of %s grains: time; the client's largest live heap | "+
+			"%.1f s; %.1f MB |\n", grouped(count), took.Seconds(), float64(peak)/1e6)
 		result.print("meanwhile")
 	}
 }

@@ -5,6 +5,10 @@
 //
 //	go -C cluster/bench/durable run .
 //	go -C cluster/bench/durable run . -rates
+//	go -C cluster/bench/durable run . -states -other PATH
+//
+// With -states, it only compares states in memory with Options.StatesOnDisk, and with the members
+// of another build of this program, such as that of the last release.
 //
 // The CPU for a call is that of all processes: the client, the members and the database.
 package main
@@ -29,6 +33,8 @@ var (
 	listed     = flag.Int("grains", 1_000_000, "the grains in the longer of two lists")
 	reminders  = flag.Int("reminders", 1_000_000, "the reminders that are due at once")
 	onlyRates  = flag.Bool("rates", false, "leave out the kills, reminders, moves and lists")
+	onlyStates = flag.Bool("states", false, "only compare states in memory with states on disk")
+	otherBuild = flag.String("other", "", "with -states, also compare with the build at this `path`")
 	compared   = flag.String("compare", "1,4,64,256", "further numbers of partitions to measure")
 )
 
@@ -45,6 +51,10 @@ func main() {
 	dir, cleanUp, err := child.TempDir()
 	check(err)
 	defer cleanUp()
+	if *onlyStates {
+		compareStates(dir, *otherBuild)
+		return
+	}
 	measureWithDatabase(dir)
 	if len(counts) > 0 {
 		comparePartitions(dir, counts)
@@ -83,7 +93,7 @@ func measureKills(f *fleet) {
 	}
 	fmt.Printf("| `kill -9`: all grains answer after, median and longest | %.2f s, %.2f s |\n",
 		median(outages).Seconds(), slices.Max(outages).Seconds())
-	fmt.Printf("| `kill -9`: failed calls | %d of %d |\n", failed, calls)
+	fmt.Printf("| `kill -9`: failed calls | %d of %s |\n", failed, grouped(calls))
 }
 
 func measureReminders(f *fleet) {
@@ -116,20 +126,26 @@ func measureReminders(f *fleet) {
 		}
 	})
 	fmt.Printf(
-		"| %d reminders that are due at once: each has had its effect once after | %.1f s |\n",
-		grains*remindersPerGrain, took.Seconds())
+		"| %s reminders that are due at once: each has had its effect once after | %.1f s |\n",
+		grouped(grains*remindersPerGrain), took.Seconds())
 	result.print("meanwhile")
 }
 
 func measureMoves(f *fleet) {
-	fmt.Printf("| copies in each of 3 processes | %v |\n", f.copies())
-	f.underLoad(func() { f.grow(3) }).print("while 3 more join")
-	fmt.Printf("| copies in each of 6 processes | %v |\n", f.copies())
+	f.underLoad(func() { f.grow(3) }).print("three more processes join, and take half of the replicas")
 }
 
 func (i impact) print(when string) {
-	fmt.Printf("| %s: longest call; failed calls | %.2f s; %d of %d |\n", when, i.longest.Seconds(),
-		i.failed, i.calls)
+	fmt.Printf("| %s: longest call; failed calls | %.2f s; %d of %s |\n", when, i.longest.Seconds(),
+		i.failed, grouped(i.calls))
+}
+
+// grouped writes a number with commas between its thousands.
+func grouped(n int) string {
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%s,%03d", grouped(n/1000), n%1000)
 }
 
 func median[T cmp.Ordered](values []T) T {

@@ -90,8 +90,8 @@ func compareRates(f *fleet) {
 		}
 		ours, ourCPU := durable.medians()
 		theirs, theirCPU := leased.medians()
-		fmt.Printf("| %s | %.0f | %.0f | %.2f | %.0f | %.0f |\n",
-			l.name, ours, theirs, ours/theirs, ourCPU, theirCPU)
+		fmt.Printf("| %s | %s | %s | %.2f | %s | %s |\n", l.name, grouped(int(ours)),
+			grouped(int(theirs)), ours/theirs, grouped(int(ourCPU)), grouped(int(theirCPU)))
 	}
 }
 
@@ -116,7 +116,7 @@ func comparePartitions(dir string, counts []int) {
 				f.takeTurn(&t, durableKind, l, partitionedTurn)
 			}
 			rate, cpu := t.medians()
-			fmt.Printf(" %.0f; %.0f |", rate, cpu)
+			fmt.Printf(" %s; %.0f |", grouped(int(rate)), cpu)
 		}
 		fmt.Printf(" %.0f |\n", float64(emptyBytes)/1e6)
 		f.stop()

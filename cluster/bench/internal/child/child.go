@@ -31,16 +31,21 @@ type Process struct {
 
 // Start starts a child that gets settings from [Settings].
 func Start[T any](settings T, output io.Writer) (*Process, error) {
+	program, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	return StartBuild(program, settings, output)
+}
+
+// StartBuild is like [Start], but runs the given build of this program.
+func StartBuild[T any](program string, settings T, output io.Writer) (*Process, error) {
 	children.Lock()
 	defer children.Unlock()
 	if children.areKilled {
 		return nil, errors.New("starting a child: the program is ending")
 	}
 	encoded, err := json.Marshal(settings)
-	if err != nil {
-		return nil, err
-	}
-	program, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
