@@ -86,7 +86,7 @@ type Options struct {
 	// messages stay in memory. Active grains then get at most a quarter of the memory limit, or 1
 	// GiB without one: idle grains are stopped, and further ones wait for their start.
 	//
-	// The volume needs six times the size of the states. Each start writes the files anew, so
+	// The volume needs eight times the size of the states. Each start writes the files anew, so
 	// members may differ in this option. Turn it off only if the states fit into the memory again.
 	StatesOnDisk bool
 }
