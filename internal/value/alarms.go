@@ -18,14 +18,14 @@ import (
 	"example.com/raftactor/internal/value/state"
 )
 
-// An AlarmFunc returns the earliest alarm of a state: its time and its command. ok is false if the
-// state has none.
+// An AlarmFunc returns the time and the command of a state's earliest alarm. An alarm is a command
+// that the leader proposes when its time has come. ok is false if the state contains no alarm.
 type AlarmFunc func(state any) (at time.Time, command any, ok bool)
 
 const (
 	// clockCheck is how often the group's time is read again, because clocks can jump.
 	clockCheck = time.Second
-	// alarmWaitMax limits a single wait, for the same reason.
+	// alarmWaitMax limits a single wait for an alarm, so that a jump of the clock is noticed.
 	alarmWaitMax = time.Minute
 	// These bound the backoff before an alarm is proposed again, if its command has left the alarm
 	// unchanged.
@@ -143,7 +143,8 @@ func (a *alarms) step(ctx context.Context) {
 
 func (a *alarms) next() (next alarm, err error) {
 	defer recoverAs(&err, "Alarm")
-	_ = a.watcher.Read(func(s any) { // if this fails, the leadership ends anyway
+	// Read fails only if the state machine has failed, which ends the leadership anyway.
+	_ = a.watcher.Read(func(s any) {
 		at, command, ok := a.earliest(s)
 		if !ok {
 			return

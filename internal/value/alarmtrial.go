@@ -16,18 +16,18 @@ import (
 	"example.com/raftactor/internal/value/state"
 )
 
-// Skipping a command leaves the state unchanged. If an alarm has caused the failing command, the
-// state therefore still contains that alarm. The next leader would propose it again at a new index,
-// and stop all members again.
+// An operator can tell the members to skip a command that makes the state machine fail. Skipping
+// leaves the state unchanged, so if an alarm has caused the command, the state still contains that
+// alarm. The next leader would propose it again at a new index, and stop all members again.
 //
 // The members cannot remember which alarm has failed, because the command may be compacted into a
 // snapshot, which has no field for that. Instead, while a skip is set, the leader first applies
 // each alarm to a copy of the state. This is called a trial. The leader holds back an alarm whose
 // trial fails, until the program or the state is corrected.
 
-// trialPauseFactor is the pause after a trial, as a multiple of the trial's duration. With a large
-// state and many alarms, only some alarms therefore get a trial, but always the first one, and any
-// that has failed before.
+// trialPauseFactor limits the time spent on trials: no trial runs for this multiple of the last
+// trial's duration. During that pause, alarms are proposed without a trial. The exceptions are the
+// last alarm that has failed, and all alarms if the last trial has failed: they must wait.
 const trialPauseFactor = 20
 
 // alarmTrials runs the trials of one leadership.
@@ -79,7 +79,7 @@ func (t *alarmTrials) hold(due alarm, index raft.Index, err error) {
 		"corrected: %s", due.at.UTC(), cause))
 }
 
-// release clears the member's problem about a held alarm.
+// release removes the report of a held-back alarm from the member's status.
 func (t *alarmTrials) release() {
 	if t.isHeld {
 		t.isHeld = false

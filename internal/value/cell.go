@@ -7,17 +7,18 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// In a group of three, each write encodes or decodes its command and its result nine times. Each
-// time, the codec needs a pointer to the value, which would cost a heap allocation, and has to look
-// up the plan for the type. A cell provides both, and is reused.
+// In a group of three members, one write encodes or decodes its command or its result nine times.
+// Each time, the codec needs a pointer to the value, which costs a heap allocation, and looks up
+// its description of the type (the plan). A reusable cell keeps the pointer and the plan, and so
+// saves both costs.
 
 // A Cell is reusable storage for one command or result. One goroutine owns it, from [Cells.Get]
 // until Release or Keep. After an error, it is left to the garbage collector.
 type Cell struct {
 	// Pointer points to the value.
 	Pointer any
-	// encoded points to the part of the value that is encoded. root contains the same pointer with
-	// its plan, for the default codec.
+	// encoded points to the part of the value that is encoded. For the default codec, root pairs the
+	// same pointer with the codec's description of its type.
 	encoded any
 	root    codec.Root
 	// isExposed is true if the application's Codec has received a pointer to the value, and may
@@ -32,8 +33,8 @@ type Cells struct {
 	valueType reflect.Type
 	// encodedPart is nil for results, which are encoded whole.
 	encodedPart func(pointer any) any
-	// isReusable is true if a copy of a decoded value cannot refer to the original, so that the
-	// original may be overwritten.
+	// isReusable is true if Release may zero a cell's value and use its memory again. That is safe
+	// only if a copy of a decoded value cannot point into the original.
 	isReusable bool
 	// isVersioned is true if the encoded part may have the method MinVersion.
 	isVersioned bool
@@ -98,8 +99,9 @@ func (c *Cell) Keep() (pointer any) {
 	return pointer
 }
 
-// accepts is a fast check that does not decode into the cell. It reports whether data is certainly
-// a valid command that has no MinVersion.
+// accepts validates data without decoding it into the cell. It returns true only if data is
+// certainly a valid command, of a type without a MinVersion method. After false, the caller must
+// decode data to find out.
 func (c *Cell) accepts(e *Encoding, data []byte) bool {
 	if e.own != nil || c.cells.isVersioned {
 		return false
@@ -108,7 +110,8 @@ func (c *Cell) accepts(e *Encoding, data []byte) bool {
 	return c.root.Accepts(data)
 }
 
-// target returns the argument that the methods of an Encoding take for the cell's value.
+// target returns the cell's value in the form that e's methods take: a plain pointer for the
+// application's Codec, or a *codec.Root for the default codec.
 func (c *Cell) target(e *Encoding) any {
 	if e.own != nil {
 		c.isExposed = true

@@ -55,9 +55,9 @@ func (c cursor) isOf(group uint64) bool { return c.isOfAnyGroup || c.group == gr
 
 // checkGroup returns an error unless the cursor belongs to the subscriber's group.
 //
-// Release 0.7 gave cursors with the ID zero to subscribers that started together with their group.
-// checkGroup accepts these cursors if the group was bootstrapped empty: it then has no predecessor
-// that the cursor could come from, unless a group of the same name was deleted.
+// Release 0.7 gave cursors with the group ID zero to subscribers that started together with their
+// group. checkGroup accepts these cursors if the group was bootstrapped empty. The cursor then
+// cannot come from an earlier group, unless a group of the same name was deleted.
 func (c cursor) checkGroup(to *subscriber) error {
 	switch {
 	case c.isOf(to.groupID):

@@ -11,17 +11,18 @@
 //	       │   └─ remote    from the Machine of another process, through a reader
 //	       └─ reader        copies of the state, which a replica keeps up to date for Watch
 //
-// For the same reason, the generic code of the root package does nothing but convert types. The
-// following sections also give the reasons for the root package's API.
+// To keep the user's build fast, the generic code of the root package does nothing but convert
+// types. The following sections also give the reasons for the root package's API.
 //
 // # Proposals
 //
 // A callback that blocks would delay all results of a value. Submit therefore takes no callback,
 // and returns a proposal for whose result the caller can wait (proposal.go).
 //
-// In a group of three, a write calls the codec nine times, and each call needs a pointer that would
-// cost an allocation. Commands and results are therefore decoded in reusable cells (cell.go). A
-// cell is not reused if methods of the type, or the program's codec, may have kept its address.
+// In a group of three members, one write encodes or decodes nine times, and each call of the codec
+// needs a pointer that would cost an allocation. Commands and results are therefore decoded into
+// pooled storage, called cells (cell.go). A cell's memory is not reused if methods of the type, or
+// the program's codec, may have kept its address.
 //
 // # Reads and queries
 //
@@ -49,8 +50,8 @@
 // registered for the whole process, by their name and the type of the state (query_registry.go).
 //
 // A program may register the same function twice, perhaps with different captured variables, and Go
-// cannot compare closures. The name is then ambiguous: only the caller knows which closure it
-// means. The client therefore fetches the state, and answers the query itself.
+// cannot compare closures. The query's name is then ambiguous: only the caller knows which closure
+// it means. The client therefore fetches the state, and answers the query itself.
 //
 // # Watchers and subscribers
 //
@@ -60,11 +61,11 @@
 //
 // Subscribers of a value get the results of commands, but the log contains no results. In a process
 // with a member, they therefore read from a bounded ring buffer that the state machine fills
-// (package feed). A client reads from the members' rings if the members keep a history
-// (history.go). Otherwise it computes the results on its own copy of the state (mirror.go). Both
-// ways use Client.Applied, which fails over to another member. The client asks only one member
-// whether it keeps a history, because a member that is down would otherwise delay each
-// subscription.
+// (package feed). A client reads from the members' ring buffers if the members have set
+// Options.HistoryBytes (history.go). Otherwise it computes the results on its own copy of the state
+// (mirror.go). Both ways use Client.Applied, which fails over to a different member. The client
+// asks only one member for its HistoryBytes setting, because a member that is down would otherwise
+// delay each subscription.
 //
 // The same index means a different command in a group that was restored, recovered or bootstrapped
 // again. A subscriber therefore resumes at a cursor, which also contains the group's ID
@@ -100,18 +101,19 @@
 // # Known gaps
 //
 //   - A client that reaches no member within 250 ms does not know the size limit for commands. It
-//     then encodes an oversized command completely before the command is rejected. So does any
-//     value with its own Codec.
-//   - A client's subscription ends with ErrCompacted if only some members have HistoryBytes and
-//     none of these is available, or if a member fails while it sends the state, and the client has
-//     written meanwhile.
-//   - A client's subscription that fetches a new copy of the state discards the copy of an ended
-//     subscription, whose actor then resumes with a gap.
-//   - A client with an older version checks a series of commands by their final state. It misses a
-//     different result, and a difference that a later command overwrites. After its first mismatch,
-//     Watch yields mostly states under load.
-//   - A client that has begun a Watch with the state of a member that is outvoted later goes on
-//     applying commands to that state.
+//     then encodes an oversized command completely before the command is rejected. A value with its
+//     own Codec always encodes the whole command.
+//   - A client's subscription ends with ErrCompacted if only some members have set HistoryBytes,
+//     and all of those are unavailable. It also does if a member fails while it sends the state,
+//     and the client has proposed a command meanwhile.
+//   - When a client's subscription fetches a new copy of the state, it discards the copy of an
+//     ended subscription. If the actor of the ended subscription then resumes, it may find a gap.
+//   - A client with an older version verifies a series of commands only by comparing the final
+//     state with the group's. It does not notice a different result, or a difference that a later
+//     command overwrites. After the first mismatch, Watch under load yields mostly whole states
+//     instead of commands.
+//   - A client's Watch may start from the state of a member that is later found to have diverged.
+//     The client keeps applying commands to that wrong state.
 //   - The answers of a client's batch of queries travel in one reply, so a slow query delays the
 //     others in its batch.
 package value

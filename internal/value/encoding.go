@@ -59,7 +59,8 @@ func (e *Encoding) EncodeCommand(v any) ([]byte, error) {
 	return e.settings.MarshalCommand(v)
 }
 
-// stampOf returns the stamp that EncodeCommand appends to commands of the type that v points to.
+// stampOf describes the white space that EncodeCommand appends to commands of the type that v
+// points to: see stamp.go.
 func (e *Encoding) stampOf(v any) codec.Stamp {
 	if e.own != nil {
 		return codec.Stamp{}
@@ -72,7 +73,7 @@ type strictness int
 
 const (
 	// proposed is for commands that can still be rejected. stored is for data that the members have
-	// already accepted. Both treat an unknown field as an error.
+	// already accepted. Both treat an unknown field with a nonzero value as an error.
 	proposed strictness = iota
 	stored
 	// lenient skips unknown fields. It is for data that a client only passes to the application.
@@ -92,8 +93,8 @@ func (e *Encoding) unmarshal(data []byte, v any, s strictness) error {
 	}
 }
 
-// DecodeCommand decodes a command from the log. o is the origin of the group, which decides the
-// zones of times.
+// DecodeCommand decodes a command from the log. o records whether the group began with an old
+// release, which decides the time zones of decoded times.
 func (e *Encoding) DecodeCommand(data []byte, v any, o codec.Origin) error {
 	if e.own != nil {
 		return e.own.Unmarshal(data, v)
@@ -101,7 +102,7 @@ func (e *Encoding) DecodeCommand(data []byte, v any, o codec.Origin) error {
 	return e.settings.UnmarshalCommand(data, v, o)
 }
 
-// decodeState decodes a state that an image has written.
+// decodeState decodes a state in the format of a snapshot.
 func (e *Encoding) decodeState(r io.Reader, state any, s strictness) (codec.Origin, error) {
 	if e.own == nil {
 		return e.settings.Decode(r, state, s == lenient)

@@ -12,15 +12,17 @@ import (
 	"example.com/raftactor/internal/value/paging"
 )
 
-// A historyStatus is a member's answer to a requestHistory. It is zero for a release before 0.6.
+// A historyStatus is a member's answer to a requestHistory. It tells a client where a subscription
+// can start, and whether the member keeps results. For a member before release 0.6, it is zero.
 type historyStatus struct {
-	// Applied is the member's applied index. It has applied no command after LastCommand.
+	// Applied is the member's applied index. The log entries between LastCommand and Applied are not
+	// commands.
 	Applied, LastCommand raft.Index
 	Origin               codec.Origin
-	// IsKept reports that the member has Options.HistoryBytes.
+	// IsKept is true if the member keeps the results of recent commands (Options.HistoryBytes).
 	IsKept bool
-	// HasBegunEmpty is the result of hooks.History.HasBegunEmpty. Releases up to 0.7 neither send
-	// nor read it.
+	// HasBegunEmpty is true if the group is known to have been bootstrapped without data: see
+	// [hooks.History]. Releases up to 0.7 neither send nor read it.
 	HasBegunEmpty bool
 }
 
@@ -55,8 +57,8 @@ func decodeHistoryStatus(reply raft.Result, err error) (s historyStatus, _ error
 	return s, err
 }
 
-// followHistory sends the subscriber the commands after an index, from the ring of any member that
-// has them. o is the group's origin as of that index or a later one.
+// followHistory sends the subscriber the commands after an index, with their results, from any
+// member that still keeps them. o is the group's [codec.Origin] as of that index or a later one.
 func (r *reader) followHistory(
 	ctx context.Context, to *subscriber, after raft.Index, o codec.Origin,
 ) error {
@@ -80,8 +82,8 @@ type missedError struct {
 	indices *raft.CompactedError
 }
 
-// missed returns the error for a subscriber that needs the commands after the index after, while
-// only the commands after floor are available.
+// missed returns the error for a subscriber that has reached the index after, if only the commands
+// after the higher index floor are available.
 func missed(reason string, after, floor raft.Index) error {
 	indices := &raft.CompactedError{Requested: after + 1, FirstAvailable: floor + 1}
 	return &missedError{reason, indices}
@@ -103,8 +105,9 @@ func (e startError) Error() string { return string(e) + ": read the state, and s
 
 func (startError) Is(target error) bool { return target == raft.ErrCompacted }
 
-// checkReached returns an error if index is beyond the group's read index present, and so cannot
-// come from this group. Waiting for the index would silently skip all commands up to it.
+// checkReached returns an error if index is beyond present, the group's current read index. The
+// index then cannot come from this group, and waiting for it would silently skip all commands up to
+// it.
 func checkReached(index, present raft.Index) error {
 	if index <= present {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"example.com/raftactor/internal/member"
 )
 
-// local is the source of a value with a member in this process. It reads the state directly from
-// the state machine.
+// local implements [source] for a value with a member in this process. It reads the state directly
+// from the state machine.
 type local struct {
 	member  *member.Member
 	machine *Machine
@@ -23,9 +23,9 @@ type local struct {
 	isProbing   atomic.Bool
 }
 
-// probe sends a query that makes the applier wait for the state's lock. Reads, watchers and alarms
-// bypass the applier, so if one of them hangs, the member would otherwise not notice until the next
-// command.
+// probe lets the member detect a function that hangs while it holds the state's lock. Reads,
+// watchers and alarms bypass the goroutine that applies commands, so the member would otherwise not
+// notice until the next command. probe sends a query that makes this goroutine wait for the lock.
 func (l *local) probe() {
 	if l.isProbing.CompareAndSwap(false, true) {
 		defer l.isProbing.Store(false)
@@ -33,7 +33,7 @@ func (l *local) probe() {
 	}
 }
 
-// check accepts all commands, because the member checks them.
+// check accepts all commands, because the member in this process checks them with the same program.
 func (*local) check([]byte) error { return nil }
 
 func (l *local) catchUp(ctx context.Context) (view, error) {
@@ -99,7 +99,7 @@ func (l *local) explainEnd(err error) error {
 	return err
 }
 
-// whileReachable calls ask. If the member's client cannot turn to other members, the call is
+// whileReachable calls ask. If the member's client cannot fail over to other members, the call is
 // canceled when the member is removed.
 func (l *local) whileReachable(ctx context.Context, ask func(context.Context) error) error {
 	if l.member.CanAskOthers() {

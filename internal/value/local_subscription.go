@@ -19,19 +19,20 @@ type localSubscription struct {
 	after cursor
 
 	// The remaining fields are needed only if the member was still catching up when Subscribe was
-	// called. Otherwise they are zero.
+	// called: they separate the old commands from the new ones. Otherwise they are zero.
 
-	// call is the moment of Subscribe. It is nil if the member had not started its applier.
+	// call is the moment at which Subscribe was called. It is nil if the member had not begun to apply
+	// commands.
 	call hooks.Moment
-	// own records the commands that the value has proposed since then.
+	// own records the commands that the value has proposed since the call of Subscribe.
 	own *ownCommands
 	// caughtUp is the index at which the member had applied all acknowledged commands.
 	caughtUp raft.Index
 }
 
-// subscribe implements [source]. It needs no copy of the state that the actor is reading: the
-// member applies nothing during a read, so the next command in the ring directly follows that
-// state.
+// subscribe implements [source]. If the actor subscribes while it reads the state, the subscription
+// must start right after that state. The end of the ring is that position, because the member
+// applies nothing during a read.
 func (l *local) subscribe(to *subscriber, seen *view, starts *starts) subscription {
 	s := &localSubscription{
 		source: l, to: to, cursor: l.machine.ring.Open(), after: cursor{isOfAnyGroup: true},
@@ -56,7 +57,8 @@ func (l *local) subscribeAfter(to *subscriber, after cursor, _ *starts) subscrip
 	return s.run
 }
 
-// withGroup just calls get, because a member that shows a state already knows its group's ID.
+// withGroup implements [source]. It just calls get, because a member that serves reads already
+// knows its group's ID.
 func (*local) withGroup(_ context.Context, get func() (view, error)) (view, error) { return get() }
 
 func (l *local) cursorOf(*view) cursor {
@@ -101,7 +103,8 @@ func (s *localSubscription) findGroup(ctx context.Context) error {
 	return s.after.checkGroup(s.to)
 }
 
-// findStart waits until the member has caught up, if the start of the subscription depends on that.
+// findStart waits until the member has caught up, in two cases: the subscription must tell old
+// commands from new ones, or it resumes at an index that the member has not applied yet.
 func (s *localSubscription) findStart(ctx context.Context) error {
 	if _, end := s.source.machine.ring.Bounds(); s.own == nil && s.cursor.Index <= end {
 		return nil
@@ -141,8 +144,9 @@ func (s *localSubscription) passNext(ctx context.Context) error {
 	return err
 }
 
-// passGap handles commands that the ring lacks. It skips them if they precede the subscription, and
-// otherwise gets them from another member's history. If neither is possible, it returns an error.
+// passGap handles commands that the ring lacks. It skips them if they precede the subscription.
+// Otherwise it continues the subscription from any member that keeps them (Options.HistoryBytes).
+// If neither is possible, it returns an error.
 func (s *localSubscription) passGap(ctx context.Context, gap *feed.Gap) error {
 	isOld, err := s.skipIfOld(ctx, gap.Position)
 	m, isStartKnown := s.source.machine, s.cursor.Index >= s.caughtUp
@@ -152,13 +156,13 @@ func (s *localSubscription) passGap(ctx context.Context, gap *feed.Gap) error {
 	case m.cfg.HistoryBytes == 0 || !isStartKnown:
 		return missed(gap.Error(), s.cursor.Index, gap.Index)
 	}
-	s.cursor.Release(math.MaxUint64) // the subscription does not return to the cursor
+	s.cursor.Release(math.MaxUint64) // the rest of the subscription no longer uses this ring
 	return s.source.others.followHistory(ctx, s.to, s.cursor.Index, m.loadOrigin())
 }
 
-// skipIfOld skips the entries up to a position if they precede the call of Subscribe, and reports
-// whether it has. The member caught up some time after that call, so the last commands before
-// caughtUp may already belong to the subscription.
+// skipIfOld skips the entries up to p if they precede the call of Subscribe, and reports whether it
+// has skipped them. Comparing with caughtUp is not enough: the member caught up some time after
+// that call, so the last commands before caughtUp may be newer than the call.
 func (s *localSubscription) skipIfOld(ctx context.Context, p hooks.Position) (bool, error) {
 	if p.Index > s.caughtUp {
 		return false, nil
@@ -166,8 +170,8 @@ func (s *localSubscription) skipIfOld(ctx context.Context, p hooks.Position) (bo
 	if isOld, err := s.call.IsAfter(ctx, p); !isOld {
 		return false, err
 	}
-	// Never skip a command that this value has proposed since the call. If the index of such a
-	// command is not known, the check of its timestamp above has to suffice.
+	// Never skip a command that this value has proposed since the call of Subscribe. If the index of
+	// one of these commands is unknown, the check of the timestamp above has to suffice.
 	if first, _ := s.own.first(ctx, s.to.cfg.AskTimeout); p.Index >= first {
 		return false, nil
 	}

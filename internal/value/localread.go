@@ -62,7 +62,7 @@ func (v *Value) askReadLocal(
 	})
 	go func() {
 		defer cancel()
-		err := async.ErrGoexit // stays if the codec calls runtime.Goexit
+		err := async.ErrGoexit // the error if the codec calls runtime.Goexit
 		defer func() { finish(present, err) }()
 		defer func() { span.End(present.localIndex(), err) }()
 		present, err = v.source.withGroup(timeout, func() (view, error) {
@@ -175,9 +175,9 @@ func (r *remote) localAnswer(
 	return whole, index, failure
 }
 
-// askLocally is [reader.ask] for a local read, and returns the index of the answer. An older member
-// that does not know requestLocal gets a linearizable read instead, because its local reads may
-// show a state that it is still replaying.
+// askLocally is [reader.ask] for a local read, and returns the index of the answer. If the member
+// is too old to know requestLocal, askLocally sends a linearizable read instead, because a local
+// read at that member may see a state that it is still rebuilding from its log.
 func (r *remote) askLocally(
 	ctx context.Context, request []byte, minIndex raft.Index,
 	read func(*paging.Reader), readOld func(raft.Result),

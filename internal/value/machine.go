@@ -19,7 +19,8 @@ type Machine struct {
 	*definition
 
 	state *state.Guard
-	// origin is the codec.Origin of the state. The applier writes it, and subscriptions read it.
+	// origin is the group's codec.Origin, which decides the time zones of decoded times. The applier,
+	// the goroutine that applies commands, writes it, and subscriptions read it.
 	origin atomic.Uint32
 	ring   *feed.Ring // for subscribers
 	// restoring is the position of the last entry in the snapshot that is restored next. Owned by
@@ -28,7 +29,8 @@ type Machine struct {
 	// isHalfRestored is true if Restore has discarded the old state, and then failed. Owned by the
 	// applier.
 	isHalfRestored bool
-	// history is nil until the member has started its applier.
+	// history gives subscriptions the group's ID, and tells them whether a command precedes a moment.
+	// It is nil until the member has started its applier.
 	history atomic.Pointer[hooks.History]
 	// lastCommand is the index of the last command that was applied since the start or a restore.
 	// Owned by the applier.
@@ -40,8 +42,8 @@ type Machine struct {
 	localIndex atomic.Uint64
 	// isFilled is true once the state machine has applied a command or restored a snapshot.
 	isFilled atomic.Bool
-	// shared caches an image for the readers of the whole state. pages sends large answers in
-	// pages.
+	// shared caches a capture of the state for clients that fetch all of it. pages sends large answers
+	// in pages.
 	shared sharedImage
 	pages  paging.Sender
 }
@@ -63,9 +65,9 @@ func NewMachine(cfg Config) *Machine {
 
 func (m *Machine) loadOrigin() codec.Origin { return codec.Origin(m.origin.Load()) }
 
-// NewMachine is the newMachine function of a value. The member calls it when it restores a snapshot
-// or applies the log again. The value's readers keep using m, so it returns m in a new wrapper.
-// Apply resets the state when an index repeats.
+// NewMachine is the factory that the member calls for a fresh state machine, when it restores a
+// snapshot or applies the log again. The value's readers keep using m, so NewMachine returns m in a
+// new wrapper. Apply then resets the state when it sees an index for the second time.
 func (m *Machine) NewMachine() raft.Machine {
 	if m.isHalfRestored {
 		m.isHalfRestored = false
@@ -134,7 +136,7 @@ func (m *Machine) replace(s any, o codec.Origin, at hooks.Position) {
 func (m *Machine) SetHooks(h *hooks.Machine) {
 	h.SlowQuerier, h.Pager, h.LocalReader, h.History = m, m, m, m
 	h.SplitResult = m.encoding.split
-	if m.encoding.own != nil && !m.cfg.IsDeterministic { // equal states may have different bytes
+	if m.encoding.own != nil && !m.cfg.IsDeterministic { // equal states may be encoded differently
 		h.HasOwnCodec, h.Hasher = true, nil
 	}
 }

@@ -34,8 +34,9 @@ func (m *Machine) answerLocally(payload []byte) ([]byte, error) {
 	return m.pages.Send(answer)
 }
 
-// startLocalRead is StartQuery for a requestLocal that does not contain a requestAnswer. The member
-// has accepted the request, so from now on local reads may see the state.
+// startLocalRead is StartQuery for a local read other than a named query. The member accepts a
+// local read only when it has replayed its log, so startLocalRead also sets localIndex, which lets
+// later local reads in this process use the state directly.
 func (m *Machine) startLocalRead(
 	payload []byte, applied raft.Index,
 ) func(context.Context) ([]byte, error) {

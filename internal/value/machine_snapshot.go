@@ -13,7 +13,8 @@ import (
 	"example.com/raftactor/internal/value/state"
 )
 
-// capture returns an image of the current state. It is quick if most of the state is in Maps.
+// capture returns a point-in-time copy of the current state, for encoding. With the default codec,
+// it is quick if most of the state is in Maps.
 func (m *Machine) capture() (captured image, err error) {
 	failure := m.state.Freeze(func(s any, attach func(codec.Collection)) {
 		if m.encoding.own == nil {
@@ -67,8 +68,8 @@ func (m *Machine) decodeSnapshot(r io.Reader, into any) (codec.Origin, error) {
 	return origin, err
 }
 
-// Restore implements [raft.Machine]. If the member serves local reads, they continue on the old
-// state meanwhile. Before the first local read, every read waits for the applier anyway, so Restore
+// Restore implements [raft.Machine]. If the member already serves local reads, they continue on the
+// old state during the restore. Otherwise every read waits for the restore anyway, so Restore
 // discards the old state first. A member that starts and then receives a snapshot thus needs memory
 // for only one state.
 func (m *Machine) Restore(r io.Reader) error {

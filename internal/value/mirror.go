@@ -16,9 +16,9 @@ import (
 )
 
 // A mirror is a copy of the state, on which a client's subscription computes the results of
-// commands. It runs ahead of the actor, and cannot be rewound. To let a restarted actor resume, it
-// therefore keeps its latest results in a ring, and outlives the subscription: the actor's next
-// instance takes it over.
+// commands. A restarted actor resumes at the last command that it has handled, but the mirror is
+// already further, and cannot be rewound. The mirror therefore keeps its latest results in a ring,
+// and outlives the subscription, so that the restarted actor can take it over.
 type mirror struct {
 	all  *mirrors
 	ring *feed.Ring
@@ -37,8 +37,7 @@ type mirror struct {
 // mirrors lists the mirrors of a client, oldest first. The zero value is empty. It is safe for
 // concurrent use.
 type mirrors struct {
-	// budget limits the memory of unused mirrors. Each change is reported to it after mu is
-	// unlocked.
+	// budget limits the memory of unused mirrors. Its Update must be called without holding mu.
 	budget *feed.Budget
 
 	mu   sync.Mutex
@@ -69,9 +68,10 @@ func (all *mirrors) add(r *reader, start stateCopy, after raft.Index, owner *sub
 	return m
 }
 
-// take returns an unused mirror that can continue after a cursor, or nil. Several actors may
-// restart at once, even with new PIDs. take therefore prefers the actor's own mirror, and then the
-// mirror that is least ahead, which leaves the others to actors with a higher index.
+// take assigns owner an unused mirror from which a subscription can resume at the cursor after, and
+// returns it, or nil. Several actors may restart at once, even with new PIDs. take therefore
+// prefers the actor's own mirror, and then the mirror that is least ahead, which leaves the other
+// mirrors to actors that resume at a higher index.
 func (all *mirrors) take(after cursor, owner *subscriber) (found *mirror) {
 	defer all.budget.Update(all)
 	all.mu.Lock()
@@ -181,7 +181,8 @@ func (all *mirrors) indexOf(owner *subscriber) int {
 	return slices.IndexFunc(all.list, func(m *mirror) bool { return m.owner == owner })
 }
 
-// remove is called with mu held, as are indexOf and isUnused.
+// remove closes and removes the mirror at position k. The caller holds mu, as it does for indexOf
+// and isUnused.
 func (all *mirrors) remove(k int) {
 	all.list[k].ring.Close()
 	all.list = slices.Delete(all.list, k, k+1)
@@ -240,8 +241,9 @@ func (m *mirror) sendKept(to *subscriber, after raft.Index) (raft.Index, error) 
 	}
 }
 
-// commands yields the commands in the log after an index. The replica may be ahead of the index,
-// but only by entries that are not commands. Otherwise the sequence yields an error.
+// commands yields the commands in the log after an index. The mirror's state may be ahead of that
+// index. If the state already includes one of the commands, its result cannot be computed any more,
+// and the sequence yields an error.
 func (m *mirror) commands(ctx context.Context, after raft.Index) iter.Seq2[raft.Command, error] {
 	return func(yield func(raft.Command, error) bool) {
 		for c, err := range m.replica.commandsAfter(ctx, after) {

@@ -39,7 +39,7 @@ type Config struct {
 	IsDeterministic bool
 	// Version is the version of the apply function.
 	Version uint32
-	// HasSkip is true if Options.Skip lists an index that may be meant for this group.
+	// HasSkip is true if Options.Skip lists a log index to skip that may apply to this group.
 	HasSkip bool
 	// CommandBytesMax is the limit in the options, or its default.
 	CommandBytesMax int
@@ -51,7 +51,7 @@ type Config struct {
 	// application has not set it.
 	AskTimeout        time.Duration
 	HasDefaultTimeout bool
-	// Logger returns a logger that never blocks. Most values never need one.
+	// Logger returns a logger that never blocks. It is a function, because most values never log.
 	Logger func() hclog.Logger
 }
 
@@ -62,8 +62,8 @@ type definition struct {
 	encoding          *Encoding
 	stateType         reflect.Type
 	commands, results *Cells
-	stamp             codec.Stamp // of the commands
-	// ambiguous contains the ambiguous query names for which a warning was logged.
+	stamp             codec.Stamp // the white space after each command: see stamp.go
+	// ambiguous contains the names that several queries share, once a warning was logged for them.
 	ambiguous sync.Map
 }
 

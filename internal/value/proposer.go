@@ -22,7 +22,8 @@ type Proposer struct {
 	askTimeout *async.SharedTimeout
 	// hasDefaultTimeout is true if the application has not set askTimeout.
 	hasDefaultTimeout bool
-	// starts tracks the subscriptions that are starting, and must not miss the next commands.
+	// starts tracks the subscriptions that are still starting, so that they do not miss the commands
+	// that this proposer sends meanwhile.
 	starts *starts
 	asks   reenter.Order
 }
@@ -43,8 +44,9 @@ func NewProposer(g *group.Group, askTimeout time.Duration, isDefault bool) *Prop
 	}
 }
 
-// Fenced returns a proposer whose commands are applied only within one leadership. It shares p's
-// starting subscriptions, so they include its commands, too.
+// Fenced returns a proposer whose commands are applied only during the leadership that f stands
+// for. It shares p.starts, so a subscription that is starting does not miss the new proposer's
+// commands either.
 func (p *Proposer) Fenced(f *member.Fence) *Proposer {
 	fenced := *p
 	fenced.route, fenced.asks.OnUnhandled = f, f.LogFailure

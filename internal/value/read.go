@@ -74,7 +74,7 @@ func (v *Value) AskRead(ctx actor.Context, see func(state any, err error)) {
 	finish := v.seeLater(ctx, firstStateWait, see)
 	go func() {
 		defer cancel()
-		present, err := view{}, async.ErrGoexit // stays if the codec calls runtime.Goexit
+		present, err := view{}, async.ErrGoexit // the error if the codec calls Goexit
 		defer func() { finish(present, err) }()
 		defer func() { span.End(present.Index, err) }()
 		present, err = v.source.withGroup(timeout, func() (view, error) {

@@ -10,9 +10,10 @@ import (
 )
 
 // A client can outlive its group: after a deletion or a recovery, its calls go to the new group of
-// the same name. A cursor therefore needs the ID of the group that has answered, but answers do not
-// contain it. Usually the request has named the ID, and the member has checked it. Otherwise, as in
-// a client's first request, the client reads the ID from the member's status.
+// the same name. A subscriber's cursor therefore needs the ID of the group that has answered, but
+// answers do not contain it. Usually the client has put the ID into its request, and the member has
+// checked it. Otherwise, as in a client's first request, the client reads the ID from the member's
+// status.
 
 // identifyAttempts limits how often identify repeats a request because the member that answered it
 // does not return its status.

@@ -9,8 +9,9 @@ import (
 	"example.com/raftactor/internal/value/paging"
 )
 
-// A client gets the results of commands from the members' rings, if the members keep a history.
-// Otherwise each subscription computes the results on its mirror, a copy of the state.
+// A client's subscription needs the results of commands. It gets them from the members if these
+// keep recent results (Options.HistoryBytes). Otherwise it computes the results on its mirror, a
+// copy of the state.
 
 // subscribe starts a subscription after the state that the actor is reading, or else after the
 // group's current state.
@@ -47,9 +48,10 @@ func (r *remote) subscribe(to *subscriber, seen *view, starts *starts) subscript
 	}
 }
 
-// holdForCopy holds the value's commands back until release is called, so that they do not end up
-// in the copy of the state that the subscription fetches. It does nothing if the members are known
-// to keep a history.
+// holdForCopy delays the value's commands until release is called. A subscription starts after the
+// copy of the state that it fetches, so it would miss a command that the copy already includes.
+// holdForCopy does nothing if the members are known to keep recent results, because no copy is
+// fetched then.
 func (r *remote) holdForCopy(starts *starts) (isHeld bool, release func()) {
 	if r.hasHistory.Load() {
 		return false, func() {}
@@ -86,7 +88,7 @@ func (r *remote) fetchStart(
 		release()
 	})
 	own.stop()
-	if err != nil || wasHeld || start.isPartial { // a partial state fails later anyway
+	if err != nil || wasHeld || start.isPartial { // a state with unknown fields fails later
 		return start, err
 	}
 	after, err := own.startAfter(ctx, start.Index, r.cfg.AskTimeout)
@@ -112,7 +114,7 @@ func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscriptio
 		}
 	}
 	return func(ctx context.Context) error {
-		// The read may have been a local one, in a group without a leader.
+		// Use a local query: the actor may have read the state locally, in a group without a leader.
 		status, err := r.askForHistory(ctx, to, client.Query{IsLocal: true})
 		if err != nil {
 			r.mirrors.linger(to)
@@ -141,8 +143,8 @@ func (r *remote) subscribeAfter(to *subscriber, after cursor, starts *starts) su
 	return func(ctx context.Context) error {
 		defer release()
 		if m != nil {
-			// Check that the mirror has not outlived its group. Resuming from a mirror needs no
-			// leader, so use a local query.
+			// Check that the group has not been replaced since the mirror was made. Resuming from a mirror
+			// needs no leader, so use a local query.
 			if _, err := r.askForHistory(ctx, to, client.Query{IsLocal: true}); err != nil {
 				r.mirrors.linger(to)
 				return err
@@ -157,9 +159,9 @@ func (r *remote) subscribeAfter(to *subscriber, after cursor, starts *starts) su
 	}
 }
 
-// resume continues after a cursor for which this process has no mirror. If the members keep no
-// history, it can still start from the current state, provided that no command has followed the
-// cursor.
+// resume continues a subscription after a cursor, if this process has no copy of the state for that
+// position. It normally reads the results that the members keep. If they keep none, it can still
+// start from the current state, provided that no command has followed the cursor.
 func (r *remote) resume(ctx context.Context, to *subscriber, after cursor, release func()) error {
 	status, err := r.askForHistory(ctx, to, client.Query{})
 	if err == nil {

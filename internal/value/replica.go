@@ -19,17 +19,16 @@ type replica struct {
 	groupID uint64
 	// confirmed is the index up to which confirm has verified the commands of a newer version.
 	confirmed raft.Index
-	// isOutdated is true if this program's apply function has already produced a different state
-	// than the group's. confirm then verifies only single commands, because in a series, a later
-	// command may hide a difference.
+	// isOutdated is true if this program has already failed to reproduce the group's state. confirm
+	// then verifies only single commands, because in a series, a later command may hide a difference.
 	isOutdated bool
 }
 
 // errOutdated ends a replica, which would otherwise show a state that the group never had.
 var errOutdated = errors.New("this program is older than the group's: upgrade it")
 
-// shortPause is the time without commands after which a stream has probably delivered all applied
-// commands.
+// shortPause is how long confirm first waits for a further command, before it assumes that the
+// stream has delivered all applied commands.
 const shortPause = 100 * time.Millisecond
 
 // commands returns the group's commands after the replica's index.
@@ -84,8 +83,8 @@ func (r *replica) next(ctx context.Context, c raft.Command) (any, error) {
 
 // confirm verifies that this program applies commands of a newer version correctly. The client may
 // have the group's apply function and merely lack Options.Version, or its function may really be
-// older. To find out, confirm applies the commands from first on to a second copy of the state, and
-// compares the copy with the group's current state.
+// older. To find out, confirm applies the command first and its successors to a second copy of the
+// state, and compares the copy with the group's current state.
 func (r *replica) confirm(ctx context.Context, first raft.Command) error {
 	cfg, encoding := r.reader.cfg, r.reader.encoding
 	if r.confirmed == 0 && !r.isOutdated {
@@ -108,8 +107,9 @@ func (r *replica) confirm(ctx context.Context, first raft.Command) error {
 	if r.isOutdated || present.isPartial {
 		last = first.Index
 	}
-	// The last entries before the current state's index may not be commands. In that case, only a
-	// pause in the stream shows that all commands have arrived.
+	// The stream yields only commands, so it may never reach the index last, whose entry need not be a
+	// command. Then only silence shows that all commands have arrived. Try a short wait first, and a
+	// long one if the states differ.
 	for _, pause := range []time.Duration{shortPause, cfg.AskTimeout} {
 		if err := r.tryThrough(ctx, &trial, last, pause); err != nil {
 			return err

@@ -55,12 +55,13 @@ func (e *Encoding) marshalResult(v any) ([]byte, error) {
 }
 
 // nilResult is the complete result for a nil protobuf message in the default encoding. Protobuf
-// encodes both a nil and an empty message as no bytes. Members of all releases must produce the
-// same bytes for a result, so only the detail marks the message as nil. The slice is shared, and
-// must not be changed.
+// encodes both a nil and an empty message as no bytes, and members of all releases must produce the
+// same bytes for a result. The flag for nil is therefore in the result's detail, a suffix that
+// members do not compare (see package result). The slice is shared, and must not be changed.
 var nilResult = slices.Clip(append([]byte{result.KindValue}, hooks.NilDetail...))
 
-// split returns a result without its detail, and the detail.
+// split separates a result from its detail, the suffix that members do not compare: see package
+// result.
 func (e *Encoding) split(whole []byte) (plain, detail []byte) {
 	if e.own == nil && bytes.Equal(whole, nilResult) {
 		return whole[:1:1], whole[1:]

@@ -8,8 +8,8 @@ import (
 	"example.com/raftactor/internal/platform/locks"
 )
 
-// A sharedImage caches an image for a short time, so that many readers of the whole state need only
-// one capture. The zero value is empty, and safe for concurrent use.
+// A sharedImage caches a capture of the state for a short time, so that many readers of the whole
+// state need only one capture. The zero value is empty, and safe for concurrent use.
 type sharedImage struct {
 	mu      locks.Mutex   // held while the capture waits for the state
 	current *countedImage // guarded by mu

@@ -2,10 +2,13 @@ package value
 
 import "example.com/raftactor/internal/value/codec"
 
-// A stamp is white space after the JSON of a command. The stamp of a group's first command decides
-// the group's [codec.Origin]. Later commands need no stamp, unless their type contains times. A
-// member knows its group's origin, and trims the stamp here. A client can outlive its group, so it
-// decides separately for each attempt, which names the group that it is meant for.
+// A stamp is one byte of white space after the JSON of a command. The stamp of a group's first
+// command decides how the group decodes time zones: see [codec.Origin]. Later commands need no
+// stamp, unless their type contains times.
+//
+// A member knows whether its group has applied a command, and then trims the stamp here. A client's
+// group may be replaced by a new one at any time. The client therefore decides for each attempt to
+// send a command, because each attempt names the group that it is meant for.
 
 // Stamp returns the text that the encoding may append to a command, or "".
 func (m *Machine) Stamp() string { return m.stamp.Text }

@@ -15,9 +15,10 @@ import (
 
 // A subscription must include all commands that its value proposes after the call of Subscribe. It
 // learns its first index from a read, but one of these commands may overtake the read. The
-// subscription therefore records the indices of the commands, and begins before the lowest one. A
-// subscription with a copy of the state cannot begin earlier than its copy. In that case, the gate
-// holds the commands back until a member has captured the state.
+// subscription therefore records the indices of the commands, and begins before the lowest one.
+//
+// A subscription that computes results on a copy of the state cannot begin earlier than that copy.
+// In that case, the commands wait at a gate until a member has captured the state.
 
 // starts tracks the subscriptions of a value that are still determining their first index. The zero
 // value is empty. It is safe for concurrent use.
@@ -121,7 +122,8 @@ func (o *ownCommands) first(ctx context.Context, limit time.Duration) (_ raft.In
 	return o.lowest, o.pending == 0 && !o.hasUnknown
 }
 
-// startAfter returns the index after which a subscription begins. read is the index of its read.
+// startAfter returns the index after which a subscription begins: read, the group's index that the
+// subscription has read, or a lower index if a recorded command has overtaken that read.
 func (o *ownCommands) startAfter(
 	ctx context.Context, read raft.Index, limit time.Duration,
 ) (raft.Index, error) {

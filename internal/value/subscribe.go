@@ -172,9 +172,9 @@ func (s *subscriber) send(a *hooks.Applied, o codec.Origin) error {
 // restartTime is the time within which a restarting actor is expected to subscribe again.
 const restartTime = time.Second
 
-// whenEnded calls linger, which charges the ended subscription's memory to the actor system's
-// budget, where it may be evicted. If the actor may be restarting, the call is delayed by
-// restartTime, so that several actors with large backlogs can restart together without losing
+// whenEnded calls linger, which makes the ended subscription's memory count towards the actor
+// system's budget, so that it may be evicted. If the actor may be restarting, the call is delayed
+// by restartTime. Several actors with large backlogs can thus restart together without losing
 // commands.
 func (s *subscriber) whenEnded(linger func()) {
 	if s.mayRestart() {

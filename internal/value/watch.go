@@ -46,8 +46,8 @@ func (v *Value) watch(ctx context.Context, yield func(Change) bool) error {
 	}
 }
 
-// watch yields the state, and then the following commands. If the replica has started from an older
-// image, it first applies the commands up to Pending without yielding them.
+// watch yields the state, and then the following commands. If the member has sent an older, cached
+// state, watch first applies the commands up to Pending without yielding them.
 func (r *replica) watch(ctx context.Context, yield func(Change) bool) error {
 	commands := r.commands(ctx) // from the group that this state belongs to
 	if r.Pending <= r.Index && !yield(Change{Index: r.Index, State: r.state}) {

@@ -32,15 +32,16 @@ func restoreBlanks(v reflect.Value, blanks []string) error {
 // A blankWalker collects the blanks of a message, or restores them.
 type blankWalker struct {
 	trail
-	blanks      []string // sorted while it restores
+	blanks      []string // sorted if isRestoring
 	isRestoring bool
 
-	whole  reflect.Value // invalid while it restores
+	whole  reflect.Value // the top-level message; unset if isRestoring
 	visits int
 }
 
-// Each field or element that the walker visits takes at least visitBytes in the encoding. After
-// countedVisitsMin visits, the walker checks once that shared parts are not repeated excessively.
+// A message whose parts are shared through many paths can have a huge encoding. The walker checks
+// for that once, after countedVisitsMin visits, so that small messages do not pay for the check.
+// visitBytes is the estimated encoded size of each visited field or element.
 const (
 	visitBytes       = 4
 	countedVisitsMin = measuredBytesMin / visitBytes
@@ -83,8 +84,9 @@ func (w *blankWalker) isBlank() bool {
 
 func (w *blankWalker) value(v reflect.Value) error { return forParts(v, w.child) }
 
-// forParts calls visit for each direct field, element or map value of v that may be a blank or
-// contain one. v is a part of a message. setNil is nil for a field.
+// forParts calls visit for each field, element or map value of v that may be, or contain, an empty
+// map or a nil element. v is a part of a message. setNil sets the visited element or map value to
+// nil. For a field, setNil is nil.
 func forParts(
 	v reflect.Value, visit func(s step, v reflect.Value, setNil func()) error,
 ) (err error) {
@@ -147,7 +149,7 @@ func (c *pathCounter) count(v reflect.Value, depth int) {
 	}
 	before := c.size.total()
 	if c.size.distinct += visitBytes; r.address != 0 {
-		c.seen[r] = 0 // ends a cycle, which the walker reports
+		c.seen[r] = 0 // stops the recursion at a cycle; blankWalker reports it
 		defer func() { c.seen[r] = c.size.total() - before }()
 	}
 	_ = forParts(v, func(_ step, part reflect.Value, _ func()) error {

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// Check returns an error with a remedy if the encoding does not restore all values of a type. role
-// names the type in the error. The role "state" also allows more types, because snapshots restore
-// more than plain JSON does.
+// Check returns an error, which suggests a fix, if some value of type t would not survive encoding
+// and decoding. role, such as "state" or "command", describes the type in the error. The role
+// "state" allows more types, because snapshots restore more than plain JSON does.
 func Check(t reflect.Type, role string) error {
 	if err := CheckDefault(t, role); err != nil {
 		return fmt.Errorf("%w, or set Options.Codec", err)
@@ -120,8 +120,8 @@ func (l lossFinder) findInFields(t reflect.Type, path string) *loss {
 	return nil
 }
 
-// findInMethods checks a type that unmarshals itself. If a struct only inherits the methods from an
-// embedded field, they lose the struct's other fields.
+// findInMethods returns what is lost of a type that has an unmarshal method, or nil. If a struct
+// only inherits its methods from an embedded field, the methods omit the struct's other fields.
 func (l lossFinder) findInMethods(t reflect.Type, path string) *loss {
 	if t.Kind() != reflect.Struct || declaresEncoding(t) {
 		return nil

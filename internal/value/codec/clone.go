@@ -30,9 +30,10 @@ func HasReferences[T any]() bool {
 	return !isScalar(t.Kind()) && layoutOf(t).hasReferences
 }
 
-// canClone reports whether Clone can safely copy a type. It cannot copy a type with unexported
-// fields, which may contain a lock or point into each other. Nor can it copy a type whose methods
-// may restore more than its fields show, such as pointers to parents.
+// canClone reports whether Clone can safely copy a type. Unexported fields are unsafe, because they
+// may contain a lock or point into each other. A type with its own marshal or unmarshal methods and
+// with references is unsafe, too: the methods may restore more than the fields show, such as
+// pointers to parents. isFlat decides the exceptions.
 func canClone(t reflect.Type) bool { return isPlain(t, map[reflect.Type]bool{}) }
 
 func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
@@ -179,7 +180,7 @@ func (c *cloner) detachReference(v reflect.Value, depth int) {
 	case v.Kind() == reflect.Slice:
 		copied := reflect.MakeSlice(t, v.Len(), v.Len())
 		reflect.Copy(copied, v)
-		if v.Set(copied); elem.hasReferences { // otherwise it cannot be a part of a cycle
+		if v.Set(copied); elem.hasReferences { // without references, it cannot be in a cycle
 			c.record(r, copied)
 			c.detachElements(copied, depth)
 		}
@@ -252,5 +253,5 @@ func cloneMessage(to, from reflect.Value) {
 		to.SetZero()
 		proto.Merge(messageOf(to), messageOf(from))
 	}
-	_ = restoreBlanks(to, blanks) // the same walk has just succeeded
+	_ = restoreBlanks(to, blanks) // cannot fail: blanksOf has just walked the original
 }

@@ -18,8 +18,8 @@ func MarshalAfter(prefix []byte, v any) ([]byte, error) {
 	return Settings{}.marshal(prefix, v, modePlain)
 }
 
-// Unmarshal decodes a value at a member. An unknown field is an error unless it is zero, because
-// the members would otherwise have different states.
+// Unmarshal decodes a value by the rules that members use. A field that the type lacks is an error
+// unless its value is zero: dropping the field would make the members' states diverge.
 func (Default) Unmarshal(data []byte, v any) error { return unmarshal(data, v, storedRules) }
 
 // Settings contains the options that a program has chosen. The functions may be nil, and may be
@@ -29,8 +29,9 @@ type Settings struct {
 	// OnLocalTime is called for each time that is put into time.Local because the program has not
 	// set Zones.
 	OnLocalTime func()
-	// IsStrict makes it an error if a type's own methods change a command, or change a part of a
-	// state that has no other encoding.
+	// IsStrict makes it an error if a value does not survive a round trip through its type's own
+	// marshal methods. That applies to commands, and to those parts of a state that cannot be stored
+	// field by field instead.
 	IsStrict bool
 	// OnEdit is called for each value in a state that IsStrict would have rejected.
 	OnEdit func(error)
@@ -38,19 +39,22 @@ type Settings struct {
 	KeepsUnknownFields bool
 
 	limit sizeLimit
-	// While decoding, finds collects the unknown fields of structs, and gaps the missing fields.
-	// While encoding, kept writes the unknown fields back. Each may be nil.
+	// These fields serve [KeptFields], and may be nil. While decoding, finds collects the fields that
+	// the data contains and the struct lacks, and gaps collects the fields that the data lacks. While
+	// encoding, kept writes the unknown fields back.
 	finds *KeptFields
 	gaps  *gaps
 	kept  *keptWriter
 }
 
-// MarshalCommand encodes a command. Unlike Default.Marshal, it marks the values that look like zero
-// but are not, so that a program without their fields rejects the command.
+// MarshalCommand encodes a command. An older program accepts an unknown field only if it is zero,
+// but some values, such as a pointer to 0, only look like zero in JSON. Unlike Default.Marshal,
+// MarshalCommand marks these values with white space, so that the older program rejects the
+// command.
 func (s Settings) MarshalCommand(v any) ([]byte, error) { return s.marshal(nil, v, modeCommand) }
 
-// UnmarshalCommand is Default.Unmarshal for a command in the log. o is the group's origin, which
-// decides the zones of times.
+// UnmarshalCommand is Default.Unmarshal for a command in the log. o records whether the group is
+// old or new, which decides the time zones of decoded times: see [Origin].
 func (s Settings) UnmarshalCommand(data []byte, v any, o Origin) error {
 	if s.isLocal(o) && isOfRelease03(data) {
 		s.Zones = ZonesFixed
@@ -58,8 +62,9 @@ func (s Settings) UnmarshalCommand(data []byte, v any, o Origin) error {
 	return unmarshal(data, v, s.withZones(storedRules, o))
 }
 
-// UnmarshalProposed decodes a command that is not in the log yet. Unlike Default.Unmarshal, which
-// must accept all stored commands, it rejects an unknown {} and extended forms.
+// UnmarshalProposed decodes a command that is not in the log yet. It is stricter than
+// Default.Unmarshal, which must accept all stored commands. For example, it rejects an unknown
+// field whose value is {}, and the codec's extensions of JSON.
 func UnmarshalProposed(data []byte, v any) error { return unmarshal(data, v, proposedRules) }
 
 // UnmarshalLenient decodes a result or an answer for a client. It skips unknown fields.
@@ -108,7 +113,8 @@ func (s Settings) marshal(prefix []byte, value any, m mode) ([]byte, error) {
 	return s.marshalByPlan(prefix, p, v, m)
 }
 
-// marshalByPlan is the general path for a command or a result.
+// marshalByPlan encodes a command or a result through reflection. Unlike the fast paths, it handles
+// every value.
 func (s Settings) marshalByPlan(prefix []byte, p *plan, v reflect.Value, m mode) ([]byte, error) {
 	e := newEncoder(m, p.name)
 	defer e.release()
@@ -133,7 +139,8 @@ func unmarshal(data []byte, value any, rules rules) error {
 	return unmarshalByPlan(data, p, v, rules)
 }
 
-// unmarshalByPlan is the general path for a command or a result.
+// unmarshalByPlan decodes a command or a result through reflection. Unlike the fast paths, it
+// handles every value.
 func unmarshalByPlan(data []byte, p *plan, v reflect.Value, rules rules) error {
 	d := newDecoder(data, p.name, rules)
 	defer d.release()
@@ -149,9 +156,9 @@ func (d *decoder) rootValue(p *plan, v reflect.Value) error {
 	return d.wrap("decoding", d.whole(p, v))
 }
 
-// asMessage returns the plan of the message struct if a top-level value is encoded as protobuf, and
-// otherwise nil. That is the case for a struct that is or embeds a message, and for a pointer to
-// such a struct.
+// asMessage returns the plan of the struct to encode if a top-level value of p's type is encoded as
+// protobuf, and otherwise nil. Protobuf is used for a struct that is or embeds a message, and for a
+// pointer to that struct.
 func (p *plan) asMessage() *plan {
 	if p.kind == reflect.Pointer {
 		p = p.elem

@@ -6,14 +6,15 @@ import "reflect"
 // the same types, but in its own order, so each can decode the other's data. An empty Collection is
 // encoded as an empty object, and also decodes from null.
 //
-// The values of a frozen collection may contain further collections, which are then read without
-// the state's lock. IsEmpty and Entries must therefore access only the entries. Only Observe may
-// access the watchers.
+// A snapshot reads the values of a frozen collection (see Freeze) without the state's lock, and
+// these values may contain further collections. IsEmpty and Entries must therefore access only the
+// entries. Only Observe may access the watchers, which wait for changes of the state.
 type Collection interface {
 	// Types returns the types of keys and values. It works on a nil pointer.
 	Types() (key, value reflect.Type)
 	IsEmpty() bool
-	// Observe makes the watcher that is reading the state, if any, depend on all keys.
+	// Observe records that the watcher that is now reading the state, if any, has read all keys. A
+	// change of any key then wakes that watcher.
 	Observe()
 	// Entries yields the entries in ascending order. The key and the value are addressable, and
 	// valid only during the call of yield.
@@ -21,10 +22,13 @@ type Collection interface {
 	// Insert stores shallow copies of the key and the value. The caller must no longer use the
 	// memory that they refer to.
 	Insert(key, value reflect.Value)
-	// Freeze returns an immutable view in constant time. frozen is safe for concurrent reads. Until
-	// release is called, a writer that takes a value which frozen also contains gets a [Clone] of
-	// it. If save is not nil, the collection instead passes frozen's entry to save, and the writer
-	// gets the original. That value must then no longer be read through frozen.
+	// Freeze returns an immutable copy-on-write view in constant time. frozen is safe for concurrent
+	// reads.
+	//
+	// A writer may modify a value in place after getting it from the collection. Until release is
+	// called, the collection therefore protects each value that it shares with frozen. If save is nil,
+	// the writer gets a [Clone] of the value. Otherwise the collection first passes the entry to save,
+	// and the writer gets the original, which must then no longer be read through frozen.
 	Freeze(save func(key, value reflect.Value)) (frozen Collection, release func())
 	// Copy returns a new collection with shallow copies of the values.
 	Copy() Collection

@@ -18,12 +18,12 @@ import (
 // rules decide what a decoder accepts.
 type rules struct {
 	depthMax   int
-	isExtended bool    // it accepts extended forms
+	isExtended bool    // accept the extensions of JSON in signs.go
 	isState    bool    // the input was written from a state
-	rejects    content // the content that makes an unknown field an error
-	// hasExactNames is true if an encoder of this package has written the input, and the input is
-	// not a command. A second member whose name differs only in case is then unknown, instead of
-	// overwriting the field.
+	rejects    content // the kinds of value that make an unknown field an error
+	// hasExactNames is true if this package has written the input, and the input is not a command.
+	// Once a field has been decoded, a JSON name that differs from the field's name only in case then
+	// counts as an unknown field, instead of overwriting the field.
 	hasExactNames bool
 	// keepsUnknown leaves the unknown fields of a protobuf message in the message, instead of
 	// rejecting them.
@@ -55,17 +55,17 @@ type decoder struct {
 	rules rules
 
 	isTolerant bool        // unknown fields do not end the decoding
-	tolerated  error       // the first of them
+	tolerated  error       // the error for the first unknown field
 	finds      *KeptFields // if not nil, it gets the unknown fields
 	gaps       *gaps       // if not nil, it gets the missing fields
 	// skippedNames, if not nil, collects the names of the skipped members whose values are not
 	// zero.
 	skippedNames []string
 
-	origin    Origin // of a state
+	origin    Origin // read from the start of a state
 	labelled  labelledValues
 	linked    linked
-	isInEntry bool // within an entry of a collection that can be frozen
+	isInEntry bool // decoding an entry of a copy-on-write collection
 	// scratch, if not nil, provides the memory for decoded strings and byte slices. The caller
 	// reuses it once it has dropped the decoded value.
 	scratch []byte
@@ -135,7 +135,9 @@ func (d *decoder) child(s step, p *plan, v reflect.Value) error {
 	return err
 }
 
-// isAtBareScalar reports whether the next value is a scalar without methods, signs and notes.
+// isAtBareScalar reports whether the next value is a plain JSON string, number or boolean for a
+// type without unmarshal methods. It is false in a state, where white space after a value may carry
+// data.
 func (d *decoder) isAtBareScalar(p *plan) bool {
 	if !p.isBare || d.rules.isState || len(d.steps) >= d.depthMax {
 		return false
@@ -144,7 +146,8 @@ func (d *decoder) isAtBareScalar(p *plan) bool {
 	return next == '"' || literal.IsDigit(next) || next == '-' || next == 't' || next == 'f'
 }
 
-// element decodes a value that may have a label.
+// element decodes a value. In a state, it also reads the label that may follow the value, and
+// restores the sharing of pointers that the label records.
 func (d *decoder) element(p *plan, v reflect.Value) error {
 	if err := d.value(p, v); err != nil || !d.rules.isState {
 		return err
@@ -152,7 +155,8 @@ func (d *decoder) element(p *plan, v reflect.Value) error {
 	return d.share(p, v)
 }
 
-// value decodes a value that may have a note.
+// value decodes a value. In a state, it also applies the note that may follow the value: white
+// space that encodes a detail such as a time zone.
 func (d *decoder) value(p *plan, v reflect.Value) error {
 	if err := d.bareValue(p, v); err != nil || !d.rules.isState || !d.follows('\n') {
 		return err
@@ -185,7 +189,7 @@ func (d *decoder) pointer(p *plan, v reflect.Value) error {
 	if !d.acceptSign(signPointer) && d.peek() == 'n' {
 		return d.null(p, v)
 	}
-	if p.elem.kind == reflect.Pointer && p.isRecursive { // it could be an endless chain
+	if p.elem.kind == reflect.Pointer && p.isRecursive { // guard against endless pointers to pointers
 		return d.child(step{index: -1}, p.elem, allocated(v))
 	}
 	return d.value(p.elem, allocated(v))
@@ -203,7 +207,7 @@ func (d *decoder) null(p *plan, v reflect.Value) error {
 	return d.word("null")
 }
 
-// structure decodes a value without the methods of its type.
+// structure decodes a value according to its kind, ignoring its type's unmarshal methods.
 func (d *decoder) structure(p *plan, v reflect.Value) error {
 	switch next := d.peek(); {
 	case next == 'n':
@@ -392,9 +396,9 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 }
 
 // name consumes the name of a JSON member. It returns the index of the field with that name, or
-// else -1 and the name. An encoder writes the fields in order, so name first compares the input
-// with the field at the index likely, and with the following fields as long as fields may be
-// omitted.
+// else -1 and the name. Fields are usually written in order, so name first tries fields[likely],
+// and moves on to the next field as long as the tried one may be omitted. Only then does it search
+// all fields.
 func (d *decoder) name(fields []field, likely int) (index int, name []byte, err error) {
 	rest := d.buf[d.next:]
 	for i := likely; i < len(fields); i++ {
@@ -441,10 +445,10 @@ func (s *fieldSet) add(i int) {
 
 func (s *fieldSet) has(i int) bool { return i < fieldSetMax && s[i/64]&(1<<(i%64)) != 0 }
 
-// inOtherCase returns the field for a JSON member whose name matches no field exactly, or -1. Like
-// encoding/json, it accepts a field whose name differs only in case. But if the writer's struct has
-// both fields, the member is unknown. The writer has then marked the name, or has also written the
-// other field.
+// inOtherCase returns the index of the field whose name differs from name only in case, or -1.
+// encoding/json accepts these names, too. But the program that wrote the data may have two fields,
+// such as ID and Id, of which this program knows only one. inOtherCase returns -1 if the data shows
+// that: exactMark follows the name, or, with hasExactNames, the field was already decoded.
 func (d *decoder) inOtherCase(name string, fields []field, seen *fieldSet) int {
 	i := slices.IndexFunc(fields, func(f field) bool { return strings.EqualFold(f.name, name) })
 	if i < 0 || d.rules.hasExactNames && seen.has(i) || d.followsAll(exactMark) {
@@ -491,7 +495,7 @@ func (d *decoder) quoted(p *plan, v reflect.Value) error {
 		return setNumber(allocated(v), text) // even with leading zeros
 	}
 	if err = decodeJSON(text, p, v, d.rules); err != nil && target.isOwn {
-		own := literal.AppendString(nil, string(text)) // the type's own string
+		own := literal.AppendString(nil, string(text)) // pass the whole string to the type's method
 		return decodeJSON(own, p, v, d.rules)
 	}
 	return err

@@ -38,14 +38,14 @@ func diff(a, b any, isLoose bool) (path string) {
 // A differ compares two values of one type, and stops with errDiffers at the first difference.
 type differ struct {
 	trail
-	// isLoose ignores what plain JSON is known to lose: whether an empty value is nil, zones, white
-	// space and precisions.
+	// isLoose ignores what plain JSON is known to lose: whether an empty value is nil, time zones,
+	// white space, and the precision of a big.Float.
 	isLoose bool
-	// trustsGraphs compares a type that restores its own pointer graph (see hasOwnGraph) through
-	// its encoding, like a type with unexported fields.
+	// trustsGraphs makes the differ compare the encodings of a recursive type with marshal and
+	// unmarshal methods (see hasOwnGraph), as it does for a type with unexported fields.
 	trustsGraphs bool
-	// allowsEdits accepts the edits that the methods of these types make. The first value must then
-	// be the original.
+	// allowsEdits accepts deliberate changes by a type's marshal or unmarshal method, such as a
+	// default or rounding. The first value must then be the original, and the second its decoded copy.
 	allowsEdits bool
 	// isInOpaque is true while the current value is nested in a value that is compared through its
 	// encoding.
@@ -259,8 +259,8 @@ func (d *differ) entries(p *plan, a, b entrySeq) error {
 }
 
 // sortedEntries returns the entries of a map in an order that depends only on the contents of the
-// keys. Two maps must be compared in this way, because a lookup would not find an equal key that
-// contains a pointer, such as a time.
+// keys. The differ compares two maps in this order instead of looking keys up, because a lookup
+// misses an equal key that contains a pointer, such as a time.Time.
 func sortedEntries(p *plan, v reflect.Value) entrySeq {
 	type entry struct {
 		text       string

@@ -5,9 +5,10 @@
 // of Go 1.26 does, whichever Go builds them. Unlike that package, they stream, name the path of a
 // value in errors, and have extended forms for the parts of a state that JSON loses.
 //
-// A plan describes a type, and is computed once. The encoder, the decoder and the differ follow a
-// plan through a value. Each keeps a trail, which records the path for errors and guards against a
-// stack overflow. Every reflect.Value in this package is addressable.
+// A plan describes how a type is encoded, and is computed once for each type. The encoder, the
+// decoder and the differ, which compares two values, walk a value according to its plan. Each keeps
+// a trail: the path to the current value, for errors and to guard against a stack overflow. Every
+// reflect.Value in this package is addressable.
 //
 // # Terms
 //
@@ -54,16 +55,17 @@
 // as 0, and only the sender can tell them apart. The sender therefore marks a value that only looks
 // like zero (zero.go). The mark is white space, which older members ignore.
 //
-// Releases 0.2 and 0.3 decode some times into different zones. Older members also apply new
-// commands, so a mark that chose the zone for each command would make them diverge. Instead, the
-// first command of a group decides the zones of its times permanently (origin.go).
+// Releases 0.2 and 0.3 decode some times into different time zones. The sender cannot choose the
+// zone for each command: older members would ignore the choice, and diverge. Instead, the first
+// command of a group decides the zones of its times permanently (origin.go).
 //
 // # Shared values
 //
-// Older members cannot read a reference to an earlier value, nor can a program that lacks the field
-// with that value. A snapshot therefore repeats a shared value in each place, and uses references
-// only if the repetitions would exceed a budget (shared.go). The format is frozen: it gets no
-// further forms.
+// A state may contain several pointers to one value. A snapshot could write the value once and
+// refer to it afterwards. But older members cannot read references, nor can a program that lacks
+// the field with the first occurrence. A snapshot therefore repeats a shared value in each place,
+// and uses references only if the repetitions would exceed a budget (shared.go). The format is
+// final: it gets no further extended forms.
 //
 // Hashing a shared value again for each path to it could take far too long. A hash therefore
 // replaces each large value by its digest (summary.go). It does so whether the value is shared or
@@ -85,9 +87,9 @@
 // during a snapshot (frozen.go).
 //
 // Some values cannot be copied safely. Reflection cannot know what a value's unexported fields
-// mean, and a copy through a type's own methods would put their losses into the running state. The
-// snapshot encodes such a value at once instead, and the apply function keeps the original
-// (escrow.go).
+// mean. Copying through the type's marshal and unmarshal methods is no alternative: the running
+// state would lose whatever these methods drop. The snapshot therefore encodes the value just
+// before the apply function takes it, and the apply function keeps the original (escrow.go).
 //
 // A state may refer to the values of a Map from a second place, for example to jobs by their ID and
 // from a heap. Copy-on-write would make the two places refer to different copies. This kind of Map

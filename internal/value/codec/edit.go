@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// The methods of a type may change a value on purpose: they set a default, round, or sort. A type
-// with unexported fields has no other encoding, so a snapshot accepts these edits, but not a loss
-// of data.
+// A type's marshal and unmarshal methods may change a value on purpose: they set a default, round,
+// or sort. A type with unexported fields can only be stored through these methods, so a snapshot
+// accepts deliberate changes, called edits. It does not accept a loss of data.
 
 // An edit classifies how a round trip has changed the encoding of a value, from harmless to worst.
 type edit uint8
@@ -25,7 +25,8 @@ const (
 	editLoss         // a value was replaced by a zero, or is missing
 )
 
-// editOf compares the own encodings of a value and of its restored copy.
+// editOf classifies the difference between a value and its restored copy, by comparing what the
+// type's marshal method writes for each.
 func editOf(p *plan, original, restored reflect.Value) edit {
 	x, errX := appendOwn(nil, p, original, false)
 	y, errY := appendOwn(nil, p, restored, false)
@@ -88,7 +89,7 @@ func editBetween(before, after any) (worst edit) {
 	return editChange
 }
 
-// valueCounts counts the nonzero scalars in a JSON document, by the name of their member.
+// valueCounts counts the nonzero scalars in a JSON document, for each field name.
 type valueCounts map[string]int
 
 func countValues(document any) valueCounts {
@@ -138,8 +139,8 @@ func hasFewerValues(after, before []byte) bool {
 		countValues(y).total() < countValues(x).total()
 }
 
-// droppedName returns the first member name with fewer nonzero values in the JSON after than in the
-// JSON before, or "".
+// droppedName returns a field name that has fewer nonzero values in the JSON document after than in
+// the document before, or "". Of several names, it returns the first in sorted order.
 func droppedName(before, after []byte) string {
 	var x, y any
 	if json.Unmarshal(before, &x) != nil || json.Unmarshal(after, &y) != nil {

@@ -22,9 +22,10 @@ const (
 	// modePlain writes the same bytes as encoding/json, but fails on invalid UTF-8 instead of
 	// replacing it.
 	modePlain mode = iota
-	// modeCommand also marks the values that only look like zero.
+	// modeCommand is modePlain, but also marks each field that looks like zero in JSON and is not,
+	// such as a pointer to 0: see zero.go.
 	modeCommand
-	// modeState loses nothing, and uses extended forms where necessary.
+	// modeState loses nothing. It extends JSON where necessary: see signs.go.
 	modeState
 	// modeHash is for hashing, and is never decoded. It omits whatever may differ between two
 	// healthy members.
@@ -50,22 +51,26 @@ type encoder struct {
 	flushed    int64 // the number of bytes that sink has received
 	// postpone, if not nil, is called instead of encoding a collection that is not empty.
 	postpone func(*plan, Collection) error
-	linked   linked      // the collections that are not postponed
+	linked   linked      // the collection types that bypass postpone
 	labels   *labels     // nil unless the encoder preserves sharing
 	kept     *keptWriter // nil unless the state has unknown fields; with it, buf is never flushed
 
-	preamble  string    // of a whole state
+	preamble  string    // white space to write before a whole state
 	summaries summaries // for modeHash
-	reach     reach     // not zero if modeHash only measures
-	// unmeasured is the top-level value of a plain encoding. Once the buffer is large, the encoder
-	// checks the value for excessive repetitions, and clears the field.
+	reach     reach     // nonzero if the encoder only measures a size
+	// unmeasured is the top-level command or result, until it has been measured. Once the buffer is
+	// large, the encoder checks that the value does not repeat shared parts excessively, and clears
+	// this field.
 	unmeasured typedValue
 
-	nonZeros   int  // counts the values written so far that do not look like zero
-	isInMap    bool // encoding/json could not take the address of the current value
+	nonZeros int // counts the values written so far that do not look like zero
+	// isInMap is true if encoding/json could not take the address of the current value, for example in
+	// a map, and would therefore not call its methods with pointer receivers.
+	isInMap    bool
 	isInRescue bool // the current value is nested in a value that rescue is writing
-	// omitsTwins omits a zero field that has a twin (see field.hasTwin). An UnmarshalJSON that uses
-	// encoding/json might otherwise overwrite the twin with the zero.
+	// omitsTwins omits a zero field if the name of a second field, its twin, differs only in case.
+	// encoding/json ignores case, so an UnmarshalJSON that uses it might overwrite the twin with the
+	// zero.
 	omitsTwins  bool
 	hasOwnBytes bool // a type's own method has written a part, maybe in a random order
 }
@@ -118,7 +123,7 @@ func (e *encoder) position() int64 { return e.flushed + int64(len(e.buf)) }
 
 func (e *encoder) write(s string) { e.buf = append(e.buf, s...) }
 
-// isExtended reports whether the encoder may use extended forms.
+// isExtended reports whether the encoder may use the extensions of JSON in signs.go.
 func (e *encoder) isExtended() bool { return e.mode >= modeState }
 
 // child encodes a value that is nested in the current one.
@@ -150,7 +155,8 @@ func (e *encoder) child(s step, p *plan, v reflect.Value) error {
 	return err
 }
 
-// element encodes the value of the last step, which may be shared.
+// element encodes the value at the end of the current path. It handles values that several pointers
+// share.
 func (e *encoder) element(p *plan, v reflect.Value) error {
 	switch {
 	case e.mode == modeHash:
@@ -161,7 +167,8 @@ func (e *encoder) element(p *plan, v reflect.Value) error {
 	return e.marked(p, v)
 }
 
-// marked encodes the value of the last step, which may need a mark.
+// marked encodes the value at the end of the current path. If the value is a field whose JSON may
+// hide whether it is zero, marked adds white space that shows it: see zero.go.
 func (e *encoder) marked(p *plan, v reflect.Value) error {
 	if p.hidesZero() && e.marks() && e.isAtField() {
 		return e.markedValue(p, v)
@@ -181,7 +188,7 @@ func (e *encoder) value(p *plan, v reflect.Value) error {
 	return e.structure(p, v)
 }
 
-// structure encodes a value without the methods of its type.
+// structure encodes a value according to its kind, ignoring its type's marshal methods.
 func (e *encoder) structure(p *plan, v reflect.Value) error {
 	if p.form == formCollection {
 		return e.collection(p, slotOf(v))
@@ -284,8 +291,9 @@ func (e *encoder) reference(p *plan, v reflect.Value) (err error) {
 	default:
 		err = e.child(step{index: -1}, planOf(v.Elem().Type()), addressable(v.Elem()))
 	}
-	// Mark an empty slice or map only in a command, where it may mean "remove all". In a state,
-	// dropping it loses nothing.
+	// A program that lacks a field drops it if it looks like zero, unless it is marked. An empty slice
+	// or map needs the mark only in a command, where it may mean "remove all". In a state, dropping it
+	// loses nothing.
 	if e.isAtField() && (e.mode == modeCommand || !isContainer || v.Len() > 0) {
 		e.markIfZero(nonZeros)
 	}
@@ -298,7 +306,7 @@ func (e *encoder) pointer(p *plan, v reflect.Value) (err error) {
 		defer e.kept.follow(v, len(e.steps))()
 	}
 	start, flushed := len(e.buf), e.flushed
-	if p.elem.kind == reflect.Pointer && p.isRecursive { // it could be an endless chain
+	if p.elem.kind == reflect.Pointer && p.isRecursive { // guard against endless pointers to pointers
 		err = e.child(step{index: -1}, p.elem, v.Elem())
 	} else {
 		err = e.value(p.elem, v.Elem())
@@ -378,9 +386,11 @@ func (e *encoder) omits(f *field, v reflect.Value) bool {
 		return f.isOmitted(v) || e.omitsTwins && f.hasTwin && v.IsZero()
 	case e.mode == modeHash || f.isIndirect || f.plan.form == formCollection:
 		return false
-	case f.plan.form == formRaw: // null would be restored as four bytes
+	case f.plan.form == formRaw: // a nil RawMessage would come back as the text "null"
 		return v.IsNil()
-	case e.kept != nil: // it may contain unknown fields, or look renamed next to one
+	// A zero struct may carry unknown fields. And a field that is missing next to an unknown one would
+	// look like a rename.
+	case e.kept != nil:
 		return false
 	}
 	return f.isOmitted(v) && v.IsZero() && !(v.CanFloat() && math.Signbit(v.Float()))

@@ -5,17 +5,17 @@ import (
 	"sync"
 )
 
-// An escrow lets a frozen collection share values with the running state although they cannot be
-// cloned. Before the apply function takes a value, the escrow saves its encoding for the snapshot.
-// A lock for each key keeps the apply function and the snapshot from using a value at the same
-// time.
+// An escrow lets a snapshot read the values of a frozen collection that cannot be cloned, while the
+// apply function keeps changing them. Before the apply function takes a value, the escrow saves its
+// encoding for the snapshot. A lock for each key keeps the apply function and the snapshot from
+// using a value at the same time.
 //
-// Copying the value through its own methods would need no lock. But it would replace a live value
-// with whatever those methods restore, at a moment that differs between members.
+// Copying the value by marshaling and unmarshaling it would need no lock. But that may change the
+// value, and each member would do it at a different moment, so their states could diverge.
 type escrow struct {
 	mu       sync.Mutex
 	unlocked sync.Cond
-	// Both are by key, and guarded by mu.
+	// Both maps are indexed by the collection's keys, and guarded by mu.
 	isLocked map[any]bool
 	saved    map[any]*savedEntry
 }

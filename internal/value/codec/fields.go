@@ -27,11 +27,12 @@ type field struct {
 	hasTwin bool
 }
 
-// exactMark follows the name of a field that has a twin. A program that lacks the field would
-// otherwise mistake it for the twin.
+// exactMark is white space that follows a field's name if a second field's name differs only in
+// case. A program that lacks the first field would otherwise decode its value into the second.
 const exactMark = "\r\r"
 
-// planFields fills in the fields and the parts of a struct.
+// planFields fills in p.fields, the struct's fields as JSON sees them, and p.parts, its fields as
+// Go declares them.
 func (made planner) planFields(p *plan) {
 	all := made.flatten(p, []reflect.Type{p.t}, field{})
 	for _, f := range all {
@@ -41,8 +42,8 @@ func (made planner) planFields(p *plan) {
 		}
 	}
 	for f := range p.t.Fields() {
-		// Unexported fields are parts only in a struct that embeds a message. Check rejects any
-		// other struct that has unexported fields and no methods.
+		// p.parts includes unexported fields only if the struct embeds a protobuf message. Check rejects
+		// any other struct that has unexported fields and no unmarshal method.
 		isKept := !isHidden(f) || p.message != nil && f.Name != "_"
 		if isKept && f.Tag.Get("json") != "-" && isEncodable(f.Type, map[reflect.Type]bool{}) {
 			p.parts = append(p.parts, field{

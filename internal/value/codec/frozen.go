@@ -21,7 +21,7 @@ type frozen struct {
 	readBack readBack
 	path     string
 	isField  bool
-	name     string // unique in the state, for labels
+	name     string // unique in the state; prefixes the labels of shared values
 
 	// escrow and saver are nil if the collection clones its values. Only the goroutine that writes
 	// to the state uses saver.
@@ -29,7 +29,8 @@ type frozen struct {
 	saver  *entryCodec
 }
 
-// freeze freezes the current value, the collection c. found is as in [Settings.Capture].
+// freeze takes a copy-on-write view of c, the collection at the encoder's current path. It first
+// calls found with c, unless found is nil.
 func (e *encoder) freeze(p *plan, c Collection, name string, found func(Collection)) *frozen {
 	if found != nil {
 		found(c)
@@ -128,7 +129,7 @@ func (f *frozen) verify(progress io.Writer) (err error) {
 			checkedBytes += len(c.encoder.buf)
 			return c.check(key, value)
 		})
-		if err == nil && checkedBytes >= chunkBytes/4 { // a check takes longer than an encoding
+		if err == nil && checkedBytes >= chunkBytes/4 { // report often: checking is slower than encoding
 			checkedBytes = 0
 			_, err = progress.Write(nil)
 		}
@@ -143,7 +144,7 @@ type entryCodec struct {
 	plan    *plan
 	encoder *encoder
 
-	// The first check sets these.
+	// The first call of check initializes these fields.
 	decoder    *decoder
 	differ     differ
 	key, value reflect.Value
@@ -180,7 +181,8 @@ func (c *entryCodec) encode(key, value reflect.Value) error {
 	return e.wrap("encoding", err)
 }
 
-// check returns an error unless the buffer of the encoder restores an entry.
+// check decodes the entry in the encoder's buffer, and returns an error unless the result equals
+// key and value.
 func (c *entryCodec) check(key, value reflect.Value) error {
 	e := c.encoder
 	if c.decoder == nil {
@@ -190,9 +192,9 @@ func (c *entryCodec) check(key, value reflect.Value) error {
 		c.differ.start(e.root, stateDepthMax)
 		c.key, c.value = reflect.New(key.Type()).Elem(), reflect.New(value.Type()).Elem()
 	}
-	// Decode strings into reusable scratch memory. Otherwise the garbage raises the peak memory of
-	// a snapshot from 1.0 to 1.6 times the memory at rest. That is not safe if a type's own method
-	// or the cache of zones may keep a string.
+	// Decode strings into reusable scratch memory. Otherwise the garbage raises the peak memory during
+	// a snapshot from 1.0 to 1.6 times the usual amount. Reuse is not safe if a type's unmarshal
+	// method or the cache of time zones may keep a string.
 	d := c.decoder
 	d.buf, d.next, d.scratch, d.labelled = e.buf, 0, nil, labelledValues{}
 	if !e.hasOwnBytes && bytes.IndexByte(e.buf, signStructure) < 0 {

@@ -18,8 +18,8 @@ type Image struct {
 	settings Settings
 	origin   Origin
 	pieces   []piece
-	// hasOwnBytes is set if a type's own method has encoded a part. The encoder has already
-	// verified each of those parts.
+	// hasOwnBytes is set if a type's marshal method has encoded a part of the state. The encoder has
+	// already verified each of those parts.
 	hasOwnBytes bool
 	hasLabels   bool
 	refers      bool
@@ -42,8 +42,9 @@ func (f writerFunc) Write(data []byte) (int, error) {
 }
 
 // Capture returns an image of a state. o is the origin of its group. The state must not change
-// during the call. Capture freezes the collections that are not linked, and encodes everything
-// else. found, if not nil, is called with each collection before it is frozen.
+// during the call. Capture takes copy-on-write views of the collections for which that is safe (see
+// linked.go), and encodes everything else at once. found, if not nil, is called with each
+// collection before its view is taken.
 func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, error) {
 	p, v, err := rootOf(state)
 	if err != nil {
@@ -53,7 +54,8 @@ func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, 
 	capture := func(e *encoder) error { return m.capture(e, v, found) }
 	labels, first := newLabels(""), m.newEncoder()
 	defer first.release()
-	// The image of the first pass is complete if nothing is shared.
+	// The first pass looks for values that several pointers share. If it finds none, its output is
+	// usually the final image. Otherwise a second pass writes the labels that record the sharing.
 	if err = labels.firstPass(first, capture); err == nil && labels.needsSecondPass() {
 		m.Release()
 		second := m.newEncoder()
@@ -152,10 +154,10 @@ func (m *Image) Release() {
 	m.pieces = nil
 }
 
-// Verify decodes the image, and returns an error with the path of the difference if that restores a
-// different state. It keeps the part outside the collections in memory, and one entry of a
-// collection at a time. Between entries, it makes empty writes to progress, which may block to
-// pause the check, or fail to end it.
+// Verify decodes the image, and checks that this restores the captured state. Otherwise the error
+// names the path of the difference. Verify keeps the part outside the collections in memory, and
+// one entry of a collection at a time. Between entries, it makes empty writes to progress, which
+// may block to pause the check, or fail to end it.
 func (m *Image) Verify(progress io.Writer) error {
 	if err := m.verifyOutside(); err != nil {
 		return err
@@ -171,7 +173,7 @@ func (m *Image) Verify(progress io.Writer) error {
 	return nil
 }
 
-// outside returns the encoding with empty collections.
+// outside returns the state's encoding, with {} in place of each frozen collection.
 func (m *Image) outside() io.Reader {
 	readers := make([]io.Reader, len(m.pieces))
 	for i, p := range m.pieces {

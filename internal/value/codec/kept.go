@@ -20,15 +20,15 @@ import (
 // keys from there. An element of a slice has no home, because its index can change, so a state with
 // unknown fields in one fails to decode. An unknown map or slice that is empty comes back as nil.
 //
-// A home is only a guess at a struct's identity: s.Open.Number = 2 and s.Open = invoice{Number: 2}
-// look alike, and no rule can tell them apart. So the fields stay at their home, and the caller
-// gets [Doubts].
+// A home is only a guess at a struct's identity. After s.Open.Number = 2, s.Open is the same
+// invoice, and after s.Open = invoice{Number: 2} it is a new one, but the resulting states can be
+// equal. The unknown fields therefore stay at their home, and [Doubts] warns the caller.
 type KeptFields struct {
-	// Doubts contains the doubts of the last Decode or Encode.
+	// Doubts contains the warnings from the last Decode or Encode.
 	Doubts Doubts
 
 	byHome map[home]*unknownFields
-	// shape describes the state at the last encoding.
+	// shape records the state's structs at the last encoding, so that the next one can detect changes.
 	shape
 }
 
@@ -42,7 +42,8 @@ type Doubts struct {
 	Moved error
 }
 
-// A home identifies a struct while the program changes its state.
+// A home identifies a struct across changes of the state: by the nearest pointer above the struct,
+// the path from that pointer, and the struct's type.
 type home struct {
 	pointer unsafe.Pointer // nil for the state itself
 	path    string
@@ -74,8 +75,8 @@ func (f *unknownFields) errorf(format string, args ...any) error {
 		"unused", ErrUnknownField, f.quotedNames(), f.path, fmt.Sprintf(format, args...))
 }
 
-// replacedErrorf is errorf for fields that other fields may have replaced, so that their values
-// should be copied.
+// replacedErrorf is errorf for fields that may have been renamed. Its remedy also advises copying
+// the old value into the new field.
 func (f *unknownFields) replacedErrorf(format string, args ...any) error {
 	return fmt.Errorf("%w, and copies its value to any field that replaces it",
 		f.errorf(format, args...))
@@ -91,9 +92,9 @@ func (k *KeptFields) Decode(s Settings, data []byte, state any) error {
 	if err := k.checkMoves(s, data, reflect.TypeOf(state).Elem()); err != nil {
 		return err
 	}
-	// The decoder knows only each struct's path from the root. Encode the state once to find the
-	// homes. That also shows whether the encoder reaches all of them: it cannot reach into a type
-	// that encodes itself.
+	// The decoder knows only each struct's path from the root, but a home starts at the nearest
+	// pointer. Encode the state once to find the homes. That also reveals the structs whose unknown
+	// fields cannot be written back, such as those in a slice or in a type that encodes itself.
 	w := &keptWriter{from: k, hasWholePaths: true}
 	if _, err := w.encode(s, state); err != nil {
 		return err
@@ -105,8 +106,9 @@ func (k *KeptFields) Decode(s Settings, data []byte, state any) error {
 	return nil
 }
 
-// Encode encodes the state that Decode has filled, together with the kept fields. It drops the
-// fields of structs that are gone, but fails if they may have been copied to a new home.
+// Encode encodes the state that Decode has filled, together with the kept fields. If a struct is
+// gone, Encode drops its kept fields. But it fails if a new struct of the same type has appeared,
+// because that may be a copy.
 func (k *KeptFields) Encode(s Settings, state any) ([]byte, error) {
 	if k.Doubts = (Doubts{}); len(k.byHome) == 0 {
 		return s.marshalState(state)
@@ -125,7 +127,7 @@ func (k *KeptFields) Encode(s Settings, state any) ([]byte, error) {
 	return data, nil
 }
 
-// first returns the fields with the smallest path whose home matches, or nil.
+// first returns the entry of all that has the smallest path among those whose home matches, or nil.
 func first(all map[home]*unknownFields, matches func(home) bool) (found *unknownFields) {
 	for h, fields := range all {
 		if (found == nil || fields.path < found.path) && matches(h) {
@@ -158,9 +160,10 @@ func (d *decoder) keepUnknown(name string, fields *unknownFields) error {
 	err := d.unknown(name)
 	inner := d.skippedNames
 	d.skippedNames = nil
-	d.peek() // the marks and notes belong to the value
+	d.peek() // include the trailing white space, which may carry data
 	text := d.held(start)
-	// A field that contains a label cannot be kept, because each encoding numbers the labels anew.
+	// A field that contains a shared pointer cannot be kept: its text includes the pointer's label,
+	// and each encoding numbers the labels anew.
 	if !errors.Is(err, ErrUnknownField) || bytes.Contains(text, []byte(noteLabel)) {
 		return err
 	}
@@ -187,8 +190,8 @@ func (d *decoder) keep(p *plan, unknown unknownFields, seen *fieldSet) error {
 	return nil
 }
 
-// noteDropped records a doubt if a type's UnmarshalJSON may have dropped a field, although the
-// total number of values has not decreased.
+// noteDropped records a warning if a type's UnmarshalJSON may have dropped a field: some field name
+// has fewer values after the round trip, although the total number of values has not decreased.
 func (d *decoder) noteDropped(p *plan, before, after []byte) {
 	if name := droppedName(before, after); name != "" {
 		d.finds.Doubts.Misplaced = cmp.Or(d.finds.Doubts.Misplaced, fmt.Errorf("%w %.80q in %s "+

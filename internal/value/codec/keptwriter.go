@@ -13,9 +13,9 @@ import (
 // A shape records what one encoding has found out about the structs of a state. The next encoding
 // compares its own shape with it, to detect structs that were added or replaced.
 type shape struct {
-	// places counts the structs at each place, for each type that has had unknown fields.
+	// places counts where the structs of a type occur, for each type that has had unknown fields.
 	places map[reflect.Type]map[place]int
-	// contents contains a hash of each unit's encoding.
+	// contents contains a hash of the encoding of each unit: each outermost struct stored by value.
 	contents map[unit]uint64
 }
 
@@ -26,9 +26,10 @@ type place struct {
 	contentHash uint64
 }
 
-// A unit is the largest struct that one assignment can replace without going through a pointer: a
-// struct that is stored by value, and is not nested in another struct stored by value. A unit with
-// an empty path stands for the structs that the pointer's target embeds.
+// A unit is an outermost struct stored by value: below the nearest pointer, no other struct field
+// encloses it. One assignment can replace a unit with all structs in it, and no address changes, so
+// only the changed content shows it. A unit with an empty path stands for the structs that the
+// pointer's target embeds.
 type unit struct {
 	pointer unsafe.Pointer
 	path    string
@@ -38,7 +39,8 @@ var contentSeed = maphash.MakeSeed()
 
 func newShape() shape { return shape{map[reflect.Type]map[place]int{}, map[unit]uint64{}} }
 
-// A keptWriter writes the kept fields into one encoding of the state.
+// A keptWriter writes the unknown fields that [KeptFields] has preserved back into one encoding of
+// the state.
 type keptWriter struct {
 	from *KeptFields
 	// hasWholePaths is true if the homes in from are paths from the root of the state, even for
@@ -49,7 +51,8 @@ type keptWriter struct {
 	written, unwritten map[home]*unknownFields
 	// units maps each struct whose type is in places to the unit that contains it.
 	units map[home]unit
-	// hasNew contains the types of which a struct has appeared at a new place.
+	// hasNew contains each type for which this encoding has found a struct that the previous encoding
+	// lacked.
 	hasNew map[reflect.Type]bool
 	// pointer is the nearest pointer above the current value, and depth is the number of steps that
 	// lead to that pointer.
@@ -71,7 +74,8 @@ func (w *keptWriter) beginPass() {
 	}
 }
 
-// follow makes a pointer the nearest one until leave is called.
+// follow records that the encoder descends through a pointer. Until leave is called, structs are
+// identified by their path from that pointer.
 func (w *keptWriter) follow(pointer reflect.Value, depth int) (leave func()) {
 	outer, outerDepth := w.pointer, w.depth
 	if pointer.Type().Elem().Size() > 0 { // zero-size targets all share one address
@@ -107,7 +111,7 @@ func (w *keptWriter) textOf(t reflect.Type, steps []step, known, embedded []byte
 		record(p, places[p]+1)
 		return nil
 	}
-	record(place{home: now}, 1) // several pointers may lead to it
+	record(place{home: now}, 1) // count it once, even if several pointers lead to it
 	before := now
 	if w.hasWholePaths {
 		before = home{path: exactPath(steps), t: t}

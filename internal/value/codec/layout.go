@@ -6,7 +6,8 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/quick"
 )
 
-// wholeLayout returns the layout of a command or a result, or nil if it needs the general path.
+// wholeLayout returns the description that package quick needs to encode a top-level command or
+// result of this type, or nil if the type needs the general path.
 func (p *plan) wholeLayout() *quick.Layout {
 	if p.isRecursive || p.asMessage() != nil {
 		return nil

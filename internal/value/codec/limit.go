@@ -19,8 +19,9 @@ var ErrTooLarge = errors.New("the encoding is too large")
 func (s Settings) MarshalCommandWithin(v any, bytesMax int) ([]byte, error) {
 	s.limit = sizeLimit(max(bytesMax, quick.BytesLimit))
 	data, err := s.MarshalCommand(v)
-	// Omit an optional stamp if it alone exceeds the limit. Up to release 0.5, a command without
-	// times had no stamp, and so this command was accepted.
+	// The stamp is one byte of white space after the command (see origin.go). If only that byte
+	// exceeds the limit, omit it where it is optional. Releases up to 0.5 write no stamp for a command
+	// without times, so they accept a command of this size.
 	if len(data)-1 == bytesMax {
 		data = s.StampOf(v).Omit(data)
 	}

@@ -7,11 +7,12 @@ import (
 	"sync"
 )
 
-// linked lists the types of the collections in a state that cannot be frozen, with the reason.
-// These collections are encoded at once, like Go maps, and their labels apply across entries.
+// linked lists the collection types in a state for which copy-on-write is unsafe, with the reason.
+// A snapshot encodes these collections at once, like Go maps, and preserves pointers that their
+// entries share.
 type linked map[reflect.Type]linkage
 
-// A linkage is the reason why a collection is not frozen.
+// A linkage is the reason why a snapshot cannot use copy-on-write for a collection.
 type linkage uint8
 
 const (
@@ -62,9 +63,10 @@ func encodesCollection(t reflect.Type) bool { return planOf(t).isOwn && reaches(
 type census struct {
 	// places counts the paths that lead to a type, up to two.
 	places map[reflect.Type]int
-	// isRecord contains the pointer types that are the values of a collection, or occur outside all
-	// collections. A pointer that is only a field of a collection's value, such as an optional
-	// address, counts as a part of that value instead.
+	// isRecord contains the pointer types that may refer to an object with an identity, such as a job:
+	// the values of a collection, and the pointers outside all collections. A pointer that is only a
+	// field of a collection's value, such as an optional address, counts as a part of that value
+	// instead.
 	isRecord map[reflect.Type]bool
 }
 
@@ -74,7 +76,7 @@ func (c census) count(p *plan) {
 	}
 	if c.places[p.t]++; p.form == formCollection {
 		value := p.elem
-		if value.kind == reflect.Slice || value.kind == reflect.Map { // an index that is not unique
+		if value.kind == reflect.Slice || value.kind == reflect.Map { // several records for each key
 			value = value.elem
 		}
 		c.isRecord[value.t] = c.isRecord[value.t] || isRecordPointer(value)
@@ -84,7 +86,7 @@ func (c census) count(p *plan) {
 	}
 }
 
-// findRecords finds the record pointers outside the collections.
+// findRecords adds the struct pointers outside the collections to isRecord.
 func (c census) findRecords(p *plan, seen map[reflect.Type]bool) {
 	if seen[p.t] || p.form == formCollection {
 		return

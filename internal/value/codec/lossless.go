@@ -6,8 +6,8 @@ import (
 )
 
 // Verifying the entries of a Map takes three times as long as encoding them. Most types need no
-// verification, because numbers, strings and bytes have an extended form for each value that JSON
-// cannot express.
+// verification, because a snapshot stores every number, string and byte slice exactly, even if JSON
+// cannot express it.
 
 // hasLosslessEntries reports whether the types of a collection guarantee that a snapshot restores
 // each entry.
@@ -34,7 +34,9 @@ func (p *plan) isLossless() bool {
 	return p.isBare
 }
 
-// mayLose reports whether a field is unusual, or has a type that is not lossless.
+// mayLose reports whether a field may not survive a snapshot: it is promoted from an embedded
+// struct, has a risky tag option, differs from a second field only in case, or has a type that is
+// not lossless.
 func (f field) mayLose() bool {
 	// omitzero treats a struct or an array as zero even if it contains a -0.
 	hidesSign := f.omitsZero && (f.plan.kind == reflect.Struct || f.plan.kind == reflect.Array)

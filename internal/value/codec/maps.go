@@ -14,7 +14,8 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// A keyText is a map key, encoded as the name of a JSON member or in its extended form.
+// A keyText is an encoded map key: the name of a JSON member or, if isExtended is true, an
+// extension of JSON for a key that no name can express.
 type keyText struct {
 	text       string
 	isExtended bool
@@ -66,8 +67,9 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 	return nil
 }
 
-// compareExactly orders two keys whose texts are equal by their exact encoding. In a hash, for
-// example, the same words in a different order have the same text.
+// compareExactly breaks the tie between two keys with equal texts, by comparing their lossless
+// encodings. Ties occur in a hash, for example, which ignores the order of the words in a key's own
+// encoding.
 func compareExactly(p *plan, a, b reflect.Value) int {
 	exact := func(key reflect.Value) string {
 		e := newEncoder(modeState, "")
@@ -150,8 +152,8 @@ func (e *encoder) entries(p *plan, c Collection) (err error) {
 	return err
 }
 
-// keepKeys copies the keys in a trail, so that an error can name them later. The keys that a
-// collection yields are valid only during the call.
+// keepKeys copies the map keys on the current path, so that an error can name them later. The keys
+// that a collection yields are valid only during the call of yield.
 func (t *trail) keepKeys() {
 	for i := len(t.steps) - 1; i >= 0 && !t.steps[i].isKept; i-- {
 		if t.steps[i].isKept = true; t.steps[i].key.IsValid() {
@@ -176,7 +178,7 @@ func (e *encoder) keyText(p *plan, key reflect.Value) (keyText, error) {
 		err = checkKey(p, key, text)
 	}
 	if err == nil && p.isOwn && p.form != formTime && e.mode == modeState && hasLocalTimes(p, key) {
-		err = errZone // only an extended key can have a note
+		err = errZone // the zone needs a note, which a plain JSON name cannot carry
 	}
 	if err == nil && (e.mode != modeHash || !p.isOwn) {
 		return keyText{text: text}, nil
@@ -286,8 +288,8 @@ func (d *decoder) insert(p *plan, v, key, value reflect.Value) error {
 	return nil
 }
 
-// ownedEntry decodes an entry of a collection that can be frozen. The entry shares no values with
-// the rest of the state.
+// ownedEntry decodes an entry of a copy-on-write collection. It does not restore the sharing of
+// pointers between the entry and the rest of the state.
 func (d *decoder) ownedEntry(p *plan, key, value reflect.Value) error {
 	shared, wasInEntry := d.labelled.shared, d.isInEntry
 	d.labelled.shared, d.isInEntry = nil, true

@@ -65,7 +65,8 @@ func messageFieldName(f reflect.StructField) string {
 
 func messageOf(v reflect.Value) proto.Message { return v.Addr().Interface().(proto.Message) }
 
-// marshalMessage returns a message as protobuf. For a state, it also returns the blanks.
+// marshalMessage returns a message as protobuf. For a state, it also returns the paths of the empty
+// maps and nil elements, which protobuf does not restore.
 func marshalMessage(p *plan, v reflect.Value, m mode, l sizeLimit) (x extendedMessage, err error) {
 	if p.isRecursive || p.hasContainers && m == modeState {
 		if x.Blanks, err = blanksOf(v); err != nil {
@@ -88,7 +89,7 @@ func marshalMessage(p *plan, v reflect.Value, m mode, l sizeLimit) (x extendedMe
 
 func unmarshalMessage(data []byte, v reflect.Value, r rules) error {
 	options, m := proto.UnmarshalOptions{DiscardUnknown: r.rejects == 0}, messageOf(v)
-	if r.isState { // the blanks may be within a lazy field
+	if r.isState { // restoreBlanks must be able to reach lazy fields
 		options.RecursionLimit, options.NoLazyDecoding = messageDepthMax, true
 	}
 	if err := options.Unmarshal(data, m); err != nil || options.DiscardUnknown || r.keepsUnknown {

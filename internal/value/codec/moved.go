@@ -14,11 +14,12 @@ import (
 // and missing at the new one. The program would silently continue with zero, as after a rename.
 // This file detects such moves.
 
-// gaps records the fields that the encoded state lacks, by their lower-case names.
+// gaps records the fields that the program's types declare and the stored state lacks, by their
+// lower-case names.
 type gaps struct {
 	byName map[string]gap
-	// searched contains the structs whose fields are all recorded. The value is true if they were
-	// recorded only as optional.
+	// searched contains the struct types whose fields are already in byName. The value is true if they
+	// were recorded with isOptional set.
 	searched map[*plan]bool
 }
 
@@ -31,10 +32,11 @@ type gap struct {
 }
 
 // checkMoves returns an error if an unknown field has the same name as a field that the data lacks.
-// It records only a doubt if the writer may have omitted the missing field. It also records only a
-// doubt if the name is nested in the unknown field, where it may be a map key or an unrelated
-// field. The gaps come from a second decoding, so that the many states without unknown fields pay
-// nothing for this check.
+// Two weaker signs of a move only set Doubts.Moved: the writer may have omitted the missing field,
+// or the name occurs inside the unknown field, where it may be a map key or an unrelated field.
+//
+// checkMoves decodes data a second time to find the missing fields, so that the many states without
+// unknown fields pay nothing for this check.
 func (k *KeptFields) checkMoves(s Settings, data []byte, state reflect.Type) error {
 	s.finds, s.gaps = new(KeptFields), &gaps{map[string]gap{}, map[*plan]bool{}}
 	again := reflect.New(state).Interface()
@@ -54,7 +56,8 @@ func (k *KeptFields) checkMoves(s Settings, data []byte, state reflect.Type) err
 	return nil
 }
 
-// match returns an error for fields if one of the names matches a gap whose isOptional is as given.
+// match returns an error that says that fields may have moved, if one of names is also the name of
+// a missing field. It considers only the missing fields whose isOptional equals the argument.
 func (all *gaps) match(fields *unknownFields, names []string, isOptional bool) error {
 	for _, name := range names {
 		if g, ok := all.byName[strings.ToLower(name)]; ok && g.isOptional == isOptional {

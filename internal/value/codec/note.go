@@ -6,22 +6,24 @@ import (
 	"reflect"
 )
 
-// A note follows a value in a state, and carries information that the value's JSON lacks. It is
-// written as white space, so a member of release 0.2 ignores it, and restores the state as it would
-// from its own snapshot instead of stopping.
+// A note follows a value in a state, and carries information that the value's JSON lacks, such as a
+// time zone. It is written as white space, which a member of release 0.2 skips. That member then
+// restores the state as it would from its own snapshot, instead of stopping.
 //
-// A note is its opener, a space (0) or a tab (1) for each bit of its text, and a line feed.
+// A note consists of one of the opening sequences below, a space (0) or a tab (1) for each bit of
+// its text, and a line feed.
 type note string
 
 const (
 	// noteLabel names a pointer, a map or a collection that occurs more than once.
 	noteLabel note = "\n\r\n"
-	// noteExact contains the zone of a time, or the extended form of a different kind of value.
+	// noteExact contains the zone of a time. After any other value, it contains the value's lossless
+	// encoding.
 	noteExact note = "\n\r\r"
 )
 
-// exactBytesMax limits the size of an extended form in a note, because the note is eight times as
-// large.
+// exactBytesMax limits the size of a lossless encoding that is stored in a note, because the note
+// is eight times as large.
 const exactBytesMax = 64
 
 func (e *encoder) note(opener note, text string) {
@@ -54,9 +56,10 @@ func (d *decoder) note(opener note) (text []byte, err error) {
 	return text, nil
 }
 
-// rescueInNote is rescue for a value whose own encoding loses only details. That encoding is in the
-// buffer from start on. If the extended form is short, rescueInNote keeps the own encoding, and
-// appends the extended form as a note.
+// rescueInNote stores a value whose marshal method loses only details, such as a time zone. The
+// method's output is in the buffer from start on. If the value's lossless form (see rescue) is
+// short, it is appended as a note, which older members can skip. Otherwise it replaces the method's
+// output.
 func (e *encoder) rescueInNote(p *plan, v reflect.Value, start int) error {
 	own, flushed := bytes.Clone(e.buf[start:]), e.flushed
 	e.buf = e.buf[:start]
@@ -72,7 +75,8 @@ func (e *encoder) rescueInNote(p *plan, v reflect.Value, start int) error {
 
 func hasNote(data []byte) bool { return bytes.Contains(data, []byte("\n\r")) }
 
-// correct applies the note after a value, if it has one.
+// correct reads the note after a value, if there is one, and restores the detail that the value's
+// JSON has lost, such as a time zone.
 func (d *decoder) correct(p *plan, v reflect.Value) error {
 	text, err := d.note(noteExact)
 	switch {

@@ -71,9 +71,10 @@ const (
 // trials to rule out a random order.
 const orderTrials, orderTrialBytesMax = 128, 64 << 20
 
-// keepsOrder reports whether a type's methods write in a stable order, which then counts as
-// meaningful. data is the encoding of v. An ordered map and a set both contain a Go map, so only
-// repeated trials can distinguish them.
+// keepsOrder reports whether a type's marshal method writes elements in a stable order. If so, a
+// change of the order counts as a change of the value. data is the encoding of v. The type does not
+// reveal the answer, because an ordered map and a set may both contain a Go map, so keepsOrder
+// encodes the value repeatedly.
 func (p *plan) keepsOrder(v reflect.Value, data []byte) bool {
 	if known := p.ordering.Load(); known != orderUnknown {
 		return known == orderKept
@@ -93,8 +94,8 @@ func (p *plan) keepsOrder(v reflect.Value, data []byte) bool {
 	return true
 }
 
-// restoredEncoding decodes data, and returns the own encoding of the result. After an error, it
-// returns data.
+// restoredEncoding decodes data, and encodes the result again with the type's own method. After an
+// error, it returns data.
 func restoredEncoding(p *plan, data []byte) []byte {
 	again := reflect.New(p.t).Elem()
 	if decodeJSON(data, p, again, stateRules) != nil {

@@ -11,15 +11,15 @@ import (
 // puts it into time.Local, as encoding/json does, and release 0.3 into a fixed zone. Their data
 // looks alike, but an apply function that adds a month gets different results.
 //
-// The choice therefore belongs to the group, and never changes. A group that began after those
-// releases uses fixed zones. In an older group, Settings.Zones decides. That includes new commands,
-// because old members apply them, too, during an upgrade.
+// All members must decode alike, so the choice of zone belongs to the group, and never changes. A
+// group that began after release 0.3 uses fixed zones. In an older group, Settings.Zones decides,
+// even for new commands, because old members also apply them during an upgrade.
 
 // Zones is a program's choice of zone for the times whose offset equals the process's offset.
 type Zones uint8
 
 const (
-	// ZonesByOrigin is ZonesFixed in a new group, and ZonesLocal in an old one.
+	// ZonesByOrigin is ZonesFixed in a new group, and ZonesLocal in an old one: see [Origin].
 	ZonesByOrigin Zones = iota
 	// ZonesLocal uses time.Local in an old group. A group whose first command comes from a program
 	// with this choice counts as old.
@@ -27,8 +27,9 @@ const (
 	ZonesFixed
 )
 
-// An Origin records whether a group is old or new, for the purpose of zones. It is part of the
-// replicated state: the first command decides it, and images store it.
+// An Origin records whether a group is old or new, which decides how its times are decoded: see
+// [Zones]. It is part of the replicated state: the first command decides it, and snapshots store
+// it.
 type Origin uint8
 
 const (
@@ -40,12 +41,15 @@ const (
 	OriginNew
 )
 
-// A stamp is white space after a command's JSON. Releases 0.2 and 0.3 write none, and 0.4 and 0.5
-// write one only if the type contains times. But the application may add its first time field
-// later, when the origin is already decided, so every command that contains a struct gets a stamp.
-// A number or a string gets none: it cannot gain a field, and applications parse its bytes without
-// a JSON decoder. Applications also compare the bytes of structs, so a sender omits the stamp of a
-// type without times once it knows that the origin is decided.
+// A stamp is one byte of white space after a command's JSON. The stamp of a group's first command
+// decides the group's Origin. Releases 0.2 and 0.3 write no stamp, and 0.4 and 0.5 write one only
+// if the type contains times.
+//
+// An application may add its first time field when the origin is already decided, so every command
+// that contains a struct gets a stamp. A number or a string gets none: it cannot gain a field, and
+// applications parse its bytes without a JSON decoder. Applications also compare the bytes of
+// structs. A sender therefore omits the stamp of a type without times once it knows that the origin
+// is decided.
 const stampOfNew, stampOfLocal = '\r', '\n'
 
 // metaTime is the JSON name of the time in raftactor.Meta, which never occurs in a command in the
@@ -74,8 +78,8 @@ func (s Settings) stampOf(p *plan) string {
 	return string(stampOfNew)
 }
 
-// A Stamp describes the stamp of the commands of one type. The zero value means that they have
-// none.
+// A Stamp describes the white space that follows each command of one type, from which members
+// derive the group's [Origin]. The zero value means that the commands get no stamp.
 type Stamp struct {
 	Text string
 	// IsOptional is true if only the first command of a group needs the stamp.
@@ -104,9 +108,9 @@ func (p *plan) hasStruct() bool {
 	return p.kind == reflect.Struct || p.isRecursive || p.elem != nil && p.elem.hasStruct()
 }
 
-// preambles contains the white space that precedes a state, for each origin. A preamble also shows
-// that each time in the state is stored with its zone. The state of an old group needs no preamble
-// if it contains no times.
+// preambles contains the white space that precedes an encoded state, and records its group's
+// origin. The presence of a preamble also shows that each time in the state is stored with its
+// zone. The state of an old group needs no preamble if it contains no times.
 var preambles = [...]string{OriginOld: "\r\r", OriginNew: "\r\t", OriginUnknown: "\t\r"}
 
 // After returns the group's origin after it has applied command.
@@ -120,15 +124,16 @@ func (o Origin) After(command []byte) Origin {
 	return OriginOld
 }
 
-// isOfRelease03 reports whether a command was evidently written by release 0.3: it contains the tab
-// of a mark, but no stamp. Indented JSON from a different encoder may contain tabs, too, but it
-// also contains line feeds.
+// isOfRelease03 reports whether a command was evidently written by release 0.3. That release marks
+// some values with a tab (see zero.go), but writes no stamp at the end. Indented JSON from a
+// different encoder may contain tabs, too, but it also contains line feeds.
 func isOfRelease03(command []byte) bool {
 	return bytes.IndexByte(command, mark) >= 0 && bytes.IndexByte(command, stampOfLocal) < 0 &&
 		command[len(command)-1] != stampOfNew
 }
 
-// isLocal reports whether the times of a group with an origin go into time.Local.
+// isLocal reports whether a group with the origin o decodes a time with the process's offset into
+// time.Local.
 func (s Settings) isLocal(o Origin) bool { return o == OriginOld && s.Zones != ZonesFixed }
 
 // withZones adds the choice of zones to r, for data that does not store the zones of its times.
@@ -150,9 +155,9 @@ func (d *decoder) readPreamble() {
 	}
 }
 
-// keepsLocal reports whether a parsed time stays in time.Local. It does not if the local zone is
-// UTC. The releases then differ only in the address of the zone, and the snapshots of both have
-// restored time.UTC.
+// keepsLocal reports whether a parsed time stays in time.Local, instead of moving to a fixed zone.
+// It returns false if the local zone is UTC: the choice then changes only the address of the zone,
+// and releases 0.2 and 0.3 both restore time.UTC from a snapshot.
 func (r rules) keepsLocal(t time.Time) bool {
 	if !r.isLocal || t.Location() != time.Local || isAlwaysUTC(t) {
 		return false

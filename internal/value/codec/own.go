@@ -22,13 +22,15 @@ type readBack struct {
 	keepsUnknown bool
 }
 
-// ownRepeatsMax is the allowance for repeated shared values in a value's own encoding. Beyond it,
-// the value's structure is written instead. It is small, because a state may contain many of these
-// values.
+// ownRepeatsMax limits the bytes that a marshal method may spend on repeating shared values, in
+// addition to the share that size.exceeds allows. Beyond it, the encoder writes the value's fields
+// instead of calling the method. The limit is small, because it applies to each of the many values
+// in a state.
 const ownRepeatsMax = 64 << 10
 
-// own encodes a value whose type has its own encoding. In a state, it decodes the result at once,
-// and writes the value's structure instead if the round trip has changed the value.
+// own encodes a value whose type has its own marshal or unmarshal methods. In a state, it decodes
+// the result at once. If that round trip has changed the value, it writes the value's fields
+// instead, where that is possible.
 func (e *encoder) own(p *plan, v reflect.Value) error {
 	canDescend := p.isOpen && (!p.hasOwnGraph() || e.reach == toAllFields)
 	switch {
@@ -72,7 +74,8 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 	return err
 }
 
-// finishOwn completes a value that its own method has written to the buffer from start on.
+// finishOwn is called after a marshal method has written a value to the buffer from start on. It
+// counts the value in nonZeros, and appends localNote if the value's times are in time.Local.
 func (e *encoder) finishOwn(p *plan, v reflect.Value, start int) {
 	own := e.buf[start:]
 	if !slices.Contains([]string{"0", `""`, "false", "{}"}, string(own)) && !e.takesForZero(own) {
@@ -83,9 +86,10 @@ func (e *encoder) finishOwn(p *plan, v reflect.Value, start int) {
 	}
 }
 
-// tolerate accepts an own encoding that has changed its value, because the value has no other
-// encoding. It returns an error if the change loses data. The encoding is in the buffer from start
-// on, and change is the difference that the encoder has found.
+// tolerate handles a value that a round trip through its type's methods has changed, and that
+// cannot be stored by its fields. It accepts a deliberate change, such as rounding, unless the
+// encoder is strict, and returns an error for a loss of data. The encoding is in the buffer from
+// start on, and change describes the difference.
 func (e *encoder) tolerate(p *plan, v reflect.Value, start int, change error) error {
 	if err := checkOwn(p, v, e.buf[start:], e.verifier()); err != nil {
 		return err
@@ -119,9 +123,9 @@ func (e *encoder) callsMarshaler(p *plan) bool {
 	return useJSON || useText
 }
 
-// marshalers reports which methods may encode a value. For a value in a map, encoding/json does not
-// call methods with a pointer receiver. The codec imitates that only for a type that is decoded by
-// its structure, because any other type would not be restored.
+// marshalers reports which marshal methods may encode a value. For a value in a map, encoding/json
+// does not call methods with a pointer receiver. The codec imitates that only for a type without an
+// unmarshal method: an unmarshal method expects the marshal method's output.
 func (p *plan) marshalers(isInMap bool) (useJSON, useText bool) {
 	if isInMap && !p.unmarshals() {
 		return p.valueMarshalsJSON, p.valueMarshalsText
@@ -129,9 +133,9 @@ func (p *plan) marshalers(isInMap bool) (useJSON, useText bool) {
 	return p.marshalsJSON, p.marshalsText
 }
 
-// readsBack reports whether the encoder verifies a type's own encoding by decoding it. It does in a
-// state. In a command, the methods decide what arrives, unless the program is strict and the type
-// cannot unmarshal itself.
+// readsBack reports whether the encoder verifies the output of a type's marshal method by decoding
+// it. In a state, it does so for all but a few trusted types. In a command, it does so only if
+// Settings.IsStrict is set and the type has no unmarshal method.
 func (e *encoder) readsBack(p *plan) bool {
 	return e.mode == modeState && !isTrusted(p.t) ||
 		e.mode == modeCommand && e.isStrict && !p.unmarshals()
@@ -239,8 +243,9 @@ func notRestored(p *plan, err error) error {
 		"does, or none: %w", p.t, err)
 }
 
-// sumOfOwn hashes the own encoding of a value. It hashes the value as it would be restored, because
-// a member that has restored a snapshot already has the defaults that the methods set.
+// sumOfOwn hashes data, the output of a type's marshal method. The unmarshal method may set
+// defaults, which only a member that has restored a snapshot has. So that all members agree,
+// sumOfOwn hashes the value as a snapshot would restore it.
 func sumOfOwn(p *plan, data []byte) uint64 {
 	if (!p.isOpen || p.hasOwnGraph()) && p.unmarshals() && !isTrusted(p.t) {
 		data = restoredEncoding(p, data)
@@ -269,7 +274,8 @@ func (e *encoder) raw(p *plan, v reflect.Value) error {
 	return nil
 }
 
-// rescue writes the extended form of a value whose own encoding would lose data.
+// rescue writes a value losslessly, without its marshal method: signStructure, and then the value's
+// fields or elements. It is for a value that the method would not restore.
 func (e *encoder) rescue(p *plan, v reflect.Value) (err error) {
 	if p.form == formMessage {
 		return e.extendedMessage(p, v)
@@ -291,7 +297,7 @@ func (e *encoder) rescue(p *plan, v reflect.Value) (err error) {
 	return err
 }
 
-// rescued decodes an extended form after its sign.
+// rescued decodes a value that encoder.rescue has written. The caller has consumed signStructure.
 func (d *decoder) rescued(p *plan, v reflect.Value) error {
 	switch {
 	case p.form == formTime:

@@ -27,8 +27,8 @@ const (
 	formCollection
 )
 
-// A plan describes how values of a type are encoded. After planOf has returned it, only the field
-// ordering changes.
+// A plan describes how values of a type are encoded. Once planOf has returned it, it is immutable,
+// except for the atomic field named ordering.
 type plan struct {
 	t    reflect.Type
 	name string // of t
@@ -40,13 +40,13 @@ type plan struct {
 	fields    []field // of a struct, as in JSON
 	parts     []field // of a struct, by their Go names and without flattening
 
-	// isOwn is set if the JSON of a value may differ from its structure: the type has methods for
-	// that, or it flattens a struct that has them.
+	// isOwn is set if the type has its own marshal or unmarshal methods, or embeds a struct with an
+	// unmarshal method. Its JSON may then differ from its fields.
 	isOwn bool
 	// isBare is set for a boolean, a number or a string without methods.
 	isBare bool
-	// isOpen is set if the structure contains the whole value, so that it can replace the type's
-	// own encoding.
+	// isOpen is set if a value can be stored and restored through its fields or elements alone,
+	// without the type's marshal methods.
 	isOpen        bool
 	isRecursive   bool // a value may be arbitrarily deep
 	hasTimes      bool

@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A Root is a top-level value together with the plan of its type. The functions that encode and
-// decode accept a *Root in place of a pointer to the value, and then need not look the plan up. The
-// zero value is empty. All values of one Root must have the same type.
+// A Root pairs a top-level value with the codec's description of its type, the plan. The functions
+// that encode and decode accept a *Root in place of a pointer to the value, which saves looking up
+// the plan. The zero value is empty. All values of one Root must have the same type.
 type Root struct {
 	typedValue
 	// spare is the empty message into which Accepts decodes, or nil. The application never gets it.
@@ -32,7 +32,8 @@ func (r *Root) Clear() { r.value = reflect.Value{} }
 
 // Accepts reports whether [UnmarshalProposed] would certainly decode data without an error, and
 // into a value that is not nil. It is for a caller that does not need the value: it allocates less,
-// and does not change r's value. If it returns false, only UnmarshalProposed can decide.
+// and does not change r's value. False does not mean that data is invalid: call UnmarshalProposed
+// to find out.
 func (r *Root) Accepts(data []byte) bool {
 	m := r.plan.plainMessage()
 	if m == nil {

@@ -148,8 +148,8 @@ func (s *scanner) end() error {
 	return nil
 }
 
-// hold keeps the input from the next token on in the buffer, and returns the token's position for a
-// later call of held.
+// hold keeps fill from discarding the input from the next token on. It returns the token's
+// position, which the caller passes to held to get that input.
 func (s *scanner) hold() (start int) {
 	s.peek()
 	start = s.dropped + s.next
@@ -159,7 +159,7 @@ func (s *scanner) hold() (start int) {
 	return start
 }
 
-// held ends a hold, and returns the input since its start.
+// held undoes a call of hold, and returns the input that was consumed since the position start.
 func (s *scanner) held(start int) []byte {
 	s.holds--
 	return s.buf[start-s.dropped : s.next]

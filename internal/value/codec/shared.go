@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// stateRepeatsMax is the allowance for repetitions of shared values in a state, or in the entries
-// of a collection. Beyond it, the encoder uses references, which older members cannot read.
+// stateRepeatsMax limits the bytes that a state, or the entries of one collection, may spend on
+// repeating shared values (see size.exceeds). Beyond it, the encoder writes references to the first
+// occurrence, which older members cannot read.
 const stateRepeatsMax = 8 << 20
 
 // labels preserves the sharing of pointers and maps: two fields that point to one job still do
@@ -29,8 +30,8 @@ type labels struct {
 	size size
 	// refers is true if the second pass writes references instead of repeating values.
 	refers bool
-	// hasProbed is true if the first pass has written a value's fields instead of its own encoding,
-	// so that its output cannot be used.
+	// hasProbed is true if the first pass has written a value's fields instead of calling its marshal
+	// method. The output of that pass is then not the final encoding.
 	hasProbed bool
 
 	prefix string // precedes each label's number, to make it unique in the state
@@ -44,8 +45,8 @@ func newLabels(prefix string) *labels {
 	return &labels{seen: map[reference]int64{}, shared: map[reference]int{}, prefix: prefix}
 }
 
-// canBeShared reports whether a value may get a label. A slice gets one only if references are
-// used.
+// canBeShared reports whether a value may get a label, which records that it occurs in several
+// places. A slice gets a label only if the encoder writes references instead of repeating values.
 func (p *plan) canBeShared() bool {
 	return p.kind == reflect.Pointer && p.elem.t.Size() > 0 || p.kind == reflect.Map ||
 		p.form == formCollection || p.kind == reflect.Slice && p.isRecursive
@@ -104,9 +105,10 @@ func (e *encoder) record(id reference, p *plan, v reflect.Value) error {
 
 var errShared = errors.New("a part of the value is shared")
 
-// needsFields reports whether a value must be written by its fields, because it contains shared
-// values, and its own encoding cannot carry labels. It is called for the nodes of a graph. The
-// first pass always follows their fields, to find the shared values.
+// needsFields reports whether a value of a recursive type must be written field by field, instead
+// of by its marshal method. That is necessary if it contains shared values, because the method
+// cannot write their labels. In the first pass it returns true, so that the pass can find the
+// shared values.
 func (l *labels) needsFields(p *plan, v reflect.Value) bool {
 	if l.isFirstPass {
 		l.hasProbed = true
@@ -169,11 +171,12 @@ func mayShare(p *plan, seen map[*plan]bool, isRepeated bool) bool {
 
 // labelledValues contains the labelled values that a decoder has read, by their labels.
 type labelledValues struct {
-	// shared contains the values that replace each later value with the same label. It starts empty
-	// for each entry of a collection that can be frozen, so the entry owns its values even if they
-	// were shared when the collection was a Go map.
+	// shared contains the first value with each label, which replaces every later value with that
+	// label. It starts empty for each entry of a copy-on-write collection. The entry thus shares no
+	// values with the rest of the state, even if it did when the collection was a Go map.
 	shared map[string]reflect.Value
-	// inState and inEntry contain all values that a reference may name, by the scope of the label.
+	// inState and inEntry contain all values that a reference may name. inEntry is for the labels of
+	// the current entry of a collection, and inState for all other labels.
 	inState, inEntry map[string]reflect.Value
 }
 
@@ -216,7 +219,7 @@ func (d *decoder) share(p *plan, v reflect.Value) error {
 	return nil
 }
 
-// referred decodes a reference after its sign.
+// referred decodes a reference to an earlier value. The caller has consumed signReference.
 func (d *decoder) referred(p *plan, v reflect.Value) error {
 	text, err := d.note(noteLabel)
 	if err != nil {

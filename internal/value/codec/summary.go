@@ -8,8 +8,8 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/quick"
 )
 
-// summaryBytesMin is the smallest encoding that is replaced by its summary. A smaller value is
-// encoded again at each occurrence, which costs less than remembering it.
+// summaryBytesMin is the smallest encoding that a hash replaces by a cached digest. A smaller value
+// is encoded again at each occurrence, which costs less than caching it.
 const summaryBytesMin = 512
 
 // summaries keeps the work for a hash proportional to the number of objects in a state, however
@@ -25,10 +25,10 @@ type summaries struct {
 	size  size // of all encodings that digests have replaced
 }
 
-// A summary stands for the encoding of a value.
+// A summary is the digest and the size of a value's encoding.
 type summary struct {
 	sum   uint64
-	bytes int64 // of that encoding, without any summaries
+	bytes int64 // the full size, as if no part were replaced by a digest
 }
 
 // A size is the size of an encoding that repeats each shared value at every occurrence.
@@ -46,7 +46,8 @@ func (s size) total() int64 { return s.distinct + s.repeated }
 // exceeds reports whether the repetitions exceed the allowance plus eight times the distinct bytes.
 func (s size) exceeds(allowance int64) bool { return s.repeated > allowance+8*s.distinct }
 
-// summarized encodes a value for a hash.
+// summarized encodes a value for a hash. It replaces the encoding of a large pointer, map or slice
+// by its digest, which it reuses wherever the same value occurs again.
 func (e *encoder) summarized(p *plan, v reflect.Value) error {
 	s, id := &e.summaries, identityOf(p, v)
 	var err error
@@ -75,8 +76,7 @@ func (e *encoder) summarized(p *plan, v reflect.Value) error {
 	return err
 }
 
-// fold replaces the part of the innermost value that is in the buffer with its digest, and returns
-// the digest.
+// fold replaces the buffer from summaries.start on with its digest, and returns the digest.
 func (e *encoder) fold() uint64 {
 	s := &e.summaries
 	var d digest
@@ -113,7 +113,8 @@ func measure(p *plan, v reflect.Value, r reach, depthMax int) (size, error) {
 const (
 	// measuredBytesMin is the buffer size at which the encoder measures the whole value.
 	measuredBytesMin = quick.BytesLimit
-	// plainRepeatsMax is the allowance for repetitions.
+	// plainRepeatsMax limits the bytes that plain JSON may spend on repeating shared values: see
+	// size.exceeds.
 	plainRepeatsMax = 256 << 20
 )
 

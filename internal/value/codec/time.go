@@ -13,11 +13,12 @@ import (
 	"example.com/raftactor/internal/platform/descriptors"
 )
 
-// localLayout has ten fractional digits, which mark a time in a state as being in time.Local. An
-// older member ignores the last digit, and chooses time.Local because the offset matches.
+// localLayout is the format of a time in a state that is in time.Local. It has ten fractional
+// digits instead of nine, and the extra digit is the flag for time.Local. An older member ignores
+// that digit, and chooses time.Local because the offset matches.
 const localLayout = "2006-01-02T15:04:05.000000000" + "0" + "Z07:00"
 
-// fractionEnd is the position after those digits.
+// fractionEnd is the position after the fractional digits in localLayout.
 const fractionEnd = len(localLayout) - len("Z07:00")
 
 // fixedPrefix precedes the name of a fixed zone in a note.
@@ -75,7 +76,8 @@ func (e *encoder) zonedTime(t time.Time) (err error) {
 	return err
 }
 
-// setZone applies the note of zonedTime.
+// setZone moves the time v into the zone that text names. text is the note that zonedTime has
+// written after the time.
 func setZone(v reflect.Value, text string) error {
 	t := pointerTo[time.Time](v)
 	if name, isFixed := strings.CutPrefix(text, fixedPrefix); isFixed {
@@ -94,7 +96,7 @@ func setZone(v reflect.Value, text string) error {
 func (e *encoder) extended(form any) error {
 	e.buf = append(e.buf, signStructure)
 	v, labels := reflect.ValueOf(form).Elem(), e.labels
-	e.labels = nil // the pointers of a form are temporary, and their addresses are reused
+	e.labels = nil // write no labels: form's temporary pointers are not really shared
 	err := e.structure(planOf(v.Type()), v)
 	e.labels = labels
 	return err
@@ -232,12 +234,13 @@ func (d *decoder) fixZones(v reflect.Value, data []byte) {
 	})
 }
 
-// localNote follows the own encoding of a value whose times are in time.Local. It is a noteExact
-// with the text "L".
+// localNote follows the output of a marshal method if the times in the value are in time.Local. It
+// is a note of the kind noteExact, with the text "L".
 const localNote = string(noteExact) + " \t  \t\t  \n"
 
-// hasLocalTimes reports whether a value contains times that its method will parse into time.Local,
-// and whether all of these times really are in time.Local.
+// hasLocalTimes reports whether the times in a value must stay in time.Local when they are decoded.
+// Package time parses each time with the process's offset into time.Local. hasLocalTimes returns
+// true if the value contains times with that offset, and all of them are in time.Local.
 func hasLocalTimes(p *plan, v reflect.Value) bool {
 	local, others := 0, 0
 	if p.hasTimes {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// The limits of nesting.
+// These constants limit how deeply a value may be nested.
 const (
 	commandDepthMax = 10_000 // the limit of encoding/json, which older members use
 	stateDepthMax   = 2_000_000
@@ -30,10 +30,10 @@ type step struct {
 	key   reflect.Value
 	index int
 
-	isKept bool // key is a copy
+	isKept bool // keepKeys has replaced key by a copy
 
 	reference reference // zero if the value is not a reference, or was not checked
-	anchor    int       // the earlier step that later ones compare their references with
+	anchor    int       // the earlier step that checkCycle compares with
 }
 
 // A reference identifies the target of a pointer, a map or a slice.
@@ -103,7 +103,8 @@ func (t *trail) checkCycle(v reflect.Value) error {
 // isAtField reports whether the current value is a field of a struct.
 func (t *trail) isAtField() bool { return len(t.steps) > 0 && t.steps[len(t.steps)-1].name != "" }
 
-// isStackFull reports whether the caller must continue with onNewStack.
+// isStackFull reports whether the walk has used up stackDepthMax levels on this goroutine, so that
+// the caller must continue with onNewStack.
 func (t *trail) isStackFull() bool { return len(t.steps)%stackDepthMax == 0 }
 
 // onNewStack calls f on another goroutine, and waits for it. Go limits each stack, and an overflow

@@ -17,9 +17,9 @@ var ErrUnknownField = errors.New("unknown field")
 type content uint8
 
 const (
-	hasValue       content = 1 << iota // a value that is not zero, or is marked
+	hasValue       content = 1 << iota // a nonzero value, or one that a mark declares nonzero
 	hasEmptyObject                     // {}, which an older program also writes for a pointer
-	hasSet                             // an object with a member {}, as in a set
+	hasSet                             // a member whose value is {}, as in a map[K]struct{}
 )
 
 // unknown skips the value of an unknown field, whose name was already consumed. It returns an error
@@ -43,8 +43,9 @@ func (d *decoder) unknown(name string) error {
 	return nil
 }
 
-// surplus skips an element beyond the length of a Go array. Only in a state is it an error if the
-// element is not zero, because stored commands may contain any.
+// surplus skips an element beyond the length of a Go array. In a state, a nonzero surplus element
+// is an error. In a command it is not, because commands that are already in the log may contain any
+// surplus.
 func (d *decoder) surplus(index int) error {
 	found, err := d.skipChild()
 	if err == nil && d.rules.isState && found&d.rules.rejects != 0 {
@@ -181,9 +182,9 @@ func (d *decoder) skipKey() (name string, err error) {
 	return name, d.expect(':')
 }
 
-// computed decodes the structure of a type that can marshal but not unmarshal itself. Its
-// MarshalJSON may add members that it computes from the fields. These do not count as unknown if
-// marshaling the decoded value produces them again.
+// computed decodes a type that has MarshalJSON but no unmarshal method, by its fields. MarshalJSON
+// may have added JSON members that it computes from the fields. These members do not count as
+// unknown fields if marshaling the decoded value produces them again.
 func (d *decoder) computed(p *plan, v reflect.Value) error {
 	start := d.hold()
 	d.isTolerant = true
@@ -201,8 +202,8 @@ func (d *decoder) computed(p *plan, v reflect.Value) error {
 	return nil
 }
 
-// contains reports whether the JSON document all has a value wherever the document some has a
-// nonzero one.
+// contains reports whether each nonzero value in the JSON document some has a non-null counterpart
+// at the same path in the document all. It does not compare the values.
 func contains(all, some any) bool {
 	switch some := some.(type) {
 	case map[string]any:

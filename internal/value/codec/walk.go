@@ -3,8 +3,8 @@ package codec
 import "reflect"
 
 // walk calls visit for a value and for all values nested in it, exported or not, up to the depth
-// that JSON allows. visit reports whether it has changed its argument. walk writes to a value only
-// to store such a change.
+// that JSON allows. visit reports whether it has changed its argument. walk itself writes to v only
+// to store a changed value back into its map or interface.
 func walk(v reflect.Value, visit func(reflect.Value) bool) {
 	w := walker{visit: visit}
 	w.value(v, 0)

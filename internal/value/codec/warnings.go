@@ -36,7 +36,8 @@ func IgnoredMethods(t reflect.Type, role string) []string {
 	})
 }
 
-// describeParts returns a warning for each part of a type whose risk is not empty.
+// describeParts calls riskOf for the root type and the types nested in it, and returns a warning
+// for each answer that is not empty.
 func describeParts(root *plan, role string, riskOf func(*plan) string) (warnings []string) {
 	seen := map[*plan]bool{}
 	var visit func(p *plan, path string)

@@ -20,7 +20,8 @@ const (
 // marks reports whether the encoder writes marks.
 func (e *encoder) marks() bool { return e.mode == modeCommand || e.mode == modeState }
 
-// markIfZero marks the last value if it looks like zero. nonZeros is the count before that value.
+// markIfZero appends mark if the value just written looks like zero. nonZeros is what e.nonZeros
+// was before that value.
 func (e *encoder) markIfZero(nonZeros int) {
 	if e.nonZeros == nonZeros && e.marks() {
 		e.buf = append(e.buf, mark)
@@ -28,7 +29,8 @@ func (e *encoder) markIfZero(nonZeros int) {
 	}
 }
 
-// markZero marks the last value as zero. nonZeros is the count before that value.
+// markZero appends zeroMark to the value just written, and resets e.nonZeros to nonZeros, the count
+// before that value.
 func (e *encoder) markZero(nonZeros int) {
 	e.write(zeroMark)
 	e.nonZeros = nonZeros
@@ -45,7 +47,7 @@ func (e *encoder) markedValue(p *plan, v reflect.Value) error {
 	if err := e.value(p, v); err != nil {
 		return err
 	}
-	// A restored zero, such as a decimal 0, need not be Go's zero value.
+	// Also compare the encodings: a decoded zero, such as a decimal 0, need not be Go's zero value.
 	if v.IsZero() || p.isOwn && e.flushed == flushed && bytes.Equal(e.buf[start:], p.ownZero()) {
 		e.markZero(nonZeros)
 	} else if e.mode == modeCommand || e.keepsUnknown {
@@ -54,8 +56,9 @@ func (e *encoder) markedValue(p *plan, v reflect.Value) error {
 	return nil
 }
 
-// takesForZero reports whether a value's own encoding, such as {"a":0}, looks like zero. Without a
-// mark, an older program that keeps unknown fields would drop it.
+// takesForZero reports whether a program that lacks the field would mistake own, the output of a
+// marshal method, for zero, as with {"a":0}. Without a mark, that program would drop the field
+// instead of keeping it. The result is always false unless the encoder keeps unknown fields.
 func (e *encoder) takesForZero(own []byte) bool {
 	if !e.keepsUnknown {
 		return false
@@ -75,9 +78,9 @@ func (p *plan) encodeOwnZero() []byte {
 	return data
 }
 
-// empty writes an object that has no members, and is Go's zero value. In a field, it writes "{ }".
-// The space distinguishes it from an older program's {}, which may be a pointer, and from the {} in
-// a set.
+// empty writes a JSON object without members for a Go zero value. In a field of a command or a
+// state, it writes "{ }". The space tells a program that lacks the field that the value is really
+// zero: a plain {} may also be a pointer to an empty struct, or an element of a set.
 func (e *encoder) empty() {
 	if e.marks() && e.isAtField() {
 		e.write("{ }")
@@ -86,8 +89,8 @@ func (e *encoder) empty() {
 	}
 }
 
-// marked consumes any note after a skipped value, and returns the value's content as corrected by
-// its mark.
+// marked consumes any note after a skipped value. It returns found, corrected by the white space
+// that may follow the value: mark means nonzero, and zeroMark means zero.
 func (d *decoder) marked(found content) (content, error) {
 	_, err := d.note(noteExact)
 	switch {

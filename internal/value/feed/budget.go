@@ -2,11 +2,13 @@ package feed
 
 import "sync"
 
-// lingeringBytesMax limits the total memory that the ended subscriptions of an actor system keep.
+// lingeringBytesMax limits the total memory that an actor system keeps for ended subscriptions, so
+// that restarted actors can resume them.
 const lingeringBytesMax = 64 << 20
 
-// CopyBytesMax is the most that one copy of a state is charged to the budget. A copy cannot be kept
-// in part, so without this cap, the subscriber of a large state could never resume.
+// CopyBytesMax is the most that one copy of a state counts towards the budget, however large the
+// copy is. A copy cannot be kept in part, so without this cap, the subscriber of a large state
+// could never resume.
 const CopyBytesMax = lingeringBytesMax * 3 / 4
 
 // A Holder keeps memory for ended subscriptions. Its methods must not call its budget.
@@ -17,14 +19,14 @@ type Holder interface {
 	Shed()
 }
 
-// A Budget limits the memory that its holders keep. The largest holder sheds first, so that a busy
-// group does not evict the few commands of a quiet one. The zero value is empty, and a nil Budget
-// has no limit. It is safe for concurrent use.
+// A Budget limits the memory that its holders keep for ended subscriptions. The largest holder
+// frees memory first, so that a busy group does not evict the few commands of a quiet group. The
+// zero value is empty, and a nil Budget has no limit. It is safe for concurrent use.
 type Budget struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
-	held  map[Holder]int64 // without zeros
+	held  map[Holder]int64 // bytes by holder; empty holders are removed
 	total int64
 }
 

@@ -23,7 +23,8 @@ type Cursor struct {
 
 	// Guarded by the ring's mu.
 
-	// handled is the index after which the ring keeps the commands for this cursor.
+	// handled is the last index that the subscriber has released. The ring keeps the commands after
+	// it.
 	handled node.Index
 	// expiry is nil until the cursor is closed.
 	expiry *time.Timer
@@ -98,8 +99,8 @@ func (c *Cursor) Release(handled node.Index) {
 	}
 }
 
-// release implements Release. It reports whether a block may now be kept only for closed cursors,
-// so that the budget needs an update.
+// release implements Release. It reports whether the budget needs an update, because only closed
+// cursors may still need the block that this cursor has left.
 func (c *Cursor) release(handled node.Index) bool {
 	r := c.ring
 	r.mu.Lock()

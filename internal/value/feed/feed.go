@@ -26,8 +26,8 @@ import (
 const (
 	// backlogBytesMax is how far a cursor may fall behind, unless the history is longer.
 	backlogBytesMax = 64 << 20
-	// marginBytes is the size of the commands that are kept before the slowest cursor, for a
-	// subscriber that resumes a few commands earlier.
+	// marginBytes is how much the ring keeps before the slowest cursor, so that a subscriber can
+	// resume a few commands earlier.
 	marginBytes = 256 << 10
 	// While a cursor is more than lagBytes behind, the state machine yields the CPU once per
 	// yieldBytes of commands.
@@ -56,7 +56,8 @@ func (b *block) last() hooks.Position {
 	return hooks.PositionOf(b.commands[len(b.commands)-1].Command)
 }
 
-// A Ring buffers all applied commands after its floor. It is safe for concurrent use.
+// A Ring buffers the latest applied commands without gaps: all commands after a position called its
+// floor. It is safe for concurrent use.
 type Ring struct {
 	historyBytes, blockBytes int64
 	// budget is nil without a limit.
@@ -73,10 +74,12 @@ type Ring struct {
 	// end is the index of the last command or snapshot, and offset the size of all commands so far.
 	end    node.Index
 	offset int64
-	// cursors contains the open cursors, and the closed ones that still linger.
+	// cursors contains the open cursors, and the closed ones whose commands are still kept (see
+	// Linger). lingeringCount counts the closed ones.
 	cursors        map[*Cursor]struct{}
 	lingeringCount int
-	// lastClosed is the latest cursor that has begun to linger, or nil.
+	// lastClosed is the latest closed cursor that was kept, or nil. Cursors that close within
+	// mergeTime after it are merged into it.
 	lastClosed   *Cursor
 	lastClosedAt time.Time
 	// changed is closed at the next change. It is nil while no cursor waits.
@@ -108,15 +111,16 @@ func New(historyBytes int) *Ring {
 	return r
 }
 
-// Join makes the ring a holder of a budget.
+// Join makes the memory that the ring keeps for closed cursors count towards b.
 func (r *Ring) Join(b *Budget) { r.budget.Store(b) }
 
 // Append adds a command, and copies its data. It ignores a command that the machine applies again.
 //
-// Go's scheduler can leave a subscriber in its global run queue, behind thousands of writers, while
-// a few other writers and the state machine keep waking each other for a second. shouldYield asks
-// the state machine to call runtime.Gosched, which puts it at the end of that queue, too.
-// BenchmarkSubscriberBesideWriters shows the effect.
+// Go's scheduler can starve a subscriber: its goroutine waits in the global run queue behind
+// thousands of writers, while a few other writers and the state machine keep waking each other for
+// a second. If shouldYield is true, a subscriber lags, and the state machine should call
+// runtime.Gosched, which puts it at the end of that queue, too. BenchmarkSubscriberBesideWriters
+// shows the effect.
 func (r *Ring) Append(a hooks.Applied) (shouldYield bool) {
 	shouldYield, hasGrown := r.add(a)
 	if hasGrown {
@@ -162,7 +166,8 @@ func (r *Ring) Skip(snapshot hooks.Position) {
 	}
 }
 
-// Bounds returns the floor, and an index after which the machine has applied no command.
+// Bounds returns the index of the last entry that the ring lacks, and the index of the last command
+// that the state machine has applied, or of the snapshot that it has restored since.
 func (r *Ring) Bounds() (floor, end node.Index) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -209,7 +214,7 @@ func (r *Ring) Shed() {
 	r.drop(min(1, r.blocksBefore(r.firstNeeded(false))))
 }
 
-// updateBudget is called without mu.
+// updateBudget reports the ring's size to its budget. The caller must not hold mu.
 func (r *Ring) updateBudget() { r.budget.Load().Update(r) }
 
 // The callers of the remaining methods hold mu.

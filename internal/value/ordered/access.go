@@ -22,8 +22,8 @@ func (a *Access) Track(r *Reader, read func()) {
 	read()
 }
 
-// spansMax limits the memory of a reader. After that many reads, the reader depends on all keys of
-// each further tree that it reads.
+// spansMax limits the number of key ranges that a reader records exactly, and so its memory. After
+// that many, the reader depends on all keys of each tree that it goes on to read.
 const spansMax = 256
 
 // A Reader records which keys it has read, and is notified when one of them is written.

@@ -23,12 +23,12 @@ type Tree[K cmp.Ordered, V any] struct {
 	// access is shared by all trees of a member's state. It is nil for a tree outside a member's
 	// state.
 	access *Access
-	// watched are the keys that readers depend on.
+	// watched contains the key ranges that readers depend on, so that a write can notify them.
 	watched spans[K]
 
-	// views lists the frozen copies that have not been released, or is nil. A view may still read
-	// the memory that a value refers to, unless the value's key is in owned. The slice is replaced,
-	// and never modified.
+	// views lists the frozen copies that have not been released, or is nil. The slice is replaced, and
+	// never modified. owned contains the keys whose values a writer may change in place, because no
+	// view reads their memory any more.
 	views atomic.Pointer[[]*view[K, V]]
 	owned map[K]struct{}
 	// mu guards the replacement of views, and the copying of items, which concurrent readers may
@@ -96,7 +96,8 @@ func (t *Tree[K, V]) Ascend(from *K, yield func(K, V) bool) { t.walk(from, up, y
 // Descend is [Tree.Ascend] in the opposite direction.
 func (t *Tree[K, V]) Descend(from *K, yield func(K, V) bool) { t.walk(from, down, yield) }
 
-// The direction of a walk equals the infinity of the bound at which it ends.
+// These are the directions of a walk. Each equals bound.infinity at the end towards which the walk
+// moves.
 const up, down int8 = +1, -1
 
 func (t *Tree[K, V]) walk(from *K, direction int8, yield func(K, V) bool) {

@@ -52,7 +52,7 @@ func (t *Tree[K, V]) takeFromViews(key K, value V) V {
 	if views == nil {
 		return value
 	}
-	if (*views)[0].save == nil { // depends only on the type V, so it is the same for all views
+	if (*views)[0].save == nil { // either all views have a save function, or none
 		value = codec.Clone(value)
 		t.Set(key, value)
 		return value

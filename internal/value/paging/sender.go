@@ -23,8 +23,9 @@ const (
 	smallBytesMax = 64 << 20
 	// idleMax is the time without a request after which a transfer's reader counts as gone.
 	idleMax = 30 * time.Second
-	// graceMin replaces idleMax while other readers are waiting for a slot. A reader cannot end its
-	// transfer if its process is killed, or if it gives up before the first page.
+	// graceMin is the idle time after which a transfer may be evicted while largeMax is reached.
+	// Transfers are abandoned if a reader's process is killed, or if it gives up before the first
+	// page.
 	graceMin = 2 * time.Second
 )
 
@@ -36,8 +37,9 @@ type Sender struct {
 
 	transfers         map[uint64]*transfer
 	large, smallBytes int
-	// evictionErrors counts the transfers that were evicted by mistake, because their reader was
-	// only slow. Each mistake doubles the grace period, until no transfer is left.
+	// evictionErrors counts the transfers that were evicted by mistake, because their reader was only
+	// slow. Each mistake doubles the idle time that an eviction requires. The count is reset when no
+	// transfer is left.
 	evictionErrors int
 	isClosed       bool
 }
@@ -91,7 +93,7 @@ func (s *Sender) Stream(write func(io.Writer) error, done func()) ([]byte, error
 		return newPage(kindLost, 0, 0), nil
 	}
 	pull, stop := iter.Pull2(blocks(write))
-	var whole []byte // if the answer has one block
+	var whole []byte // set only if the answer fits in one block
 	isFirst := true
 	s.begin(t, func() (stream.Part, error) {
 		block, err, _ := pull()
@@ -213,7 +215,7 @@ func (s *Sender) takeEvictable() (oldest *transfer) {
 	return oldest
 }
 
-// begin starts a transfer. The caller holds the transfer's lock, as for serve, end and release.
+// begin starts a transfer. The caller holds t.mu, as it does for serve, end and release.
 func (s *Sender) begin(t *transfer, next func() (stream.Part, error), stop func()) {
 	t.source, t.stop = &stream.Source{Next: next}, stop
 	t.idle = time.AfterFunc(idleMax, func() { s.abort(t) })

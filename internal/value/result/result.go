@@ -1,14 +1,15 @@
 // Package result encodes what an apply function or a query has returned.
 //
-// The first byte is the kind. A value follows in the encoding of its codec, and an error as its
-// text. The text may be followed by a detail, which identifies the errors that it wraps:
+// The first byte tells a value from an error. A value follows in the encoding of its codec, and an
+// error as its text. The text may be followed by a detail, which identifies the errors that it
+// wraps, so that errors.Is works for the caller:
 //
 //	8 bytes each  the start of the SHA-256 of the text of the error, and of each that it wraps
 //	1 byte        their number
 //	1 byte        0
 //
-// An error without a detail wraps nothing, and its text has neither ": " nor a zero byte. The only
-// value with a detail is a nil protobuf message, which package value handles.
+// An error gets no detail if it wraps nothing, and its text contains neither ": " nor a zero byte.
+// The only value with a detail is a nil protobuf message, which package value handles.
 //
 // Older releases do not know the detail, and their clients would show it as a part of the error's
 // text. The detail therefore travels in a field of its own. Older members also compare checksums of
@@ -56,7 +57,8 @@ func EncodeError(err error) []byte {
 		!strings.Contains(text, "\x00") {
 		return whole
 	}
-	// Callers look for the innermost errors most often.
+	// Put the errors that wrap nothing first: only sumsMax hashes fit, and callers test for the
+	// innermost errors most often.
 	slices.SortStableFunc(all, func(a, b error) int { return wraps(a) - wraps(b) })
 	var sums []string
 	for text := range matchingTexts(all) {
@@ -143,9 +145,11 @@ func Split(whole []byte) (result, detail []byte) {
 	return whole[:end:end], whole[end:]
 }
 
-// Matches reports whether an error with this text and detail was target, has wrapped target, or
-// contains target's text between colons. Callers draw conclusions about their request from context
-// errors, so these match by text only if there is no detail, as in a result from release 0.2.
+// Matches implements errors.Is for a decoded error with this text and detail. It reports whether
+// the original error was target, wrapped target, or contains target's text between colons.
+//
+// A context error makes callers conclude that their own request has timed out or was canceled. It
+// therefore matches by text only if there is no detail, as in a result from release 0.2.
 func Matches(text, detail string, target error) bool {
 	wanted := target.Error()
 	isContext := target == context.Canceled || target == context.DeadlineExceeded

@@ -101,8 +101,9 @@ func (g *Guard) Refill(state any, fill func() error) error {
 	return g.failure
 }
 
-// Freeze calls capture with exclusive access, so that it can freeze the Maps of the state. capture
-// must first pass each Map to attach, which lets the Map distinguish the writer from readers.
+// Freeze calls capture with exclusive access, so that it can take copy-on-write views of the
+// state's Maps. capture must first pass each Map to attach. The Map then knows whether a write is
+// running, and copies values only for the writer.
 func (g *Guard) Freeze(capture func(state any, attach func(codec.Collection))) error {
 	defer g.timeHoldUp().Stop()
 	g.mu.Lock()

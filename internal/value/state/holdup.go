@@ -2,7 +2,8 @@ package state
 
 import "time"
 
-// holdUpTime is the time after which a watcher or a capture counts as blocking all readers.
+// holdUpTime is how long a watcher or Freeze may wait for the lock or hold it, before the function
+// of OnHoldUp is called.
 const holdUpTime = 250 * time.Millisecond
 
 // OnHoldUp sets a function that is called, on its own goroutine, when something other than a write

@@ -49,17 +49,17 @@ func isTree(t reflect.Type) bool {
 	return t.Kind() == reflect.Pointer && t.Implements(reflect.TypeFor[ordered.Attacher]())
 }
 
-// addUntracked adds a part of the state that no field path can reach, so that its trees cannot be
-// tracked.
+// addUntracked adds an unexported field or the element of an array. The Maps in there are not
+// tracked, so a state that contains any is not flat.
 func (s *shape) addUntracked(t reflect.Type) {
 	part := shapeOf(t)
 	s.isFlat = s.isFlat && part.isFlat && len(part.trees) == 0
 }
 
-// attach attaches the trees of a state.
+// attach connects each Map of a state to a, so that the Map records the keys that watchers read.
 func (s *shape) attach(state reflect.Value, a *ordered.Access) {
 	for _, path := range s.trees {
-		field := state.FieldByIndex(path) // unexported
+		field := state.FieldByIndex(path) // unexported, so it is accessed through NewAt
 		tree := reflect.NewAt(field.Type().Elem(), field.UnsafePointer())
 		tree.Interface().(ordered.Attacher).Attach(a)
 	}

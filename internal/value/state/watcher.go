@@ -9,9 +9,10 @@ import (
 )
 
 const (
-	// pauseFactor is the pause after a sweep, as a multiple of the sweep's cost. Watchers thus take
-	// about a twentieth of the writer's time for changes that do not concern them. After a slow
-	// read, a watcher pauses for a quarter of this multiple.
+	// pauseFactor is the pause between two sweeps, which wake all watchers, as a multiple of the time
+	// that the watchers' reads take. Changes that do not concern the watchers thus cost the writer
+	// about a twentieth of its time. After a slow read, a watcher also pauses for pauseFactor/4 times
+	// the duration of that read.
 	pauseFactor = 20
 	// slowRead is the duration from which a read counts as slow, so that its watcher pauses before
 	// the next read.
@@ -30,7 +31,8 @@ type Watcher struct {
 	cost time.Duration
 	// hasRead is true once the first read has registered the watcher with the guard.
 	hasRead bool
-	// holdUp is the timer that runs during each read. It is nil before the first read.
+	// holdUp reports a read that blocks other readers for too long: see [Guard.OnHoldUp]. It is nil
+	// before the first read.
 	holdUp *time.Timer
 }
 
@@ -41,8 +43,8 @@ type sweeps struct {
 	// timer is not nil while a sweep is scheduled, and next is the earliest time for one.
 	timer *time.Timer
 	next  time.Time
-	// swept is a shallow copy of a flat state at the last sweep. All watchers have seen it, or will
-	// see it.
+	// swept is a shallow copy of the state at the last sweep, if shape.isFlat. All watchers have seen
+	// that state, or will see it.
 	swept reflect.Value
 	// isForced makes the next sweep wake the watchers even if the state seems unchanged.
 	isForced bool
@@ -77,7 +79,7 @@ func (w *Watcher) ReadWithin(ctx context.Context, see func(state any)) error {
 		g.recordSwept()
 	}
 	g.sweeps.watchers[w], w.hasRead = struct{}{}, true
-	if g.shape.isFlat && g.isChanged() { // it may change back before the sweep
+	if g.shape.isFlat && g.isChanged() { // wake this watcher even if the change is undone
 		g.sweeps.isForced = true
 	}
 	g.shape.attach(reflect.ValueOf(g.state).Elem(), &g.access)
@@ -130,7 +132,8 @@ func (w *Watcher) closeAndUnlock() {
 	}
 }
 
-// scheduleSweep is called after each write. The caller holds the lock, as for isChanged and
+// scheduleSweep schedules a check for changes outside the Maps, unless one is pending or no watcher
+// exists. It is called after each write. The caller holds the lock, as it does for isChanged and
 // recordSwept.
 func (g *Guard) scheduleSweep() {
 	if s := &g.sweeps; s.watchers != nil && s.timer == nil {
@@ -153,7 +156,7 @@ func (g *Guard) sweep() {
 	s.timer, s.next = nil, time.Now().Add(max(cost*pauseFactor, sweepPauseMin))
 }
 
-// isChanged reports whether the state may differ from the swept one outside its trees.
+// isChanged reports whether the state outside its Maps may have changed since the last sweep.
 func (g *Guard) isChanged() bool {
 	return !g.shape.isFlat || !reflect.ValueOf(g.state).Elem().Equal(g.sweeps.swept)
 }

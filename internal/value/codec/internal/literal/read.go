@@ -75,7 +75,7 @@ func IsNumber[S string | []byte](s S) bool {
 	return i == len(s)
 }
 
-// isPlain is true for the bytes that stand for themselves in a string.
+// isPlain is true for the ASCII bytes that may appear unescaped in a JSON string.
 var isPlain = func() (table [256]bool) {
 	for c := ' '; c < utf8.RuneSelf; c++ {
 		table[c] = c != '"' && c != '\\'
@@ -83,8 +83,8 @@ var isPlain = func() (table [256]bool) {
 	return table
 }()
 
-// arePlain is isPlain for eight bytes at once. The high bit of a byte shows that it is not
-// ASCII, or that a subtraction has taken it below zero.
+// arePlain is isPlain for eight bytes at once. A byte that is not ASCII already has its high bit
+// set. The subtractions set that bit by underflow for a control character, a quote or a backslash.
 func arePlain(bytes uint64) bool {
 	const ones = 0x0101010101010101
 	controls := bytes - ' '*ones

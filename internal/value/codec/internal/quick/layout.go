@@ -16,11 +16,11 @@ type Layout struct {
 	t    reflect.Type
 	size uintptr
 
-	// elem is the layout of the elements of a pointer, a slice or a map. If it is nil, every value
-	// with elements is declined.
+	// elem is the layout of the elements of a pointer, a slice or a map. If it is nil, a value that
+	// contains any element needs the general path.
 	elem    *Layout
 	members []member   // of a struct
-	entries *sync.Pool // of a map: its unused *entry
+	entries *sync.Pool // for a map: a pool of unused *entry
 }
 
 // A kind selects the code for a type.

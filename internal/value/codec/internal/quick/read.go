@@ -12,8 +12,8 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// A reader decodes its input into zero values. Its methods return false to decline, and may then
-// have set a part of the value.
+// A reader decodes its input into zero values. Its methods return false if the input needs the
+// codec's general path, and may then have set a part of the value.
 type reader struct {
 	data   []byte
 	next   int // in data
@@ -201,7 +201,7 @@ func (r *reader) members(l *Layout, read func(*member) bool) bool {
 		if !read(m) {
 			return false
 		}
-		r.skipSpace() // a mark
+		r.skipSpace() // skip a Mark or a ZeroMark
 		if !r.accept(',') {
 			return r.accept('}')
 		}

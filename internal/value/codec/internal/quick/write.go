@@ -18,8 +18,9 @@ import (
 // general path checks that shared values are not repeated excessively.
 const BytesLimit = 1 << 20
 
-// In a command, a mark follows a field whose JSON does not show whether it is zero. A program that
-// lacks the field needs to know that.
+// A program accepts an unknown field of a command only if its value is zero, but JSON does not
+// always show that: a pointer to 0 looks like 0. The writer then adds one of these marks, which are
+// white space, after the value.
 const (
 	// Mark follows a value that looks like zero, but is not.
 	Mark = '\t'
@@ -32,7 +33,8 @@ const zeroTime = `"0001-01-01T00:00:00Z"`
 // pooledBytesMax is the largest buffer with which a writer is returned to the pool.
 const pooledBytesMax = 256 << 10
 
-// A writer appends values to its buffer. Its methods return false to decline.
+// A writer appends values to its buffer. Its methods return false if the value needs the codec's
+// general path.
 type writer struct {
 	buf       []byte
 	isCommand bool
@@ -78,7 +80,8 @@ func (w *writer) writeByte(c byte) { w.buf = append(w.buf, c) }
 // fits reports whether the encoding stays below BytesLimit if bytes more are written.
 func (w *writer) fits(bytes int) bool { return bytes < BytesLimit-len(w.buf) }
 
-// value writes the value at p. marks is set for a field of a command, and for what it points to.
+// value writes the value at p. If marks is true, a value that only looks like zero is followed by
+// Mark. marks is true for a field of a command, and for the target of a pointer in that field.
 func (w *writer) value(l *Layout, p unsafe.Pointer, marks bool) (ok bool) {
 	if l == nil {
 		return false
@@ -179,7 +182,7 @@ func (w *writer) object(l *Layout, p unsafe.Pointer, marks bool) bool {
 	return true
 }
 
-// isOmitted reports whether one of its options leaves out the field at p.
+// isOmitted reports whether omitempty or omitzero leaves out the field at p.
 func (m *member) isOmitted(p unsafe.Pointer) bool {
 	switch l := m.layout; l.kind {
 	case kindString:
