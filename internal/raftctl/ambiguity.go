@@ -11,8 +11,9 @@ import (
 	"example.com/raftactor/internal/group"
 )
 
-// The addresses in --at may lead to two groups of one name, and nothing shows which one the
-// operator means. So backups, and commands that change something, check that first.
+// The addresses in --at may lead to two different groups with the same name, and raftctl cannot
+// know which one the operator means. Backups, and commands that change something, therefore check
+// first that the name is unambiguous.
 
 // An ambiguityError names two addresses with different groups of one name.
 type ambiguityError struct{ group, first, second string }
@@ -30,8 +31,9 @@ func (e *ambiguityError) Error() string {
 // everyGroup is the name with which checkUnambiguous checks all groups.
 const everyGroup = ""
 
-// checkUnambiguous returns an error if two processes in --at list a group with different ids. It
-// also fails if all are silent, so that the command does not wait for them a second time.
+// checkUnambiguous returns an error if two processes in --at list the group name with different
+// group IDs. It also fails if no process answers, so that the command does not wait for them a
+// second time.
 func (p *processes) checkUnambiguous(name string) error { return p.checkUnambiguousAt(name, p.At) }
 
 func (p *processes) checkUnambiguousAt(name string, addresses []string) error {
@@ -82,9 +84,10 @@ func (p *processes) ownStatuses(name string) map[string]*raft.Status {
 	return statuses
 }
 
-// chooseGroup is checkUnambiguous for a command that changes one group. It returns the addresses in
-// --at to use. It leaves out a superseded member if a different group in --at runs at the address
-// of one of that member's peers.
+// chooseGroup is checkUnambiguous for a command that changes one group, and returns the addresses
+// in --at to use. It resolves one kind of ambiguity: a member that is left over from a group that
+// was replaced. It omits the address of a member that reports SUPERSEDED, if the address of one of
+// its peers is in --at, and now runs a different group of the same name.
 func (p *processes) chooseGroup(name string) (at []string, err error) {
 	if err := p.checkUnambiguous(name); !isAmbiguity(err) {
 		return p.At, err
@@ -129,7 +132,7 @@ func (p *processes) checkRemoval(address string) error {
 		return err
 	}
 	isThere := func(m *raft.MemberInfo) bool { return m.Address == address }
-	found, _ := p.groupsAt(p.At) // two processes have answered
+	found, _ := p.groupsAt(p.At) // cannot fail: two processes have already answered
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		err := p.checkUnambiguous(name)
 		if err == nil {
@@ -144,8 +147,8 @@ func (p *processes) checkRemoval(address string) error {
 	return nil
 }
 
-// change is like use, but for a command that changes the group, so it checks first that the group
-// is unambiguous.
+// change calls do with a client of the group, for a command that changes the group. It first checks
+// that --at leads to only one group of that name.
 func (c oneGroup) change(do func(*groupClient) error) error {
 	return c.connect(func(p *processes) error {
 		at, err := p.chooseGroup(c.Group)

@@ -86,7 +86,7 @@ func (c *cleanCommand) Run(out *printer) error {
 		}
 		doomed, others = append(doomed, ofStore...), append(others, rest...)
 	}
-	if _, err := os.Stat(c.marker()); err == nil { // last, because it protects the others
+	if _, err := os.Stat(c.marker()); err == nil { // delete the marker last: it guards the other files
 		doomed, places = append(doomed, c.marker()), append(places, c.marker())
 	}
 	if err := c.delete(out, leftovers, doomed, strings.Join(places, ", ")); err != nil {
@@ -100,8 +100,9 @@ func (c *cleanCommand) Run(out *printer) error {
 
 func (c *cleanCommand) marker() string { return filepath.Join(c.Dir, persist.RepairedFile) }
 
-// delete removes the paths of the store's files in the leftovers, if the flags allow it. names
-// describes the paths.
+// delete removes paths, if --yes and the safety check allow it. leftovers are the directories that
+// repairs, recoveries and set-aside have left, and paths are the store's files in them. names
+// describes paths for the operator.
 func (c *cleanCommand) delete(out *printer, leftovers, paths []string, names string) error {
 	if len(paths) == 0 {
 		out.line("%s has no former files%s.", c.Dir, storesBelow(c.Dir))
@@ -126,7 +127,8 @@ func (c *cleanCommand) delete(out *printer, leftovers, paths []string, names str
 	return nil
 }
 
-// checkUnneeded returns an error if the leftovers may have the only copy of a group.
+// checkUnneeded returns an error if leftovers, the directories of a store's former files, may
+// contain the only copy of a group.
 func (c *cleanCommand) checkUnneeded(leftovers []string, names string) error {
 	if _, err := os.Stat(c.marker()); err == nil {
 		return fmt.Errorf("not deleting: a repaired member may not have its data back yet (%s "+

@@ -69,7 +69,7 @@ func (c *backupCommand) Run(out *printer) error {
 		}
 		// An ambiguous name is only a warning, because a backup harms neither group. With --keep it
 		// is an error, because the rotation would delete the backups of the other group.
-		err = p.checkUnambiguous(c.Group) // everyGroup with --all
+		err = p.checkUnambiguous(c.Group) // with --all, c.Group is "", which checks every group
 		if two, ok := errors.AsType[*ambiguityError](err); ok && c.Keep == nil {
 			out.note("warning: %s: check with raftctl status that the backup is of the right one",
 				two.fact())
@@ -101,7 +101,7 @@ func (c *backupCommand) backUpOne(out *printer, p *processes) error {
 		func(s group.BackupSource) error { return c.backUpFrom(out, client, s) },
 		func(_ group.BackupSource, err error) { out.note("%v; asking the other addresses", err) })
 	if err == nil {
-		g, _ := p.groupOf(c.Group, source.Member.Address) // the status of the source is enough
+		g, _ := p.groupOf(c.Group, source.Member.Address) // on an error, check only the source
 		warnOfDoubts(out, copied{name: c.Group, source: source.Status, group: g})
 	}
 	return err
@@ -190,7 +190,7 @@ func (c *groupClient) backUp(
 		cancel(fmt.Errorf("backing up: %s %w for %v: raise --timeout, or ask another member",
 			member.Address, errSentNothing, c.Timeout))
 	})
-	const acceptsCompressed = true // the member's option decides
+	const acceptsCompressed = true // the member decides whether to compress
 	meta, state, err := (*client.Client)(c.Client).OpenSnapshot(ctx, member, acceptsCompressed)
 	silence.Stop()
 	if err != nil && parent.Err() == nil && !errors.Is(err, raft.ErrDenied) {

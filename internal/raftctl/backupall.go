@@ -25,10 +25,11 @@ const incompleteInfix = ".incomplete-"
 type pendingBackup struct {
 	dir    string
 	groups []surveyed
-	// list.Groups and backups have one item for each of groups, in the same order.
+	// list.Groups and backups are parallel to groups: index k describes the same group in all three.
 	list    *contents
 	backups []copied
-	// doubtful lists the processes that are left out, but may belong to the cluster.
+	// doubtful lists the processes that the backup omits because they share no group with --at,
+	// although they may belong to the cluster.
 	doubtful []string
 }
 
@@ -70,8 +71,8 @@ func checkNewDirectory(name string) error {
 	return nil
 }
 
-// beginBackup creates a temporary directory beside name. It writes the list at once, so that
-// the list names the missing groups if this process is killed.
+// beginBackup creates a temporary directory next to name. It writes the list of contents at once,
+// so that the list reveals the missing groups if this process is killed.
 func (p *processes) beginBackup(name string, groups []surveyed) (*pendingBackup, error) {
 	dir, err := os.MkdirTemp(filepath.Dir(name), filepath.Base(name)+incompleteInfix)
 	if err != nil {
@@ -90,8 +91,8 @@ func (p *processes) beginBackup(name string, groups []surveyed) (*pendingBackup,
 	return &pendingBackup{dir, groups, list, backups, p.doubtful(groups)}, nil
 }
 
-// fill backs up the groups, and completes the list. It removes the directory if ctx ends or all
-// groups fail. After any other error the directory stays, and the error names it.
+// fill backs up the groups, and completes the list of contents. It removes the directory if ctx
+// ends or all groups fail. After any other error the directory stays, and the error names it.
 func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) error {
 	releaseMail := p.holdMail(b.groups)
 	errs := make([]error, len(b.groups))
@@ -122,9 +123,9 @@ func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) er
 	return withFullVolume(b.checkComplete(failures, holdErr), errs)
 }
 
-// checkComplete returns an error if a group is missing, or if the backups do not fit together.
-// failures counts the groups whose backup has failed, and holdErr is the error from releasing
-// [processes.holdMail].
+// checkComplete returns an error if a group is missing, or if the backups of durable grains may be
+// inconsistent with each other. failures counts the groups whose backup has failed, and holdErr is
+// the error from releasing [processes.holdMail].
 func (b *pendingBackup) checkComplete(failures int, holdErr error) error {
 	switch {
 	case failures > 0:
@@ -156,8 +157,8 @@ func (c *backupCommand) printBackups(out *printer, name string, b *pendingBackup
 	}
 }
 
-// backUp writes the backup of a group into a directory, completes its item of the list, and records
-// in result which members it has asked.
+// backUp writes the backup of a group into dir. It records the backup's index and checksum in
+// listed, and the members that it has tried in result.
 func (p *processes) backUp(
 	ctx context.Context, g surveyed, dir string, listed *listedBackup, result *copied,
 ) error {
@@ -169,7 +170,8 @@ func (p *processes) backUp(
 		client, release := p.client(g.name, []string{s.Member.Address})
 		defer release()
 		index, sum, err := client.backUpToFile(ctx, s.Member, filepath.Join(dir, listed.File))
-		if errors.Is(err, errSentNothing) { // even midway: each attempt uses a new file
+		// Try the next member even if this one has stalled midway: each attempt uses a new file.
+		if errors.Is(err, errSentNothing) {
 			return group.UnservedError{Cause: err}
 		}
 		if err == nil {
@@ -199,7 +201,8 @@ func (g surveyed) backupSources() (sources []group.BackupSource, err error) {
 	if len(sources) > 0 {
 		return sources, nil
 	}
-	for _, id := range slices.Sorted(maps.Keys(g.Errors)) { // a better cause than "no leader"
+	// Report a failed member if there is one: that explains more than "no leader".
+	for _, id := range slices.Sorted(maps.Keys(g.Errors)) {
 		if f := rafterr.FailureOf(g.Errors[id]); f != nil {
 			return nil, fmt.Errorf("no leader, and member %d has failed: %s", id, rafterr.Text(f))
 		}

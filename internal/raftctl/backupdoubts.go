@@ -13,7 +13,7 @@ import (
 // copied, and group contains the statuses of all members.
 type copied struct {
 	name string
-	// source is nil if the backup has failed, and group if the members have not answered.
+	// source is nil if the backup has failed. group is nil if the members have not answered.
 	source *raft.Status
 	group  *verdict.Group
 	// passedOver contains an error for each member that was tried earlier and did not make the
@@ -56,7 +56,8 @@ func warnOfDoubts(out *printer, backups ...copied) {
 	}
 }
 
-// reports reports whether the source or any other member has a problem.
+// reports reports whether the member that made the backup, or any other member of its group, has a
+// problem of this kind.
 func (b copied) reports(kind raft.Problem_Kind) bool {
 	isOfKind := func(p verdict.Problem) bool { return p.Kind == kind.String() }
 	return raftstatus.Has(b.source, kind) ||

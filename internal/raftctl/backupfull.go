@@ -36,13 +36,14 @@ func explainFullVolume(dir string, err error) error {
 		dir)
 }
 
-// explainFullRotation is explainFullVolume for the directory of --keep. Only an operator can decide
-// to delete a backup before its successor exists, so the error lists the candidates.
+// explainFullRotation is explainFullVolume for the directory of --keep. raftctl never deletes an
+// old backup to make space for a new one, because the new one may fail. The error therefore lists
+// the backups that the operator could delete.
 func explainFullRotation(dir string, err error) error {
 	if !isVolumeFull(err) {
 		return err
 	}
-	complete, spare, _ := earlierBackups(dir, "") // without the list, the remedy names no backup
+	complete, spare, _ := earlierBackups(dir, "") // on an error, list no candidates
 	ids := newBackupIDs(dir)
 	for k, old := range complete[:max(0, len(complete)-1)] {
 		if len(ids.replacedGroups(old, complete[k+1:])) == 0 {

@@ -18,8 +18,8 @@ import (
 const backupTimeLayout = "2006-01-02T150405Z"
 
 // backUpAndRotate implements --keep. It adds a backup of all groups to a directory, and deletes the
-// oldest backups beyond the limit, except the last backup of a replaced group. If the new backup
-// fails, only other failed backups are deleted.
+// oldest backups beyond the limit. It keeps the last backup of a group whose name a different group
+// has since taken. If the new backup fails, only other failed backups are deleted.
 func (c *backupCommand) backUpAndRotate(out *printer, p *processes) error {
 	if err := synced.MkdirAll(c.File, 0o700); err != nil {
 		return err

@@ -25,16 +25,17 @@ import (
 var partitionName = regexp.MustCompile(`^(.+)\.durable\.\d+-of-(\d+)$`)
 
 const (
-	// holdTime is how long a hold lasts, so that it expires if the backup is killed. A running
-	// backup renews it.
+	// holdTime is how long the partitions pause their mail after one request. The pause thus ends even
+	// if the backup is killed. A running backup renews it.
 	holdTime = 30 * time.Second
-	// holdRoundsMax limits the wait for mail that was accepted before the hold, and is not
-	// committed.
+	// holdRoundsMax limits how often holdMail polls the partitions, while it waits for the mail that
+	// they accepted before the pause to be committed.
 	holdRoundsMax = 50
 )
 
-// holdMail stops the mail between the partitions among the groups. release lets it move again, and
-// returns an error if the backups that were taken in between may not fit together.
+// holdMail pauses the messages between those groups that are partitions of durable grains. release
+// ends the pause. It returns an error if the backups that were taken in between may be inconsistent
+// with each other.
 func (p *processes) holdMail(groups []surveyed) (release func() error) {
 	partitions, missing := partitionsIn(groups)
 	if len(partitions) == 0 {

@@ -130,8 +130,8 @@ func (c *groupClient) member(address string, id uint64) *actor.PID {
 	return actor.NewPID(address, raft.Name(c.group, raft.ID(id)))
 }
 
-// survey returns a survey that prefers the addresses in the order of --at. Its head start is as
-// long as its patience.
+// survey returns a [group.Survey], which asks members for their status. It prefers the answers in
+// the order of --at, and waits up to c.patience() for a preferred or slow member.
 func (c *groupClient) survey() group.Survey {
 	return group.Survey{
 		Group: c.group, Ask: c.status, Patience: c.patience(), HeadStart: c.patience(),
@@ -159,7 +159,8 @@ func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
 	if rafterr.FailureOf(err) == nil {
 		return nil, err
 	}
-	// The group may work without the failed members. Their last status names the others.
+	// The members in --at have failed, but the group may work without them. Their last status lists
+	// the other members, so ask those.
 	failed := group.Connect(c.system, group.Config{Name: c.group, Contacts: c.At})
 	defer failed.Disconnect()
 	limited, cancelLast := context.WithTimeout(ctx, c.patience())
@@ -177,8 +178,9 @@ func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
 	return nil, err
 }
 
-// withMoved looks for the members that have not answered, in case members have exchanged their
-// addresses. It asks at the addresses that other members have left.
+// withMoved searches for the members that have not answered, in case members have swapped their
+// addresses. It repeats the survey, and also asks each address at which the expected member no
+// longer runs. It returns the result with more answers.
 func (c *groupClient) withMoved(ctx context.Context, g *verdict.Group) *verdict.Group {
 	if len(g.Errors) == 0 {
 		return g

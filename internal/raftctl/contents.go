@@ -21,7 +21,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Names in a directory from backup --all. Each file may also be in gzip, with gzipSuffix.
+// These are the file names in a directory that backup --all has written. Each file may also be
+// compressed with gzip, and then ends in gzipSuffix.
 const (
 	// contentsName sorts before the backups, so that an interrupted copy is likely to include it.
 	contentsName = "00-contents.json"
@@ -32,7 +33,7 @@ const (
 const contentsVersion = 1
 
 // contents lists the groups that a directory from backup --all should contain. Without the list, a
-// lost file would go unnoticed, and its group would be founded again, empty.
+// lost file would go unnoticed, and its group would be bootstrapped again, empty.
 type contents struct {
 	Version int            `json:"version"`
 	Groups  []listedBackup `json:"groups"`
@@ -44,12 +45,13 @@ type contents struct {
 	Unlisted []string `json:"unlisted,omitempty"`
 }
 
-// A listedBackup has an index and a checksum only if the backup of its group was finished.
+// A listedBackup describes the backup of one group in the list of contents. Index and SHA256 are
+// set only when that backup is finished.
 type listedBackup struct {
 	Group string     `json:"group"`
 	File  string     `json:"file"`
 	Index raft.Index `json:"index,omitzero"`
-	// SHA256 is the checksum of the file without gzip.
+	// SHA256 is the checksum of the uncompressed file.
 	SHA256 string `json:"sha256,omitzero"`
 }
 

@@ -35,8 +35,8 @@ func inspect(
 	return found, err
 }
 
-// createIn runs a command that creates groups in a directory, and reports if it has completed an
-// interrupted one.
+// createIn runs command, which creates groups in dir. If an earlier command was interrupted there
+// and command has replaced its groups, createIn tells the operator where a copy of them is.
 func createIn(out *printer, dir string, command func() error) error {
 	wasUnfinished, before := rescue.CheckFinished(dir) != nil, rescue.Copies(dir)
 	err := command()
@@ -49,7 +49,7 @@ func createIn(out *printer, dir string, command func() error) error {
 	return err
 }
 
-// storesMax limits the stores in an error.
+// storesMax limits the number of directories that storesBelow names.
 const storesMax = 5
 
 // storesBelow returns a clause for an error that names some subdirectories of dir that contain

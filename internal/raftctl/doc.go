@@ -19,18 +19,20 @@
 //
 // # Known gaps
 //
-//   - If --at mixes two clusters, and one of them does not answer in time or lists no ID for the
-//     group, raftctl may act on either. An advertised address that leads to another cluster's
-//     failed member may likewise be taken for the group's own.
+//   - raftctl may not notice that --at mixes two clusters, if one of them does not answer in time
+//     or lists no ID for the group. It may then act on either cluster. Likewise, if an advertised
+//     address leads to a failed member of a different cluster, raftctl may take it for a member of
+//     this group.
 //   - A drain or a removal gives no warning of a disk that has filled up, or a route that has
 //     broken, in the last few seconds.
-//   - "wal clean" deletes the files that were set aside without --force if a group was bootstrapped
-//     anew and has compacted its log, because it looks like a restored one.
+//   - "wal clean" may delete the only copy of old data without --force. A group that was
+//     bootstrapped anew and has compacted its log looks like a restored group, so the files that
+//     were set aside seem unneeded.
 //   - If no snapshot fits on a member's disk, a backup comes directly from the state, for one
 //     caller at a time. A caller that has died holds up the next one for a minute.
-//   - A salvage keeps the entries after the last snapshot in memory. With --all, a group that is
-//     missing from the first directory gets another member ID, so the process may be unable to open
-//     it. A salvage with --group avoids that.
+//   - A salvage ("recover --into") keeps the entries after the last snapshot in memory. With --all,
+//     a group that is missing from the first directory gets a different member ID, so the process
+//     may be unable to open it. A salvage with --group avoids that.
 //   - "recover --all" with several directories leaves each group in only one of them. Without
 //     Founders, Open fails until the group runs there.
 //   - "recover" mistakes a copy for the stopped member's own directory if the copy lacks the file

@@ -9,8 +9,8 @@ import (
 	"example.com/raftactor/internal/group/verdict"
 )
 
-// adviseSkip names the setting that skips the command at which a group has failed. The member's
-// own advice is missing if its error is long.
+// adviseSkip prints the setting that skips the command at which a group has failed. A member's
+// error contains the same advice, but loses it if the error is long and gets truncated.
 func adviseSkip(out *printer, group string, v verdict.Verdict) {
 	if index := v.IndexToSkip(); index != "" {
 		out.line("If the command has failed on all members, skip it: restart them with "+
@@ -20,8 +20,8 @@ func adviseSkip(out *printer, group string, v verdict.Verdict) {
 	}
 }
 
-// withoutRepetitions returns the errors of all addresses, without the lines that repeat the failure
-// that the verdict has already shown.
+// withoutRepetitions takes the joined errors of all addresses, and removes the lines that repeat
+// the member's failure, which the status has already printed.
 func withoutRepetitions(group string, err error) error {
 	shown := rafterr.Text(rafterr.FailureOf(err))
 	rest := []error{fmt.Errorf("the group %q has failed", group)}

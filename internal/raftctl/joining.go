@@ -18,8 +18,8 @@ func (p *processes) checkOpened() error {
 	return nil
 }
 
-// checkPartitioned returns an error if a process in --at has durable kinds of grains, but none of
-// the groups is a partition.
+// checkPartitioned returns an error if a process in --at has registered durable grains, but none of
+// the groups is a partition that stores them.
 func (p *processes) checkPartitioned(groups []surveyed) error {
 	partitions, _ := partitionsIn(groups)
 	for _, address := range p.At {
@@ -31,8 +31,9 @@ func (p *processes) checkPartitioned(groups []surveyed) error {
 	return nil
 }
 
-// warnOfAbsences reports the groups that a process in --at does not list. Only its program knows
-// whether it will open them, so they are no reason to wait.
+// warnOfAbsences warns about each process in --at that runs no member of some of the groups. That
+// is only a warning, and no reason to wait: raftctl cannot know whether the process's program will
+// ever open those groups.
 func (p *processes) warnOfAbsences(out *printer, groups []surveyed) {
 	for _, address := range p.At {
 		list, err := p.list(address)

@@ -11,37 +11,41 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// An inventory lists, by group, all members that have left a trace in some directories. A program
-// founds a missing group again, without its data. So a recovery uses the inventory to name each
-// group that it leaves out.
+// An inventory lists, by group, all members of which some store directories contain any record. A
+// program bootstraps a missing group again, without its data. A recovery therefore uses the
+// inventory to name each group that it leaves out.
 type inventory map[string]*traces
 
-// traces are the members of one group, except those of a deleted group.
+// traces contains what the directories record about the members of one group. It omits the members
+// of a group that was deleted.
 type traces struct {
 	// survivors are the members with entries, and empty are the members without any.
 	survivors, empty []rescue.Survivor
-	// former are the members with entries in the former files of repairs, the newest first.
+	// former lists the members whose entries are in the files that a repair has moved aside
+	// (DIR/old-NUMBER), the newest first.
 	former []rescue.Survivor
-	// replaced lists the directories of former files that contain an earlier group of this name.
+	// replaced lists the old-NUMBER directories that contain an earlier group of this name.
 	replaced []string
-	// deletedIn is a directory with former members in which a group of this name was deleted.
+	// deletedIn is a store directory that contains a member of former, and in which a group of this
+	// name was deleted. Otherwise it is "".
 	deletedIn string
 	// hasLeft is true if a member has left the group, which may still run elsewhere.
 	hasLeft bool
 }
 
-// Plans for groups without data.
+// These texts explain in a recovery's plan why a group without data is skipped.
 const (
 	deletedGroup = "skipped: the group was deleted"
 	leftGroup    = "skipped: the member has left; if the group is lost, too, restore a backup " +
 		"with the --id of the process"
 )
 
-// replacedNote is the format of a note about a directory of former files that a salvage does not
-// read.
+// replacedNote is the format of the note about an old-NUMBER directory that "recover --into"
+// ignores.
 const replacedNote = "%s is left out: it has an earlier group of this name"
 
-// takeInventory reads the traces in some stores, and in their directories.
+// takeInventory lists the members in the stores, and in the files that repairs have moved aside in
+// their directories.
 func takeInventory(stores ...*persist.Inspection) (inventory, error) {
 	var dirs []string
 	var members, former, replaced []rescue.Survivor
@@ -89,7 +93,7 @@ func takeInventory(stores ...*persist.Inspection) (inventory, error) {
 		}
 	})
 	for _, v := range replaced {
-		if !slices.Contains(dirs, v.Dir) { // the operator has not named it
+		if !slices.Contains(dirs, v.Dir) { // unless the operator has named it explicitly
 			all[v.Group].replaced = append(all[v.Group].replaced, v.Dir)
 		}
 	}
@@ -108,8 +112,9 @@ func (all inventory) namesBesides(excluded ...string) []string {
 	})
 }
 
-// checkLost returns an error with the remedy for a group without survivors. It returns nil if the
-// group was deleted, or its member has left.
+// checkLost is for a group of which no store contains entries. It returns an error that tells the
+// operator how to get the data back. It returns nil if the group was deleted, or its member has
+// left.
 func (t *traces) checkLost() error {
 	switch {
 	case len(t.former) > 0:
@@ -127,9 +132,10 @@ func (t *traces) checkLost() error {
 	return nil
 }
 
-// deletionNote returns a warning to append to a group's plan, or "". It warns if only former files
-// contain the group, and a group of this name was deleted in the store. The group may have been
-// recovered and deleted after the repair, but nothing shows which came first. t may be nil.
+// deletionNote returns a warning to append to a group's plan, or "". It warns if only the files
+// that a repair has moved aside contain the group, and a group of this name was deleted in the
+// store. Those files are outdated if the deletion followed the repair, but the order of the two is
+// not recorded. t may be nil.
 func (t *traces) deletionNote() string {
 	if t == nil || t.deletedIn == "" || len(t.survivors) > 0 {
 		return ""
@@ -149,7 +155,8 @@ func (t *traces) isReplacedIn(dir string) bool {
 	return t != nil && slices.Contains(t.replaced, dir)
 }
 
-// skipped returns the plan for a group that has no survivors, and is not lost.
+// skipped returns the reason why a recovery skips a group without entries, if checkLost has
+// returned nil.
 func (t *traces) skipped() string {
 	if t.hasLeft {
 		return leftGroup

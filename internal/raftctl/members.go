@@ -77,8 +77,8 @@ func (c *removeCommand) Run(out *printer) error {
 		}
 		members := p.connectTo(c.Group, at)
 		defer members.Disconnect()
-		// Get the statuses for the warning concurrently: the member at --at may stop after its
-		// removal, and a silent member must not delay the removal.
+		// The warning below needs the statuses. Fetch them during the removal: afterwards, the member at
+		// --at may have stopped, and beforehand, a silent member would delay the removal.
 		var g *verdict.Group
 		var survey sync.WaitGroup
 		survey.Go(func() { g, _ = p.statuses(c.Group, at) })

@@ -11,7 +11,8 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// errMissingGroup is a usage error that shows only when the processes have listed their groups.
+// errMissingGroup reports that --group is needed because several groups run. It counts as a usage
+// error, although it is found only after the processes have listed their groups.
 var errMissingGroup = errors.New("missing --group")
 
 // An observedGroup contains the flags of a read-only command for one running group. Only read-only

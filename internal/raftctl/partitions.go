@@ -63,7 +63,8 @@ func (p *partitions) ofGrain(identity string) int {
 	return grainadmin.PartitionOf(identity, len(p.groups))
 }
 
-// cutPartition splits the ID of a message, or the position in a list.
+// cutPartition splits the number of a partition off the front of a message ID or an --after
+// position.
 func (p *partitions) cutPartition(text string) (partition int, rest string, ok bool) {
 	number, rest, ok := strings.Cut(text, "-")
 	partition, err := strconv.Atoi(number)
@@ -167,7 +168,7 @@ func (p *partitions) list(
 		}
 		report, err := p.inspect(partition, i)
 		if errors.Is(err, raft.ErrDenied) || errors.Is(err, raft.ErrFailedPrecondition) {
-			return "", err // all partitions would answer alike
+			return "", err // all other partitions would return the same error
 		}
 		show(report)
 		failures = errors.Join(failures, err)

@@ -51,7 +51,7 @@ func (p *printer) table(lines [][]string) {
 		}
 		fmt.Fprintln(t, strings.Join(shown, "\t"))
 	}
-	_ = t.Flush() // to a buffer
+	_ = t.Flush() // writing to a buffer cannot fail
 }
 
 func count[N int | int64](n N, noun string) string {

@@ -49,7 +49,8 @@ func (out grainPrinter) plan(r grainadmin.Report, err error, action string) erro
 		"Nothing has been changed. To "+action+", repeat the command with --yes.")
 }
 
-// outcome prints the object of a change and a sentence. If err is not nil, it only returns err.
+// outcome prints the grain or the message in r, and then sentence. If err is not nil, it only
+// returns err.
 func (out grainPrinter) outcome(r grainadmin.Report, err error, sentence string) error {
 	if err != nil {
 		return err
@@ -103,7 +104,7 @@ func describeBinary(data []byte) string {
 
 func (out grainPrinter) message(m grainadmin.Message) {
 	if out.isJSON {
-		line, _ := json.Marshal(m) // its time has come from JSON
+		line, _ := json.Marshal(m) // cannot fail: Due was decoded from JSON
 		out.line("%s", line)
 		return
 	}

@@ -81,7 +81,7 @@ func (c *drainCommand) Run(out *printer) error {
 func (p *processes) drain(address string) (stopWarnings, error) {
 	ctx, cancel := p.processContext()
 	defer cancel()
-	led, _ := p.leadersAt(address, p.patience()/2) // it must not hold up the drain
+	led, _ := p.leadersAt(address, p.patience()/2) // a short wait, so as not to delay the drain
 	obstacle, err := group.DrainAt(ctx, p.system, address, p.Timeout)
 	warnings := p.warnBeforeStop(address, distantVoters(led))
 	if obstacle != "" {
@@ -154,7 +154,8 @@ func (c *removeProcessCommand) Run(out *printer) error {
 		isThere := func(m *raft.MemberInfo) bool { return m.Address == c.Address }
 		var doubtful []string
 		groups = slices.DeleteFunc(groups, func(g surveyed) bool {
-			// The group may not know of a move yet.
+			// Also check who answers at the address: a member may have moved there, and the group's
+			// configuration may not show that yet.
 			isUnaffected := g.err == nil && !slices.ContainsFunc(g.Best.Members, isThere) &&
 				!slices.Contains(g.answering(), p.routes.To(c.Address))
 			isSilent := func(m *raft.MemberInfo) bool { return g.Answers[m.Id] == nil }

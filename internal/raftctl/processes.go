@@ -32,7 +32,8 @@ type processes struct {
 	// listings has a function for each process that was asked for its groups, which waits for the
 	// reply. Guarded by mu.
 	listings map[string]func() (*raftpb.GroupList, error)
-	// strangers has an error for each process that the last survey has left out. Guarded by mu.
+	// strangers contains an error for each process that the last survey has left out, because it may
+	// belong to a different cluster. Guarded by mu.
 	strangers map[string]error
 }
 

@@ -68,7 +68,7 @@ func (c *recoverCommand) lockAndRecover(out *printer) (err error) {
 			return fmt.Errorf("the directory %s is named twice", dir)
 		}
 		store, err := inspect(dir, func(dir string) (*persist.Inspection, error) {
-			if !rescue.HasStore(dir) { // the lock would leave a file
+			if !rescue.HasStore(dir) { // check first: locking would leave a file in dir
 				return nil, persist.ErrNoStore
 			}
 			lock, err := persist.Lock(dir)
@@ -102,7 +102,9 @@ func (c *recoverCommand) lockAndRecover(out *printer) (err error) {
 	return c.recoverInPlace(out, stores, all, unlock)
 }
 
-// omitAbandoned takes each [rescue.AbandonedMember] out of an inspection, and prints that choice.
+// omitAbandoned handles a store with two groups of one name, because its process has left the
+// earlier group to join the later one. It removes the earlier member, a [rescue.AbandonedMember],
+// from store.Members, and prints that choice.
 func (c *recoverCommand) omitAbandoned(out *printer, store *persist.Inspection) error {
 	abandoned, err := rescue.AbandonedIn(store)
 	for _, a := range abandoned {
@@ -232,7 +234,8 @@ func (p *printer) describePlan(plan recoveryPlan) {
 	}
 }
 
-// lastWrite describes the time of an entry. Entries in the early layout have no time.
+// lastWrite describes the time of a log entry. Entries in the format of early releases store no
+// time.
 func lastWrite(t time.Time) string {
 	if t.UnixNano() == 0 {
 		return "unknown"

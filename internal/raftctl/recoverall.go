@@ -54,8 +54,8 @@ func (c *recoverCommand) recoverAll(
 	return checkFailures(failures)
 }
 
-// warnOfUnnamed warns of former files that contain entries of a group whose name is unreadable, and
-// which no plan can therefore include.
+// warnOfUnnamed warns if the files that a repair has moved aside contain entries of a group whose
+// name is unreadable. The plan cannot include that group.
 func (c *recoverCommand) warnOfUnnamed(out *printer) error {
 	for _, dir := range c.Dirs {
 		for _, former := range rescue.FormerFiles(dir) {

@@ -12,7 +12,7 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// A recoveryPlan describes what happens to the survivors of one group.
+// A recoveryPlan describes what a recovery does with the surviving members of one group.
 type recoveryPlan struct {
 	// survivors are sorted by their logs, the newest first. The first becomes the only member of a
 	// new group, and the others are deleted.
@@ -63,8 +63,8 @@ func (c *recoverCommand) executeIfConfirmed(
 	return nil, nil
 }
 
-// execute carries out plans in the locked stores, and returns the deleted members. It founds all
-// new groups before it deletes a member, so that a failure loses no log.
+// execute carries out plans in the locked stores, and returns the deleted members. It bootstraps
+// all new groups before it deletes a member, so that a failure loses no log.
 func (c *recoverCommand) execute(
 	out *printer, plans []recoveryPlan, unlock func() error,
 ) (deleted []rescue.Survivor, err error) {

@@ -9,14 +9,14 @@ import (
 	"example.com/raftactor/internal/group/verdict"
 )
 
-// slowRemoval is the duration from which a removal suggests that the remaining majority is slow,
-// because that majority had to store two entries for it. A status would not reveal that: it shows a
-// slow disk only during a write.
+// slowRemoval is the duration from which a removal counts as slow. The remaining quorum has to
+// store two entries for a removal, so a slow removal suggests a slow quorum. A status would not
+// reveal that: it shows a slow disk only during a write.
 const slowRemoval = 2 * time.Second
 
-// mayNeedUnhealthyVoter reports whether the voters that remain after a removal need one that is
-// slow, whose disk is nearly full, or that has not answered. The leader allows the removal in all
-// these cases, as long as the voter stores an entry.
+// mayNeedUnhealthyVoter reports whether the quorum after a removal may depend on a voter that is
+// slow, has a nearly full disk, or has not answered. The leader allows the removal in all these
+// cases, as long as the voter stores an entry. took is the duration of the removal.
 func mayNeedUnhealthyVoter(
 	g *verdict.Group, isRemoved func(*raft.MemberInfo) bool, took time.Duration,
 ) bool {

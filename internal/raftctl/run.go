@@ -120,7 +120,8 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 }
 
 // printHelp leaves flags that exclude each other out of the usage line. kong would list them all as
-// required, as in "--group=G --all". No command runs after its help, so the model may change.
+// required, as in "--group=G --all". Changing kong's model for that is safe, because no command
+// runs after its help was printed.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	_ = kong.Visit(ctx.Model, func(part kong.Visitable, next kong.Next) error { // never fails
 		if flag, ok := part.(*kong.Flag); ok && len(flag.Xor) > 0 {

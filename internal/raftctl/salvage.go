@@ -7,7 +7,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-// salvage founds the selected groups in a new directory. It only reads the source directories.
+// salvage implements --into: it bootstraps the selected groups in that directory, from the intact
+// parts of the source directories. It only reads the sources.
 func (c *recoverCommand) salvage(out *printer, known inventory) error {
 	var all rescue.Salvages
 	defer all.Close()

@@ -8,8 +8,8 @@ import (
 	"example.com/raftactor/internal/host/rescue"
 )
 
-// describeSalvages prints a line for each group, and returns the logs of those that can be founded.
-// The error reports the groups that cannot.
+// describeSalvages prints a line for each group, and returns the salvaged logs from which groups
+// can be bootstrapped. The error counts the groups that cannot be salvaged.
 func (c *recoverCommand) describeSalvages(
 	out *printer, all *rescue.Salvages, known inventory,
 ) (logs []*rescue.SalvagedLog, _ error) {

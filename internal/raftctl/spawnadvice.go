@@ -6,8 +6,9 @@ package raftctl
 // nextSteps is the heading of the steps for a new group.
 const nextSteps = "Next steps with Open or OpenMachine:"
 
-// describeSpawning prints the steps for a new group of raft.Spawn. Spawn rejects Config.Members
-// that differ from the stored founders, and a restore or a salvage stores only one.
+// describeSpawning prints the steps to start a new group with raft.Spawn. Spawn rejects
+// Config.Members that differ from the stored initial members, and a restored or salvaged group
+// stores only one member.
 func (p *printer) describeSpawning(first string) {
 	p.line("\nNext steps with raft.Spawn:\n"+
 		"1. If the old group still runs, stop all its members. Spawn does not check that.\n"+
@@ -16,8 +17,9 @@ func (p *printer) describeSpawning(first string) {
 		"directories. Call Client.AddMember and Client.Promote for each.", first)
 }
 
-// describeUncheckedGroups ends the plan of a recovery. raftctl cannot send requests through
-// remoting, and an open port does not prove that a group works.
+// describeUncheckedGroups warns, at the end of a recovery's plan, that a group over Proto.Actor's
+// remoting may still work. raftctl cannot send requests through remoting, and an open port does not
+// prove that a group works.
 func (p *printer) describeUncheckedGroups() {
 	p.line("\nThis command cannot check whether a group of raft.Spawn still works over " +
 		"Proto.Actor's remoting, or over a transport of your own. A recovery would lose its " +

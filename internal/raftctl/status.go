@@ -97,8 +97,10 @@ func (c *statusCommand) print(out *printer, client *groupClient) error {
 	})
 }
 
-// await asks the groups until their report is final, and prints it. It returns an error unless they
-// work and, with --wait, all members are ready.
+// await calls ask, and prints the last report. With --wait, it repeats the call until the groups
+// are ready or the timeout expires. Without --wait, it asks a second time if a leader may not have
+// noticed a lost member yet. It returns an error unless the groups work and, with --wait, are
+// ready.
 func (c *statusCommand) await(
 	out *printer, timeout time.Duration, ask func(context.Context) statusReport,
 ) error {
@@ -128,8 +130,8 @@ func (c *statusCommand) await(
 	return err
 }
 
-// reportFailure returns the report if no member has answered. The report includes a verdict if a
-// member is known to have failed.
+// reportFailure returns the report for a group of which no member has answered. If a member is
+// known to have failed, the report still includes a verdict: the summary of the group's health.
 func (c *statusCommand) reportFailure(out *printer, err error) statusReport {
 	if rafterr.FailureOf(err) == nil {
 		return statusReport{unready: err, describe: func() error { return err }}
@@ -185,7 +187,7 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 				}
 			}
 		}
-		answers := slices.Collect(maps.Values(g.Answers)) // an older leader does not know the field
+		answers := slices.Collect(maps.Values(g.Answers)) // ask all: an older leader lacks the field
 		if slices.ContainsFunc(answers, (*raft.Status).GetUnordered) {
 			out.line("the order of one sender's commands has not begun: upgrade all members")
 		}
@@ -206,7 +208,7 @@ func releases(g *verdict.Group) string {
 func compareReleases(a, b string) int {
 	numbers := func(release string) []int {
 		var major, minor int
-		_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor) // other texts come first
+		_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor) // an unparsable text sorts first
 		return []int{major, minor}
 	}
 	return cmp.Or(slices.Compare(numbers(a), numbers(b)), strings.Compare(a, b))
@@ -239,8 +241,8 @@ func listByMembers(
 	return strings.Join(all, ", ")
 }
 
-// explainSilence notes the known causes for which members have not answered. The verdict already
-// has the reasons of failed members.
+// explainSilence prints why a member has not answered, if its request was rejected with a reason.
+// It skips failed members, whose reasons were already printed.
 func explainSilence(out *printer, g *verdict.Group) {
 	for _, m := range g.Best.Members {
 		var rejected *raft.RejectedError

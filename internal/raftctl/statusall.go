@@ -89,8 +89,8 @@ func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveye
 	return p.checkReached(groups)
 }
 
-// notesOfUnlisted returns a note for each process whose groups the verdict does not cover. Such a
-// note concerns no member, and so has the id 0.
+// notesOfUnlisted returns a note for each process that has not listed its groups, or was left out,
+// so that the status may be incomplete. These notes concern no member, so their member ID is 0.
 func (p *processes) notesOfUnlisted() (notes []verdict.Note) {
 	for _, address := range p.asked() {
 		_, err := p.list(address)

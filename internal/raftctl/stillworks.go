@@ -20,9 +20,9 @@ const rejoinAdvice = "a recovery would lose the newer commands, so nothing has b
 	"rejoin, start the process as before, or with an empty directory if it was removed. For a " +
 	"drill, add --into NEW-DIR. To recover all the same, stop the other members, or add --force"
 
-// askGroups returns the fates of the groups that the plans would replace, by name. The fate is the
-// zero value for a group that it cannot ask. That is safe, because the recovered member asks again
-// when it starts.
+// askGroups asks the other members whether the groups that the plans would replace still work, or
+// were deleted. It returns the answers by name, and the zero Fate for a group that it cannot ask.
+// That is safe, because the recovered member asks again when it starts.
 func (c *recoverCommand) askGroups(out *printer, plans ...recoveryPlan) map[string]group.Fate {
 	var traces []group.Trace
 	var asked []recoveryPlan
@@ -39,7 +39,7 @@ func (c *recoverCommand) askGroups(out *printer, plans ...recoveryPlan) map[stri
 		At: traces[0].Addresses, Timeout: time.Minute, credentials: c.credentials,
 		newSystem: c.newSystem,
 	}
-	to.Insecure = !c.tls().IsSet() // the requests carry no data of the groups
+	to.Insecure = !c.tls().IsSet() // safe: the requests carry no data of the groups
 	fates := make([]group.Fate, len(traces))
 	err := to.connect(func(p *processes) error {
 		out.describeSilence(group.DropSilent(context.Background(), p.system, traces), to.Insecure)
@@ -97,9 +97,9 @@ func (p recoveryPlan) hasOriginal() bool {
 	})
 }
 
-// hasRunningOriginals reports whether each survivor is currently running in the leader's group,
-// with the same incarnation. The directories here must then be copies, even if nothing in them
-// shows that.
+// hasRunningOriginals reports whether each member in the plan is currently running in the leader's
+// group, with the same incarnation. The plan's directories must then be copies of the running
+// members' directories, even if nothing in them shows that.
 func (p recoveryPlan) hasRunningOriginals(system *actor.ActorSystem, leader *raft.Status) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), group.StepTimeout)
 	defer cancel()

@@ -12,7 +12,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// namedGroupsMax limits the names in a warning.
+// namedGroupsMax limits the number of group names that one warning lists.
 const namedGroupsMax = 20
 
 // stopWarnings collects the reasons not to stop a process.
@@ -32,8 +32,9 @@ func (w *stopWarnings) addObstacle(format string, args ...any) {
 	w.obstacle = cmp.Or(w.obstacle, fmt.Errorf(format, args...))
 }
 
-// warnBeforeStop names the groups that would not work without the process at an address, and those
-// whose member there may not start again. distant is the result of distantVoters before the drain.
+// warnBeforeStop returns warnings for the groups that would not work without the process at an
+// address, and for those whose member there may not start again. distant is the result of
+// distantVoters before the drain.
 func (p *processes) warnBeforeStop(address string, distant map[string][]uint64) (w stopWarnings) {
 	list, err := p.list(address)
 	if err != nil {
@@ -42,7 +43,7 @@ func (p *processes) warnBeforeStop(address string, distant map[string][]uint64) 
 	hasFailed := func(k int) bool { return list.Groups[k].Failure != "" }
 	checks := make([]stopCheck, len(list.Names))
 	parallel.Each(len(list.Names), statusesAtOnce, func(k int) {
-		if name := list.Names[k]; hasFailed(k) { // the group does without it already
+		if name := list.Names[k]; hasFailed(k) { // a failed member is already of no use
 			checks[k].group, _ = p.statuses(name, []string{address})
 		} else {
 			checks[k] = p.checkStop(name, address, distant[name])
@@ -50,7 +51,7 @@ func (p *processes) warnBeforeStop(address string, distant map[string][]uint64) 
 	})
 	var unknown, hanging []string
 	var members []*raftpb.Status
-	needing := map[string][]string{} // by lack
+	needing := map[string][]string{} // group names by what they would lack
 	for k, check := range checks {
 		if lack := check.describeLack(); lack != "" {
 			needing[lack] = append(needing[lack], list.Names[k])
@@ -58,7 +59,7 @@ func (p *processes) warnBeforeStop(address string, distant map[string][]uint64) 
 			unknown = append(unknown, list.Names[k])
 		}
 		hanging = append(hanging, hangingCandidates(check.group)...)
-		if check.group != nil && !hasFailed(k) { // otherwise another process has answered
+		if check.group != nil && !hasFailed(k) { // otherwise Own is a member in a different process
 			members = append(members, check.group.Own)
 		}
 	}
@@ -77,7 +78,7 @@ func (p *processes) warnBeforeStop(address string, distant map[string][]uint64) 
 	return w
 }
 
-// addNextStart names the members at an address that may not start again.
+// addNextStart adds warnings for the members at an address that may fail to start again.
 func (w *stopWarnings) addNextStart(address string, members []*raftpb.Status) {
 	warn := func(problem raftpb.Problem_Kind, obstacle string) {
 		var names []string
@@ -104,8 +105,8 @@ func (w *stopWarnings) addNextStart(address string, members []*raftpb.Status) {
 	}
 }
 
-// addOutvoted names the members at an address whose state a majority contradicts. That state may be
-// the right one, and may exist only in memory.
+// addOutvoted adds a warning for the members at an address whose state differs from the quorum's.
+// Their state may be the correct one, and may exist only in memory.
 func (w *stopWarnings) addOutvoted(address string, members []*raftpb.Status) {
 	var names []string
 	for _, s := range members {
@@ -123,9 +124,10 @@ func (w *stopWarnings) addStartObstacle(address, reason string) {
 	w.addObstacle("do not stop %s, which would not start again: %s", address, reason)
 }
 
-// distantVoters returns, by group, the voters that these leaders consider distant. A new leader
-// would need seconds to measure that again. If a majority of a group's voters is distant, the group
-// is omitted, because the slow link is probably the leader's own.
+// distantVoters returns, by group, the voters whose round trip these leaders have found too long.
+// After the drain, a new leader would need seconds to measure that again. If a majority of a
+// group's voters is distant, the group is omitted, because the slow link is probably the leader's
+// own.
 func distantVoters(leaders map[string]*raftpb.Status) map[string][]uint64 {
 	distant := map[string][]uint64{}
 	for name, s := range leaders {

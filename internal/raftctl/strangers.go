@@ -10,9 +10,9 @@ import (
 )
 
 // A command for all groups follows the addresses that members advertise. From where raftctl runs,
-// such an address may lead to another cluster, whose groups the command must leave alone. So a
-// process outside of --at counts only if it runs one of the groups that were found, judged by the
-// group id.
+// an advertised address may lead to a different cluster, whose groups the command must leave alone.
+// A process outside --at is therefore left out, with this error, unless it shares a group ID with
+// the groups that were found.
 
 var errStranger = errors.New("it shares no group with the processes in --at, and may belong to " +
 	"another cluster")
@@ -51,8 +51,9 @@ func (p *processes) excludeStrangers(groups []surveyed) {
 	}
 }
 
-// doubtful returns the excluded processes that may belong to the cluster all the same. A process is
-// known not to belong only if it runs a group with a known name and a different id.
+// doubtful returns the processes that excludeStrangers has left out, but that may still belong to
+// the cluster. A process certainly belongs to a different cluster only if it runs a group with a
+// known name and a different ID.
 func (p *processes) doubtful(groups []surveyed) []string {
 	p.mu.Lock()
 	excluded, listings := slices.Sorted(maps.Keys(p.strangers)), maps.Clone(p.listings)

@@ -36,8 +36,9 @@ type surveyed struct {
 	routes *group.Routes
 }
 
-// survey returns all groups in order: those in the processes of --at, in the processes of their
-// other members, and so on.
+// survey returns the statuses of all groups, sorted by name. It starts with the groups of the
+// processes in --at, then adds the groups of the processes in which their other members run, and so
+// on.
 func (p *processes) survey(out *printer) (all []surveyed, err error) {
 	isKnown := map[string]bool{}
 	p.mu.Lock()
@@ -60,8 +61,8 @@ func (p *processes) survey(out *printer) (all []surveyed, err error) {
 		}
 		if len(next) == 0 {
 			parallel.Each(len(all), statusesAtOnce, func(k int) {
-				// A failed member names no other members. Ask again if more processes with its
-				// group have been found since.
+				// A failed member does not report its peers, so its group may have no statuses yet. Ask again
+				// if more processes with that group have been found since.
 				if g := &all[k]; g.err != nil && len(found[g.name]) > len(g.at) {
 					g.at = found[g.name]
 					g.Group, g.err = p.statuses(g.name, g.at)

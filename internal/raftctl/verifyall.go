@@ -24,7 +24,7 @@ type backupSet struct {
 
 	// usable maps each group that can be restored to its file.
 	usable map[string]string
-	// problems are the reasons why the directory is not as backup --all has made it.
+	// problems lists each way in which the directory differs from what backup --all has written.
 	problems []error
 }
 
@@ -64,7 +64,7 @@ func findBackups(dir string) (*backupSet, error) {
 	return s, nil
 }
 
-// verify reads all files, and reports each problem. It unpacks gzip at tempDir.
+// verify reads all files, and prints each problem. It unpacks gzip files in tempDir.
 func (s *backupSet) verify(out *printer, tempDir string) {
 	list, err := readContents(s.dir)
 	switch {
@@ -97,7 +97,8 @@ func (s *backupSet) verify(out *printer, tempDir string) {
 	}
 }
 
-// isIncomplete reports whether a directory still has the name under which backup --all fills it.
+// isIncomplete reports whether a directory still has the temporary name that backup --all gives it
+// until all backups have succeeded.
 var isIncomplete = regexp.MustCompile(regexp.QuoteMeta(incompleteInfix) + `\d+$`).MatchString
 
 func (s *backupSet) reject(format string, args ...any) {
@@ -136,7 +137,7 @@ func (s *backupSet) chooseListed(list *contents) {
 	}
 	for _, f := range s.files {
 		switch other := s.usable[f.group]; {
-		case found[f.listedName()] == nil: // it is listed
+		case found[f.listedName()] == nil: // the loop above has handled it
 		case other != "":
 			s.reject("%s and %s are backups of the same group %q, and only the first is in the "+
 				"list: move the second away", other, f.path, f.group)

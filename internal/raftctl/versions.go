@@ -17,7 +17,7 @@ const oldestVersionLabel = "oldest version that can still start:"
 func oldestVersion(g *verdict.Group) (version uint32, isVersioned bool) {
 	for _, s := range g.Answers {
 		if s.RequiredVersion != nil {
-			version = max(version, *s.RequiredVersion) // a follower may lag
+			version = max(version, *s.RequiredVersion) // the highest, because a follower may lag
 			isVersioned = isVersioned || s.Version > 0
 		}
 	}

@@ -21,9 +21,9 @@ const (
 	partitionCopies = 3
 )
 
-// A goal contains the flags that specify what status waits for. Ready members are not enough for
-// every procedure: a group is also ready before a new process has asked to join, or with a full
-// disk.
+// A goal contains the flags that specify what "raftctl status" waits for. --wait alone is not
+// enough for every procedure: a group also counts as ready before a new process has asked to join,
+// or with a full disk.
 type goal struct {
 	Wait    bool     `help:"Wait until all members are ready, for the time of --timeout."`
 	Joined  bool     `help:"Also wait until each process in --at is a member of each group."`
@@ -77,7 +77,8 @@ func (w goal) check(g surveyed, at []string) error {
 }
 
 // checkJoined returns an error if any of the processes in at has no member in the group. A
-// partition of durable grains chooses its own processes, so it only needs its number of copies.
+// partition of durable grains runs in only some processes, so for a partition it checks only the
+// number of voters.
 func checkJoined(g surveyed, at []string) error {
 	if partitionName.MatchString(g.name) {
 		got, want := len(raftstatus.Voters(g.Best)), min(partitionCopies, len(at))

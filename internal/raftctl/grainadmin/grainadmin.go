@@ -1,9 +1,10 @@
 // Package grainadmin is the protocol between "raftctl grains" and the partitions of durable grains.
 //
 // raftctl does not link module cluster, and reaches only the ports of members. A command in a
-// partition's log would not work, because a replica of an older release would ignore it. So a
-// request goes to the agent of the leader's process, and an older release rejects it there. The
-// leader makes a change with the same writes that a grain's turn uses, which all releases apply.
+// partition's log would not work, because a replica of an older release would silently ignore it. A
+// request therefore goes to the actor that serves raftctl in the leader's process, where an older
+// release rejects it. The leader makes a change with the same writes that a grain uses, which all
+// releases apply.
 //
 // The types travel as JSON, so their JSON names must not change.
 package grainadmin
@@ -13,8 +14,8 @@ import (
 	"time"
 )
 
-// HoldCommand begins the command with which a backup tells a partition to accept no mail. A
-// duration in milliseconds follows, as text.
+// HoldCommand begins the command with which a backup tells a partition to accept no messages from
+// other partitions. A duration in milliseconds follows, as text.
 const HoldCommand = "hold "
 
 // A Subject is what an inspection looks at.
@@ -34,7 +35,7 @@ const (
 	OneMessage Subject = "message"
 )
 
-// An Inspection asks for a page of a subject.
+// An Inspection asks a partition for one page of grains or messages.
 type Inspection struct {
 	Subject  Subject `json:"subject"`
 	Kind     string  `json:"kind,omitzero"`
@@ -42,7 +43,8 @@ type Inspection struct {
 	ID       string  `json:"id,omitzero"`
 	// OnlyFailing leaves out the messages that have neither failed nor hang.
 	OnlyFailing bool `json:"onlyFailing,omitzero"`
-	// From is Report.Next of the page before. The page has at most Limit rows.
+	// From is the previous page's Report.Next, or empty for the first page. The page has at most Limit
+	// rows.
 	From  []byte `json:"from,omitzero"`
 	Limit int    `json:"limit,omitzero"`
 }
@@ -60,7 +62,7 @@ const (
 	Drop    Action = "drop"
 )
 
-// A Change is an action with its object.
+// A Change is an action, and the grain or the message to which it applies.
 type Change struct {
 	Action   Action `json:"action"`
 	Kind     string `json:"kind,omitzero"`
@@ -68,8 +70,8 @@ type Change struct {
 	ID       string `json:"id,omitzero"`
 }
 
-// A Report is one page of an inspection. In the reply to a change, it contains the object as it was
-// before the change.
+// A Report is one page of an inspection. In the reply to a change, it contains the grain or the
+// message as it was before the change.
 type Report struct {
 	Grains   []Grain   `json:"grains,omitzero"`
 	Messages []Message `json:"messages,omitzero"`
@@ -82,7 +84,7 @@ type Grain struct {
 	Kind       string `json:"kind"`
 	Identity   string `json:"identity"`
 	StateBytes int    `json:"stateBytes"`
-	// Problem is set for one of the BrokenGrains.
+	// Problem describes why the grain hangs or fails to start. It is set for the subject BrokenGrains.
 	Problem string `json:"problem,omitzero"`
 	// Stored is the state as it is stored. A list leaves it out.
 	Stored []byte `json:"stored,omitzero"`
@@ -102,7 +104,7 @@ type Message struct {
 	PeriodMs int64     `json:"periodMs,omitzero"`
 	Failures uint64    `json:"failures,omitzero"`
 	Cause    string    `json:"cause,omitzero"`
-	// RunningMs is the age of the message's turn, if it has one now.
+	// RunningMs is how long the grain has been handling the message, or zero if it is not handling it.
 	RunningMs int64 `json:"runningMs,omitzero"`
 }
 

@@ -29,8 +29,8 @@ func SetServer(system *actor.ActorSystem, s Server) { servers.Of(system).Store(&
 
 var expectations = persystem.NewSlot[atomic.Bool](nil)
 
-// ExpectPartitions records that an actor system has durable kinds. Their partitions open later than
-// the cluster's own group, and raftctl has to wait for them.
+// ExpectPartitions records that an actor system has registered durable grains. Their partitions
+// open later than the cluster's own group, and raftctl has to wait for them.
 func ExpectPartitions(system *actor.ActorSystem) { expectations.Of(system).Store(true) }
 
 // ExpectsPartitions reports whether [ExpectPartitions] was called.
