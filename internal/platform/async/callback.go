@@ -8,15 +8,16 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// RandomName returns a unique name for a process. The name includes a random part, so that a reply
-// that was meant for a process of an earlier actor system cannot reach the new process.
+// RandomName returns a unique name for an [actor.Process]. The name includes a random part, so that
+// a late reply to an earlier actor system at the same address cannot reach the new process.
 func RandomName(system *actor.ActorSystem, name string) string {
 	return fmt.Sprintf("raft-%s$%d-%016x", name,
 		atomic.AddUint64(&system.ProcessRegistry.SequenceID, 1), rand.Uint64())
 }
 
-// A Callback is a process that calls a function with each message, on the sender's goroutine. The
-// function must not block. It also gets Terminated from the actors that the process watches.
+// A Callback is an [actor.Process] that calls a function with each message, on the sender's
+// goroutine. The function must not block. It also gets Terminated from the actors that the process
+// watches.
 type Callback func(message any, sender *actor.PID)
 
 var _ DirectProcess = Callback(nil)

@@ -18,8 +18,8 @@ import (
 // NoAddress is the address of an actor system without a port.
 const NoAddress = "nonhost"
 
-// ports are the current and former addresses of an actor system's members. A ports value is
-// immutable.
+// ports lists the current and former addresses on which an actor system has listened for Raft
+// members. A ports value is immutable.
 type ports struct {
 	current string // empty while there is no port
 	all     []string
@@ -70,8 +70,9 @@ func WithAddress() actor.PropsOption {
 	})
 }
 
-// IsLocal reports whether a PID belongs to an actor system. Another system may have taken over a
-// former address, so a member with a former address is local only if it exists here.
+// IsLocal reports whether a PID belongs to an actor system. A different system may have taken over
+// one of this system's former addresses. The PID of a Raft member at a former address therefore
+// counts as local only if that member exists here.
 func IsLocal(system *actor.ActorSystem, pid *actor.PID) bool {
 	if pid.Address == NoAddress || pid.Address == system.Address() {
 		return true

@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// LevelTrace is the level of messages between members.
+// LevelTrace is the log level at which each message between members is logged.
 const LevelTrace = slog.LevelDebug - 4
 
 // A Logger is a slog.Logger whose handler runs in a Queue, so it neither blocks nor panics.
@@ -32,7 +32,7 @@ func NewLogger(
 			}
 		},
 		OnPanic: func(_ slog.Record, reason any) {
-			defer func() { _ = recover() }() // the actor system may have the same logger
+			defer func() { _ = recover() }() // the system's logger may panic, too
 			system.Logger().Error("raft: the logger panics", "panic", reason)
 		},
 		Dropped: func(count int) slog.Record {
@@ -46,7 +46,8 @@ func NewLogger(
 	return l
 }
 
-// A queueHandler passes records to a queue. No other loggers are derived from it.
+// A queueHandler passes records to a queue. Its WithAttrs and WithGroup would bypass the queue, so
+// no logger may be derived from it.
 type queueHandler struct {
 	slog.Handler
 	queue  *Queue[slog.Record]

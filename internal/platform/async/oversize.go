@@ -12,18 +12,19 @@ import (
 	"example.com/raftactor/internal/platform/locks"
 )
 
-// A single message above the receiver's limit breaks the connection, and so does each of its
-// retries. Remoting reveals neither that limit nor the reason for a loss, and the receiver may have
-// raised the limit. A large message is therefore sent anyway. If the connection is lost soon
-// afterwards, the sender tests the next connection with a padding message that the receiver
-// ignores. Messages of that size are rejected only if the padding also breaks a stable connection.
+// Remoting's receiver limits the size of a gRPC frame. A single message above that limit breaks the
+// connection, and so does each of its retries. Remoting reveals neither the limit nor why a
+// connection was lost, and the receiver may have raised the limit. A large message is therefore
+// sent anyway. If the connection is lost soon afterwards, the sender tests the next connection with
+// a padding message that the receiver ignores. Messages of that size are rejected only if the
+// padding also breaks a stable connection.
 const (
 	// suspicionTime is how long after a large message a lost connection may be due to that message.
 	// Remoting keeps dialing for 10 s.
 	suspicionTime = 15 * time.Second
-	// A connection counts as stable after stableTime without a loss. The wait is needed because
-	// remoting reports its own closing of the previous connection as a further loss. A test gives
-	// up after stableWaitMax.
+	// A connection counts as stable once it has stayed up for stableTime. The wait is needed because
+	// remoting reports its own closing of the previous connection as a further loss. A test of the
+	// size limit gives up after stableWaitMax.
 	stableTime, stableWaitMax = 500 * time.Millisecond, 5 * time.Second
 	// breakTime is how long a test waits for a loss after sending the padding. gRPC checks a
 	// frame's size at its start, so the loss takes one round trip.
@@ -33,12 +34,13 @@ const (
 	verdictTime = time.Minute
 )
 
-// FrameAdvice names the limit for a frame, and the remedy.
+// FrameAdvice is the end of an error text. It states remoting's limit for a frame, and how to raise
+// it.
 const FrameAdvice = "its limit is 4 MiB by default, and 32 MiB with remoting.Prepare; " +
 	"to raise it, append grpc.MaxRecvMsgSize to the ServerOptions of that process's remote.Config"
 
-// A Tracked is a message whose sender learns why remoting does not deliver it. Pass it to [Send] or
-// [SendRequest]. Its functions must not block.
+// A Tracked wraps a message for Proto.Actor's remoting with callbacks, which tell the sender why
+// the message is not delivered. Pass it to [Send] or [SendRequest]. The callbacks must not block.
 type Tracked struct {
 	Message any
 	// OnTooLarge is called if the receiver rejects frames of the message's size. wasSent reports
@@ -60,13 +62,14 @@ type frameLimit struct {
 	mu locks.Mutex // held while a large message is sent, and during a test; guards all fields
 	// suspects are the recent large messages, oldest first.
 	suspects []suspect
-	// rejectedBytes is the frame size that has broken a connection in a test. The verdict holds for
-	// verdictTime, or until the next loss after testedAt, because only a restart changes the limit.
+	// rejectedBytes is the frame size that has broken a connection in the test at testedAt. That
+	// result holds for verdictTime. It ends earlier if the connection is lost again, because the
+	// receiver may have restarted with a different limit.
 	rejectedBytes int
 	testedAt      time.Time
 }
 
-// A suspect is a large message that was sent.
+// A suspect is a large message that was sent, and may have broken the connection.
 type suspect struct {
 	bytes      int
 	sentAt     time.Time
@@ -127,7 +130,7 @@ func (w *window) testSuspects() {
 	for _, s := range suspects {
 		largest = max(largest, s.bytes)
 	}
-	// Most receivers have the default limit, and then one verdict covers all sizes.
+	// Test the default limit first: most receivers have it, and one test then covers all larger sizes.
 	for _, size := range []int{RemotingFrameBytesMax, largest} {
 		if !w.awaitStable() {
 			return

@@ -21,10 +21,12 @@ import (
 const (
 	// RemotingFrameBytesMax is gRPC's default limit for a frame.
 	RemotingFrameBytesMax = 4 << 20
-	// windowBytes limits this module's share of a frame. A single message may exceed it.
+	// windowBytes limits the bytes that this module leaves in remoting's queue for one address, and so
+	// its share of a frame. A single message may exceed it.
 	windowBytes = 1 << 20
-	// A marker is repeated after markerInterval, because a connection that ends loses its queue.
-	// After markerTimeout, the other system counts as gone, and messages no longer wait.
+	// A marker is sent again after markerInterval, because a lost connection drops its queue. If no
+	// marker is encoded within markerTimeout, the other system counts as gone, and messages no longer
+	// wait for the queue to drain.
 	markerInterval, markerTimeout = time.Second, time.Minute
 )
 
@@ -36,11 +38,13 @@ const envelopeBytes = 96
 // messages.
 const ignoringProcess = "eventstream"
 
-// IsRemoting reports whether a process is an actor behind Proto.Actor's remoting.
+// IsRemoting reports whether a process forwards messages to a remote actor through Proto.Actor's
+// remoting.
 func IsRemoting(process actor.Process) bool { return remotingTypeName(process) != "" }
 
-// remotingTypeName returns the name of the type to which a value points, if Proto.Actor's package
-// remote declares it. Importing that package would link gRPC into every program.
+// remotingTypeName returns the name of the type to which value points, if Proto.Actor's package
+// remote declares that type, and otherwise "". It uses reflection, because importing that package
+// would link gRPC into every program.
 func remotingTypeName(value any) string {
 	t := reflect.TypeOf(value)
 	if t == nil || t.Kind() != reflect.Pointer ||
@@ -63,7 +67,8 @@ type window struct {
 	// bytes is the size of the messages that were sent after the last marker that has left the
 	// queue. Guarded by mu.
 	bytes int
-	// isGone reports that the last marker has timed out, and has not left the queue since.
+	// isGone is true if remoting has encoded no marker for markerTimeout, so that the other system
+	// counts as gone. The next encoded marker resets it.
 	isGone atomic.Bool
 }
 
@@ -92,7 +97,7 @@ func (all *windows) of(address string) *window {
 	return w
 }
 
-// onEvent handles an event of the actor system.
+// onEvent records a lost connection in its address's window, if the event reports one.
 func (all *windows) onEvent(event any) {
 	if remotingTypeName(event) != "EndpointTerminatedEvent" {
 		return
@@ -150,7 +155,8 @@ func (w *window) sendPaced(d delivery, t *Tracked, size int) bool {
 	return true
 }
 
-// makeRoom is drainFor for a caller that does not hold mu.
+// makeRoom waits until a message fits into the window, and reports whether the message still has to
+// be sent. The caller must not hold mu.
 func (w *window) makeRoom(t *Tracked, size int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -185,7 +191,7 @@ func (w *window) drain(isCanceled func() bool) bool {
 		SendMarker(w.system, w.address, onEncode)
 		patience := markerInterval
 		if w.isGone.Load() {
-			patience /= 10 // long enough for a system that is back
+			patience /= 10 // wait only briefly, in case the system is back
 		}
 		select {
 		case <-encoded:
@@ -221,5 +227,5 @@ func (m *marker) ProtoReflect() protoreflect.Message {
 	return m.message.ProtoReflect()
 }
 
-// IgnoreDeadLetterLogging keeps it out of Proto.Actor's logs.
+// IgnoreDeadLetterLogging keeps an undelivered marker out of Proto.Actor's logs.
 func (*marker) IgnoreDeadLetterLogging() {}

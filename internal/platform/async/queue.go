@@ -78,7 +78,7 @@ func (q *Queue[T]) run(message T) {
 		if !isWaiting {
 			return
 		}
-		if message, isWaiting = q.next(); isWaiting { // after a runtime.Goexit
+		if message, isWaiting = q.next(); isWaiting { // Deliver has called runtime.Goexit
 			go q.run(message)
 		}
 	}()

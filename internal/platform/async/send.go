@@ -68,8 +68,9 @@ func HeadersOf(posted any) map[string]string {
 	return nil
 }
 
-// SendToSubscriber sends a message to the process of a subscriber. No message is dropped, because
-// the subscriber's credit limits their number.
+// SendToSubscriber sends a message to the process of a subscriber. Unlike Send, it never drops a
+// message for a full queue, because the subscription's flow control already limits the number of
+// messages.
 func SendToSubscriber(system *actor.ActorSystem, to *actor.PID, process actor.Process,
 	message any,
 ) {
@@ -81,8 +82,9 @@ func AfterSent(system *actor.ActorSystem, to *actor.PID, process actor.Process, 
 	queue(system, delivery{to, process, afterSent(f)}, false)
 }
 
-// SendRequest sends a request to an actor behind remoting, after all earlier requests, and when
-// remoting's queue has room. The caller must limit the number of requests that are not obsolete.
+// SendRequest sends a request through Proto.Actor's remoting, after all earlier requests to that
+// actor, and when remoting's queue has room. It never drops a request for a full queue, so the
+// caller must limit the number of requests whose IsObsolete is not set.
 func SendRequest(system *actor.ActorSystem, to *actor.PID, process actor.Process, t *Tracked) {
 	t.queuedAt = time.Now()
 	senders.Of(system).add(delivery{to, process, t}, false)
@@ -127,15 +129,15 @@ func (d delivery) run(system *actor.ActorSystem) {
 	}
 }
 
-// RunsHandlers reports whether a PID belongs to a process of the actor system that runs handlers on
-// the sender's goroutine.
+// RunsHandlers reports whether a PID names the event stream or the dead letters. Sending to these
+// runs the application's handlers on the sender's goroutine.
 func RunsHandlers(pid *actor.PID) bool { return pid.Id == "eventstream" || pid.Id == "deadletter" }
 
 func queue(system *actor.ActorSystem, d delivery, mayDrop bool) {
 	if s := senders.Find(system); s != nil {
 		s.add(d, mayDrop)
 	} else {
-		d.run(system) // under a test's scheduler
+		d.run(system) // Start was not called, as under a test's scheduler
 	}
 }
 
@@ -150,8 +152,9 @@ type sender struct {
 	isDropping bool
 }
 
-// A receiver is an actor in this system, or an address and an id in another one. An actor that
-// replaces a blocked one of the same name is a different receiver.
+// A receiver identifies the destination of a queue: a local actor, or the address and the ID of a
+// remote actor. A local actor that replaces a blocked actor of the same name has a different
+// process, and so gets its own queue.
 type receiver struct {
 	address, id string
 	process     *actor.ActorProcess

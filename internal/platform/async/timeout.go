@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// periodsPerTimeout limits the timers of a SharedTimeout, and sets its precision.
+// periodsPerTimeout is the number of periods into which a SharedTimeout divides its duration. Each
+// period needs one timer, and a request may time out one period late.
 const periodsPerTimeout = 256
 
 // A SharedTimeout limits the time of many requests without a timer for each. All requests that
@@ -20,7 +21,8 @@ type SharedTimeout struct {
 type period struct {
 	end time.Time
 	ctx context.Context
-	// cancel is never called, because the requests are not counted. The deadline frees ctx.
+	// cancel is never called, because it is unknown when the last request ends. The deadline frees
+	// ctx.
 	cancel context.CancelFunc
 }
 

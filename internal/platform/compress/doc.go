@@ -10,7 +10,8 @@
 //
 // A peer or a client that has not asked for compressed bytes gets plain bytes, and may resume at
 // any offset after an outage. A single zstd stream could only be read from its start, so each block
-// is a frame of its own. That also bounds the window, and the memory of readers and writers.
+// is compressed as a separate frame. That also bounds zstd's window, and the memory of readers and
+// writers.
 //
 // Known gaps: a small file can expand several thousand times, and no limit applies. A reader that
 // needs all plain bytes at once, such as a program's own Codec, takes that much memory before it

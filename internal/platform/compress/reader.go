@@ -46,7 +46,7 @@ func Plain(stored Data) (Data, error) {
 	return r, nil
 }
 
-// IsUnpacked reports whether a result of [Plain] comes from compressed data.
+// IsUnpacked reports whether plain, a result of [Plain], decompresses its stored data.
 func IsUnpacked(plain Data) bool {
 	_, isUnpacked := plain.(*reader)
 	return isUnpacked
@@ -72,7 +72,8 @@ type reader struct {
 
 	// decoder is nil before the first read. It has no goroutines.
 	decoder *zstd.Decoder
-	// block was decoded from frame. Its number is -1 while it is invalid.
+	// frame holds the last compressed frame that was read, and block its plain bytes. number is the
+	// index of that block, or -1 while block is invalid.
 	frame, block []byte
 	number       int64
 }
@@ -95,7 +96,8 @@ func (r *reader) readLengths() error {
 	}
 	offset := int64(len(magic))
 	r.offsets = append(r.offsets, offset)
-	var encoded [lengthBytes]byte // read singly, since a corrupted size may declare millions
+	// Read one length at a time, because a corrupted size may declare millions of blocks.
+	var encoded [lengthBytes]byte
 	for number := range blocks {
 		if err := readFull(r.stored, encoded[:], end+number*lengthBytes); err != nil {
 			return err
@@ -154,14 +156,14 @@ func (r *reader) decode(number int64) error {
 		return err
 	}
 	want := int(min(blockBytes, r.size-number*blockBytes))
-	block, err := r.decoder.DecodeAll(r.frame, r.block[:0:want]) // it stops at the capacity
+	block, err := r.decoder.DecodeAll(r.frame, r.block[:0:want]) // the capacity limits the output
 	if err != nil {
 		return damaged("frame %d: %v", number, err)
 	}
 	if len(block) != want {
 		return damaged("frame %d has %d plain bytes, want %d", number, len(block), want)
 	}
-	r.block, r.number = append(r.block[:0], block...), number // the decoder may have moved it
+	r.block, r.number = append(r.block[:0], block...), number // block may be a new buffer
 	return nil
 }
 

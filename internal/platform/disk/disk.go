@@ -15,7 +15,7 @@ type Disk interface {
 	// Change is called before a file is created, written, renamed or removed, with the number of
 	// bytes by which the file grows. After an error, the change is not made.
 	Change(growthBytes int64) error
-	// Rename renames a file, so that Space counts it exactly once meanwhile.
+	// Rename renames a file. A concurrent call of Space counts the file exactly once.
 	Rename(oldPath, newPath string) error
 	// Sync replaces the sync of a file or a directory.
 	Sync() error
@@ -53,7 +53,8 @@ func Below(dir string) Disk {
 	return nil
 }
 
-// IdleGate returns the gate of the simulated process whose disk contains a directory, or nil.
+// IdleGate returns the [idle.Gate] of the simulated process whose disk contains a directory, or
+// nil. The gate pauses periodic loops while the simulation skips time.
 func IdleGate(dir string) *idle.Gate {
 	if d, ok := Below(dir).(ProcessDisk); ok {
 		return d.IdleGate()

@@ -54,9 +54,9 @@ func usageOf(live, container, runtime int64) Usage {
 	return Usage{LiveBytes: live}
 }
 
-// Exceeds reports whether the live heap takes more than a percentage of its allowance. Go's runtime
-// knows nothing of a container's limit, and lets the heap double between two collections, so the
-// allowance is only half of a container's limit.
+// Exceeds reports whether the live heap is above a percentage of the memory that it may use. For a
+// container, that is only half of the limit, because Go's runtime does not know that limit, and
+// lets the heap double between two collections.
 func (u Usage) Exceeds(percent int64) bool {
 	room := u.LimitBytes
 	if u.Source == Container {

@@ -6,9 +6,9 @@
 // While the gate is closed, only the timers of real work are left, such as alarms, reminders and
 // the application's timers, and the clock jumps between them.
 //
-// A loop that does not pass the gate slows the simulation down, but breaks nothing unless it
-// depends on the rounds of a loop that is held. Outside of a simulation the gate is nil, and all
-// methods return at once.
+// A loop that ignores the gate slows the simulation down. It breaks nothing, unless it depends on a
+// different loop that the gate has paused. Outside of a simulation the gate is nil, and all methods
+// return at once.
 package idle
 
 import (
@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-// A Gate holds the periodic loops of all processes of a simulation. The zero value is open, and so
-// is nil. It is safe for concurrent use.
+// A Gate pauses the periodic loops of all processes of a simulation while it is closed. The zero
+// value is open, and so is nil. It is safe for concurrent use.
 type Gate struct {
 	mu sync.Mutex
 	// Guarded by mu.
@@ -44,8 +44,8 @@ func (g *Gate) Hold() {
 	}
 }
 
-// Stretch lengthens a pause to the time for which the gate may stay closed. It is for a loop that
-// cannot be held, because it also waits for real work.
+// Stretch returns pause or, if that is longer, the time until the closed gate opens at the latest.
+// It is for a loop that cannot call Hold, because it also waits for real work.
 func (g *Gate) Stretch(pause time.Duration) time.Duration {
 	if g == nil {
 		return pause

@@ -11,14 +11,14 @@ import (
 const (
 	// hops is the number of goroutines through which a message and its reply pass in a process.
 	hops = 4
-	// skipsMax limits the ticks that are skipped in a row, so that every timeout ends. One more is
-	// skipped for each membersPerSkip members, because a message may wait for a turn of each
-	// member.
+	// skipsMax limits the ticks that are skipped in a row, so that every timeout ends. The limit grows
+	// by one for each membersPerSkip members in the process, because a message may have to wait while
+	// each member runs once.
 	skipsMax, membersPerSkip = 5, 200
 )
 
-// A Gauge decides which ticks of one source count. The zero value is ready for use. Its calls must
-// not overlap.
+// A Gauge decides which ticks of a timer count towards timeouts, and which are skipped because the
+// process lacks CPU. The zero value is ready for use. Its calls must not overlap.
 type Gauge struct {
 	// isProbing reports that the probe goroutine, which the last counted tick has started, is still
 	// waiting to be scheduled.
@@ -26,9 +26,9 @@ type Gauge struct {
 	skips     int
 }
 
-// Counts reports whether a tick counts. It does if, since the last counted tick, a message has had
-// enough time to pass through this process, or if too many ticks were skipped. members is the
-// number of members in the process.
+// Counts reports whether a tick counts. Each counted tick starts a goroutine that yields the CPU as
+// often as a message and its reply would. Further ticks are skipped until that goroutine has
+// finished, up to a limit. members is the number of members in the process.
 func (g *Gauge) Counts(members int) bool {
 	if g.isProbing.CompareAndSwap(false, true) {
 		go g.probe()

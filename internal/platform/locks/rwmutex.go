@@ -15,8 +15,8 @@ import (
 // apply function sleeps.
 //
 // As with sync.Mutex, a new writer may take the lock while a waiting writer is being woken. If the
-// lock were handed to a goroutine that is not running yet, all others would queue up behind it. A
-// writer that was woken but lost the race is handed the lock directly the next time.
+// lock were handed to a goroutine that is not running yet, all other goroutines would queue up
+// behind it. A writer that was woken but lost the race is handed the lock directly the next time.
 type RWMutex struct {
 	// Readers that meet no writer use only these two fields. A reader counts itself before it looks
 	// at isBusy, and a writer sets isBusy before it looks at the count, so that one of them sees
@@ -99,7 +99,7 @@ func (m *RWMutex) giveUp(ctx context.Context, w *waiter) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	k := slices.Index(m.waiters, w)
-	if k < 0 { // it was admitted meanwhile
+	if k < 0 { // w has got the lock meanwhile
 		return nil
 	}
 	m.waiters = slices.Delete(m.waiters, k, k+1)
@@ -117,8 +117,8 @@ func (m *RWMutex) RUnlock() {
 	m.admitWaiters()
 }
 
-// requestToRead is request for a reader. It takes mu only if a writer holds the lock or callers are
-// waiting.
+// requestToRead takes a read lock and returns nil, or else returns the waiter that it has queued.
+// It locks mu only if a writer holds the lock or callers are waiting.
 func (m *RWMutex) requestToRead() *waiter {
 	m.readers.Add(1)
 	if !m.isBusy.Load() {
@@ -128,7 +128,7 @@ func (m *RWMutex) requestToRead() *waiter {
 	return m.request(false, false)
 }
 
-// request returns nil if the caller has got the lock, and otherwise its waiter.
+// request takes the lock and returns nil, or else returns the waiter that it has queued.
 func (m *RWMutex) request(isWriter, mayBePassed bool) *waiter {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -20,7 +20,8 @@ func newHCLogger(sink hclog.SinkAdapter) hclog.Logger {
 // attribute of the type Name.
 type slogSink[Name ~string] struct{ logger *slog.Logger }
 
-// A loggerName is an attribute that [hclogHandler] turns into the name of its logger again.
+// A loggerName is the value of a slog attribute that carries an hclog logger's name. [hclogHandler]
+// recognizes the type, and restores the name.
 type loggerName string
 
 // Accept implements [hclog.SinkAdapter].

@@ -13,8 +13,9 @@ const (
 	// The ports are below the ephemeral range, in which an outgoing connection could take a port
 	// before its server listens.
 	firstPort, ports = 10_000, 20_000
-	// markOffset is added to a port to get the port of its reservation mark, so that the mark does
-	// not block a server that listens on the port on all interfaces.
+	// Processes reserve a port by occupying a second port, its mark (see reserve). markOffset is the
+	// distance between the two, so that the mark does not block a server that listens on the reserved
+	// port on all interfaces.
 	markOffset = 30_000
 )
 
@@ -41,10 +42,10 @@ func markOf(port int) *net.TCPAddr {
 	return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2), Port: port + markOffset}
 }
 
-// reserve tries to reserve a port, and reports whether it has succeeded. It connects from the
-// port's mark, and closes that side first. The mark then stays in TIME_WAIT, during which no
-// process can connect from it. A reservation thus needs neither a file nor a descriptor, and
-// expires by itself.
+// reserve tries to reserve a port against other processes, and reports whether it has succeeded. It
+// opens a connection from the address markOf(port), and closes that side first. The address then
+// stays in TIME_WAIT, during which no process can connect from it. A reservation thus needs neither
+// a file nor a descriptor, and expires by itself.
 func reserve(port int) bool {
 	if runtime.GOOS != "linux" { // other systems may lack 127.0.0.2
 		return true

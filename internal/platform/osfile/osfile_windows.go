@@ -17,7 +17,7 @@ const (
 	// patience limits the wait for a file that is open elsewhere. A virus scanner or an indexer
 	// opens each new file for a moment.
 	patience = 2 * time.Second
-	// pause is the time between two attempts. The system has no way to wait for such a file.
+	// pause is the time between two attempts. Windows offers no way to wait until a file is closed.
 	pause = 10 * time.Millisecond
 )
 

@@ -2,10 +2,11 @@ package persystem
 
 import "context"
 
-// A Caller is the source of a request, as far as its context shows.
+// A Caller identifies what has made a request. The request's context carries it, so that the test
+// kit can tell the sources apart.
 type Caller int
 
-// The callers. OtherCaller may be the program or the library.
+// These are the callers. OtherCaller is the default, and may be the program or the library.
 const (
 	OtherCaller Caller = iota
 	AlarmLoop

@@ -26,7 +26,7 @@ type Edges struct {
 	// ClockError is how far the host's wall clock is ahead, in nanoseconds. It may change at any
 	// time.
 	ClockError atomic.Int64
-	// Idle holds the periodic loops while the simulation skips time.
+	// Idle pauses the periodic loops while the simulation skips time.
 	Idle *idle.Gate
 	// OnApplied gets each command that a state machine has applied. It must not keep the bytes.
 	OnApplied func(Applied)

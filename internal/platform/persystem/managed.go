@@ -6,7 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// managed is the set of the names of managed groups.
+// managed contains the names of the groups for which SetManaged was called.
 var managed = NewSlot[sync.Map](nil)
 
 // SetManaged records that the library itself adds and removes a system's member of a group. A

@@ -31,7 +31,7 @@ type cell struct {
 var (
 	recordID    = extensions.NextExtensionID()
 	registering sync.Mutex
-	slotCount   int // final when the packages are initialized
+	slotCount   int // constant after package initialization
 )
 
 // NewSlot returns a slot. Call it only to initialize a package-level variable. create makes a

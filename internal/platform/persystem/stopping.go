@@ -13,7 +13,7 @@ var stopping = NewSlot[atomic.Int64](nil)
 // BeginStop records that a client or a transport has been told to stop.
 func BeginStop(system *actor.ActorSystem) { stopping.Of(system).Add(1) }
 
-// EndStop records that its actor or its last goroutine has ended.
+// EndStop records that a client or a transport has finished the stop that BeginStop has recorded.
 func EndStop(system *actor.ActorSystem) { stopping.Of(system).Add(-1) }
 
 // AwaitStops waits for closed clients and transports. It gives up after a second, because they run

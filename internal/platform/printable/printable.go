@@ -4,9 +4,9 @@
 // a character that reverses the direction of writing, or an escape sequence, would change what an
 // operator reads, and perhaps the command that the operator copies.
 //
-// JSON needs two treatments. The status page shows decoded strings, so its JSON has escapes that
-// are still visible after decoding ([JSON]). Scripts need the data itself, so the JSON of raftctl
-// decodes to the original text ([Text]).
+// JSON is escaped in two ways. The status page decodes its JSON and shows the strings, so it needs
+// escapes that are still visible after decoding ([JSON]). Scripts need the data itself, so the JSON
+// of raftctl uses escapes that decode to the original text ([Text]).
 package printable
 
 import (

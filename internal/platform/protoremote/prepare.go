@@ -22,23 +22,26 @@ const (
 	// silenceMax is the time after which a host counts as lost. It limits the wait for the answer
 	// to a ping, and on Linux, gRPC also makes it the limit for TCP's acknowledgements.
 	silenceMax = 10 * time.Second
-	// TCP sends keepalive probes on a connection on which nothing awaits an acknowledgement. That
-	// includes a busy connection, if the peer has stopped reading and gRPC's window is full.
+	// probeDelay and probeInterval configure TCP's keepalive probes. TCP sends them while no data
+	// awaits an acknowledgement. That includes a busy connection, if the peer has stopped reading and
+	// gRPC's window is full.
 	probeDelay, probeInterval = 2 * time.Second, time.Second
 	// pingInterval suits a peer with gRPC's defaults, which closes a connection that pings more
 	// than once in five minutes.
 	pingInterval = 6 * time.Minute
 	// peerPingIntervalMin admits the most frequent pings that gRPC can send.
 	peerPingIntervalMin = 5 * time.Second
-	// connectTimeout limits a dial to a lost host, during which its successor gets no messages.
-	// gRPC's MinConnectTimeout would also count the lookup, and the handshake of a paused process.
+	// connectTimeout limits a dial to a lost host. Until that dial ends, a new host at the same
+	// address gets no messages. gRPC's MinConnectTimeout does not suit: it would also count the name
+	// lookup, and the handshake with a paused process.
 	connectTimeout = 5 * time.Second
 
 	// queueSize is the initial size of a connection's queue, which grows. The default takes 16 MB.
 	queueSize = 1 << 10
 )
 
-// mended and prepared mark a configuration among its dial options.
+// mended and prepared are dial options without effect. Their presence in a configuration shows that
+// Mend or Prepare has been applied to it.
 type (
 	mended   struct{ grpc.EmptyDialOption }
 	prepared struct{ grpc.EmptyDialOption }
@@ -61,14 +64,16 @@ func Mend(config *remote.Config) {
 	}, config.DialOptions...)
 }
 
-// Prepare does what Mend does, and sets the limits above. It puts its options before the existing
-// ones, which therefore prevail. It does not modify a configuration that it has already prepared.
+// Prepare does what Mend does, and also sets the frame size, keepalive and timeouts that this
+// file's constants define. It puts its options before the existing ones, so the existing options
+// prevail. It does not modify a configuration that it has already prepared.
 func Prepare(config *remote.Config) {
 	if IsPrepared(config) {
 		return
 	}
 	Mend(config)
-	config.AdvertisedHost = strings.TrimSpace(config.AdvertisedHost) // as in a list "a:1, b:2"
+	// The host may come from a list such as "a:1, b:2".
+	config.AdvertisedHost = strings.TrimSpace(config.AdvertisedHost)
 	pings := keepalive.ClientParameters{Time: pingInterval, Timeout: silenceMax}
 	config.DialOptions = append([]grpc.DialOption{
 		prepared{},
@@ -90,8 +95,8 @@ func IsPrepared(config *remote.Config) bool {
 	return slices.Contains(config.DialOptions, grpc.DialOption(prepared{}))
 }
 
-// Dial connects to HOST:PORT, and gives up on a silent host after connectTimeout. It returns a
-// *net.TCPConn, because gRPC sets silenceMax on no other type.
+// Dial connects to HOST:PORT, and gives up on a silent host after connectTimeout. It returns an
+// unwrapped *net.TCPConn, because gRPC sets TCP's user timeout (silenceMax) only on that type.
 func Dial(ctx context.Context, address string) (net.Conn, error) {
 	dialer := &net.Dialer{Timeout: connectTimeout, KeepAliveConfig: net.KeepAliveConfig{
 		Enable: true, Idle: probeDelay, Interval: probeInterval,

@@ -18,17 +18,17 @@ import (
 // new writer.
 //
 // The report names only the address, and remoting also reports a loss for a stream that it has
-// closed itself. The end of an old stream therefore stops its successor, whose end stops the next
-// stream, and so on. The longer a connection takes to open, the longer this loop lasts.
+// closed itself. The end of an old stream therefore stops the new writer, whose closed stream stops
+// the next writer, and so on. The longer a connection takes to open, the longer this loop lasts.
 //
-// A stream that has been replaced therefore ends with io.EOF, which remoting does not report. The
-// last stream must still be reported: after a panic of its writer, nothing else makes remoting
-// connect again.
+// To break the loop, this file ends a stream that has been replaced with io.EOF, which remoting
+// does not report. The end of the last stream must still be reported: after a panic of its writer,
+// nothing else makes remoting connect again.
 
 const (
-	// successorWait delays the report of a closed stream. Otherwise a busy process could start a
-	// successor between the decision to report and the report. The report is needed only after a
-	// panic.
+	// successorWait delays the decision whether to report a stream that its writer has closed.
+	// Otherwise a busy process could start a new stream just after the decision, and the report would
+	// stop it. The delay is harmless, because the report is needed only after a panic.
 	successorWait = 500 * time.Millisecond
 	// receiveMethod is remoting's only stream.
 	receiveMethod = "/remote.Remoting/Receive"
@@ -41,8 +41,8 @@ type streams struct {
 	byAddress map[string][]*stream // the oldest first; guarded by mu
 }
 
-// A stream belongs to its writer during the handshake. Afterwards, a second goroutine receives from
-// it.
+// A stream wraps a gRPC stream of remoting, to control the error with which it ends. Only
+// remoting's writer uses it during the handshake. Afterwards, a second goroutine receives from it.
 type stream struct {
 	grpc.ClientStream
 	all  *streams
@@ -152,13 +152,14 @@ func (s *stream) finishHandshake(isConnected bool) {
 	close(s.handshakeDone)
 	if !isConnected {
 		_ = s.conn.Close() // it fails only if it is closed
-		// Keep the stream listed for a while, as the successor of a closed stream. Its writer
-		// sleeps for two seconds before it tries again.
+		// Keep the failed stream listed for a while, so that an older, closed stream sees it and reports
+		// no loss. The failed stream's writer tries again by itself, after two seconds.
 		time.AfterFunc(2*successorWait, func() { s.all.remove(s) })
 	}
 }
 
-// end returns the error with which a stream ends for remoting.
+// end returns the error that remoting gets for an ended stream: io.EOF if a different stream has
+// taken over, and otherwise an error that makes remoting report a loss.
 func (s *stream) end(cause error) error {
 	if !s.isClosed.Load() {
 		// An older stream does not count as a replacement: it may wait for a lost host for many
@@ -169,13 +170,14 @@ func (s *stream) end(cause error) error {
 		return cause
 	}
 	time.Sleep(successorWait)
-	// The replacement may be older, because a stopped writer first finishes its attempts.
-	// A writer whose attempt has failed tries again, or reports the loss itself.
+	// Here the replacement may be older than s, because a stopped writer first finishes its attempts
+	// to connect. A failed attempt also counts, because its writer tries again, or reports the loss
+	// itself.
 	takesOver := func(other *stream) bool { return s.isReplacedBy(other) || !other.isConnected }
 	if others, _ := s.all.remove(s); slices.ContainsFunc(others, takesOver) {
 		return io.EOF
 	}
-	return net.ErrClosed // the cause may be io.EOF
+	return net.ErrClosed // not cause, which may be io.EOF
 }
 
 // isReplacedBy reports whether other, a stream to the same address, has connected for the same

@@ -17,7 +17,8 @@ import (
 // localAddress makes a PID refer to a local actor of whichever system uses the PID.
 const localAddress = "nonhost"
 
-// deliverByName returns an interceptor that makes every version behave like the later versions.
+// deliverByName returns an interceptor that delivers each message to the local actor of that name,
+// however the sender has spelled the address.
 func deliverByName(config *remote.Config) grpc.StreamServerInterceptor {
 	return func(
 		server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler,
@@ -42,7 +43,8 @@ func systemAddress(config *remote.Config, local net.Addr) string {
 
 type inboundStream struct {
 	grpc.ServerStream
-	// address is the receiving system's. Targets keep it, because middleware may compare it.
+	// address is the receiving system's address. A target with exactly this address is not rewritten,
+	// because middleware may compare it.
 	address string
 }
 
@@ -61,7 +63,8 @@ func (s inboundStream) RecvMsg(message any) error {
 // local PID. A Watch keeps its target: remoting delivers it by name, and the Terminated of a
 // missing actor repeats that target.
 func (s inboundStream) redirect(batch *remote.MessageBatch) {
-	targets, hasAddresses := any(&batch.Targets).(*[]*actor.PID) // later versions have names
+	// Later versions of remoting list only the names of the targets, and need no redirect.
+	targets, hasAddresses := any(&batch.Targets).(*[]*actor.PID)
 	if !hasAddresses {
 		return
 	}

@@ -12,16 +12,16 @@ import (
 
 // A request to a member that has closed fails at once, so an actor that retries it would spin on a
 // CPU core. After promptFailuresMax consecutive failures, the errors of the actor's new requests
-// are therefore delayed by RetryPause. Results are never delayed, except by an earlier error of
-// their series.
+// are therefore delayed by RetryPause. A successful result is delayed only if it must wait for an
+// earlier error with the same [Order].
 const (
 	RetryPause        = 10 * time.Millisecond
 	promptFailuresMax = 16
 )
 
 // Callback returns a function, finish, that schedules a call of done in a later turn of the actor,
-// unless the instance has ended by then. Call finish exactly once, on any goroutine. It does not
-// block, and the turns run in the order of the calls. If done is nil, so is finish.
+// unless the actor has restarted or stopped by then. Call finish exactly once, on any goroutine. It
+// does not block, and the turns run in the order of the calls. If done is nil, so is finish.
 func Callback[T any](ctx actor.Context, done func(T, error)) (finish func(T, error)) {
 	finish, _ = OrderedCallback(ctx, nil, done)
 	return finish
@@ -71,7 +71,8 @@ type callback[T any] struct {
 	done   func(T, error)
 	result T
 	err    error
-	// handle cancels the report of err to OnUnhandled. It may be nil.
+	// handle cancels the report of err to OnUnhandled, which otherwise happens when the instance ends.
+	// It may be nil.
 	handle func() bool
 }
 
@@ -79,7 +80,8 @@ func (c *callback[T]) finish(result T, err error) {
 	c.result, c.err = result, err
 	if err != nil && c.order != nil && c.order.OnUnhandled != nil {
 		if c.instance.life.Err() != nil {
-			c.order.OnUnhandled(err) // at once, because a closing client waits only for this call
+			// Report the error synchronously: a closing client waits only until finish has returned.
+			c.order.OnUnhandled(err)
 		} else {
 			c.handle = context.AfterFunc(c.instance.life, func() { c.order.OnUnhandled(c.err) })
 		}
@@ -127,26 +129,27 @@ func (c *callback[T]) call() {
 	}
 	i.pending--
 	defer i.stopIfDrained()
-	i.hasPanicked = true // for a mailbox without a guard
+	i.hasPanicked = true // stays true after a panic, even without a guard
 	c.done(c.result, c.err)
 	i.hasPanicked = false
 }
 
-// A turn of an actor waits for an outcome, and maybe for an earlier turn of its series.
+// A turn is the pending call of one callback in its actor. It waits for the request's outcome and,
+// in a series, for the previous callback.
 type turn struct {
 	instance *Instance
 	order    *Order
-	// awaited counts the calls of release that are still to come.
+	// awaited counts the events that the turn still waits for. Each event calls release.
 	awaited atomic.Int32
-	// wakeUp changes only in the actor's turns, and only while the running turn keeps awaited above
-	// zero.
+	// wakeUp schedules the turn. Only the actor's turns change this field, and only while they keep
+	// awaited above zero, so that release on a different goroutine cannot read it meanwhile.
 	wakeUp *wakeUp
 	// next follows this turn in its series. The actor's turns own it.
 	next *turn
 }
 
-// follow makes a new turn wait for an earlier turn, unless earlier is nil. If possible, they share
-// a wake-up.
+// follow makes a new turn wait for an earlier turn, unless earlier is nil. If possible, the two
+// share a wakeUp, so that the actor is woken only once for both.
 func (t *turn) follow(earlier *turn) {
 	if earlier == nil {
 		return
@@ -158,13 +161,14 @@ func (t *turn) follow(earlier *turn) {
 	}
 }
 
-// release ends one wait of the turn, and reports whether the caller must complete its wake-up.
+// release records that one of the events that the turn waits for has happened. It returns true if
+// that was the last one, and the caller must now call wakeUp.complete.
 func (t *turn) release() bool {
 	return t.awaited.Add(-1) == 0 && t.wakeUp.isClaimed.CompareAndSwap(false, true)
 }
 
-// releaseInTurn is release for a caller that runs in a turn of the actor. It completes the wake-up
-// on the same goroutine, because no dispatcher starts a turn within a turn.
+// releaseInTurn is release for a caller that runs in a turn of the actor. It may call
+// wakeUp.complete directly, because no dispatcher starts a turn within a turn.
 func (t *turn) releaseInTurn() {
 	if t.release() {
 		t.wakeUp.complete()

@@ -9,10 +9,10 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// A panic suspends the actor's mailbox until its supervisor decides. But continuations are system
-// messages, which a suspended mailbox still delivers, and the suspension queues behind them. Each
-// turn of this package therefore first checks whether the instance has failed, and if so is
-// postponed by the code in this file.
+// A panic suspends the actor's mailbox until its supervisor decides. But this package's callbacks
+// arrive as system messages, which a suspended mailbox still delivers, and the request to suspend
+// queues after them. Each callback therefore first checks whether the instance has failed. If it
+// has, the code in this file postpones the callback.
 
 // resumePauseMax limits the time between two checks of a suspended mailbox.
 const resumePauseMax = 64 * time.Millisecond
@@ -31,8 +31,8 @@ func (i *Instance) postpone(turn task) {
 	i.resumed.add(turn)
 }
 
-// awaitSupervisor requests a turn that runs after the mailbox has been suspended and resumed for
-// all panics so far.
+// awaitSupervisor arranges for the postponed turns to run once the supervisor has resumed the actor
+// after all panics so far.
 func (i *Instance) awaitSupervisor() {
 	i.hasPanicked = false
 	w := i.await(func() {
@@ -68,8 +68,8 @@ func (g *guard) afterResume(ctx context.Context, checks int, f func()) {
 	}
 }
 
-// touch waits until an actor without a guard takes a message from its mailbox, and reports whether
-// the instance still lives.
+// touch waits until an actor without a guard answers a Touch, which shows that its mailbox is not
+// suspended. It returns false if the instance ends first.
 func (i *Instance) touch(self *actor.PID) bool {
 	for i.life.Err() == nil {
 		future := actor.NewFuture(i.system, time.Second)

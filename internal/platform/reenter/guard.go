@@ -15,7 +15,7 @@ import (
 // lasts as long as the actor, and only the actor's turns use it.
 type guard struct {
 	actor.MessageInvoker
-	// suspended is the mailbox's flag. Any goroutine may read it.
+	// suspended points to the mailbox's private flag that it is suspended. Any goroutine may read it.
 	suspended *atomic.Int32
 	// instance is the actor's latest instance.
 	instance *Instance
@@ -33,7 +33,7 @@ func installGuard(i *Instance) *guard {
 	g, ok := (*invoker).(*guard)
 	if !ok {
 		g = &guard{MessageInvoker: *invoker, suspended: suspended}
-		*invoker = g // only the actor's turns read it
+		*invoker = g // no race: only the actor's turns read the field
 	}
 	g.instance = i
 	return g
@@ -47,8 +47,9 @@ func (g *guard) EscalateFailure(reason, message any) {
 	g.MessageInvoker.EscalateFailure(reason, message)
 }
 
-// InvokeSystemMessage runs wake-ups. It also ends a failed instance at its restart, which a
-// supervisor need not announce.
+// InvokeSystemMessage runs the turns of a *wakeUp, and passes other messages on. It also ends a
+// failed instance when its Restart arrives, because a custom supervisor need not publish an event
+// for the restart.
 func (g *guard) InvokeSystemMessage(message any) {
 	if w, isWakeUp := message.(*wakeUp); isWakeUp {
 		w.run()

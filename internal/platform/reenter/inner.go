@@ -28,7 +28,7 @@ func innerContextOf(ctx actor.Context) innerContext {
 			// A value from an unexported field has no method Interface.
 			pointer := reflect.NewAt(holder.Type(), holder.Addr().UnsafePointer())
 			own := pointer.Interface().(actor.Context)
-			if own.Self().GetId() != ctx.Self().GetId() { // a wrapper may hold the parent's
+			if own.Self().GetId() != ctx.Self().GetId() { // a wrapper may hold the parent's context
 				break
 			}
 			return innerContext{own, holder}
@@ -41,7 +41,7 @@ func innerContextOf(ctx actor.Context) innerContext {
 // hasBegunToStop reports whether the actor has received Stopping. It needs the private state,
 // because middleware and continuations do not see the present message.
 func (c innerContext) hasBegunToStop() bool {
-	const stateStopping = 2 // only stateStopped is higher
+	const stateStopping = 2 // Proto.Actor's value; only stateStopped is higher
 	if c.fields.IsValid() {
 		if state := private.Flag(c.fields, "state"); state != nil {
 			return state.Load() >= stateStopping

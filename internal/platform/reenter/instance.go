@@ -11,7 +11,7 @@ import (
 	"example.com/raftactor/internal/platform/private"
 )
 
-// An Instance is one life of an actor, from a start to the next restart or stop. Only Life and
+// An Instance represents an actor from one start to the next restart or stop. Only Life and
 // Subscribing are safe for concurrent use: call the other methods in the actor's turns.
 type Instance struct {
 	ctx    actor.Context
@@ -27,12 +27,13 @@ type Instance struct {
 	// stopping is the process's flag that Stop was called. Both stopping and guard may be nil.
 	stopping *atomic.Int32
 	guard    *guard
-	// mover is nil unless the actor is a durable grain.
+	// mover hands the actor over to a different process. It is nil unless the actor is a durable
+	// grain.
 	mover Mover
-	// message is the context's field for the present message. If it is nil, each wake-up needs a
-	// future.
+	// message points to the context's private field for the current message, which a callback needs
+	// restored. If it is nil, callbacks go through ReenterAfter, which costs a future.
 	message *any
-	// watcher gets the actor's Terminated.
+	// watcher is the process that gets Terminated when the actor stops.
 	watcher *actor.PID
 	life    context.Context
 	end     context.CancelFunc
@@ -45,8 +46,8 @@ type Instance struct {
 	hasPanicked bool
 	// resumed contains the turns that wait for the supervisor, or is nil.
 	resumed *wakeUp
-	// pending counts the callbacks that have not run. isDraining reports that the actor stops after
-	// the last of them.
+	// pending counts the callbacks that have not run. isDraining is true if Poison has asked the actor
+	// to stop after the last of them.
 	pending    int
 	isDraining bool
 
@@ -85,7 +86,7 @@ func Of(ctx actor.Context) *Instance {
 	if i.guard != nil {
 		i.mover, _ = i.guard.MessageInvoker.(Mover)
 	}
-	if i.guard != nil && i.stopping != nil { // the turns of a wake-up must see a Stop
+	if i.guard != nil && i.stopping != nil { // needed to notice a Stop between turns
 		i.message = messageField(ctx, i.guard.MessageInvoker)
 	}
 	all.add(i)
@@ -95,10 +96,12 @@ func Of(ctx actor.Context) *Instance {
 // Life returns a context that ends with the instance.
 func (i *Instance) Life() context.Context { return i.life }
 
-// Subscribing returns a context that ends with the instance, or with its subscriptions.
+// Subscribing returns a context for the instance's subscriptions. It ends with the instance, or
+// earlier if [Poison] is called for the actor.
 func (i *Instance) Subscribing() context.Context { return i.subscribing }
 
-// await returns a wake-up that calls then in a turn of the actor, if the instance is still alive.
+// await returns a wakeUp whose complete method schedules the function then for a turn of the actor.
+// The function is not called if the instance has ended by that turn.
 func (i *Instance) await(then func()) *wakeUp {
 	w := i.newWakeUp()
 	w.add(i.whileAlive(then))
@@ -128,9 +131,9 @@ type taskFunc func()
 
 func (f taskFunc) call() { f() }
 
-// isAlive reports whether the instance is alive. It ends an instance that is about to stop, or that
-// was restarted without an event. That happens when a sibling's failure restarts it, or under the
-// application's own supervisor.
+// isAlive reports whether the instance is alive. It first ends the instance if the actor is about
+// to stop, or was restarted without a SupervisorEvent. That event is missing if a sibling's failure
+// has caused the restart, or under the application's own supervisor.
 func (i *Instance) isAlive() bool {
 	if i.isStopping() || isReplaced(i.actor, i.ctx.Actor()) {
 		i.end()

@@ -2,13 +2,13 @@ package reenter
 
 import "context"
 
-// A Mover is a mailbox invoker that can hand its actor over to another process, as the invoker of a
-// durable grain does. During a handover, it has to hold events back, but wait for callbacks. Both
-// reach it as continuations, which it cannot tell apart, so this package calls these methods, in
-// the actor's turns.
+// A Mover is a mailbox invoker that can hand its actor over to a different process, as the invoker
+// of a durable grain does. During a handover, the messages of subscriptions must be held back, but
+// pending callbacks must still run. Both reach the invoker as continuations of ReenterAfter, which
+// it cannot tell apart. This package therefore calls these methods, in the actor's turns.
 type Mover interface {
-	// Handover returns nil unless a handover is holding events back. The context ends with the
-	// handover.
+	// Handover returns nil unless a handover is holding back the messages of subscriptions. The
+	// context ends with the handover.
 	Handover() context.Context
 	// ExpectCallback announces a callback. done is called once, on any goroutine: when the callback
 	// has run, or when its instance has ended.

@@ -12,9 +12,9 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// pill is the poison pill. It stops an actor that has no guard, which means that the actor has
-// never requested a callback. A guard intercepts the pill, and answers it as an actor answers a
-// Touch.
+// pill is the poison pill that Poison sends. An actor that has never requested a callback has no
+// guard, and simply stops at the pill. A guard intercepts the pill, and replies with Touched, so
+// that Poison can wait for the pending callbacks.
 var pill = new(actor.PoisonPill)
 
 // shutdownGuide is the page with instructions for the programs for which Poison is not enough.
@@ -126,7 +126,7 @@ func (p *poisoning) sendPill() {
 func (p *poisoning) receive(message any, _ *actor.PID) {
 	switch m := message.(type) {
 	case *actor.Touched:
-		if m.Who.GetId() == p.pid.Id { // the actor may have forwarded a Touch
+		if m.Who.GetId() == p.pid.Id { // not from an actor that got a forwarded Touch
 			p.drain()
 		}
 	case *actor.Terminated:
@@ -153,7 +153,7 @@ func (p *poisoning) drain() {
 		return
 	}
 	i.isDraining = true
-	context.AfterFunc(i.life, p.sendPill) // to the next instance, after a restart
+	context.AfterFunc(i.life, p.sendPill) // after a restart, poison the next instance
 	i.unsubscribe()
 	i.stopIfDrained()
 }
@@ -167,9 +167,10 @@ func (all *instances) reportStart(i *Instance) {
 	}
 }
 
-// reportStop adds the callbacks that an instance loses by stopping to the counts of the poisonings
-// of its ancestors. The ID of a child begins with the ID of its parent. The caller holds mu, and
-// runs in the actor's turn.
+// reportStop is called when an instance stops. If Poison is in progress for an ancestor of the
+// actor, reportStop adds the instance's pending callbacks to that call's count of lost callbacks.
+// The ID of a child begins with the ID of its parent. The caller holds mu, and runs in the actor's
+// turn.
 func (all *instances) reportStop(i *Instance) {
 	if hasEndedBefore := i.life.Err() != nil && !i.isStopping(); hasEndedBefore {
 		return

@@ -48,7 +48,7 @@ func (c innerContext) stopReceiveTimer() {
 
 func (c innerContext) restartReceiveTimer() {
 	if timeout := c.ReceiveTimeout(); timeout > 0 {
-		c.CancelReceiveTimeout() // SetReceiveTimeout ignores the present value
+		c.CancelReceiveTimeout() // SetReceiveTimeout ignores an unchanged timeout
 		c.SetReceiveTimeout(timeout)
 	}
 }

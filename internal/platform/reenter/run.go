@@ -6,18 +6,18 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// The turns of streams take precedence over the messages in the actor's mailbox. A run of turns
-// therefore ends after runTimeMax, so that the mailbox can continue. It also ends after runTurnsMax
-// turns, before Proto.Actor's dispatcher would yield to all other goroutines, which it does after
-// 300 messages.
+// The messages of streams take precedence over the messages in the actor's mailbox, and could
+// starve it. An uninterrupted series of stream messages, called a run, therefore ends after
+// runTimeMax. It also ends after runTurnsMax messages, because Proto.Actor's dispatcher would yield
+// to all other goroutines after 300.
 const (
 	runTimeMax  = 250 * time.Microsecond
 	runTurnsMax = 256
 )
 
-// A run counts the turns of all streams of an instance since the mailbox last had a chance to
-// deliver. The streams pause together, because otherwise one stream would use the pause of another.
-// Only the actor's turns use it.
+// A run counts the messages that all streams of an instance have delivered since the mailbox last
+// had a chance to deliver. All streams pause together, because otherwise one stream would fill the
+// pause of a different one. Only the actor's turns use it.
 type run struct {
 	// busy is the time spent in turns, up to countedUntil.
 	busy         time.Duration

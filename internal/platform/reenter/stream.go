@@ -9,9 +9,9 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// A sender may be ahead of its actor by as many bytes as the actor handles in leadTime, and by at
-// most waitingBytesMax. The two therefore rarely have to wake each other, and for a slow actor only
-// the next message waits.
+// These constants limit a stream's buffer. It holds as many bytes as the actor handles in leadTime,
+// and at most waitingBytesMax. The sender and a fast actor therefore rarely have to wake each
+// other, while for a slow actor only the next message is buffered.
 const (
 	leadTime        = time.Millisecond
 	waitingBytesMax = 256 << 10
@@ -29,7 +29,7 @@ type Message struct {
 type Stream struct {
 	instance *Instance
 	ctx      context.Context
-	// taken has a token when the actor has taken the waiting messages, or has found none.
+	// taken signals the sender when the actor has taken the waiting messages, or has found none.
 	taken chan struct{}
 	// handled is the position of the last message of the previous batch.
 	handled atomic.Uint64
@@ -39,17 +39,18 @@ type Stream struct {
 
 	waiting             []Message
 	waitingBytes, limit int
-	// idle is the wake-up for the next message, while the actor has none to handle.
+	// idle is set while the actor has no message of this stream to handle. The next Send completes it,
+	// which wakes the actor.
 	idle *wakeUp
 
-	// The actor's turns own the rest.
+	// Only the actor's turns use the remaining fields.
 
 	// batch contains the messages that the actor has taken at takenAt. The actor has handled
 	// batch[:next].
 	batch            []Message
 	next, batchBytes int
 	takenAt          time.Time
-	// continueRun asks for the next turn of a run.
+	// continueRun schedules the turn that delivers the next message.
 	continueRun func()
 }
 
@@ -106,7 +107,8 @@ func (s *Stream) resume(w *wakeUp) {
 	}
 }
 
-// beginRun runs in a turn of the actor, as do all methods below.
+// beginRun starts delivering messages after the stream was idle or held back. It runs in a turn of
+// the actor, as do all methods below.
 func (s *Stream) beginRun() {
 	async.GrowStack()
 	s.instance.run.begin()
@@ -131,13 +133,14 @@ func (s *Stream) deliver() {
 	s.batch[s.next].Value = nil
 	s.next++
 	defer s.proceed()
-	i.hasPanicked = true // for a mailbox without a guard
+	i.hasPanicked = true // stays true after a panic, even without a guard
 	i.receive(message)
 	i.hasPanicked = false
 }
 
-// proceed requests the next turn. It uses a separate turn, which can notice a Stop that was called
-// in the current turn.
+// proceed schedules the delivery of the next message, or pauses the streams for the mailbox. The
+// next message gets a separate turn, so that it is not delivered if the actor has called Stop in
+// this one.
 func (s *Stream) proceed() {
 	i := s.instance
 	if i.run.count() {

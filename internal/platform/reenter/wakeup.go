@@ -6,12 +6,13 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// wakeUpTurnsMax limits the turns that share a wake-up, and thus the number of turns that it can
-// wake too early.
+// wakeUpTurnsMax limits the callbacks that share a wakeUp. The first outcome wakes all of them, so
+// it also limits how many are woken in vain.
 const wakeUpTurnsMax = 32
 
-// A wakeUp schedules turns of an actor. It is either a system message for the actor's guard, or is
-// backed by a future.
+// A wakeUp holds tasks until its method complete schedules them as turns of an actor. Normally the
+// wakeUp itself is sent to the actor as a system message, which the guard handles. Where that is
+// not possible, it completes a future for which ReenterAfter waits.
 type wakeUp struct {
 	instance *Instance
 	// process and pid identify the actor, or the future.
@@ -20,10 +21,10 @@ type wakeUp struct {
 	// reenter calls ReenterAfter with the future, or is nil if there is no future. It is a closure,
 	// because the future's type depends on Proto.Actor's version.
 	reenter func(func(any, error))
-	// isClaimed is set by the goroutine that completes the wake-up for a callback.
+	// isClaimed ensures that only one of the callbacks that share the wakeUp completes it.
 	isClaimed atomic.Bool
 
-	// The actor's turns own the rest.
+	// Only the actor's turns use the remaining fields.
 
 	// turns counts the calls of add.
 	turns int

@@ -58,7 +58,7 @@ func Rename(old, new string) error {
 
 // MkdirAll is a durable [os.MkdirAll].
 func MkdirAll(dir string, mode fs.FileMode) error {
-	var parents []string // of the directories that the call creates
+	var parents []string // the parents of the directories that will be created
 	for name := filepath.Clean(dir); name != filepath.Dir(name); name = filepath.Dir(name) {
 		if _, err := os.Lstat(name); err == nil {
 			break

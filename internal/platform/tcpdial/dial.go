@@ -15,7 +15,8 @@ import (
 	"example.com/raftactor/internal/platform/oserror"
 )
 
-// nextAddressDelay is the head start of each address of a host before the next one (RFC 8305).
+// nextAddressDelay is how long a dial waits for one IP address of a host before it also tries the
+// next one (RFC 8305).
 const nextAddressDelay = 250 * time.Millisecond
 
 // A Resolver returns at least one IP address of a host, as [net.Resolver] does.
