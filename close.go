@@ -49,9 +49,9 @@ func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) erro
 // fail, and those in flight may still be applied. Close only logs their number: call Shutdown
 // instead to get an error.
 //
-// So give ctx twice the time that your commands need. While Close waits, a command of Ask that has
-// no callback, or whose actor has stopped, is exempt from Options.Limits.RequestTimeout. The
-// exemption applies only if ctx has a deadline and the group makes progress.
+// So give ctx twice the time that your commands need. If ctx has a deadline, some commands of Ask
+// do not time out after Options.Limits.RequestTimeout while Close waits and the group makes
+// progress. These are the commands without a callback, and the commands whose actor has stopped.
 //
 // Next, a member rejects new commands from other senders, too, and answers the plain [raft.Propose]
 // messages that it has accepted. This takes at most one election timeout, and no time if the member
@@ -78,7 +78,7 @@ func (h *handle) Close(ctx context.Context) error {
 func (h *handle) Shutdown(ctx context.Context) error {
 	left := h.self.FinishCommands(ctx, engineclient.LiftTimeouts)
 	failures := h.group.Client().Failures()
-	earlier := failures.Err() // Close fails the unfinished commands, which must not count twice
+	earlier := failures.Err() // before Close adds the unfinished commands to it
 	closeErr := h.self.Close(ctx)
 	lost := failures.Err()
 	if left > 0 {

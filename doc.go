@@ -47,7 +47,7 @@ package raftactor
 //   - Bootstrapping a group from existing data: import.go, /internal/member/import.go,
 //     /internal/host/import.go.
 //   - An actor that runs only on the leader: leading.go, /internal/member/whileleading.go.
-//   - The fence of such an actor: /internal/member/fence.go.
+//   - Fencing the commands of that actor: /internal/member/fence.go.
 //   - Meta: meta.go.
 //   - Alarms: /internal/value/alarms.go, /internal/value/alarmtrial.go.
 //   - Skipping a command: skip.go, /internal/engine/apply/skip.go,

@@ -38,8 +38,8 @@ var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)
 // Tools such as "docker --env-file" make a trailing comment part of the value. OptionsFromEnv
 // ignores a comment after the patterns for TLS. In RAFTACTOR_DIR, a comment or a carriage return is
 // an error, because the member would start with an empty directory. So quote a path that contains a
-// #. Without quotes, such a path is accepted if its directory already contains data. A path such as
-// "shard #2" is also accepted if no directory "shard" exists.
+// #. An unquoted path with a # is accepted if its directory already contains data, or if it looks
+// like "shard #2" and no directory "shard" exists.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error
@@ -52,8 +52,9 @@ func OptionsFromEnv() (o Options, err error) {
 		switch strings.TrimPrefix(name, prefix) {
 		case "DIR":
 			o.Dir = value
-			// Windows would find "data" for "data ", but no file in it.
-			if exists(raw) && !osfile.IsReserved(filepath.Base(raw)) { // an existing path wins
+			// Use the untrimmed value if that path exists. But skip a reserved name: Windows reports that
+			// "data " exists if "data" does, and then finds no file in it.
+			if exists(raw) && !osfile.IsReserved(filepath.Base(raw)) {
 				o.Dir = raw
 			}
 			err = checkDir(o.Dir, raw)

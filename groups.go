@@ -32,8 +32,8 @@ func Groups(system *actor.ActorSystem) []string { return registry.Of(system).Nam
 // GroupsAt returns the [Groups] of the process at an address. It connects with the given options,
 // as [Connect] does. The list is incomplete while that process starts or stops.
 //
-// The other process may have missed a deletion. GroupsAt therefore omits each group that has a
-// tombstone in Options.Dir, or in a store that this actor system has used.
+// The other process may have missed a deletion. GroupsAt therefore omits each group whose deletion
+// is recorded in Options.Dir, or in a store that this actor system has used.
 func GroupsAt(
 	ctx context.Context, system *actor.ActorSystem, address string, o Options,
 ) ([]string, error) {

@@ -16,7 +16,7 @@ import (
 // A handle implements the methods that [Value] and [Member] share, which do not depend on the state
 // machine.
 type handle struct {
-	// group sends requests to the group. It belongs to the member, or was created by [Connect].
+	// group sends requests to the group. It is the member's, or else [Connect] has created it.
 	group *group.Group
 	// self is the member or the client.
 	self participant

@@ -16,7 +16,7 @@ import (
 // An Import is existing data from which a new group is bootstrapped. Create it with [NewImport],
 // and set it as Options.Import.
 type Import struct {
-	// load takes a value of the type target.
+	// load is the function of NewImport. Its argument must be assignable to the type target.
 	load   func(into any) (raft.Index, error)
 	target reflect.Type
 }
@@ -27,8 +27,9 @@ type Import struct {
 // machine, and load fills a new one. A durable state machine may still contain data from an
 // interrupted import, which load must replace.
 //
-// load returns the highest revision in the data, at most 2^52, or 0. The group's commands get
-// higher indices, so revisions from another log keep growing.
+// load returns the highest revision number in the data, at most 2^52, or 0 if the data has no
+// revisions. The group's log indices start above that number, so a program that uses them as
+// revisions never sees a revision decrease.
 //
 // Set the import on all founders. Only the first founder, the one with the lowest ID, calls load.
 // It does so within Open, and only if no founder has the group yet. It stores the state as the
@@ -51,8 +52,9 @@ type Import struct {
 //   - The first founder's Open waits up to a minute for all founders to run with the option. It
 //     then fails with the names of the missing ones. The other founders do not wait in Open.
 //   - If a founder lacks the option, set it, and restart that founder with the same directory.
-//   - If the first founder has a higher Options.Version, the data gets that version. The import
-//     waits until a quorum of the founders has the version, and the remaining older founders fail.
+//   - If the first founder has a higher Options.Version than the others, the data gets that
+//     version. The import waits until a quorum of the founders runs that version, and the remaining
+//     older founders fail.
 //   - A founder whose directory was repaired prevents the import. Its problem FOUNDING names the
 //     remedy.
 //   - If the group was bootstrapped without the import, Open returns an error. If that group
@@ -61,10 +63,10 @@ type Import struct {
 //
 // # Importing twice
 //
-// A first founder that has lost its disk looks for the group at the other founders and at
-// Options.Join. It imports again if all other founders answer that they have no data, which brings
-// back the old data. So remove the option if there is only one founder, or before you remove the
-// other founders. Open rejects the option for a single founder with Join.
+// An import can run a second time, and bring back the old data. A first founder that has lost its
+// disk looks for the group at the other founders and at Options.Join, and imports again if all
+// other founders answer that they have no data. So remove the option if there is only one founder,
+// or before you remove the other founders. Open rejects the option for a single founder with Join.
 //
 // If members have moved, add their addresses to Join. If the first founder loses its disk before
 // any other founder has received the data, restart the others, too.
@@ -107,14 +109,14 @@ type source struct {
 	newMachine func() raft.Machine
 	// load is nil without an import.
 	load func() (raft.View, raft.Index, error)
-	// check tests that the snapshot from load can be restored. It is nil if the view does that
-	// itself.
+	// check tests that the snapshot from load can be restored. It is nil without an import, and for a
+	// Value, whose snapshots verify themselves.
 	check func(snapshot io.Reader) error
-	// checker checks commands in the same way as the state machines, and is available before they
-	// exist. It is nil for a user's own state machine.
+	// checker validates commands as the state machine would, even before the member has created its
+	// state machine. It is nil for a user's own state machine.
 	checker raft.CommandChecker
-	// stamp is the white space that the default encoding may append to a command, to mark a new
-	// group. See codec.Stamp.
+	// stamp is the white space that the default encoding may append to a command. On a group's first
+	// command, it decides how the group decodes time zones: see codec.Stamp.
 	stamp string
 }
 
@@ -142,8 +144,8 @@ func machineSource(newMachine func() raft.Machine, i *Import) source {
 	return source{newMachine: m.next, load: m.fill, check: m.check}
 }
 
-// An importedMachine loads an import into a user's own state machine. If fill and check are called
-// at all, they are called before next.
+// An importedMachine loads an import into a user's own state machine. If the import runs, the
+// member calls the methods fill and check before it asks next for its state machine.
 type importedMachine struct {
 	*Import
 	newMachine func() raft.Machine

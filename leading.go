@@ -21,7 +21,7 @@ type Leadership[C, R any] struct {
 }
 
 // WhileLeading keeps an actor alive whenever this member leads. Call it in every process, so that
-// the group always has one such actor. The actor is spawned when the member has applied all
+// the actor always runs at the group's leader. The actor is spawned when the member has applied all
 // commands of earlier leaders, and is stopped when the leadership ends.
 //
 // A paused or partitioned leader notices late that it was replaced, so its actor may overlap with
@@ -31,8 +31,8 @@ type Leadership[C, R any] struct {
 // a pause of up to a second. If this member leads again later, the new actor waits up to a second
 // for its predecessor to end.
 //
-// stop and Close end the Leadership at once, and do not wait for the actor. A value of [Connect]
-// never leads, so WhileLeading returns an error.
+// The returned function stop ends the Leadership at once, and so does Close. Neither waits for the
+// actor. A value of [Connect] never leads, so WhileLeading returns an error.
 func (v *Value[S, C, R]) WhileLeading(
 	props func(*Leadership[C, R]) *actor.Props,
 ) (stop func(), err error) {

@@ -29,7 +29,7 @@ import (
 //
 // Refer to entries by their keys. If the state also holds their pointers in a second place, such as
 // an index, snapshots preserve the sharing, but commands wait for each snapshot. [Open] logs a
-// warning for such a type.
+// warning if the state's type allows that.
 //
 // A Map may be anywhere in the state. Watchers track single keys only if the Map is a field of the
 // state, or of a nested struct with no pointer in between.

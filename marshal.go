@@ -9,8 +9,9 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// stateSettings are strict: any loss of data in the encoding is an error. Values only warn by
-// default, for compatibility, but no released program relies on a warning from MarshalState.
+// stateSettings are the codec's settings for MarshalState and UnmarshalState. They are strict: it
+// is an error if a type's own methods change the data. A Value only logs a warning by default, so
+// that existing programs keep working, but no program relies on that in MarshalState.
 var stateSettings = codec.Settings{Zones: codec.ZonesFixed, IsStrict: true}
 
 // checkedStates caches the result of codec.Check, an error or nil, for each reflect.Type.

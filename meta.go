@@ -44,7 +44,8 @@ func (m *Meta) meta() *Meta { return m }
 
 // A wrapper is a pointer to a WithMeta, or to a struct that embeds one.
 type wrapper interface {
-	// unwrap returns a pointer to the Command if outer is the WithMeta itself, and otherwise outer.
+	// unwrap takes the pointer to the whole command. It returns a pointer to the field Command if
+	// outer is the WithMeta itself. If outer only embeds a WithMeta, it returns outer.
 	unwrap(outer any) any
 }
 
@@ -69,7 +70,7 @@ func encodedPart(command any) any {
 func withoutMeta(command any) any {
 	if meta := metaIn(command); meta != nil && *meta != (Meta{}) {
 		if v := reflect.ValueOf(command).Elem(); v.Kind() == reflect.Pointer {
-			own := reflect.New(v.Type().Elem()) // the caller keeps the original
+			own := reflect.New(v.Type().Elem()) // copy, to leave the caller's struct unchanged
 			own.Elem().Set(v.Elem())
 			v.Set(own)
 		}

@@ -86,7 +86,7 @@ func (o Options) spawn(
 	if founder := o.founder(members); founder != nil {
 		o.ID = uint64(founder.ID)
 	}
-	skip, _ := parseSkip(o.Skip, name) // the options are valid
+	skip, _ := parseSkip(o.Skip, name) // cannot fail: the options were validated
 	versions := &versionCheck{own: o.Version}
 	if machines.checker != nil { // commands may arrive before the state machine exists
 		versions.use(machines.checker)

@@ -28,12 +28,12 @@ import (
 //   - A different Insecure or Listen is ignored with a warning.
 //   - Connect may omit TLS and Insecure.
 //   - TLSMembers and its related options must be the same, or omitted.
-//   - Limits.CommandBytesMax must not exceed 3 MiB, unless the first group or the Remote has a
-//     larger limit. It must then not exceed that limit.
+//   - Limits.CommandBytesMax must not exceed 3 MiB, or the limit of the first group or the Remote
+//     if that is larger.
 //
-// A client in a member's process uses the member's certificate, and has the member's rights. Open
-// the members before any client with a different certificate, because they cannot open after it.
-// Groups that need different settings must use different actor systems.
+// A client in a member's process uses the member's certificate, and has the member's rights. If a
+// client has a different certificate, open the members first: they cannot be opened after that
+// client. Groups that need different settings must use different actor systems.
 type Options struct {
 	// Dir is the member's data directory. If it is empty, the data is only in memory, and a restart
 	// loses it. The groups of one actor system can share a directory, and then share one store and
@@ -128,10 +128,10 @@ type Options struct {
 	// subscribers can no longer get the commands of earlier versions, even if the log still
 	// contains them.
 	Version uint32
-	// OrderPerActor changes what happens to a command that waits for a newer Version. By default,
-	// all commands of Ask and Submit share one order. If the waiting command blocks a command that
-	// could run now, or if the commands behind it fill the session, it fails after a second with
-	// [raft.ErrChangeInProgress].
+	// OrderPerActor changes what happens to a command that must wait until all members have a newer
+	// Version. By default, all commands of Ask and Submit share one order, so the waiting command
+	// delays the later ones. It therefore fails after a second with [raft.ErrChangeInProgress], if it
+	// blocks a command that could run now, or if the commands after it fill the session.
 	//
 	// With OrderPerActor, the command waits until its timeout, and blocks only the later commands
 	// of its own actor. All calls of Submit count as one actor. The option also applies to a
@@ -142,10 +142,10 @@ type Options struct {
 	// keep it until the problem SKIPPING has ended on each. Other groups and clients ignore it. A
 	// bare index, such as "4711", is skipped in each group whose command at that index fails.
 	//
-	// With a bare index, a member has to try the command, which does not help if the command hangs
-	// or ends the process. With your own state machine, do not combine a bare index with a
-	// corrected program: members that have recorded the failure in a file failed-*.json can then
-	// diverge from the others.
+	// With a bare index, a member has to try the command, which does not help if the command hangs or
+	// ends the process. With your own state machine, do not combine a bare index with a corrected
+	// program. Members that have recorded the failure in a file failed-*.json may then skip the
+	// command while the others apply it, so that their states diverge.
 	Skip string
 	// Codec encodes the state, the commands and their results. It must be the same on all members.
 	// The default is protobuf for protobuf messages, and JSON for everything else.
@@ -161,9 +161,10 @@ type Options struct {
 	//   - A member does not restore a snapshot if UnmarshalJSON drops a part of it.
 	//   - Open rejects a method Alarm whose signature does not match [Alarmer].
 	Strict bool
-	// TimeZones matters only outside UTC, and only for the groups that the comment of [TimeZones]
-	// describes. For those groups, the default is LocalZones. The setting must be the same on all
-	// members and clients, for as long as the group exists.
+	// TimeZones chooses the zone of the times in decoded commands. It matters only outside UTC, and
+	// only for some groups, which the type [TimeZones] lists. For those groups, the default is
+	// LocalZones. The setting must be the same on all members and clients, for as long as the group
+	// exists.
 	TimeZones TimeZones
 	// Store is an open store to use instead of Dir. Close does not close it.
 	Store raft.Store
@@ -185,9 +186,10 @@ type Options struct {
 	// its size plus 64 bytes, or plus 320 bytes if it has a callback. If you set InFlightMax, Ask
 	// does not queue, and fails at once with [raft.ErrOverloaded].
 	InFlightMax, InFlightBytesMax int
-	// NoPacing sends the commands of Ask and Submit even if they may not finish in time. A burst
-	// can then use its whole timeout, but the commands that are in flight at their deadline fail
-	// with [raft.ErrUnknown]. [Value.Ask] describes pacing.
+	// NoPacing sends the commands of Ask and Submit even if they may not finish in time. By default,
+	// these commands fail early and without effect: see "Bursts and pacing" at [Value.Ask]. With
+	// NoPacing, a burst can use its whole timeout, but the commands that are in flight at their
+	// deadline fail with [raft.ErrUnknown].
 	NoPacing bool
 	// HistoryBytes is the size of the latest commands and results that the member of a value keeps
 	// in memory for [Value.SubscribeFrom]. Each command counts with its encoded size, the size of

@@ -51,10 +51,11 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // After a panic, the actor gets no callbacks until its supervisor resumes it. They then continue in
 // order, within 64 ms.
 //
-// The library sees panics through Proto.Actor's own mailboxes, even if your mailbox wraps one in a
-// field of the type [actor.Mailbox]. With any other mailbox, it sees only the panics in its own
-// callbacks and messages, after which the actor gets an [*actor.Touch]. After other panics,
-// callbacks continue until the supervisor decides.
+// The library has to notice an actor's panic to hold its callbacks back. It does with Proto.Actor's
+// own mailboxes, even if your mailbox wraps one in a field of the type [actor.Mailbox]. With any
+// other mailbox, it notices only the panics in its own callbacks and messages, after which the
+// actor gets an [*actor.Touch]. After other panics, callbacks continue until the supervisor
+// decides.
 //
 // # Bursts and pacing
 //

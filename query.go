@@ -126,7 +126,7 @@ func (q *Query[S, A, T]) Watch(
 ) iter.Seq2[T, error] {
 	core := v.queried(nil)
 	return func(yield func(T, error) bool) {
-		argument := argument // loops may run concurrently, and a method may change it
+		argument := argument // copy: loops may run concurrently, and a marshaler may change it
 		err := q.core.Watch(ctx, core, &argument, func(reply raft.Result) bool {
 			answer, err := decodeResult[T](core.Encoding(), q.core.Answers(), reply, nil)
 			_, isAnswer := err.(*CommandError)

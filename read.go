@@ -30,7 +30,7 @@ func (v *Value[S, C, R]) Read(ctx context.Context, see func(*S)) error {
 // [Value.Subscribe], the subscription begins with the first command after this state.
 func (v *Value[S, C, R]) AskRead(ctx actor.Context, see func(*S, error)) {
 	v.core.AskRead(ctx, func(state any, err error) {
-		s, _ := state.(*S) // nil with an error
+		s, _ := state.(*S) // state is nil if err is not
 		see(s, err)
 	})
 }
@@ -72,7 +72,7 @@ func (v *Value[S, C, R]) AskReadLocal(
 	ctx actor.Context, minIndex uint64, see func(state *S, index uint64, err error),
 ) {
 	v.core.AskReadLocal(ctx, raft.Index(minIndex), func(state any, index raft.Index, err error) {
-		s, _ := state.(*S) // nil with an error
+		s, _ := state.(*S) // state is nil if err is not
 		see(s, uint64(index), err)
 	})
 }

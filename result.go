@@ -18,7 +18,7 @@ import (
 type CommandError struct {
 	// Reason is the text of the original error.
 	Reason string
-	// detail identifies the errors that the original has wrapped.
+	// detail contains hashes of the texts of the errors that the original has wrapped, for Is.
 	detail string
 }
 
@@ -48,7 +48,8 @@ func isRaftError(err error) bool {
 		raft.ErrNotReady, raft.ErrInUse:
 		return true
 	}
-	return reflect.TypeOf(err) == reflect.TypeOf(raft.ErrStopped) // the type of each Code's error
+	// The remaining sentinels, one for each raft.Code, all have the same type as ErrStopped.
+	return reflect.TypeOf(err) == reflect.TypeOf(raft.ErrStopped)
 }
 
 // decodeResult decodes the result in a reply, or returns failure if that is not nil. cells must be
@@ -76,7 +77,8 @@ func decodeIntoCell(
 	return cell, e.DecodeResult(reply, cell)
 }
 
-// take returns the value in a cell, and releases the cell.
+// take returns the value in a cell, the pooled storage for a decoded command or result, and returns
+// the cell to its pool.
 func take[T any](cell *value.Cell) T {
 	v := *cell.Pointer.(*T)
 	cell.Release()

@@ -50,18 +50,20 @@ func parseSkip(list, group string) (s skips, err error) {
 	return s, err
 }
 
-// onTrial wraps newMachine, so that the member tries each command at a bare index, and skips it
-// only if it fails. Neither the options nor the directory show which group a bare index is meant
-// for, because other groups may be opened later or in another process. Only the failure of the
-// command identifies the group, and the command fails on all members alike.
+// onTrial wraps newMachine, so that the member tries each command whose index Options.Skip lists
+// without a group name, and skips it only if it fails. Neither the options nor the directory show
+// which group the index is meant for, because other groups may be opened later or in a different
+// process. Only the failure of the command identifies the group, and the command fails on all
+// members alike.
 func (s skips) onTrial(
 	newMachine func() raft.Machine, failures hooks.FailureNotes,
 ) func() raft.Machine {
 	return func() raft.Machine {
 		m := hooks.MachineOf(newMachine())
 		m.Trial = hooks.Trial{Indices: s.bare, Setting: s.setting}
-		// A Value can undo every trial, so it needs no record of earlier failures. Its members
-		// reach the same decision even if only some of them have tried the command before.
+		// A Value can undo a failed attempt to apply a command, so it needs no record of earlier
+		// failures. Its members reach the same decision even if only some of them have tried the command
+		// before.
 		if isValue := m.History != nil; !isValue {
 			m.Trial.Failures = failures
 		}

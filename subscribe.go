@@ -78,12 +78,12 @@ type SubscriptionEnded struct {
 // context decorator or is a generated grain. After a panic they wait for the supervisor, like the
 // callbacks of [Value.Ask].
 //
-// A subscription with a backlog lets the mailbox have a turn after 256 messages or a quarter of a
-// millisecond. The actor may therefore get further messages after Proto.Actor's Poison was sent to
-// it.
+// While a subscription has a backlog, its messages take precedence over the mailbox, which gets a
+// turn only after 256 messages or a quarter of a millisecond. The actor may therefore get further
+// messages after Proto.Actor's Poison was sent to it.
 //
-// Do not Stash a message if you resume from a cursor. Both replay it after a restart, so the actor
-// would handle the command twice.
+// Do not Stash a message if you resume from a cursor. After a restart, both the stash and the
+// subscription would deliver it, so the actor would handle the command twice.
 func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
 	return v.core.Subscribe(ctx, v.subscriptionMessages())
 }

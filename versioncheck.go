@@ -23,7 +23,7 @@ func (o Options) minVersion(v *versionCheck) func(command []byte) uint32 {
 	return v.of
 }
 
-// use makes all later calls of the method of consult checker.
+// use sets the checker that v.of consults from now on.
 func (v *versionCheck) use(checker raft.CommandChecker) { v.checker.Store(&checker) }
 
 // watch wraps newMachine, so that v uses each new state machine that is a [raft.CommandChecker].

@@ -6,13 +6,15 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// TimeZones chooses the zone in which a time in a command arrives, if the time's offset equals the
-// offset of the process. A new group normally uses fixed zones, and needs no setting. The setting
-// matters only outside UTC, and only if the group's first command did not mark the group as new.
-// The members then log a warning. A first command lacks the mark in these cases:
+// TimeZones chooses the zone into which a time in a command is decoded, if the time's offset equals
+// the offset of the process. A new group normally uses fixed zones, and needs no setting.
+//
+// The default encoding marks a group as new with white space after its first command. The setting
+// matters only if that mark was missing, and only outside UTC. The members then log a warning. A
+// first command lacks the mark in these cases:
 //
 //   - It is or embeds a protobuf message.
-//   - Its type cannot contain a time field, such as int.
+//   - Its type is a simple one that cannot contain a time, such as int.
 //   - It was written as JSON without a [Value] or [Messages].
 //   - An old release has encoded it: see "Outside UTC" in
 //     docs/releases/upgrading-from-0.6-or-earlier.md.
