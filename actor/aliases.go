@@ -4,7 +4,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Types of package node.
+// These are aliases of types in package node.
 type (
 	// ID identifies a member in its group, from 1 up.
 	ID = node.ID

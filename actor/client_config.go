@@ -13,8 +13,8 @@ type ClientConfig struct {
 	// leader even if the first one has stopped.
 	Members []*actor.PID
 	// NoSession proposes commands without a session. The client then does not retry a command whose
-	// outcome is unknown, because it could be applied twice. Such a command may also be applied
-	// after later ones.
+	// outcome is unknown, because it could be applied twice. A command with an unknown outcome may
+	// also be applied after later commands.
 	NoSession bool
 	// Term fences the commands: each is applied before any command of a later leader, or never.
 	// Members must then be one member in the client's actor system. While that member does not lead
@@ -32,10 +32,10 @@ type ClientConfig struct {
 	// other requests. Further ones wait, and a larger request is sent alone. The queued commands of
 	// [Client.Ask] may take as much memory again. The default is 64 MiB.
 	InFlightBytesMax int
-	// NoPacing turns off the pacing of [Client.Ask] and [Client.ProposeAsync]. By default, the
-	// client holds back a command with a callback that would miss its deadline. That command fails
-	// with [ErrOverloaded], and has no effect. Commands without a deadline are paced only during a
-	// Shutdown with a deadline, and calls of [Client.Propose] never are.
+	// NoPacing turns off the pacing of [Client.Ask] and [Client.ProposeAsync]. With pacing, the client
+	// does not send a command with a callback if it would miss its deadline. That command fails with
+	// [ErrOverloaded], and has no effect. Commands without a deadline are paced only during a Shutdown
+	// with a deadline. Calls of [Client.Propose] are never paced.
 	//
 	// Without pacing, a burst can use its whole timeout, but the commands that are in flight at
 	// their deadline fail with [ErrUnknown].

@@ -48,9 +48,9 @@ func (c *Client) ProposeAsync(ctx context.Context, command []byte, done func(Res
 }
 
 // TryProposeAsync is [Client.ProposeAsync] for callers that must not block. At the limit of
-// commands in flight, it returns an error that matches [ErrOverloaded]. While a callback runs, the
-// proposal that it reports no longer counts towards the limit, but a blocked caller may already
-// have taken the free slot.
+// commands in flight, it returns an error that matches [ErrOverloaded]. A proposal stops counting
+// towards the limit before its callback runs. A call from that callback can still fail, because a
+// blocked caller may have taken the free slot.
 func (c *Client) TryProposeAsync(
 	ctx context.Context, command []byte, done func(Result, error),
 ) error {

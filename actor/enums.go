@@ -168,7 +168,8 @@ const (
 	Problem_DISK_MISSING         = raftpb.Problem_DISK_MISSING
 )
 
-// MemberInfo_State is the state in a [MemberInfo].
+// MemberInfo_State is the leader's replication state for the member in a [MemberInfo]: probing its
+// log, replicating entries, or sending a snapshot.
 type MemberInfo_State = raftpb.MemberInfo_State
 
 // [raftpb.MemberInfo_State] describes these values.
@@ -179,7 +180,7 @@ const (
 	MemberInfo_SNAPSHOT          = raftpb.MemberInfo_SNAPSHOT
 )
 
-// MemberInfo_Contact is the contact in a [MemberInfo].
+// MemberInfo_Contact reports in a [MemberInfo] whether the member is reachable.
 type MemberInfo_Contact = raftpb.MemberInfo_Contact
 
 // [raftpb.MemberInfo_Contact] describes these values.

@@ -121,8 +121,9 @@ type GroupConflict = event.GroupConflict
 //
 //   - Group and Member identify the publishing member.
 //   - Peer is the other member.
-//   - First and Last bound the indices of the commands with different results. For a different
-//     state or a skipped command, both are its index.
+//   - First and Last bound the indices of the commands with different results. If the states
+//     differ, or only one member has skipped a command, both are the index of that state or
+//     command.
 type Diverged = event.Diverged
 
 // Removed is published when the group has committed the removal of a member. Stop the member, or

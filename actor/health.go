@@ -12,7 +12,7 @@ import (
 	"example.com/raftactor/internal/engine/raftstatus"
 )
 
-// Errors that an [*UnhealthyError] matches.
+// An [*UnhealthyError] may match these errors.
 var (
 	// ErrNotLive: the member has stopped, or its actor has not run for an election timeout. If a
 	// process has no live member, restart it.

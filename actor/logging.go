@@ -16,7 +16,8 @@ import (
 //	}))
 //
 // A level between two of hclog's levels becomes the lower one, and a level below Debug becomes
-// Trace. An attribute "a" in a group "g" gets the key "g.a". hclog writes its own time; a record
-// that is more than a second older has its time under the key "logged-at". If the hclog.Logger has
-// IncludeLocation, set AdditionalLocationOffset to 3.
+// Trace. An attribute "a" in a group "g" gets the key "g.a". hclog stamps each line with the
+// current time, so a record that is written more than a second late also gets its original time,
+// under the key "logged-at". If the hclog.Logger has IncludeLocation, set AdditionalLocationOffset
+// to 3.
 func NewSlogHandler(logger hclog.Logger) slog.Handler { return logging.NewHandler(logger) }

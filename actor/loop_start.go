@@ -111,7 +111,8 @@ func (r *raftActor) wire(spawnedAt time.Time) {
 // first steps. After an error, the member fails.
 func (r *raftActor) start(ctx actor.Context) {
 	defer close(r.started)
-	// Copy the PID. close passes the original to the keeper, which may change its address.
+	// Copy the PID. At the end, the method close passes the original to the [keeper.Keeper], which may
+	// change its address.
 	r.Self = actor.NewPID(ctx.Self().Address, ctx.Self().Id)
 	r.beginRunning()
 	r.StartReporting()
@@ -154,7 +155,8 @@ func (r *raftActor) start(ctx actor.Context) {
 	})
 	// The first step restores the snapshot, and syncs the bootstrap entry of a new group.
 	r.step(&node.Tick{Time: r.time.Now()})
-	// Reporting the fitness gives the node its election priority, which the first campaign needs.
+	// UpdateFitness checks whether the member is healthy enough to lead, and gives the node its
+	// election priority, which the first campaign needs.
 	r.health.UpdateFitness(r.feed.Applied())
 	if r.mayLeadAtOnce() && !r.membership.DelaysFounding() {
 		r.step(&node.Campaign{Yield: true})

@@ -119,8 +119,8 @@ type GroupConflict struct {
 type Diverged struct {
 	Group        string
 	Member, Peer node.ID
-	// First and Last are the first and the last index of the commands with different results. For a
-	// different state or a skipped command, both are its index.
+	// First and Last bound the indices of the commands with different results. If the states differ,
+	// or only one member has skipped a command, both are the index of that state or command.
 	First, Last node.Index
 }
 
