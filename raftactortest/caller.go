@@ -12,7 +12,8 @@ import (
 // A place is a line of the user's test, as FILE:LINE.
 type place string
 
-// callersPlace returns the line from which its caller was called.
+// callersPlace returns the line of the user's test that has called Run or Explore. These two must
+// call it directly.
 func callersPlace() place {
 	_, file, line, _ := runtime.Caller(2)
 	if f := flag.Lookup("test.fullpath"); f == nil || f.Value.String() != "true" {

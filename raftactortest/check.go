@@ -36,7 +36,8 @@ var strict = codec.Settings{IsStrict: true}
 //   - A command changes a snapshot that is being written, or has a different effect during that
 //     time.
 //   - A result contains a nil protobuf message that its caller would receive as an empty one. With
-//     Strict, this includes a result that is nil as a whole, which releases up to 0.4 get wrong.
+//     Strict, this includes a result that is itself nil, because releases up to 0.4 deliver it as
+//     an empty message.
 //   - The command of a [raftactor.Alarmer] does not end its alarm.
 //
 // All copies apply a command at the same moment and in one process. Check therefore misses an apply
@@ -75,8 +76,9 @@ type run[S, C, R any] struct {
 	options raftactor.Options
 	apply   func(*S, C) (R, error)
 
-	// kept has applied all commands. busy has too, but applies each command while a snapshot is
-	// being written. restored is restored from a snapshot of kept after each command.
+	// kept, busy and restored are the states of three simulated members. kept only applies the
+	// commands. busy applies each command while a snapshot is being written. restored is replaced by a
+	// restored snapshot of kept after each command.
 	kept, busy, restored *S
 
 	index uint64
@@ -174,7 +176,9 @@ func (r *run[S, C, R]) messages() raftactor.Messages[C, R] {
 // applyDuringSnapshot applies a command to busy, between the start and the end of a snapshot. The
 // other states must not have applied the command yet.
 func (r *run[S, C, R]) applyDuringSnapshot(proposed *raft.Propose) (result string, err error) {
-	if r.options.Codec != nil || r.index == 1 { // no command can change this snapshot
+	// No command can change this snapshot: a custom Codec encodes it at once, and the first one is
+	// empty.
+	if r.options.Codec != nil || r.index == 1 {
 		return r.applyTo(r.busy, proposed)
 	}
 	image, err := strict.Capture(r.busy, codec.OriginNew, nil)
@@ -237,7 +241,7 @@ func (r *run[S, C, R]) describe(result R, refusal error) (string, error) {
 func (r *run[S, C, R]) checkNil(result *R, own raftactor.Codec, encoded []byte) error {
 	decoded := new(R)
 	if own.Unmarshal(encoded, decoded) != nil {
-		return nil // the caller gets this error, and no wrong message
+		return nil // the caller would get this error, not an empty message
 	}
 	path, isFilled := codec.FilledMessage(result, decoded)
 	isMarked := r.options.Codec == nil && codec.IsZero(result)
@@ -262,7 +266,7 @@ func (r *run[S, C, R]) difference(other *S) string {
 	a, errA := r.roundTrip(r.kept)
 	b, errB := r.roundTrip(other)
 	if errA != nil || errB != nil {
-		return "" // the snapshot after the command reports it
+		return "" // step reports this error when it takes its snapshot
 	}
 	return codec.Diff(a, b)
 }

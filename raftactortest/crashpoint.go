@@ -9,8 +9,8 @@ import (
 const momentWait = time.Second
 
 // A moment is a point in a program at which a crash does the most harm, such as between a side
-// effect and the command that records it. These steps are less than a millisecond apart, so a kill
-// at a random time would not hit between them.
+// effect and the command that records it. Those two steps are less than a millisecond apart, so a
+// kill at a random time would not fall between them.
 type moment int
 
 const (

@@ -56,11 +56,12 @@
 //
 // Faults alone rarely make a request fail, because the library retries it until the fault is over.
 // So each process has an interceptor between the program and the library (interceptor.go). It
-// injects each outcome that the API allows into requests and turns. These outcomes are called fates
-// (fates.go). An injected failure is returned at once, because waiting for the timeouts would take
-// most of a run's time.
+// injects each outcome that the API allows, such as a lost reply, into requests and into the turns
+// of grains. An injected outcome is called a fate (fates.go). An injected failure is returned at
+// once, because waiting for the timeouts would take most of a run's time.
 //
-// A rolling upgrade that changes the effect of old commands leaves no trace if all members apply
-// their whole logs again, because they then agree on the changed state. In production, some member
-// restores a snapshot instead. So the last process of an upgrade saves one first.
+// An upgrade must not change the effect of old commands. A test would miss that mistake if all
+// members applied their whole logs again, because they would agree on the changed state. In
+// production, some member restores a snapshot instead, and diverges. The last process of an upgrade
+// therefore saves a snapshot first.
 package raftactortest

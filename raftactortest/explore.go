@@ -214,14 +214,15 @@ func (s Scenario[A]) run(t placedT, w *simtest.World, j *journal, seed uint64) {
 	}
 }
 
-// startUnevenly starts the founders with one slow network, one slow disk, or both. Equally fast
-// founders would pass through all steps of the bootstrap before their programs could observe any of
-// them.
+// startUnevenly starts the founders, and slows one founder's network, one founder's disk, or both.
+// Equally fast founders would finish the bootstrap before their programs could observe an
+// intermediate step.
 func (f *Fleet[A]) startUnevenly(seed uint64) {
-	// The delays only have to change the order of events. A program may have short deadlines at its
-	// start, which takes about twenty fsyncs and round trips.
+	// Keep the delays short: they only have to change the order of events. A start takes about twenty
+	// fsyncs and round trips, and a program may set a short deadline for it.
 	const linkDelay, syncTime = 2 * time.Millisecond, 4 * time.Millisecond
-	random := rand.New(rand.NewPCG(seed, math.MaxUint64)) // separate, so a seed keeps its faults
+	// Use a separate generator, so that these choices do not change the seed's faults.
+	random := rand.New(rand.NewPCG(seed, math.MaxUint64))
 	pick := func() *Process[A] { return f.processes[random.IntN(len(f.processes))] }
 	if p := pick(); seed%3 != 0 {
 		f.journal.add("start %v with a slow network", p)

@@ -14,8 +14,8 @@ const (
 	failureOdds = 6
 	// failuresPerSecondMax keeps injected failures from dominating a workload with large bursts.
 	failuresPerSecondMax = 10
-	// retriesMax limits how often rare fates are tried again, because some requests can never get
-	// them.
+	// retriesMax limits how often fateChooser.retry injects a fate again, because for some requests it
+	// can never take effect.
 	retriesMax = 10
 )
 
@@ -23,9 +23,10 @@ var writeFates = []fatetest.Fate{
 	fatetest.ReplyLost, fatetest.RequestLost, fatetest.Delayed, fatetest.Rejected,
 }
 
-// possibleFates lists the fates that the API allows for each class of request. The turn of a letter
-// (a message of Tell, or a reminder) is never rejected. It would lose its place in the order of
-// messages, which in production happens only if the grain itself fails.
+// possibleFates lists the outcomes that the kit may inject into each class of request: those that
+// the API allows. A grain's handling of a message of Tell or of a reminder (LetterTurn) is never
+// rejected. The message would lose its place in the order, which in production happens only if the
+// grain itself fails.
 var possibleFates = map[fatetest.Class][]fatetest.Fate{
 	fatetest.Command:       writeFates,
 	fatetest.FencedCommand: writeFates,
@@ -36,18 +37,19 @@ var possibleFates = map[fatetest.Class][]fatetest.Fate{
 	fatetest.LetterTurn:    {fatetest.Repeated},
 }
 
-// rareFates lists the fates that a seed injects only once per target, indexed by the seed modulo 3.
-// A check has to allow for both results of each unknown outcome. Lost requests would therefore hide
-// doubled effects, and lost replies would hide lost effects, so some seeds avoid one or the other.
+// rareFates lists the injected outcomes that a seed uses only once per target, indexed by the seed
+// modulo 3. After ErrUnknown, a user's check must accept that the command was applied, and also
+// that it was not. A lost request could therefore hide a doubled effect, and a lost reply a lost
+// effect. So some seeds avoid one or the other.
 var rareFates = [][]fatetest.Fate{
 	{},
 	{fatetest.RequestLost},
 	{fatetest.ReplyLost, fatetest.Delayed},
 }
 
-// A fateChooser decides which requests and turns fail. It first injects each possible fate into
-// each target once, so that rare requests fail, too, and then continues at random. The zero value
-// fails no request. It is safe for concurrent use.
+// A fateChooser decides which requests and turns of grains fail, and how. It first injects each
+// possible failure once into each [target], so that even infrequent requests fail, and then
+// continues at random. The zero value fails no request. It is safe for concurrent use.
 type fateChooser struct {
 	late lateReplies
 
@@ -60,7 +62,7 @@ type fateChooser struct {
 	// owed lists, for each target, the fates that are still to be injected.
 	owed    map[target][]fatetest.Fate
 	retries int
-	// failures counts the random failures within second, which is a Unix time.
+	// failures counts the random failures in the current second, whose Unix time is in second.
 	second   int64
 	failures int
 }
@@ -117,7 +119,8 @@ func (c *fateChooser) choose(t target) fatetest.Fate {
 	return fate
 }
 
-// retry schedules a rare fate again, after a different fault has kept it from taking effect.
+// retry injects a fate of rareFates once more, after a different fault has kept it from taking
+// effect.
 func (c *fateChooser) retry(t target, fate fatetest.Fate) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -19,8 +19,8 @@ const (
 	slowSnapshotsTime = time.Second
 )
 
-// A fault is one kind of failure. cause starts it, calls last to wait for its duration, and ends
-// it.
+// A fault is one kind of failure. Its function cause starts the fault, calls last, which sleeps for
+// the fault's duration, and then ends the fault.
 type fault[A any] struct {
 	// processesMin is the size of the smallest fleet in which the fault makes sense.
 	processesMin int
@@ -71,8 +71,8 @@ func (d *disturber[A]) leaderOr(p *Process[A]) *Process[A] {
 	return p
 }
 
-// leaveAllBehind calls leaveBehind for each process in turn. It begins with a leader, whose
-// partition outlasts the timeouts of its requests and its leases.
+// leaveAllBehind partitions each process in turn, until the others have compacted their logs. It
+// begins with a leader, whose partition outlasts the timeouts of its requests and its leases.
 func (d *disturber[A]) leaveAllBehind() {
 	if len(d.processes) == 1 {
 		return
@@ -102,7 +102,8 @@ func (d *disturber[A]) leaveBehind(p *Process[A], last func()) {
 	last()
 	d.Compact()
 	p.Heal()
-	time.Sleep(time.Second) // a follower still counts as ready when it has missed commands
+	// Give the process time to catch up: a follower counts as ready even if it has missed commands.
+	time.Sleep(time.Second)
 	d.AwaitReady()
 }
 

@@ -48,7 +48,8 @@ type Program[A any] func(
 // A Fleet holds the processes of a test. Its methods, and the methods of its processes, fail the
 // test after an error. Call them only on the test's goroutine.
 type Fleet[A any] struct {
-	// t is a placedT, except while a function of the user's test runs.
+	// t reports failures at the line of Run or Explore (see placedT). While a function of the user's
+	// test runs, it is that test's own t.
 	t         testing.TB
 	world     *simtest.World
 	processes []*Process[A]
@@ -115,7 +116,8 @@ func (f *Fleet[A]) start() {
 func (f *Fleet[A]) add(machine *simtest.Process, program Program[A]) *Process[A] {
 	f.t.Helper()
 	p := &Process[A]{fleet: f, number: len(f.processes) + 1, machine: machine}
-	// A durable state machine has its files beside the directory, and on the same disk.
+	// Put the store into a subdirectory, so that a durable state machine can keep its files next to it
+	// on the same simulated disk.
 	machine.Options.Dir = filepath.Join(machine.Options.Dir, "raft")
 	if err := os.Mkdir(machine.Options.Dir, 0o700); err != nil {
 		f.t.Fatalf("raftactortest: adding %v: %v", p, err)
@@ -231,7 +233,8 @@ func (f *Fleet[A]) AwaitReady() {
 				return fmt.Errorf("%v: %w", p, err)
 			}
 		}
-		for _, group := range f.groups() { // a member is slow to notice a lost quorum
+		// Also look for a leader, because a member is slow to notice a lost quorum.
+		for _, group := range f.groups() {
 			if _, err := f.findLeader(group); err != nil {
 				return fmt.Errorf("the group %q has no leader: %w", group, err)
 			}
@@ -261,9 +264,9 @@ func (f *Fleet[A]) Upgrade(program Program[A]) {
 func (f *Fleet[A]) upgrade(p *Process[A], program Program[A], all []*Process[A]) {
 	f.t.Helper()
 	f.AwaitReady()
-	// The last process takes a snapshot, so that it keeps the old program's state for the
-	// comparison. A single process has no other to compare with, so it replays its log, and the
-	// test sees the result.
+	// The last process takes a snapshot, so that it keeps the old program's state, which the members
+	// then compare with the replayed states. A single process has no peer to compare with, so it
+	// replays its log, and the test itself sees the result.
 	if p == all[len(all)-1] && len(all) > 1 {
 		p.snapshot()
 	}
@@ -342,7 +345,8 @@ func (f *Fleet[A]) checkProcesses() bool {
 	return isSound
 }
 
-// compareStates ends all cuts, and gives the members the time to compare their states.
+// compareStates heals all network partitions, and gives the members the time to compare their
+// states.
 func (f *Fleet[A]) compareStates() {
 	for _, p := range f.processes {
 		p.machine.Heal()

@@ -88,7 +88,7 @@ func (in *instance[A]) hasStarted() bool {
 // members returns the members that run or have failed.
 func (in *instance[A]) members() (all []*member.Member) {
 	stop := member.Observe(in.system, func(m *member.Member) { all = append(all, m) })
-	stop() // the process's mutex orders the calls, and none follows
+	stop() // no callback follows, so reading all is safe
 	return all
 }
 
@@ -148,9 +148,9 @@ func (in *instance[A]) status(group string) *raft.Status {
 	return nil
 }
 
-// close ends everything that runs in the process. After a kill, the members and the service end
-// first, so that they start nothing new while the program closes. powerOff cuts the process's
-// network and disk.
+// close ends everything that runs in the process. After a kill, the members and the grain cluster's
+// service end first, so that they start nothing new while the program closes. powerOff cuts the
+// process's network and disk.
 func (in *instance[A]) close(isKilled bool, powerOff func()) {
 	defer close(in.closed)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)

@@ -20,8 +20,9 @@ import (
 // longer has chosen to outlast the faults.
 const failingTimeoutMax = time.Minute
 
-// An interceptor implements [fatetest.Chooser] and [fatetest.Observer] for one instance of a
-// process.
+// An interceptor stands between the program and the library, in one run of a process. It injects
+// failures into requests, and counts their outcomes. It implements [fatetest.Chooser] and
+// [fatetest.Observer].
 type interceptor struct {
 	*raftActors
 	crashPoint
@@ -34,12 +35,12 @@ type interceptor struct {
 
 	// losesReply is true if the test has called LoseReply since the last command.
 	losesReply atomic.Bool
-	// doubted describes the last request in the current call of Work that took effect despite its
-	// error. It may be nil.
+	// doubted describes the last request in the current call of Work that took effect although it
+	// returned ErrUnknown, so that a repetition can be reported. It may be nil.
 	doubted atomic.Pointer[string]
 }
 
-// fateTexts complete the description of a request.
+// fateTexts describes each injected outcome, as the end of a sentence about a request.
 var fateTexts = map[fatetest.Fate]string{
 	fatetest.Rejected:    "fails, and has no effect",
 	fatetest.RequestLost: "gets ErrUnknown, and has no effect",
@@ -52,8 +53,8 @@ func (i *interceptor) OnRequest(
 	ctx context.Context, r fatetest.Request,
 ) (fatetest.Fate, func(fatetest.Outcome)) {
 	caller := persystem.CallerOf(ctx)
-	// Leave the library's own requests alone. Its reads differ from the program's only by their
-	// contexts.
+	// Inject nothing into the library's own requests. Only the caller that is recorded in the context
+	// tells the program's reads from the library's.
 	if !i.isServing() || persystem.IsManaged(i.system, r.Group) ||
 		r.Class == fatetest.Read && caller == persystem.OtherCaller {
 		return fatetest.Untouched, nil
@@ -114,8 +115,9 @@ func (i *interceptor) fateOf(ctx context.Context, r fatetest.Request) fatetest.F
 	return i.fates.choose(targetOf(r))
 }
 
-// record counts the outcome of a request, and adds it to the journal. It returns the request's
-// actual fate, which differs from the chosen one if another fault has interfered.
+// record counts the outcome of a request, and adds it to the journal. It returns the failure that
+// the request has actually had, which differs from the injected one if a different fault has
+// interfered.
 func (i *interceptor) record(
 	text string, chosen fatetest.Fate, outcome fatetest.Outcome,
 ) (actual fatetest.Fate) {

@@ -255,7 +255,7 @@ func (p *Process[A]) compact() {
 	if err := p.current().interceptor.compact(); err != nil {
 		t.Errorf("raftactortest: %v: saving a snapshot of %v", p, err)
 	}
-	time.Sleep(pollPause) // returns only once the members are idle, and so have compacted
+	time.Sleep(pollPause) // in fake time, this waits until the members have compacted
 }
 
 // awaitClosed waits for a channel to be closed, and reports whether that happened within the

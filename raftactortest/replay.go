@@ -19,9 +19,10 @@ const (
 	replayWorkTime = 10 * time.Second
 	// downtime is longer than a deadline of a year.
 	downtime = 400 * 24 * time.Hour
-	// A periodic alarm may catch up with one command for each missed period, and these commands
-	// would take no fake time. Slow disks limit their number. The disks are faster during the
-	// start, because a program's start may have short deadlines.
+	// These are the fsync times after the downtime. A periodic alarm may catch up with one command for
+	// each missed period, and on fast disks these commands would take no fake time. Slow disks limit
+	// their number. The disks are faster during the start, because a program's start may have short
+	// deadlines.
 	startSyncTime, replaySyncTime = 4 * time.Millisecond, 100 * time.Millisecond
 )
 

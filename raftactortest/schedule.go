@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// faultsPerRun is the number of faults in a schedule, not counting deployments and
-	// leaveAllBehind.
+	// faultsPerRun is the number of random faults in one seed's run. Deployments and the partitions of
+	// leaveAllBehind are not counted.
 	faultsPerRun = 10
 	// calmMax limits the time between two faults. The next fault may begin before the processes
 	// have recovered.
@@ -101,7 +101,7 @@ func (d *disturber[A]) tryCanary(p *Process[A]) {
 // calm lets the time between two faults pass.
 func (d *disturber[A]) calm() {
 	for _, p := range d.processes {
-		p.App() // a program may need a majority for its start
+		p.App() // waits for the start, which may need a quorum
 	}
 	d.pause(calmMax)
 }

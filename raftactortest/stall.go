@@ -24,7 +24,7 @@ var goroutineName = regexp.MustCompile(`^goroutine \d+ `)
 // goroutine.
 func (f *Fleet[A]) call(t testing.TB, test func()) {
 	placed := f.t
-	f.t = t // the fleet's methods now have the user's lines on their stacks
+	f.t = t // t.Helper can now report the user's own lines
 	f.journal.noteActivity(0)
 	name, done := make(chan string, 1), make(chan struct{})
 	go func() {

@@ -10,7 +10,8 @@ import (
 // concurrent use.
 type tally struct {
 	requests, notApplied atomic.Int64
-	// The kit knows the effect of an unknown outcome only if it has caused that outcome itself.
+	// These count the requests that have failed with ErrUnknown. The kit knows whether a request has
+	// had an effect only if it has injected that error itself.
 	unknownWithEffect, unknownWithoutEffect, unknownUndetermined atomic.Int64
 
 	restores, compactedStreams, lostLeaderships, repeatedAlarms atomic.Int64
@@ -30,7 +31,7 @@ func (t *tally) countActivation(grain grainName, process string) {
 	}
 }
 
-// String returns one line.
+// String formats the counters as one line.
 func (t *tally) String() string {
 	line := fmt.Sprintf("requests=%d not-applied=%d unknown-applied=%d unknown-not-applied=%d "+
 		"unknown-other=%d restored-snapshots=%d compacted-streams=%d lost-leaderships=%d "+

@@ -37,9 +37,9 @@ type witness struct {
 	hint string
 }
 
-// An application identifies a command, together with the version of the program that applies it,
-// because a different version may add a field to the result. The term and the time distinguish the
-// commands of a group that was bootstrapped again.
+// An application identifies one command as applied by one version of the program. The version is
+// part of it, because a different version may add a field to the result. The term and the time
+// distinguish the commands of a group that was bootstrapped again.
 type application struct {
 	group        string
 	version      uint32
@@ -66,7 +66,7 @@ func (w *witness) watch(system *actor.ActorSystem, process string) {
 	w.hasNews = true // a snapshot may restore a different state
 	w.mu.Unlock()
 	system.EventStream.Subscribe(func(event any) {
-		// An event for several indices is about results, which onApplied has compared.
+		// Ignore an event for several indices: it is about results, which onApplied already compares.
 		if d, ok := event.(*raft.Diverged); ok && d.First == d.Last {
 			w.onDiverged(process, d)
 		}
