@@ -42,7 +42,7 @@ type Options struct {
 // An Action is an operation that needs permission.
 type Action string
 
-// The actions.
+// These are the actions that Options.Authorize decides on.
 const (
 	ChangeMembers      Action = "members"
 	TransferLeadership Action = "transfer"
@@ -116,7 +116,7 @@ func (h *handler) serve() http.Handler {
 func (h *handler) routes() map[string]http.HandlerFunc {
 	page, err := fs.Sub(files, "page")
 	if err != nil {
-		panic(err) // the name is invalid
+		panic(err) // only if the embedded path is misspelled
 	}
 	return map[string]http.HandlerFunc{
 		"GET /":              h.page(http.FileServerFS(page)),
@@ -149,7 +149,7 @@ func protect(next http.Handler) http.Handler {
 		// HTTP the origin is the only evidence for the cross-origin check.
 		header.Set("Referrer-Policy", "same-origin")
 		header.Set("Cache-Control", "no-cache")
-		if r.ContentLength != 0 { // a form could contradict the URL
+		if r.ContentLength != 0 { // form values in a body would override the URL's
 			http.Error(w, "admin: parameters belong in the URL, not in a body",
 				http.StatusBadRequest)
 			return

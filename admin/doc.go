@@ -22,11 +22,14 @@
 // other members may have a different state, and the response names the problem in the header
 // Raftactor-Problem. This check delays a backup by up to two seconds if a member is silent.
 //
-// Parameters go in the URL, and a request with a body is rejected. With several groups, the
-// parameter group is required, except for probes. A probe without it covers all groups, and fails
-// only for a problem that a restart or a different process can solve, not for one that all members
-// of a group share. The last five paths need [Options.Authorize]. The following paths cover all
-// groups:
+// Parameters go in the URL, and a request with a body is rejected. The last five paths above need
+// [Options.Authorize].
+//
+// With several groups, the parameter group is required, except for probes. A probe without it
+// covers all groups. It fails only for a problem that a restart or a different process can solve,
+// not for a problem that all members of a group share.
+//
+// The following paths cover all groups:
 //
 //	GET /groups        JSON: one verdict, and a summary of each group, the worst first
 //	GET /groups/events server-sent events: "groups" and "tables" when they change, or "alive"
@@ -34,10 +37,10 @@
 //
 // # Known gaps
 //
-//   - If one member's state machine hangs while all other ready members are unfit to lead, /readyz
-//     of that process passes until another member is fit.
+//   - /readyz still passes for a process whose state machine hangs, as long as all other ready
+//     members are unfit to lead.
 //   - If a different group hangs in each process, every /readyz fails, although all groups work. A
-//     probe with ?group=NAME is right in both cases.
+//     probe with ?group=NAME gives the right answer in this case and in the previous one.
 //   - The charts cover up to ten minutes, and only the time in which a page was open.
 package admin
 

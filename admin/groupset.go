@@ -32,7 +32,7 @@ func (s *groupSet) follow(system *actor.ActorSystem) (stop func()) {
 		s.add(w)
 		s.remove(m.Name(), func(earlier *watcher) bool {
 			return earlier != w && isClosed(earlier.group.Done()) &&
-				earlier.followed.Failure() == nil // its actor was stopped
+				earlier.followed.Failure() == nil // stopped without a failure, and now replaced
 		})
 		context.AfterFunc(m.Present(), func() { s.remove(m.Name(), (*watcher).isGone) })
 	})

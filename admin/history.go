@@ -63,7 +63,7 @@ func (w *watcher) updateHistory(now time.Time, best, leader *raft.Status) {
 		return
 	}
 	nowMs, oldestMs := now.UnixMilli(), now.Add(-historyMax).UnixMilli()
-	// A term has one leader at most. Term 0 stands for none.
+	// Compare the terms, because each term has at most one leader. Term 0 means no leader.
 	if n := len(w.leaders); n == 0 || w.leaders[n-1].Term != leader.GetTerm() {
 		since := cmp.Or(leader.GetLeaderSinceUnixMs(), nowMs)
 		w.leaders = append(w.leaders, leadership{leader.GetId(), leader.GetTerm(), since})

@@ -50,8 +50,8 @@ type trouble struct {
 	isExcused bool
 }
 
-// probe returns a handler that fails if a group has a problem of this kind. For the probe of a
-// whole process, package verdict decides which troubles count.
+// probe returns a handler that fails if a group's Health matches problem. For the probe of a whole
+// process, package verdict decides which unhealthy groups count.
 func (h *handler) probe(problem error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), probeTimeout)
@@ -87,8 +87,8 @@ func (p *probe) check(ctx context.Context, groups ...*watcher) {
 	}
 }
 
-// checkReopened adds a trouble if a repair has emptied groups that the program has not opened
-// again.
+// checkReopened fails the probe if a repair of the store has emptied groups, and the program has
+// not opened them again.
 func (p *probe) checkReopened() {
 	if p.system == nil {
 		return
@@ -98,8 +98,9 @@ func (p *probe) checkReopened() {
 	}
 }
 
-// excuse drops the troubles that should not fail the probe of a whole process. It stops examining
-// troubles once one of them fails the probe.
+// excuse removes the unhealthy groups that should not fail the probe of a whole process, for
+// example because all members of the group have the same problem. It stops examining groups once
+// one of them fails the probe.
 func (p *probe) excuse(ctx context.Context) {
 	servesNothing := p.problem == raft.ErrNotReady && len(p.passed) == 0
 	if len(p.troubles) == 0 || servesNothing {
@@ -120,7 +121,7 @@ func (p *probe) excuse(ctx context.Context) {
 	p.troubles = slices.DeleteFunc(p.troubles, func(t trouble) bool { return t.isExcused })
 }
 
-// failsProcess reports whether a member's trouble should fail the probe of the whole process. It
+// failsProcess reports whether an unhealthy member should fail the probe of the whole process. It
 // decides by comparing the member with the other members of its group.
 func (p *probe) failsProcess(ctx context.Context, g Group, hasPeers bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, comparisonTimeout)

@@ -14,14 +14,14 @@ import (
 	local "example.com/raftactor/internal/member"
 )
 
-// statuses contains the statuses of one group's members. Members reply without running a turn, so
-// asking does not wake an idle group.
+// statuses contains the statuses of one group's members. A status request bypasses the raft actor's
+// loop, so it does not wake an idle group.
 type statuses struct {
 	// Group.Own is the status of the member in this process, or of another member if the local one
 	// has failed. It is nil if no member has answered.
 	*verdict.Group
-	// ownErr is the error of the first request. failedID is the member in this process if it has
-	// failed, and otherwise 0.
+	// ownErr is the error from requesting the group's status in this process, or nil. failedID is the
+	// member in this process if it has failed, and otherwise 0.
 	ownErr   error
 	failedID uint64
 }
@@ -78,12 +78,13 @@ func surveyFrom(
 	byID := silent.Skip(func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		return g.MemberStatus(ctx, group.IDOf(member))
 	})
-	// MemberStatus uses the address in own, even if another member knows a newer one.
+	// Ask at the address that the status own lists, because MemberStatus uses that address even if a
+	// different member knows a newer one.
 	ask := func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		address := raftstatus.AddressOf(own, group.IDOf(member))
 		return byID(ctx, actor.NewPID(address, member.Id))
 	}
-	all, _ := group.Survey{Group: g.Name(), Ask: ask}.All(ctx, own, nil) // includes own
+	all, _ := group.Survey{Group: g.Name(), Ask: ask}.All(ctx, own, nil) // cannot fail, given own
 	return all
 }
 

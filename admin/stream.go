@@ -59,7 +59,7 @@ func (s *stream) sendTables(tables []Table) {
 func marshal[T any](value T) []byte {
 	text, err := json.Marshal(value)
 	if err != nil {
-		panic(err) // all types are ours
+		panic(err) // our own types always marshal
 	}
 	return printable.JSON(text)
 }

@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	// agePerGroup, times the number of groups, is how long requests share an overview. Open pages
-	// thus cost the same with any number of groups: an overview of 1,000 groups lasts for 5 s.
+	// agePerGroup sets how long an overview is cached: this duration times the number of groups. The
+	// cost of open pages thus does not grow with the number of groups. For example, an overview of
+	// 1,000 groups is cached for 5 s.
 	agePerGroup = 5 * time.Millisecond
 	// surveyorsMax limits the groups that are asked at the same time.
 	surveyorsMax = 16

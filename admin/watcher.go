@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// viewAgeMax is the age up to which several pages share a view.
+	// viewAgeMax is how long a group's view is cached, so that several open pages share it.
 	viewAgeMax = 900 * time.Millisecond
 	// statusTimeout limits the time for which a view waits for a member.
 	statusTimeout = 500 * time.Millisecond
@@ -28,13 +28,14 @@ const (
 // reported.
 type watcher struct {
 	group Group
-	// followed is the group if the handler has found it in an actor system, and otherwise nil.
+	// followed is the same member as group, if SystemHandler has found it in an actor system. It is
+	// nil for a group that was passed to Handler.
 	followed *local.Member
 
 	mu locks.Mutex
 	// Guarded by mu.
 
-	at      time.Time // of the view
+	at      time.Time // when view was computed
 	view    *view
 	members map[uint64]*member
 	leaders []leadership
@@ -110,8 +111,8 @@ func isClosed(done <-chan struct{}) bool {
 	}
 }
 
-// updateMembers replaces the members with those that the best status lists, and keeps what is known
-// about each.
+// updateMembers replaces the members with those that best lists, and keeps what is known about
+// each. best is the leader's status, or else the status with the newest membership.
 func (w *watcher) updateMembers(
 	now time.Time, best *raft.Status, isLeader bool, answers map[uint64]*raft.Status,
 ) {
