@@ -10,7 +10,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Outcomes. The error of a request matches one of them.
+// These errors are the outcomes of a failed request. Each error of a request matches one of them.
 var (
 	// ErrNotApplied: the request has no effect, now or later. It is safe to send it again.
 	ErrNotApplied = errors.New("raft: not applied")
@@ -19,7 +19,8 @@ var (
 	ErrUnknown = errors.New("raft: outcome unknown")
 )
 
-// Reasons. A [*RejectedError] matches the error that corresponds to its [Code].
+// These errors are the reasons for a rejection. A [*RejectedError] matches the error that
+// corresponds to its [Code].
 var (
 	// ErrNotLeader: the member is not the leader, and could not forward the request. A client tries
 	// the other members.
