@@ -15,8 +15,8 @@ import (
 // A historyStatus is a member's answer to a requestHistory. It tells a client where a subscription
 // can start, and whether the member keeps results. For a member before release 0.6, it is zero.
 type historyStatus struct {
-	// Applied is the member's applied index. The log entries between LastCommand and Applied are not
-	// commands.
+	// Applied is the member's applied index. LastCommand is an index after which the member has
+	// applied no command.
 	Applied, LastCommand raft.Index
 	Origin               codec.Origin
 	// IsKept is true if the member keeps the results of recent commands (Options.HistoryBytes).

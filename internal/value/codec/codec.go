@@ -29,11 +29,12 @@ type Settings struct {
 	// OnLocalTime is called for each time that is put into time.Local because the program has not
 	// set Zones.
 	OnLocalTime func()
-	// IsStrict makes it an error if a value does not survive a round trip through its type's own
-	// marshal methods. That applies to commands, and to those parts of a state that cannot be stored
-	// field by field instead.
+	// IsStrict makes it an error if a type's own marshal or unmarshal methods change a value. In a
+	// command, only types without an unmarshal method are checked. In a state, the error occurs only
+	// if the value cannot be stored field by field instead.
 	IsStrict bool
-	// OnEdit is called for each value in a state that IsStrict would have rejected.
+	// OnEdit is called for each value in a state that its type's methods change, if IsStrict is false
+	// and the change is therefore accepted.
 	OnEdit func(error)
 	// KeepsUnknownFields keeps the unknown fields of the messages in a state, as protobuf does.
 	KeepsUnknownFields bool
@@ -200,7 +201,8 @@ func (e *encoder) whole(p *plan, v reflect.Value) error {
 // isOnlyMessage reports whether the struct v has nothing to encode besides its message m. m is the
 // invalid Value if the message is nil.
 func (e *encoder) isOnlyMessage(p *plan, v, m reflect.Value) bool {
-	if e.preamble != "" && e.preamble != preambles[OriginOld] { // protobuf has no preamble
+	// Protobuf cannot carry the white space that records the group's origin.
+	if e.preamble != "" && e.preamble != preambles[OriginOld] {
 		return false
 	}
 	if p.message != nil && (e.mode == modeHash || e.mode == modeState && !m.IsValid()) {

@@ -47,8 +47,8 @@ type differ struct {
 	// allowsEdits accepts deliberate changes by a type's marshal or unmarshal method, such as a
 	// default or rounding. The first value must then be the original, and the second its decoded copy.
 	allowsEdits bool
-	// isInOpaque is true while the current value is nested in a value that is compared through its
-	// encoding.
+	// isInOpaque is true while the differ is inside a value that it compares through the type's
+	// marshal method: see opaque.
 	isInOpaque bool
 
 	// seen contains the pairs of references that were already compared. It covers only recursive
@@ -125,8 +125,9 @@ func (d *differ) isSameLeaf(p *plan, a, b reflect.Value) bool {
 	return bytes.Equal(a.Bytes(), b.Bytes()) && (d.isLoose || a.IsNil() == b.IsNil())
 }
 
-// opaque compares two values that only their own methods can restore. It ignores their unexported
-// fields, which may be caches, and compares their encodings and exported fields.
+// opaque compares two values that only their type's marshal and unmarshal methods can restore. It
+// ignores their unexported fields, which may be caches, and compares their encodings and exported
+// fields.
 func (d *differ) opaque(p *plan, a, b reflect.Value) error {
 	edit := editOf(p, a, b)
 	if edit == editChange && d.isInOpaque && b.IsZero() {

@@ -52,11 +52,11 @@ type encoder struct {
 	// postpone, if not nil, is called instead of encoding a collection that is not empty.
 	postpone func(*plan, Collection) error
 	linked   linked      // the collection types that bypass postpone
-	labels   *labels     // nil unless the encoder preserves sharing
+	labels   *labels     // nil unless the encoder records shared pointers
 	kept     *keptWriter // nil unless the state has unknown fields; with it, buf is never flushed
 
 	preamble  string    // white space to write before a whole state
-	summaries summaries // for modeHash
+	summaries summaries // cached digests of large values, for modeHash
 	reach     reach     // nonzero if the encoder only measures a size
 	// unmeasured is the top-level command or result, until it has been measured. Once the buffer is
 	// large, the encoder checks that the value does not repeat shared parts excessively, and clears
@@ -67,7 +67,7 @@ type encoder struct {
 	// isInMap is true if encoding/json could not take the address of the current value, for example in
 	// a map, and would therefore not call its methods with pointer receivers.
 	isInMap    bool
-	isInRescue bool // the current value is nested in a value that rescue is writing
+	isInRescue bool // inside a value that is written without its marshal method
 	// omitsTwins omits a zero field if the name of a second field, its twin, differs only in case.
 	// encoding/json ignores case, so an UnmarshalJSON that uses it might overwrite the twin with the
 	// zero.

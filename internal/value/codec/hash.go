@@ -59,7 +59,8 @@ func CountEntries(state any) (count int) {
 }
 
 // hashOutside hashes the part of a state outside its collections, and passes each collection to
-// found. If hashesLinked is true, it hashes the linked collections instead of passing them on.
+// found. If hashesLinked is true, the collections for which copy-on-write is unsafe (see linked.go)
+// are hashed at once instead.
 func hashOutside(
 	state any, hashesLinked bool, found func(*encoder, *plan, Collection),
 ) (*digest, error) {

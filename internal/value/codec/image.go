@@ -106,7 +106,8 @@ func (m *Image) capture(e *encoder, state reflect.Value, found func(Collection))
 }
 
 // inlineCollections returns a function for encoder.postpone that encodes a collection at once, with
-// the same bytes. The buffer then contains the complete encoding of the enclosing struct.
+// the bytes that a later encoding would have. The buffer then contains the complete encoding of the
+// enclosing struct, which the keptWriter needs.
 func (e *encoder) inlineCollections() func(*plan, Collection) error {
 	count := 0
 	return func(p *plan, c Collection) error {

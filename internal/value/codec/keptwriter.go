@@ -43,13 +43,14 @@ func newShape() shape { return shape{map[reflect.Type]map[place]int{}, map[unit]
 // the state.
 type keptWriter struct {
 	from *KeptFields
-	// hasWholePaths is true if the homes in from are paths from the root of the state, even for
-	// structs behind a pointer. The decoder records them in that form.
+	// hasWholePaths is true if from identifies each struct by its path from the root of the state,
+	// instead of from the nearest pointer. The decoder records structs in that form.
 	hasWholePaths bool
 
 	shape
 	written, unwritten map[home]*unknownFields
-	// units maps each struct whose type is in places to the unit that contains it.
+	// units maps each struct whose type has had unknown fields to the outermost by-value struct that
+	// contains it.
 	units map[home]unit
 	// hasNew contains each type for which this encoding has found a struct that the previous encoding
 	// lacked.
@@ -157,8 +158,8 @@ func (w *keptWriter) doubt(state reflect.Type) error {
 	return nil
 }
 
-// mayBeReplaced reports whether the struct at h may have been replaced, because the unit that
-// contains it has changed.
+// mayBeReplaced reports whether the struct at h may have been replaced since the previous encoding,
+// because the outermost by-value struct that contains it has changed.
 func (w *keptWriter) mayBeReplaced(h home) bool {
 	hasChanged := func(u unit) bool { return w.contents[u] != w.from.contents[u] }
 	return hasChanged(w.units[h]) || hasChanged(unit{pointer: h.pointer})

@@ -60,8 +60,8 @@ func (known layoutsByPlan) describeStruct(p *plan) *quick.Layout {
 	return quick.Struct(p.t, fields)
 }
 
-// marshalQuickly encodes a command, or a result after the prefix, on the quick path. It returns
-// false if the quick path declines.
+// marshalQuickly encodes a command, or a prefix and a result, with package quick. It returns false
+// if the value needs the general path.
 func (s Settings) marshalQuickly(prefix []byte, p *plan, v reflect.Value, m mode) ([]byte, bool) {
 	if m == modeCommand {
 		return p.layout().EncodeCommand(v, s.stampOf(p))
@@ -69,8 +69,8 @@ func (s Settings) marshalQuickly(prefix []byte, p *plan, v reflect.Value, m mode
 	return p.layout().Encode(prefix, v)
 }
 
-// unmarshalQuickly decodes a command or a result on the quick path. It returns false if the quick
-// path declines.
+// unmarshalQuickly decodes a command or a result with package quick. It returns false if the data
+// needs the general path.
 func unmarshalQuickly(data []byte, p *plan, v reflect.Value, r rules) bool {
 	if r.isLocal { // the general path chooses the zone of each time, and warns
 		return p.layout().Decode(data, v, nil)

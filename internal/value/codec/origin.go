@@ -35,8 +35,8 @@ type Origin uint8
 const (
 	// OriginUnknown is the origin of a group that has not applied a command.
 	OriginUnknown Origin = iota
-	// OriginOld is the origin of a group from release 0.2 or 0.3, and of any other group whose
-	// first command lacked stampOfNew.
+	// OriginOld is the origin of a group from release 0.2 or 0.3, and of any other group whose first
+	// command did not end with stampOfNew.
 	OriginOld
 	OriginNew
 )
@@ -67,7 +67,7 @@ func (p *plan) encodesTimes(seen map[*plan]bool) bool {
 		func(f field) bool { return f.name != metaTime && f.plan.encodesTimes(seen) })
 }
 
-// stampOf returns the stamp for a command of a type, or "" if it needs none.
+// stampOf returns the white space to append to a command of a type, or "" if it needs none.
 func (s Settings) stampOf(p *plan) string {
 	switch {
 	case p.asMessage() != nil, !p.hasTimes && !p.hasStruct():
@@ -144,7 +144,8 @@ func (s Settings) withZones(r rules, o Origin) rules {
 	return r
 }
 
-// readPreamble reads a state's preamble, if there is one.
+// readPreamble reads the white space before a state that records its group's origin, if there is
+// any.
 func (d *decoder) readPreamble() {
 	for origin, preamble := range preambles {
 		if d.rules.isState && d.followsAll(preamble) {

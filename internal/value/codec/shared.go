@@ -16,9 +16,10 @@ import (
 const stateRepeatsMax = 8 << 20
 
 // labels preserves the sharing of pointers and maps: two fields that point to one job still do
-// after a restore. Normally, each occurrence is written in full and followed by a label, so a
-// decoder may skip any of them. If that would be too large, only the first occurrence is written in
-// full, and the others are references to its label.
+// after a restore. Normally, each occurrence is written in full and followed by a label, a number
+// that identifies the shared value. A decoder may therefore skip any occurrence. If that would be
+// too large, only the first occurrence is written in full, and the others are references to its
+// label.
 //
 // A first pass finds the shared values. It covers either the part of a state outside the frozen
 // collections, or one entry of a frozen collection, which shares nothing with the rest.
@@ -64,7 +65,8 @@ func identityOf(p *plan, v reflect.Value) reference {
 	return referenceOf(v)
 }
 
-// labelled encodes a value of a state that may be shared.
+// labelled encodes a value of a state. If the value occurs in several places, labelled appends the
+// label that identifies it, and may write a reference instead of the value.
 func (e *encoder) labelled(p *plan, v reflect.Value) error {
 	l, id := e.labels, identityOf(p, v)
 	if l.isFirstPass && id.address != 0 {

@@ -18,7 +18,8 @@ const summaryBytesMin = 512
 // values are shared.
 type summaries struct {
 	known map[reference]summary
-	// shared, if not nil, lists the values at which the encoder fails with errShared.
+	// shared, if not nil, lists the shared values that labels.needsFields looks for. The encoder fails
+	// with errShared at the first of them.
 	shared map[reference]int
 	// start is the position in the buffer of the innermost value that may get a summary.
 	start int

@@ -20,11 +20,12 @@ type reader struct {
 	inZone func(time.Time) time.Time
 }
 
-// Decode decodes all of data into an addressable value. It declines if the value is not zero. When
-// it declines, it leaves the value unchanged. The decoded value does not refer to data.
+// Decode decodes all of data into an addressable value, which must be zero. It returns false if the
+// value is not zero, or if data needs the codec's general path, and then leaves the value
+// unchanged. The decoded value does not refer to data.
 //
-// inZone moves a time that is not in UTC into its final zone. If inZone is nil, Decode declines
-// these times.
+// inZone chooses the time zone of each decoded time that is not in UTC. If inZone is nil, Decode
+// returns false for data with one of these times.
 func (l *Layout) Decode(data []byte, v reflect.Value, inZone func(time.Time) time.Time) (ok bool) {
 	if l == nil {
 		return false

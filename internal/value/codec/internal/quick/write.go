@@ -14,8 +14,8 @@ import (
 	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
-// BytesLimit is the size from which a Layout declines to write an encoding. At that size, the
-// general path checks that shared values are not repeated excessively.
+// BytesLimit is the size from which a Layout leaves an encoding to the codec's general path. At
+// that size, the general path checks that shared values are not repeated excessively.
 const BytesLimit = 1 << 20
 
 // A program accepts an unknown field of a command only if its value is zero, but JSON does not
@@ -44,12 +44,14 @@ type writer struct {
 
 var writers = sync.Pool{New: func() any { return new(writer) }}
 
-// Encode returns a copy of prefix and the plain JSON of an addressable value, or declines.
+// Encode returns a copy of prefix, followed by the plain JSON of an addressable value. ok is false
+// if the value needs the codec's general path.
 func (l *Layout) Encode(prefix []byte, v reflect.Value) (data []byte, ok bool) {
 	return l.encode(prefix, v, "", false)
 }
 
-// EncodeCommand returns the JSON of an addressable value with marks, and then suffix, or declines.
+// EncodeCommand returns the JSON of an addressable value, followed by suffix. It adds [Mark] and
+// [ZeroMark] where they apply. ok is false if the value needs the codec's general path.
 func (l *Layout) EncodeCommand(v reflect.Value, suffix string) (data []byte, ok bool) {
 	return l.encode(nil, v, suffix, true)
 }
