@@ -33,14 +33,14 @@ type room struct {
 func (r *room) usable() int64 { return min(r.FreeBytes, freeBytesMax) + r.spareBytes }
 
 // reserve returns the space that the store should always have.
-func (r *room) reserve() int64 { return r.ownReserve() + r.claimedBytes }
+func (r *room) reserve() int64 { return r.ownReserve(0) + r.claimedBytes }
 
-// ownReserve returns the space for two more segments, and for the
-// next snapshots, which are written before the old ones are deleted. On a large volume, so small a
-// reserve would leave an operator no time to react, so it is at least a twentieth of the volume, up
-// to 1 GiB.
-func (r *room) ownReserve() int64 {
-	snapshots := max(0, r.snapshots.bytes-r.snapshots.transientBytes)
+// ownReserve returns the space for two more segments, and for the next snapshots, which are written
+// before the old ones are deleted. It subtracts writtenBytes, the part of these snapshots that was
+// written after the measurement. On a large volume, so small a reserve would leave an operator no
+// time to react, so it is at least a twentieth of the volume, up to 1 GiB.
+func (r *room) ownReserve(writtenBytes int64) int64 {
+	snapshots := max(0, r.snapshots.bytes-r.snapshots.transientBytes-writtenBytes)
 	return max(2*r.segmentBytes+snapshots, min(r.TotalBytes/20, 1<<30))
 }
 

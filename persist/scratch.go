@@ -57,8 +57,13 @@ func (s *scratch) Size() int64 { return s.bytes.Load() }
 
 // IsShort implements [hooks.Scratch].
 func (s *scratch) IsShort() bool {
-	reserve := s.store.room.Load().ownReserve() + s.claimedBytes.Load()
-	return s.store.usableBytes() < reserve
+	return s.store.usableBytes() < s.storeReserve()+s.claimedBytes.Load()
+}
+
+// storeReserve returns the part of the store's own reserve that snapshots have not used yet.
+func (s *scratch) storeReserve() int64 {
+	r := s.store.room.Load()
+	return r.ownReserve(s.store.logRoom.snapshotBytes.Load() - r.snapshotBytes)
 }
 
 // Create implements [hooks.Scratch].
@@ -100,7 +105,7 @@ func (s *scratch) close() {
 
 // checkRoom returns an error if an append would take space that the store needs.
 func (s *scratch) checkRoom(bytes int64, isUrgent bool) error {
-	kept := s.store.room.Load().ownReserve()
+	kept := s.storeReserve()
 	if isUrgent {
 		kept = 2 * s.store.opts.SegmentBytes
 	}

@@ -72,6 +72,24 @@ func TestScratchFilesLeaveTheLogItsReserve(t *testing.T) {
 	}
 }
 
+func TestASnapshotThatUsesItsReserveCausesNoShortage(t *testing.T) {
+	_, s := onSmallVolume(t)
+	m, segment := mustMember(t, s, "g", 1), s.opts.SegmentBytes
+	growSegments(t, s, m, 2)
+	must(t, m.Log().Compact(makeSnapshot(t, m, 1, 1, 2*int(segment)), 1))
+	commitAll(t, s, m)
+	s.monitor.check()
+	scratch, room := scratchOf(m), s.room.Load()
+	scratch.Claim(room.usable() - room.ownReserve(0) - segment/2)
+	makeSnapshot(t, m, 2, 1, 2*int(segment))
+	if scratch.IsShort() {
+		t.Error("the volume counts as short until its next measurement")
+	}
+	if s.monitor.check(); scratch.IsShort() {
+		t.Error("the volume counts as short after its next measurement")
+	}
+}
+
 func TestTheLogGrowsWithTheSnapshotsOnlyBesideScratchFiles(t *testing.T) {
 	const snapshotSegments = 20
 	for name, c := range map[string]struct {
