@@ -77,8 +77,12 @@ func (q *Query[S, A, T]) Get(
 }
 
 // Ask is [Query.Get] for actors. It returns at once, and done runs like the callback of
-// [Value.Ask]. The callbacks of several calls may run in any order.
+// [Value.Ask]. The callbacks of several calls may run in any order. If done is nil, Ask does
+// nothing.
 func (q *Query[S, A, T]) Ask(ctx actor.Context, v Queryable[S], argument A, done func(T, error)) {
+	if done == nil {
+		return
+	}
 	core := v.queried(nil)
 	q.core.Ask(ctx, core, &argument, func(reply raft.Result, err error) {
 		done(decodeResult[T](core.Encoding(), q.core.Answers(), reply, err))
@@ -103,6 +107,9 @@ func (q *Query[S, A, T]) AskLocal(
 	ctx actor.Context, v Queryable[S], argument A, minIndex uint64,
 	done func(answer T, index uint64, err error),
 ) {
+	if done == nil {
+		return
+	}
 	core := v.queried(nil)
 	q.core.AskLocal(ctx, core, &argument, raft.Index(minIndex), func(reply raft.Result, err error) {
 		answer, err := decodeResult[T](core.Encoding(), q.core.Answers(), reply, err)

@@ -433,3 +433,33 @@ func TestAMemberOfAnEarlierReleaseGetsALinearizableReadInstead(t *testing.T) {
 		})
 	}
 }
+
+func TestAQueryWithoutACallbackDoesNothing(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		system := w.System()
+		v, err := raftactor.Open(system, "sum", raftactor.Options{}, func(total *int, n int) (int, error) {
+			*total += n
+			return *total, nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer v.Close(t.Context())
+		failed := make(chan struct{})
+		props := actor.PropsFromFunc(func(ctx actor.Context) {
+			switch ctx.Message().(type) {
+			case string:
+				totalPlus.Ask(ctx, v, 0, nil)
+				totalPlus.AskLocal(ctx, v, 0, 0, nil)
+			case *actor.Restarting:
+				close(failed)
+			}
+		})
+		system.Root.Send(system.Root.Spawn(props), "ask")
+		select {
+		case <-failed:
+			t.Error("the actor has failed")
+		case <-time.After(10 * time.Second):
+		}
+	})
+}
