@@ -95,8 +95,8 @@
 //
 // A moved field causes only a warning, even with StrictFields, if the new field has omitempty or
 // omitzero, is behind a nil pointer, or comes from a removed struct. A move is not noticed at all
-// if two of these cases come together, if the field is also renamed, or if it moves into an empty
-// slice or map. In all these cases, the new field begins at zero.
+// if the last case comes together with one of the others, if the field is also renamed, or if it
+// moves into an empty slice or map. In all these cases, the new field begins at zero.
 //
 // # Membership
 //
