@@ -77,7 +77,7 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // without a callback does not time out while the group applies commands, unless it is still waiting
 // for a slot within InFlightMax. Once the group has begun to apply a backlog of these commands, the
 // backlog also survives an outage, and may grow to InFlightMax meanwhile. Later commands of Ask and
-// Submit wait behind the backlog, and fail at their timeout if they have a callback.
+// Submit wait behind the backlog. Those with a callback fail if the backlog outlasts their timeout.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	v.proposer.ask(ctx, command, done)
 }

@@ -67,7 +67,7 @@ var ErrClosed = client.ErrClosed
 // these fields:
 //
 //   - Code, Outcome, Detail, Reason and Failure are as in [Rejected].
-//   - Leader is the leader's ID, or zero. LeaderPID is its raft actor, or nil if this system cannot
-//     reach it.
+//   - Leader is the leader's ID, or zero. LeaderPID is its raft actor, or nil if that has no
+//     address that this actor system can use. A leader with a PID may still be unreachable.
 //   - RetryAfter is the time to wait before the next attempt.
 type RejectedError = raftpb.RejectedError

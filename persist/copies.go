@@ -25,8 +25,10 @@ func (s *state) startCopies(r format.Record) error {
 	if c.First <= s.compactedIndex || c.First > c.Last || c.Last > s.last {
 		return fmt.Errorf("copying entries %d to %d: %v", c.First, c.Last, &s.logState)
 	}
-	// Recovery may begin in the middle of a series of copies, because older segments were released.
-	// The entries before c.First have then been released too, or are copied again later.
+	// Copying a member's entries can take several records. If this record does not continue the
+	// previous one, the copying starts anew at c.First. That is valid even for a record from the
+	// middle of the copying: recovery may begin there, because older segments were released. The
+	// entries before c.First have then been released too, or are copied again later.
 	if c.First != s.copies.next || c.Last != s.copies.last {
 		s.copies = copies{next: c.First, last: c.Last}
 	}

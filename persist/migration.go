@@ -151,9 +151,10 @@ func (m *migration) write() (end format.Position, err error) {
 	return end, m.finish(t)
 }
 
-// openEarlySegments opens and syncs the early segments. Otherwise a power loss could undo both the
-// renaming and the newest early batch, after recovery has removed a snapshot that this batch
-// replaces.
+// openEarlySegments opens and syncs the segments of the early layout. Their newest batch may not be
+// durable yet, and may record a snapshot that replaces an older snapshot. Recovery removes the
+// older snapshot once it has read the new segment. If a power loss then undid the rename of the new
+// segment and lost that batch, the early log would refer to the removed snapshot.
 func (m *migration) openEarlySegments() (err error) {
 	for _, g := range m.segments {
 		if g.file, err = m.fs.OpenWritable(m.path(g.name)); err != nil {

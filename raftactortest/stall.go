@@ -76,7 +76,8 @@ func (j *journal) noteActivity(d time.Duration) {
 	}
 }
 
-// quietTime returns the time since the last progress. It is negative while the test lets time pass.
+// quietTime returns the time since the test last made progress. [Fleet.Advance] counts its whole
+// duration as progress in advance, so the result is negative until that duration has passed.
 func (j *journal) quietTime() time.Duration {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -74,8 +74,8 @@ func (r codeError) Error() string { return fmt.Sprintf("raft: %v", Code(r)) }
 type RejectedError struct {
 	Code    Code
 	Outcome Outcome
-	// Leader is the leader's ID, or zero. LeaderPID is its raft actor, or nil if this actor system
-	// cannot reach it.
+	// Leader is the leader's ID, or zero. LeaderPID is its raft actor, or nil if that has no
+	// address that this actor system can use. A leader with a PID may still be unreachable.
 	Leader    node.ID
 	LeaderPID *actor.PID
 	// RetryAfter is the time to wait before the next attempt.

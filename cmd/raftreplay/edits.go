@@ -69,7 +69,9 @@ var commonEdits = []edit{
 	once("runtime/sema.go", "func internal_sync_nanotime() int64 {",
 		"@ if bubble := getg().bubble; bubble != nil { return bubble.now }"),
 
-	// The garbage collector has no effect that the program can see.
+	// The program must not notice when the garbage collector runs. These edits therefore keep
+	// cleanups and finalizers from running, sync.Pools from being cleared, and weak pointers from
+	// becoming nil.
 	once("runtime/proc.go", "if gcCleanups.needsWake() {", "if false {"),
 	once("runtime/proc.go", "if fingStatus.Load()&(fingWait|fingWake) == fingWait|fingWake {",
 		"if false {"),

@@ -57,7 +57,8 @@ type Fate struct {
 	// Silence is the reason why neither a leader nor a tombstone was found.
 	Silence error
 
-	// mayElect is true if the group is silent, but a majority of its voters has answered.
+	// mayElect is true if Silence is set, but a majority of the voters has answered. The group may
+	// then elect a leader soon.
 	mayElect bool
 }
 

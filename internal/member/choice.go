@@ -25,10 +25,11 @@ const (
 )
 
 // A choice decides which group a member follows until it has a group id. An empty node follows any
+// A choice decides which group a member follows until it has a group id. An empty node follows any
 // leader, and a different group with the same name may still list a member with this ID at this
-// address. So the member chooses the group that answers at its contacts (Join and Founders), and
+// address. So a member with contacts (Join and Founders) chooses the group that answers there, and
 // only that group's messages reach the node. The sender of any other message is a stranger, whose
-// status [options.classify] examines.
+// status [options.classify] examines. If no contact answers, a stranger's group may be chosen.
 //
 // It is safe for concurrent use.
 type choice struct {
@@ -208,8 +209,9 @@ func (c *choice) examine(ctx context.Context) {
 	}
 }
 
-// remainingStrangers forgets the strangers that no longer matter, and returns the addresses of the
-// rest. If none is left, it marks the examination as ended.
+// remainingStrangers prunes c.strangers, and returns the remaining addresses. It removes a
+// [stranger] that has sent nothing for strangerAge, and all strangers once the member has a group
+// id. If no stranger is left, it clears isExamining, because examine then returns.
 func (c *choice) remainingStrangers() []string {
 	hasGroup := c.member.ownStatus().GetGroupId() != 0
 	c.mu.Lock()

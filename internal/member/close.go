@@ -72,7 +72,8 @@ func (m *Member) Close(ctx context.Context) error {
 }
 
 // withinHalf returns a context that ends after limit, or after half of the time left in ctx if that
-// is sooner. A step that serves other senders thus cannot use up the caller's time.
+// is sooner. It limits a preparatory step of closing or leaving, such as answering the accepted
+// commands, so that the later steps have time left.
 func withinHalf(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {
 		limit = min(limit, time.Until(deadline)/2)

@@ -85,8 +85,8 @@ func (p *partitions) change(partition int, c grainadmin.Change) (grainadmin.Repo
 	return p.ask(partition, &raftpb.ChangeGrains{Group: p.groups[partition].name, Change: data})
 }
 
-// ask sends a request to the leader of a partition, and retries through changes of the leader until
-// the timeout. It never repeats a change that may have taken effect.
+// ask sends a request to the leader of a partition. Unless hasWaited is set, it retries through
+// changes of the leader until the timeout. It never repeats a change that may have taken effect.
 func (p *partitions) ask(partition int, request proto.Message) (grainadmin.Report, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	defer cancel()

@@ -63,8 +63,9 @@ type alarms struct {
 	failure string
 }
 
-// RaiseAlarms proposes the alarms of the machine's state whenever its member leads. It returns when
-// the member has ended.
+// RaiseAlarms proposes the command of each alarm in the machine's state when the alarm is due: see
+// [AlarmFunc]. It does so only while the member own is the leader, and returns when that member has
+// ended.
 func (m *Machine) RaiseAlarms(own *member.Member, earliest AlarmFunc) {
 	for {
 		leading, _, err := own.AwaitLeadership(context.Background())

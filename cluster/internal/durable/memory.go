@@ -19,9 +19,9 @@ import (
 // The replicas of partitions are kept in memory, and a process that runs out of memory would die
 // again at each restart. So the replicas of a process may use only a share of its memory limit: the
 // budget. While the budget of any replica's process is full, the leader discards turns that would
-// make the partition grow. The leader checks its own process directly, and the other processes send
-// reports when they run short. Exceeding a soft limit does not kill a process, so a soft limit only
-// causes a warning.
+// make the partition grow (checkBudget has the exceptions). The leader checks its own process
+// directly, and the other processes send reports when they run short. Exceeding a soft limit does
+// not kill a process, so a soft limit only causes a warning.
 
 const (
 	// The budget is the limit divided by budgetDivisor. The rest is for active grains, the newest

@@ -34,7 +34,9 @@ type Config struct {
 	// Patience is the time after which a turn counts as stuck.
 	Patience time.Duration
 	Logger   *slog.Logger
-	// StrictFields discards a turn that may misplace a field which the program does not know.
+	// StrictFields discards a grain's turn if it may lose a state field that only a different
+	// version of the program knows, or attach that field to the wrong struct. Without StrictFields,
+	// the turn commits and logs a warning.
 	StrictFields bool
 	// StatesOnDisk keeps the larger states in scratch files, and limits the active grains.
 	StatesOnDisk bool

@@ -20,9 +20,9 @@ const (
 	// idleMin is how long the applied index must stay unchanged before the member counts as idle.
 	// All members are then probably at the same index, so their state hashes can be compared.
 	idleMin = 200 * time.Millisecond
-	// idleWaitMax is the time since the last hash after which a member stops waiting to become
-	// idle, and hashes its state anyway. A trickle of commands can keep a member from ever being
-	// idle, and still leave the peers enough time to hash at the same index.
+	// idleWaitMax is the time since the last hash after which a member hashes its state even if it
+	// is not idle. Without this limit, a steady trickle of commands would prevent every comparison.
+	// The gaps in a trickle can still be long enough for the peers to hash at the same index.
 	idleWaitMax = 5 * time.Second
 	// idleHashCostPerEntry and idleHashTimeDivisor define the time budget for hashing an idle
 	// member's state: 20 µs for each entry since the last hash, plus 0.2 % of the elapsed time.

@@ -75,8 +75,8 @@ type Request struct {
 	// NoForward is true if the sender forbids forwarding, or a follower has already forwarded the
 	// request.
 	NoForward bool
-	// WaitsForLeader is true if the sender is an actor, which does not try another member. The
-	// request then waits for a leader until its timeout.
+	// WaitsForLeader is true if the sender is an actor that allows forwarding, and so does not try
+	// another member. The request then waits for a leader until its timeout.
 	WaitsForLeader bool
 	IsChecked      bool // CheckCommand has already been called for it
 	AllowStale     bool // the query need not be linearizable

@@ -168,8 +168,9 @@ func (s *subscription) oversizedNow() *oversizedCommand {
 	return s.oversized
 }
 
-// disconnected returns the last message after the loss of a connection. The member does not know
-// which commands have arrived.
+// disconnected returns the message that ends the subscription after the connection to the
+// subscriber was lost. The member does not know which commands the subscriber has received, so the
+// resume index is the index at which the subscription started.
 func (s *subscription) disconnected() *raftpb.SubscriptionEnded {
 	end := EndOf(raftpb.SubscriptionEnded_DISCONNECTED, s.first)
 	if c := s.oversizedNow(); c != nil {

@@ -59,9 +59,11 @@ func (s inboundStream) RecvMsg(message any) error {
 	return nil
 }
 
-// redirect replaces the target of each message that is addressed to a different address with a
-// local PID. A Watch keeps its target: remoting delivers it by name, and the Terminated of a
-// missing actor repeats that target.
+// redirect makes remoting deliver the messages of a batch locally. If the address of a message's
+// target differs from s.address, redirect replaces the target with a local PID of the same name. A
+// Watch keeps its target, because remoting delivers it by name anyway. Also, if the watched actor
+// does not exist, remoting copies the target into its Terminated reply, which must name the PID
+// that the watcher knows.
 func (s inboundStream) redirect(batch *remote.MessageBatch) {
 	// Later versions of remoting list only the names of the targets, and need no redirect.
 	targets, hasAddresses := any(&batch.Targets).(*[]*actor.PID)

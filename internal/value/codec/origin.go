@@ -144,8 +144,8 @@ func (s Settings) withZones(r rules, o Origin) rules {
 	return r
 }
 
-// readPreamble reads the white space before a state that records its group's origin, if there is
-// any.
+// readPreamble consumes the preamble of an encoded state, if there is one, and sets d.origin from
+// it. The preamble is two white space characters that encode the group's [Origin]: see preambles.
 func (d *decoder) readPreamble() {
 	for origin, preamble := range preambles {
 		if d.rules.isState && d.followsAll(preamble) {

@@ -86,10 +86,10 @@ func (e *encoder) finishOwn(p *plan, v reflect.Value, start int) {
 	}
 }
 
-// tolerate handles a value that a round trip through its type's methods has changed, and that
-// cannot be stored by its fields. It accepts a deliberate change, such as rounding, unless the
-// encoder is strict, and returns an error for a loss of data. The encoding is in the buffer from
-// start on, and change describes the difference.
+// tolerate decides whether to accept a value that its type's marshal and unmarshal methods do not
+// restore exactly. It is called if the codec cannot store the value's fields instead. A loss of
+// data is an error. A deliberate change, such as rounding, is an error only if the encoder is
+// strict. e.buf[start:] is the value's encoding, and change describes the difference.
 func (e *encoder) tolerate(p *plan, v reflect.Value, start int, change error) error {
 	if err := checkOwn(p, v, e.buf[start:], e.verifier()); err != nil {
 		return err

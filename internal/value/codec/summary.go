@@ -112,7 +112,8 @@ func measure(p *plan, v reflect.Value, r reach, depthMax int) (size, error) {
 // Plain JSON has no references, so it repeats a shared value for each path to it. Even a few shared
 // values, such as tasks that point to their dependencies, can have a practically endless encoding.
 const (
-	// measuredBytesMin is the buffer size at which the encoder measures the whole value.
+	// measuredBytesMin is the number of encoded bytes after which the encoder runs checkRepeats on
+	// the whole value, once. Smaller values skip the cost of that check.
 	measuredBytesMin = quick.BytesLimit
 	// plainRepeatsMax limits the bytes that plain JSON may spend on repeating shared values: see
 	// size.exceeds.

@@ -71,9 +71,9 @@ func EncodeError(err error) []byte {
 	return append(append(whole, strings.Join(sums, "")...), byte(len(sums)), 0)
 }
 
-// matchingTexts yields the texts of the targets that errors.Is would match for the given errors.
-// The targets of a custom Is method are unknown, so for an error with that method, it yields the
-// parts of its text between colons as an approximation.
+// matchingTexts yields the texts of the targets that errors.Is would match for the given errors,
+// except for imitations of context errors. The targets of a custom Is method are unknown, so for an
+// error with that method, it yields the parts of its text between colons as an approximation.
 func matchingTexts(all []error) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, err := range all {

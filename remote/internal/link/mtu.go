@@ -16,9 +16,9 @@ const (
 	safeFrameBytes, jumboFrameBytes = 1200, 9000
 	// stallsMin is the number of consecutive stalls that rules out coincidence.
 	stallsMin = 3
-	// Durations in peer timeouts. A frame counts as delivered if its connection stays up for
-	// arrivalTimeouts after the write. Without further large frames, a report ends after
-	// stallAgeTimeouts.
+	// These durations are multiples of the peer timeout. A frame counts as delivered if its
+	// connection stays up for arrivalTimeouts after the write. The dialer stops reporting an MTU
+	// problem if no further stall has occurred for stallAgeTimeouts.
 	arrivalTimeouts, stallAgeTimeouts = 3, 30
 )
 

@@ -128,8 +128,9 @@ func (q *queue) add(i *item, isUrgent bool) (isQueued, isDue bool) {
 	return true, isDue
 }
 
-// mayWait records a new item, and reports whether it should wait for an urgent one. The caller
-// holds mu.
+// mayWait reports whether a new item should be delayed, so that it can share a frame with a later
+// urgent item. Only a non-urgent item is delayed: see followedMin. mayWait also records the item's
+// arrival in nonUrgentAt and followed. The caller holds mu.
 func (q *queue) mayWait(isUrgent bool) bool {
 	switch {
 	case q.nonUrgentAt.IsZero() && !isUrgent:

@@ -32,8 +32,10 @@ func (t *Table) isCompactionLagging() bool {
 	return t.garbageBytes() > t.counts.OnDiskBytes+2*t.fullFileBytes()
 }
 
-// updateClaim tells the Raft storage how much the files may still grow through overwrites alone. A
-// file that is being compacted can add twice its size to the garbage.
+// updateClaim reserves disk space in the Raft storage for the growth of the scratch files. Even
+// without new data, the files grow until compaction catches up, because each overwritten state
+// stays in its file as garbage. The reservation includes the file that is being compacted, which
+// can add twice its size to the garbage.
 func (t *Table) updateClaim() {
 	var claim int64
 	if t.fileBytes > 0 {

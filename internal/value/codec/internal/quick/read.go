@@ -159,8 +159,8 @@ func (r *reader) string(s *string) bool {
 		*s = string(text)
 		return ok
 	}
-	// Unescaping never makes the text longer. The new buffer is not used for anything else, so it
-	// can become the string without a copy.
+	// Unescaping never makes valid UTF-8 longer. The new buffer is not used for anything else, so
+	// it can become the string without a copy.
 	text, err := literal.AppendUnescaped(make([]byte, 0, len(text)), text)
 	*s = unsafe.String(unsafe.SliceData(text), len(text))
 	return ok && err == nil
