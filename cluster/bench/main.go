@@ -108,8 +108,7 @@ func compareSizes(ours, theirs *fleet) {
 		100*theirs.populate(100_000))
 	index, size := ours.stored()
 	row("100,000 grains: new log entries", "%d", index-firstIndex)
-	row("100,000 grains: bytes of a backup before and after", "%s",
-		fmt.Sprintf("%d, %d", firstSize, size))
+	row("100,000 grains: growth of a backup", "%d bytes", size-firstSize)
 	time.Sleep(5 * time.Second)
 	lastIndex, _ := ours.stored()
 	row("idle for 5 s: new log entries", "%d", lastIndex-index)
