@@ -16,13 +16,18 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
+// relistPause is the time after which ListAt repeats a request. A request is lost without notice if
+// its connection breaks, and the caller may wait for minutes.
+const relistPause = 5 * time.Second
+
 // ListAt returns all groups that run or have failed in the actor system at an address.
 func ListAt(
 	ctx context.Context, system *actor.ActorSystem, address string,
 ) (*raftpb.GroupList, error) {
 	all := &raftpb.GroupList{}
 	for after := ""; ; after = all.Names[len(all.Names)-1] {
-		part, err := ask[*raftpb.GroupList](ctx, system, address, &raftpb.ListGroups{After: after})
+		part, err := askEvery[*raftpb.GroupList](ctx, system, agentAt(system, address), errNoAgent,
+			&raftpb.ListGroups{After: after}, relistPause)
 		if err != nil {
 			return nil, fmt.Errorf("listing the groups at %s: %w", address, err)
 		}
@@ -98,35 +103,54 @@ var errNoAgent = errors.New("the process has opened no group with Open or OpenMa
 func ask[Reply proto.Message](
 	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
 ) (Reply, error) {
-	agent := actor.NewPID(cmp.Or(address, system.Address()), registry.AgentName)
-	return askActor[Reply](ctx, system, agent, errNoAgent, request)
+	return askActor[Reply](ctx, system, agentAt(system, address), errNoAgent, request)
+}
+
+func agentAt(system *actor.ActorSystem, address string) *actor.PID {
+	return actor.NewPID(cmp.Or(address, system.Address()), registry.AgentName)
 }
 
 // askActor sends one request, and never repeats it. It returns absent if there is no such actor.
 func askActor[Reply proto.Message](
 	ctx context.Context, system *actor.ActorSystem, to *actor.PID, absent error,
 	request proto.Message,
+) (Reply, error) {
+	return askEvery[Reply](ctx, system, to, absent, request, 0)
+}
+
+// askEvery is like askActor, but repeats the request after each pause, unless pause is zero. It
+// returns the first reply to any of them.
+func askEvery[Reply proto.Message](
+	ctx context.Context, system *actor.ActorSystem, to *actor.PID, absent error,
+	request proto.Message, pause time.Duration,
 ) (none Reply, err error) {
 	sender, replies, remove := async.NewInbox(system, "agent", 1)
 	defer remove()
-	if !async.Post(system, to, &actor.MessageEnvelope{Message: request, Sender: sender}) {
-		return none, absent
+	repeat := time.Tick(pause)
+	for async.Post(system, to, &actor.MessageEnvelope{Message: request, Sender: sender}) {
+		select {
+		case <-ctx.Done():
+			return none, fmt.Errorf("no reply: %w: %w", raft.ErrUnknown, ctx.Err())
+		case message := <-replies:
+			return replyIn[Reply](message, absent)
+		case <-repeat:
+		}
 	}
-	select {
-	case <-ctx.Done():
-		return none, fmt.Errorf("no reply: %w: %w", raft.ErrUnknown, ctx.Err())
-	case message := <-replies:
-		switch reply := message.(type) {
-		case Reply:
-			return reply, nil
-		case *raftpb.Rejected:
-			if reply.Code == raftpb.Code_STOPPED {
-				return none, absent
-			}
-			return none, reply.Err()
-		case *actor.DeadLetterResponse:
+	return none, absent
+}
+
+// replyIn returns a message if it is a Reply, and otherwise the error that it stands for.
+func replyIn[Reply proto.Message](message any, absent error) (none Reply, err error) {
+	switch reply := message.(type) {
+	case Reply:
+		return reply, nil
+	case *raftpb.Rejected:
+		if reply.Code == raftpb.Code_STOPPED {
 			return none, absent
 		}
-		return none, fmt.Errorf("the reply is a %T, want a %T", message, none)
+		return none, reply.Err()
+	case *actor.DeadLetterResponse:
+		return none, absent
 	}
+	return none, fmt.Errorf("the reply is a %T, want a %T", message, none)
 }

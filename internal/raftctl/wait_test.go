@@ -216,3 +216,24 @@ func TestAProcessIsRemovedRightAfterItsLossAndIfPresent(t *testing.T) {
 		timed(t, exitFailed, "no group has a member at", remove...)
 	})
 }
+
+func TestWaitOutlastsALostConnection(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		all := simtest.Of(t).Processes(3)
+		for _, p := range all[:2] {
+			openIn(t, p, "a")
+		}
+		later(t, func() {
+			time.Sleep(waitPause / 2)
+			all[0].Silence()
+			time.Sleep(3 * time.Second)
+			all[0].Heal()
+			openIn(t, all[2], "a")
+		})
+		began := time.Now()
+		timed(t, exitOK, "", at(all[:1], "status", "--all", "--wait", "--timeout", "10m")...)
+		if took := time.Since(began); took > time.Minute {
+			t.Errorf("the wait took %v", took)
+		}
+	})
+}
