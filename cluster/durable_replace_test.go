@@ -292,3 +292,28 @@ func TestDurableGrainsRunAndMoveOnStoresInMemory(t *testing.T) {
 		}
 	})
 }
+
+// The emptied replicas could rejoin before their process has a lease. They then look like moves to
+// a process that is down.
+func TestARepairedProcessIsReadyOnlyWithAllItsReplicas(t *testing.T) {
+	o := durableOptions
+	o.Partitions = 8
+	simulateWith(t, 3, o, func(e *estate) {
+		e.awaitHealth()
+		e.growAccounts(40)
+		m := e.machines[2]
+		for _, delay := range []time.Duration{1, 2, 5} {
+			e.corruptLog(m)
+			e.ctlAt(m, "wal", "repair", "--yes")
+			m.SetLink(simtest.Link{Delay: delay * time.Millisecond, BytesPerSecond: 1_000_000})
+			e.start(m)
+			e.awaitReady(m)
+			for k, p := range e.partitions() {
+				if len(p.Wanted) < 3 {
+					e.Fatalf("the process is ready, but partition %d is %+v", k, p)
+				}
+			}
+			e.growAccounts(8)
+		}
+	})
+}

@@ -83,7 +83,7 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 		if r := k.repairOf(k.group); r != nil && hasMoved {
 			r.Resolve(k.group)
 		}
-		err := k.open(p)
+		err := k.open(v, p)
 		if k.member.Load() == nil && k.needsNoCatchUp(v, p) {
 			k.isCaughtUp.Store(true)
 		}
@@ -96,7 +96,9 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 		k.member.Store(nil)
 		k.mayHaveData = true
 		err := errors.Join(m.Err(), m.Close(ctx))
-		wait(ctx, idlePause, nil, nil)
+		if wait(ctx, idlePause, nil, nil); err == nil { // whatever closed it has logged the cause
+			return nil
+		}
 		return fmt.Errorf("the member has ended: %v", err)
 	default:
 	}
@@ -158,7 +160,7 @@ func (k *keeper) end(err error) error {
 }
 
 // open opens a stored copy, or a new one if this process is a holder.
-func (k *keeper) open(p Partition) error {
+func (k *keeper) open(v View, p Partition) error {
 	o, hasData := k.Options, false
 	if k.mayHaveData {
 		var err error
@@ -177,6 +179,10 @@ func (k *keeper) open(p Partition) error {
 		o.Join = ""
 	case join == "": // without a voter to join, it would bootstrap an empty partition
 		return errors.New("its only replica was in this process, whose directory lacks it now")
+	case !v.isRunning(k.Site.Address) || v.site(k.Site.Address).System != k.Site.System:
+		// Joining turns an emptied voter into a learner. While the catalog does not show this process
+		// as running, the planner would take that for a move to a site that is down, and cancel it.
+		return nil
 	default: // join without Founders, so that the partition is never bootstrapped again
 		if err := k.Service.CheckBudget(); err != nil {
 			return fmt.Errorf("taking a replica: %w", err)
