@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/descriptors"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/snapshot"
@@ -204,7 +205,7 @@ func (m *monitor) measureRoom() *room {
 		r.spareBytes = m.store.room.Load().spareBytes
 	}
 	for _, name := range names {
-		if isDisposableName(name) && !isScratchName(name) {
+		if isDisposableName(name) && !hooks.IsScratchName(name) {
 			r.spareBytes += m.size(filepath.Join(m.dir, name))
 		}
 	}

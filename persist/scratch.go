@@ -3,7 +3,6 @@ package persist
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -12,16 +11,6 @@ import (
 	"example.com/raftactor/persist/internal/iobudget"
 	"example.com/raftactor/persist/internal/vfs"
 )
-
-// A scratch file is named like an unfinished spare (segmentpool.go), because all releases remove
-// those files when they open the store. The number in a scratch file's name has 16 digits, and the
-// number in a spare's name has fewer.
-const (
-	scratchNameFormat = "new-%016d.tmp"
-	scratchNumbers    = 1e16
-)
-
-var isScratchName = regexp.MustCompile(`^new-\d{16}\.tmp$`).MatchString
 
 // scratch is the [hooks.Scratch] of a store.
 type scratch struct {
@@ -68,7 +57,7 @@ func (s *scratch) storeReserve() int64 {
 
 // Create implements [hooks.Scratch].
 func (s *scratch) Create() (hooks.ScratchFile, error) {
-	name := fmt.Sprintf(scratchNameFormat, s.store.opts.randomNonZero()%scratchNumbers)
+	name := hooks.ScratchName(s.store.opts.randomNonZero())
 	f := &scratchFile{scratch: s, path: filepath.Join(s.store.dir, name)}
 	f.syncing = make(chan struct{}, 1)
 	var err error

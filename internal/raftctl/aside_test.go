@@ -143,6 +143,15 @@ func TestAnInterruptedSetAsideKeepsTheFilesTogether(t *testing.T) {
 	timed(t, exitFailed, "but no store", "wal", "set-aside", filepath.Dir(dir), "--yes")
 }
 
+func TestSetAsideKeepsNoScratchFiles(t *testing.T) {
+	dir := makeStore(t)
+	must(t, os.WriteFile(filepath.Join(dir, "new-0000000000000007.tmp"), []byte("states"), 0o600))
+	timed(t, exitOK, "aside-1", "wal", "set-aside", dir, "--yes")
+	if kept, _ := filepath.Glob(filepath.Join(dir, "*", "*.tmp")); len(kept) > 0 {
+		t.Errorf("got %v, want no scratch file", kept)
+	}
+}
+
 func TestCleanDeletesOnlyFormerFilesThatNoMemberAwaits(t *testing.T) {
 	dir := makeStore(t)
 	must(t, os.Mkdir(filepath.Join(dir, "old-but-mine"), 0o700))

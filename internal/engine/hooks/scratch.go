@@ -1,5 +1,10 @@
 package hooks
 
+import (
+	"fmt"
+	"regexp"
+)
+
 // Scratch is space on a store's volume for data that a state machine can rebuild from its snapshot
 // and log. Its files do not outlive the open store. It is safe for concurrent use.
 type Scratch interface {
@@ -28,3 +33,11 @@ type ScratchFile interface {
 	// Remove deletes the file, and does not wait for that. No other call may follow it.
 	Remove()
 }
+
+// ScratchName returns the name of a scratch file in a store's directory. The file is named like an
+// unfinished spare segment, which all releases remove when they open the store. Its number has 16
+// digits, and the number of a spare has fewer.
+func ScratchName(number uint64) string { return fmt.Sprintf("new-%016d.tmp", number%1e16) }
+
+// IsScratchName reports whether name can be a result of [ScratchName].
+var IsScratchName = regexp.MustCompile(`^new-\d{16}\.tmp$`).MatchString

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/osfile"
 	"example.com/raftactor/persist"
 )
@@ -63,8 +64,12 @@ func SetAside(dir string) (aside string, err error) {
 	}
 	names, err := Contents(dir)
 	for _, name := range names {
-		if err == nil && name != movingDir {
-			err = moveInto(moving, filepath.Join(dir, name))
+		switch path := filepath.Join(dir, name); {
+		case err != nil, name == movingDir:
+		case hooks.IsScratchName(name): // a crash has left it, and the next store needs its space
+			err = os.Remove(path)
+		default:
+			err = moveInto(moving, path)
 		}
 	}
 	if err = errors.Join(err, osfile.SyncDir(moving)); err != nil {

@@ -133,7 +133,7 @@ var imports = map[string]string{
 		"protoactor hclog",
 	"internal/host/groupfile": "internal/platform",
 	"internal/host/rescue": "persist node internal/host/groupfile internal/platform " +
-		"internal/host/tombstone hclog",
+		"internal/host/tombstone internal/engine/hooks hclog",
 	"internal/host/tombstone": "node internal/platform internal/host/groupfile",
 
 	"internal/member": "actor raftpb persist node internal/group internal/host " +
