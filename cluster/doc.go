@@ -172,6 +172,8 @@
 // Some turns of durable grains run twice although no process has failed. Idempotency keys make that
 // harmless:
 //
+//   - With StatesOnDisk, a replica that replays its log on a full volume keeps the states in memory,
+//     even beyond the budget.
 //   - A process with a higher Raft.Priority takes its partitions back without waiting for their
 //     running turns. Give all processes the same priority.
 //   - A grain makes a call from a goroutine that its turn has not started, as in a pool or a busy
