@@ -8,7 +8,9 @@ import (
 
 func TestTheGuidesShowTheTestedCode(t *testing.T) {
 	for file, c := range map[string]struct{ guide, first string }{
-		"payment_test.go": {"grains/durable.md", "func (o *order) place"},
+		"topics_test.go":    {"grains/cluster.md", "type (\n\tTopics "},
+		"payment_test.go":   {"grains/durable.md", "func (o *order) place"},
+		"generated_test.go": {"programming/testing.md", "// factories has"},
 	} {
 		_, rest, isShown := strings.Cut(readFile(t, "../../docs/"+c.guide), c.first)
 		code, _, _ := strings.Cut(rest, "```")
