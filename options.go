@@ -146,6 +146,10 @@ type Options struct {
 	// ends the process. With your own state machine, do not combine a bare index with a corrected
 	// program. Members that have recorded the failure in a file failed-*.json may then skip the
 	// command while the others apply it, so that their states diverge.
+	//
+	// While Skip is set, the leader first tries each alarm on a copy of the state, which needs
+	// extra memory. If the alarm's command fails there, the leader holds back this alarm and all
+	// later ones.
 	Skip string
 	// Codec encodes the state, the commands and their results. It must be the same on all members.
 	// The default is protobuf for protobuf messages, and JSON for everything else.

@@ -61,6 +61,10 @@ type Options struct {
 	// cluster chooses its voters so that it can lose any one zone. With fewer, its status has a
 	// note. Set it in all members: for the votes, a member without Zone counts as a zone of its
 	// own, but for the replicas, all members without Zone count as one zone.
+	//
+	// With the zones a, a, b, c or a, a, a, b, c, only one member of each zone votes, so the
+	// cluster can lose one zone, or one voter at a time. With a, a, b, b, c, five members vote, and
+	// the cluster can lose one zone, or any two processes.
 	Zone string
 	// PreferFiveVoters keeps five voters even if one zone then has most of them. With the zones a,
 	// a, a, b and c, the cluster can then lose any two processes, but not zone a. Set it in all

@@ -35,6 +35,10 @@
 // "grains broken" lists the grains that hang, and a sample from each partition of the grains that a
 // call has failed to activate in the last minute. "grains messages" lists a message from another
 // partition only once it has arrived.
+//
+// # Certificates
+//
+// A member's certificate from "raftctl certs" is valid for its host, and also for localhost.
 package main
 
 import (

@@ -140,6 +140,9 @@
 //   - If the commands of other senders are queued for about a second, the client raises its number
 //     of commands in flight so slowly that it refuses a part of a burst that would have finished in
 //     time. The burst's last command may get ErrUnknown.
+//   - If the leader's apply function is a little too slow for the load, commands with timeouts of
+//     3 s or less can fail with ErrOverloaded while that member stays the leader. Transfer the
+//     leadership.
 //   - A closing client sends all its commands without a callback at once, which delays the calls of
 //     other clients. So does a burst of such commands that exceeds InFlightMax and gets no result
 //     in its first 200 ms, and a client with a Term after a pause of that length.

@@ -6,6 +6,8 @@
 // # Known gaps
 //
 //   - The limit of a container is known only on Linux. Elsewhere, only GOMEMLIMIT causes a warning.
+//   - After the state has shrunk, the note in the status ends only with the next garbage
+//     collection, which may take two minutes.
 package heap
 
 import (
