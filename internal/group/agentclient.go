@@ -16,18 +16,14 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// relistPause is the time after which ListAt repeats a request. A request is lost without notice if
-// its connection breaks, and the caller may wait for minutes.
-const relistPause = 5 * time.Second
-
 // ListAt returns all groups that run or have failed in the actor system at an address.
 func ListAt(
 	ctx context.Context, system *actor.ActorSystem, address string,
 ) (*raftpb.GroupList, error) {
 	all := &raftpb.GroupList{}
 	for after := ""; ; after = all.Names[len(all.Names)-1] {
-		part, err := askEvery[*raftpb.GroupList](ctx, system, agentAt(system, address), errNoAgent,
-			&raftpb.ListGroups{After: after}, relistPause)
+		part, err := askRepeatedly[*raftpb.GroupList](ctx, system, address,
+			&raftpb.ListGroups{After: after})
 		if err != nil {
 			return nil, fmt.Errorf("listing the groups at %s: %w", address, err)
 		}
@@ -60,7 +56,7 @@ func DrainAt(
 // ResumeAt calls member.Resume in the actor system at an address.
 func ResumeAt(ctx context.Context, system *actor.ActorSystem, address string) error {
 	request := &raftpb.DrainProcess{Resume: true}
-	if _, err := ask[*raftpb.ProcessDrained](ctx, system, address, request); err != nil {
+	if _, err := askRepeatedly[*raftpb.ProcessDrained](ctx, system, address, request); err != nil {
 		return fmt.Errorf("resuming %s: %w", address, err)
 	}
 	return nil
@@ -89,6 +85,9 @@ func (g *Group) IsImportingAt(ctx context.Context, address string) bool {
 func GrainsAt(
 	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
 ) (*raftpb.GrainReport, error) {
+	if _, isInspection := request.(*raftpb.InspectGrains); isInspection {
+		return askRepeatedly[*raftpb.GrainReport](ctx, system, address, request)
+	}
 	return ask[*raftpb.GrainReport](ctx, system, address, request)
 }
 
@@ -104,6 +103,14 @@ func ask[Reply proto.Message](
 	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
 ) (Reply, error) {
 	return askActor[Reply](ctx, system, agentAt(system, address), errNoAgent, request)
+}
+
+// askRepeatedly is like ask, for an idempotent request whose caller may wait for minutes. It repeats
+// the request every few seconds, because a request is lost without notice if its connection breaks.
+func askRepeatedly[Reply proto.Message](
+	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
+) (Reply, error) {
+	return askEvery[Reply](ctx, system, agentAt(system, address), errNoAgent, request, 5*time.Second)
 }
 
 func agentAt(system *actor.ActorSystem, address string) *actor.PID {

@@ -48,7 +48,7 @@ func (g *Group) askAlsoFailed(ctx context.Context, member *actor.PID) (*raft.Sta
 	if !errors.Is(err, raft.ErrStopped) {
 		return status, err
 	}
-	failed, _ := ask[*raftpb.FailedMembers](ctx, g.system, g.reachable(member).Address,
+	failed, _ := askRepeatedly[*raftpb.FailedMembers](ctx, g.system, g.reachable(member).Address,
 		&raftpb.GetFailedMembers{Group: g.cfg.Name}) // older releases do not support it
 	for _, last := range failed.GetMembers() {
 		if id := IDOf(member); id == 0 || id == last.Id {
