@@ -293,27 +293,36 @@ func TestDurableGrainsRunAndMoveOnStoresInMemory(t *testing.T) {
 	})
 }
 
-// The emptied replicas could rejoin before their process has a lease. They then look like moves to
-// a process that is down.
 func TestARepairedProcessIsReadyOnlyWithAllItsReplicas(t *testing.T) {
-	o := durableOptions
-	o.Partitions = 8
-	simulateWith(t, 3, o, func(e *estate) {
-		e.awaitHealth()
-		e.growAccounts(40)
-		m := e.machines[2]
-		for _, delay := range []time.Duration{1, 2, 5} {
-			e.corruptLog(m)
-			e.ctlAt(m, "wal", "repair", "--yes")
-			m.SetLink(simtest.Link{Delay: delay * time.Millisecond, BytesPerSecond: 1_000_000})
+	for name, afterStart := range map[string]func(*estate, *machine){
+		// Its emptied replicas could rejoin before it has a lease.
+		"at once": func(*estate, *machine) {},
+		"after a kill during its refill": func(e *estate, m *machine) {
+			time.Sleep(2 * time.Second)
+			e.crash(m)
+			time.Sleep(5 * time.Second)
 			e.start(m)
-			e.awaitReady(m)
-			for k, p := range e.partitions() {
-				if len(p.Wanted) < 3 {
-					e.Fatalf("the process is ready, but partition %d is %+v", k, p)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := durableOptions
+			o.Partitions = 8
+			simulateWith(t, 3, o, func(e *estate) {
+				e.awaitHealth()
+				e.growAccounts(60)
+				m := e.machines[2]
+				e.corruptLog(m)
+				e.ctlAt(m, "wal", "repair", "--yes")
+				m.SetLink(simtest.Link{Delay: time.Millisecond, BytesPerSecond: 1_000_000})
+				e.start(m)
+				afterStart(e, m)
+				e.awaitReady(m)
+				for k, p := range e.partitions() {
+					if len(p.Copies) < 3 {
+						e.Fatalf("the process is ready, but partition %d is %+v", k, p)
+					}
 				}
-			}
-			e.growAccounts(8)
-		}
-	})
+			})
+		})
+	}
 }

@@ -58,8 +58,8 @@ type Config struct {
 	Options raftactor.Options
 	// Founders lists the sorted addresses of the founders in the options.
 	Founders []string
-	// IsNew is true if the process has started with an empty directory, and has not been ready
-	// since.
+	// IsNew is true if the process has started with an empty directory, or with replicas that a
+	// repair has emptied, and has not been ready since.
 	IsNew bool
 	// ReplaceAfter is how long a site may be down before it counts as lost. Patience is how long a
 	// leaving process waits for the next copy to move.
@@ -116,7 +116,9 @@ func New(c Config) (*Process, error) {
 			Process: p, partition: k, group: GroupName(c.Name, k, c.Site.Partitions),
 		})
 	}
-	if p.IsNew = p.IsNew || !p.Site.HasSeenData; p.IsNew {
+	isEmptied := func(k *keeper) bool { return p.repairOf(k.group) != nil }
+	p.IsNew = p.IsNew || !p.Site.HasSeenData || slices.ContainsFunc(p.keepers, isEmptied)
+	if p.IsNew {
 		p.lack.Store(&errNoView)
 	}
 	return p, nil
