@@ -172,8 +172,6 @@
 // Some turns of durable grains run twice although no process has failed. Idempotency keys make that
 // harmless:
 //
-//   - With StatesOnDisk, a replica that replays its log on a full volume keeps the states in memory,
-//     even beyond the budget.
 //   - A process with a higher Raft.Priority takes its partitions back without waiting for their
 //     running turns. Give all processes the same priority.
 //   - A grain makes a call from a goroutine that its turn has not started, as in a pool or a busy
@@ -198,6 +196,9 @@
 //   - If a grain always has a next callback, continuation or message to its PID, every handover
 //     holds the calls of its partition for a second, and then drops the last one. Let the grain's
 //     start begin the series again, or use a periodic reminder.
+//
+// With StatesOnDisk, a replica that replays its log on a full volume keeps the states in memory,
+// even beyond the budget. Up to half of that memory may stay in use until the next restart.
 //
 // A process may have no disk space or memory budget for a replica. Once two moves wait for this
 // process, all other moves wait too. Give the process more space, or stop it.

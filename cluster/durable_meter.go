@@ -43,7 +43,7 @@ func newDurableMeter(of *meter) (*durableMeter, error) {
 		scratch:        gauge("scratch", "By", "The size of its files for states on disk."),
 		copies:         gauge("copies", "{copy}", "The running replicas of a partition."),
 		grains:         gauge("grains", "{grain}", "Its grains that have a state."),
-		size:           gauge("size", "By", "The memory of one of its replicas."),
+		size:           gauge("size", "By", "The size of one of its replicas."),
 		waiting:        gauge("waiting", "{message}", "Its messages and due reminders."),
 	}
 	var err error

@@ -26,7 +26,7 @@ type PartitionStatus struct {
 
 	// The other fields are zero if the leader has not answered.
 
-	// Grains counts the grains that have a state. Bytes is the memory of one replica.
+	// Grains counts the grains that have a state. Bytes is the size of one replica.
 	Grains, Bytes int64
 	// Waiting counts the messages of [Tell] and the due reminders that have not had their turn.
 	// WaitingAge is the age of the oldest. [Status] reports a problem if 16 MiB of messages wait,
