@@ -105,8 +105,8 @@ func ask[Reply proto.Message](
 	return askActor[Reply](ctx, system, agentAt(system, address), errNoAgent, request)
 }
 
-// askRepeatedly is like ask, for an idempotent request whose caller may wait for minutes. It repeats
-// the request every few seconds, because a request is lost without notice if its connection breaks.
+// askRepeatedly is like ask, for an idempotent request whose caller may wait for minutes. It
+// repeats the request every few seconds, because a broken connection loses it without notice.
 func askRepeatedly[Reply proto.Message](
 	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
 ) (Reply, error) {

@@ -437,10 +437,8 @@ func TestAMemberOfAnEarlierReleaseGetsALinearizableReadInstead(t *testing.T) {
 func TestAQueryWithoutACallbackDoesNothing(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		system := w.System()
-		v, err := raftactor.Open(system, "sum", raftactor.Options{}, func(total *int, n int) (int, error) {
-			*total += n
-			return *total, nil
-		})
+		keep := func(total *int, _ int) (int, error) { return *total, nil }
+		v, err := raftactor.Open(system, "sum", raftactor.Options{}, keep)
 		if err != nil {
 			t.Fatal(err)
 		}
