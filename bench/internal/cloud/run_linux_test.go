@@ -22,7 +22,7 @@ func TestTheModelDelaysAndKeepsData(t *testing.T) {
 	}
 	var out bytes.Buffer
 	code, err := Run(Config{
-		Model: Model{Slow, 30 * ms}, Volumes: 1,
+		Model: Model{Volume: Slow, RoundTrip: 30 * ms}, Volumes: 1,
 		Args: []string{"-test.run=^" + t.Name() + "$"}, Stdout: &out, Stderr: &out,
 	}, func(h *Host) int {
 		if c, err := h.Calibrate(); err != nil || c.RoundTrip < 30*ms || c.Write < 2800*ms/1000 {

@@ -59,6 +59,7 @@ func TestGrainsHoldMoreDataThanMemory(t *testing.T) {
 	c = connect(c.fleet, data, ledger{backedUp, c.high})
 	defer c.close()
 	c.awaitCalm()
+	c.takeLongestTell() // the backup had probes on their way
 	c.report("the restore", began, impact{})
 	c.step("waking all grains", mayFail, c.wakeAll)
 	c.audit()
