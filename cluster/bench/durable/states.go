@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -13,29 +14,57 @@ var largeLoads = []load{
 	{"10 KB: writes to inactive grains, 64 callers", 64, ratedGrains, -1},
 }
 
+const statesTurn = 300 * time.Millisecond
+
+// foundings is how often the clusters are founded anew. Two clusters of the same build can differ
+// by 15 % for as long as they run.
+const foundings = 5
+
+// A comparison has the figures of one load, from the rounds of all foundings.
+type comparison struct{ callsPerSecond, diskToMemory, memoryToOther []float64 }
+
 // compareStates compares a cluster that keeps its states in memory with one that keeps them on
-// disk. If build is not empty, a third cluster runs that program.
+// disk. If build is not empty, a third cluster runs that program. A ratio is the median of the
+// rounds' own ratios.
 func compareStates(dir, build string) {
-	all := []settings{{}, {StatesOnDisk: true}}
+	contenders := []settings{{}, {StatesOnDisk: true}}
 	if build != "" {
-		all = append(all, settings{Build: build})
+		contenders = append(contenders, settings{Build: build})
 	}
-	var fleets []*fleet
-	for _, s := range all {
-		s.Dir, s.Partitions = dir, *partitions
-		f := startFleet(s)
-		defer f.stop()
-		fleets = append(fleets, f)
+	loads := slices.Concat(comparedLoads, largeLoads)
+	results := map[load]*comparison{}
+	for _, l := range loads {
+		results[l] = &comparison{}
 	}
-	time.Sleep(spreadTime)
+	for range foundings {
+		var fleets []*fleet
+		for _, s := range contenders {
+			s.Dir, s.Partitions = dir, *partitions
+			fleets = append(fleets, startFleet(s))
+		}
+		time.Sleep(spreadTime)
+		compareFleets(results, fleets, durableKind, comparedLoads)
+		// The other build may lack this kind.
+		compareFleets(results, fleets[:2], largeKind, largeLoads)
+		for _, f := range fleets {
+			f.stop()
+		}
+	}
 	fmt.Println("| | calls per second in memory | on disk / in memory | " +
 		"in memory / the other build |\n|---|---:|---:|---:|")
-	compareFleets(fleets, durableKind, comparedLoads)
-	compareFleets(fleets[:2], largeKind, largeLoads) // the other build may lack that kind
+	for _, l := range loads {
+		c := results[l]
+		fmt.Printf("| %s | %s | %.2f |",
+			l.name, grouped(int(median(c.callsPerSecond))), median(c.diskToMemory))
+		if len(c.memoryToOther) > 0 {
+			fmt.Printf(" %.2f", median(c.memoryToOther))
+		}
+		fmt.Println(" |")
+	}
 }
 
-// compareFleets prints a row for each load. A ratio is the median of the rounds' own ratios.
-func compareFleets(fleets []*fleet, kind string, loads []load) {
+// compareFleets lets the fleets take turns at each load, and adds their figures to the results.
+func compareFleets(results map[load]*comparison, fleets []*fleet, kind string, loads []load) {
 	for _, f := range fleets {
 		f.startGrains(kind)
 	}
@@ -44,22 +73,22 @@ func compareFleets(fleets []*fleet, kind string, loads []load) {
 		for round := range 1 + *rounds {
 			for k := range fleets {
 				k = (k + round) % len(fleets)
-				fleets[k].takeTurn(&taken[k], kind, l, partitionedTurn)
+				fleets[k].takeTurn(&taken[k], kind, l, statesTurn)
 			}
 		}
-		rate, _ := taken[0].medians()
-		fmt.Printf("| %s | %s | %.2f |", l.name, grouped(int(rate)), taken[1].ratioTo(taken[0]))
+		c := results[l]
+		c.callsPerSecond = append(c.callsPerSecond, taken[0].callsPerSecond[1:]...)
+		c.diskToMemory = append(c.diskToMemory, taken[1].ratiosTo(taken[0])...)
 		if len(fleets) > 2 {
-			fmt.Printf(" %.2f", taken[0].ratioTo(taken[2]))
+			c.memoryToOther = append(c.memoryToOther, taken[0].ratiosTo(taken[2])...)
 		}
-		fmt.Println(" |")
 	}
 }
 
-func (t turns) ratioTo(other turns) float64 {
-	var ratios []float64
+// ratiosTo divides the rates round by round. It leaves out the first round, which warms up.
+func (t turns) ratiosTo(other turns) (ratios []float64) {
 	for round := 1; round < len(t.callsPerSecond); round++ {
 		ratios = append(ratios, t.callsPerSecond[round]/other.callsPerSecond[round])
 	}
-	return median(ratios)
+	return ratios
 }
