@@ -81,7 +81,7 @@ func TestABacklogThatFillsTheBudgetDrains(t *testing.T) {
 				}
 				began := time.Now()
 				for ; e.call("total", "").Balance < want; time.Sleep(10 * time.Second) {
-					stored := e.machines[0].node.provider.Status(e.Context()).StoredBytes
+					stored := storedBytes(e)
 					if stored > 8*budget || time.Since(began) > 20*time.Minute {
 						e.Fatalf("got %v of %d, with %d bytes", e.call("total", ""), want, stored)
 					}
@@ -108,4 +108,68 @@ func sendOrdersUntilRefused(e *estate, n *node, areReminders bool) (accepted int
 		}
 		return accepted
 	}
+}
+
+// Each turn keeps a little less than its message takes, and sends the next message.
+func TestAChainOfMessagesDoesNotGrowTheStatesBeyondTheBudget(t *testing.T) {
+	simulateWith(t, 1, durableOptions, func(e *estate) {
+		e.account.set(func(ctx actor.Context) bool {
+			self, _ := strconv.Atoi(cluster.GetClusterIdentity(ctx).Identity)
+			if script, isScript := ctx.Message().(*wrapperspb.StringValue); isScript && self < 400 {
+				Tell(ctx, "account", fmt.Sprint(self+1), script)
+			}
+			return true
+		})
+		e.limitMemory(e.machines[0], 4*budget)
+		e.call("0", "note "+strings.Repeat("x", orderBytes))
+		time.Sleep(time.Minute)
+		if stored := storedBytes(e); stored > budget+4*orderBytes {
+			e.Errorf("got %d bytes, want about %d", stored, budget)
+		}
+	})
+}
+
+// The receivers pass most of each order on, which needs no overdraft.
+func TestCopiesOfABacklogThatWaitElsewhereStayBounded(t *testing.T) {
+	for name, test := range map[string]struct {
+		passOn   func(ctx actor.Context, name string, order *wrapperspb.BytesValue)
+		bytesMax int64
+	}{
+		"at a slow grain": {func(ctx actor.Context, _ string, order *wrapperspb.BytesValue) {
+			Tell(ctx, "account", "slow", order)
+		}, 5 * budget},
+		"as reminders": {func(ctx actor.Context, name string, order *wrapperspb.BytesValue) {
+			Remind(ctx, name, time.Hour, order)
+		}, 20 * budget},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateWith(t, 1, durableOptions, func(e *estate) {
+				e.account.set(func(ctx actor.Context) bool {
+					order, isOrder := ctx.Message().(*wrapperspb.BytesValue)
+					switch self := cluster.GetClusterIdentity(ctx).Identity; {
+					case isOrder && self == "slow":
+						time.Sleep(time.Second)
+					case isOrder && self[0] == '1':
+						name := strings.TrimRight(string(order.Value), "\x00")
+						test.passOn(ctx, name, wrapperspb.Bytes(order.Value[100:]))
+					default:
+						return pipeline{fanOut: []int{28}}.receive(ctx)
+					}
+					return false
+				})
+				e.limitMemory(e.machines[0], 4*budget)
+				sendOrdersUntilRefused(e, e.machines[0].node, false)
+				for range 60 {
+					time.Sleep(10 * time.Second)
+					if stored := storedBytes(e); stored > test.bytesMax {
+						e.Fatalf("got %d bytes, want at most %d", stored, test.bytesMax)
+					}
+				}
+			})
+		})
+	}
+}
+
+func storedBytes(e *estate) int64 {
+	return e.machines[0].node.provider.Status(e.Context()).StoredBytes
 }

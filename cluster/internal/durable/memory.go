@@ -40,8 +40,9 @@ const (
 // memory describes the size of a process's replicas, and its limits.
 type memory struct {
 	memlimit.Limits
-	// stored is the size of the replicas. It includes messages, the size of the waiting messages.
-	stored, messages int64
+	// stored is the size of the replicas. It includes the sizes of the waiting messages and of the
+	// states.
+	stored, messages, states int64
 	// isVolumeShort is true if the process keeps states on disk, and has no space for more.
 	isVolumeShort bool
 	reportedAt    time.Time
@@ -91,6 +92,7 @@ func (s *Service) memory() memory {
 		if t := s.slots[k].table.Load(); t != nil {
 			c := t.Counts()
 			m.stored, m.messages = m.stored+c.MemoryBytes, m.messages+c.QueuedBytes+c.OutboxBytes
+			m.states += c.StateMemoryBytes
 		}
 	}
 	return m
@@ -162,7 +164,7 @@ func (s *Service) reportMemory(m memory) {
 	report := &wire.Request_Memory{
 		Memory: &wire.Memory{
 			Address: own.Address, Stored: m.stored, Limit: m.Hard, SoftLimit: m.Soft,
-			Messages: m.messages, IsVolumeShort: m.isVolumeShort,
+			Messages: m.messages, States: m.states, IsVolumeShort: m.isVolumeShort,
 		},
 	}
 	for k, route := range s.routes.Load().leaders {
@@ -178,7 +180,7 @@ func (s *Service) reportMemory(m memory) {
 func (pl *partitionLeader) onMemory(report *wire.Memory) {
 	limits := memlimit.Limits{Hard: report.Limit, Soft: report.SoftLimit}
 	pl.memories[report.Address] = memory{
-		limits, report.Stored, report.Messages, report.IsVolumeShort, time.Now(),
+		limits, report.Stored, report.Messages, report.States, report.IsVolumeShort, time.Now(),
 	}
 	// Expired outcomes are removed only together with other writes, and a full partition may have
 	// none. Force a write.
@@ -196,6 +198,7 @@ func (pl *partitionLeader) forgetOldMemories() {
 // checkBudget returns an error if a replica has no space for a turn's writes. A grain with a stored
 // state may always start, so that it can be read and deleted.
 func (pl *partitionLeader) checkBudget(t *turn) error {
+	pl.inheritOverdraft(t)
 	switch {
 	case t.hasDeleted:
 		return nil

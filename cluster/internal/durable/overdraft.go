@@ -15,13 +15,41 @@ import (
 // level has its own allowance. Turns of the highest occupied level can send into the empty level
 // above, so the backlog drains from there. Levels end at store.OverdraftLevelMax, whose turns send
 // into their own level, so a longer chain of growing turns can still stop.
+//
+// The receivers may turn these messages into states or reminders, which frees the allowance but no
+// memory. So the overdraft ends when the states alone fill the budget, or at a ceiling.
 
-// overdraftBytesMax is the allowance of one level in one partition.
-const overdraftBytesMax = 512 << 10
+const (
+	// overdraftBytesMax is the allowance of one level in one partition.
+	overdraftBytesMax = 512 << 10
+	// The ceiling is one and a half budgets plus ceilingMarginBytes, which leaves room for the
+	// allowances if the budget is small.
+	ceilingMarginBytes = 16 << 20
+)
+
+// refusesOverdraft reports whether a process has a shortage that passing messages on cannot cure.
+func (m memory) refusesOverdraft() bool {
+	budget := m.Hard / budgetDivisor
+	return m.isVolumeShort ||
+		m.isFull() && (m.states >= budget || m.stored >= budget+budget/2+ceilingMarginBytes)
+}
+
+// inheritOverdraft passes a letter's level on to the messages of its turn while the budget is full.
+// Otherwise, merely forwarding a message would free its allowance. The caller holds mu, as for the
+// leader's other methods in this file.
+func (pl *partitionLeader) inheritOverdraft(t *turn) {
+	level := t.letter.GetOverdraftLevel()
+	if level > 0 && pl.checkCopies(memory.refusesGrowth) != nil {
+		t.overdraftLevel = level
+	}
+}
 
 // mayOverdraw reports whether a turn may commit although the budget is full, and then sets the
-// level of its messages. The caller holds mu, as for the other methods of this file.
+// level of its messages.
 func (pl *partitionLeader) mayOverdraw(t *turn) bool {
+	if pl.checkCopies(memory.refusesOverdraft) != nil {
+		return false
+	}
 	if t.isStart && pl.mayTakeLetter(t.grain) { // the letter's turn frees more than this
 		_, letter := pl.firstLetter(t.grain)
 		return t.growth < store.LetterBytes(letter)

@@ -16,8 +16,9 @@ type Counts struct {
 	// estimates the memory that they actually need. OnDiskBytes is the size of the live states in
 	// scratch files.
 	Bytes, MemoryBytes, OnDiskBytes int64
-	// Grains is the number of grains that have a state.
-	Grains int64
+	// Grains is the number of grains that have a state. StateMemoryBytes is the part of MemoryBytes
+	// that those states take.
+	Grains, StateMemoryBytes int64
 	// Messages is the number of messages of Tell in the queue and in the outboxes. QueuedBytes and
 	// OutboxBytes are their sizes. None of these includes reminders.
 	Messages, QueuedBytes, OutboxBytes int64
@@ -34,17 +35,19 @@ func (c *Counts) add(key string, v value, sign int64) {
 	}
 	bytes := sign * int64(len(key)+v.size()+rowMemoryBytes)
 	c.Bytes += bytes
-	c.MemoryBytes += sign * int64(len(key)+len(v.text)+rowMemoryBytes)
+	memoryBytes := sign * int64(len(key)+len(v.text)+rowMemoryBytes)
 	if v.place != nil {
-		c.MemoryBytes += sign * placeMemoryBytes
+		memoryBytes += sign * placeMemoryBytes
 		c.OnDiskBytes += sign * int64(v.size())
 	} else if (row{key, v}).isMovable() {
 		c.movableBytes += sign * int64(v.size())
 	}
+	c.MemoryBytes += memoryBytes
 	c.overdrafts.add(key, v.text, sign)
 	switch {
 	case isStateKey(key):
 		c.Grains += sign
+		c.StateMemoryBytes += memoryBytes
 	case strings.HasPrefix(key, outboxRow):
 		c.Messages += sign
 		c.OutboxBytes += bytes

@@ -1009,6 +1009,8 @@ type Memory struct {
 	Messages int64 `protobuf:"varint,5,opt,name=messages,proto3" json:"messages,omitempty"`
 	// The process keeps states on disk, and its volume has no space for more. Release 0.9 ignores it.
 	IsVolumeShort bool `protobuf:"varint,6,opt,name=is_volume_short,json=isVolumeShort,proto3" json:"is_volume_short,omitempty"`
+	// The part of stored that the states of grains take.
+	States        int64 `protobuf:"varint,7,opt,name=states,proto3" json:"states,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1083,6 +1085,13 @@ func (x *Memory) GetIsVolumeShort() bool {
 		return x.IsVolumeShort
 	}
 	return false
+}
+
+func (x *Memory) GetStates() int64 {
+	if x != nil {
+		return x.States
+	}
+	return 0
 }
 
 type Reply struct {
@@ -1295,7 +1304,7 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\vwaiting_age\x18\x04 \x01(\x03R\n" +
 	"waitingAge\x12\x14\n" +
 	"\x05turns\x18\x05 \x01(\x03R\x05turns\x12'\n" +
-	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"\xb3\x01\n" +
+	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"\xcb\x01\n" +
 	"\x06Memory\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x16\n" +
 	"\x06stored\x18\x02 \x01(\x03R\x06stored\x12\x14\n" +
@@ -1303,7 +1312,8 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\n" +
 	"soft_limit\x18\x04 \x01(\x03R\tsoftLimit\x12\x1a\n" +
 	"\bmessages\x18\x05 \x01(\x03R\bmessages\x12&\n" +
-	"\x0fis_volume_short\x18\x06 \x01(\bR\risVolumeShort\"\x8d\x02\n" +
+	"\x0fis_volume_short\x18\x06 \x01(\bR\risVolumeShort\x12\x16\n" +
+	"\x06states\x18\a \x01(\x03R\x06states\"\x8d\x02\n" +
 	"\x05Reply\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\x04R\aattempt\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x04R\x04time\x12:\n" +
