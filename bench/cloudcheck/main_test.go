@@ -9,7 +9,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if cloud.IsChild() {
+	if cloud.IsChild() || isMember() {
 		main()
 	}
 	os.Exit(m.Run())
