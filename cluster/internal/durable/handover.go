@@ -107,7 +107,9 @@ type machine struct {
 var _ hooks.Provider = machine{}
 
 // SetHooks implements [hooks.Provider].
-func (m machine) SetHooks(h *hooks.Machine) { h.Yielder, h.SetScratch = m, m.setScratch }
+func (m machine) SetHooks(h *hooks.Machine) {
+	h.Yielder, h.SetScratch, h.HasCPUBoundViews = m, m.setScratch, true
+}
 
 // PrepareToYield implements [hooks.Yielder].
 func (m machine) PrepareToYield() (isReady bool) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/platform/persystem"
 )
 
@@ -13,24 +14,33 @@ import (
 // goroutines 10 ms in turn, so with 100 groups a heartbeat would wait for longer than an election
 // timeout. The snapshots of an actor system therefore share a few tokens that limit how many of
 // them run at once. A snapshot holds a token only while its state machine produces data, not during
-// a write to the disk.
+// a write to the disk. A program's own state machine takes no tokens, because its view may wait for
+// a database, and would keep a token from the others meanwhile.
 
 const (
-	// tokensPerProcessor is above one, so that a few state machines that wait for a database
-	// between their writes do not slow the others down.
+	// tokensPerProcessor is above one, so that a few snapshots that wait, as for a state on disk, do
+	// not slow the others down.
 	tokensPerProcessor = 2
 	// tokenLease is the time after which a held token is taken back, because the state machine is
 	// probably blocked or hangs.
 	tokenLease = 100 * time.Millisecond
 )
 
-// cpuTokens is a semaphore: it contains an element for each token in use.
+// cpuTokens is a semaphore: it contains an element for each token in use. Nil sets no limit.
 type cpuTokens chan struct{}
 
 var tokensOfSystem = persystem.NewSlot(func(*actor.ActorSystem) *cpuTokens {
 	tokens := make(cpuTokens, tokensPerProcessor*runtime.GOMAXPROCS(0))
 	return &tokens
 })
+
+// tokensFor returns the tokens that the snapshots of a state machine take.
+func tokensFor(system *actor.ActorSystem, m *hooks.Machine) cpuTokens {
+	if !m.HasCPUBoundViews {
+		return nil
+	}
+	return *tokensOfSystem.Of(system)
+}
 
 // A tokenHolder takes and returns the tokens for one snapshot. One goroutine uses it.
 type tokenHolder struct {
@@ -42,7 +52,7 @@ type tokenHolder struct {
 
 // take waits for a token, unless the holder has one.
 func (h *tokenHolder) take() {
-	if h.isHeld {
+	if h.isHeld || h.tokens == nil {
 		return
 	}
 	h.tokens <- struct{}{}
