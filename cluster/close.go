@@ -56,13 +56,12 @@ import (
 // grains stop. They can call other grains for a quarter of DrainTimeout, unless all other members
 // are stopping, too. Then their calls fail, and they have DrainTimeout to finish.
 //
-// Close also moves the replicas of this process to other processes. It waits while their data is
-// being transferred, which takes as long as their size requires. If nothing advances for
-// DrainTimeout, the process stops with its replicas, and logs a warning. If there are too few other
-// processes to take the replicas, it stops without waiting, and logs that at Info. Wait until the
-// status shows three replicas before you stop the next process. If stopping would cost a partition
-// its quorum, and the other processes can prevent that, Close waits for ReplaceAfter instead of
-// DrainTimeout.
+// Close also moves the replicas of this process to other processes. If no replica has moved for
+// DrainTimeout, the process stops with its replicas, and logs a warning. With StatesOnDisk, it also
+// waits as long as a transfer advances, until ctx ends. If there are too few other processes to
+// take the replicas, it stops without waiting, and logs that at Info. Wait until the status shows
+// three replicas before you stop the next process. If stopping would cost a partition its quorum,
+// and the other processes can prevent that, Close waits for ReplaceAfter instead of DrainTimeout.
 func (p *Provider) Close(ctx context.Context) error {
 	p.closing.Do(func() {
 		go func() {

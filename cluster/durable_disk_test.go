@@ -278,6 +278,24 @@ func TestShutdownWaitsForASlowTransferThatAdvances(t *testing.T) {
 	})
 }
 
+// Existing programs have chosen their grace period for a Shutdown that gives up.
+func TestShutdownWithStatesInMemoryGivesUpOnASlowTransfer(t *testing.T) {
+	o := statesOnDisk
+	o.Partitions, o.DrainTimeout, o.StatesOnDisk = 1, 2*time.Second, false
+	simulateWith(t, 3, o, func(e *estate) {
+		e.awaitHealth()
+		e.growAccounts(100)
+		successor := e.grow(e.machines...)
+		successor.SetLink(simtest.Link{BytesPerSecond: 400_000})
+		leaving := e.besides(e.leaderOf("0"))
+		e.stop(leaving)
+		if p := e.partitions()[0]; !strings.Contains(strings.Join(p.Copies, " "), leaving.Address) {
+			e.Errorf("got the replicas %v, want %s among them", p.Copies, leaving.Address)
+		}
+		successor.SetLink(simtest.Link{})
+	})
+}
+
 func TestShutdownGivesUpOnACopyThatCannotCatchUp(t *testing.T) {
 	o := statesOnDisk
 	o.Partitions, o.DrainTimeout = 1, 2*time.Second

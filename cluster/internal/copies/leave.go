@@ -18,10 +18,10 @@ func (p *Process) isLeaving() bool {
 }
 
 // Leave moves the copies of this process away, for as long as other sites can take them, and
-// returns the number of copies that remain. It gives up when no copy in the cluster has moved, and
-// no transfer of its partitions has advanced, for the duration of Patience. If stopping would cost
-// a partition its quorum, it waits for ReplaceAfter instead. lacksSites is true if the copies
-// simply have nowhere to go, as in a cluster of three. Call Leave only once.
+// returns the number of copies that remain. It gives up when no copy in the cluster has moved for
+// the duration of Patience. With StatesOnDisk, a transfer that advances counts as a move. If
+// stopping would cost a partition its quorum, it waits for ReplaceAfter instead. lacksSites is true
+// if the copies simply have nowhere to go, as in a cluster of three. Call Leave only once.
 func (p *Process) Leave(ctx context.Context) (remaining int, lacksSites bool) {
 	close(p.leaving)
 	former, lastMove := p.Cluster.View(), time.Now()
@@ -32,7 +32,7 @@ func (p *Process) Leave(ctx context.Context) (remaining int, lacksSites bool) {
 		if !slices.EqualFunc(v.Partitions, former.Partitions, haveSameVoters) {
 			former, lastMove = v, time.Now()
 		}
-		if time.Since(lastMove) > idlePause && transfers.haveAdvanced(ctx) {
+		if p.Service.StatesOnDisk && time.Since(lastMove) > idlePause && transfers.haveAdvanced(ctx) {
 			lastMove = time.Now()
 		}
 		// Two other sites cannot take all three copies. But they are enough for a quorum if one of them
