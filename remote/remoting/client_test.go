@@ -6,16 +6,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
@@ -313,6 +316,47 @@ func TestARaisedLimitIsTheOneThatCounts(t *testing.T) {
 		t.Errorf("got %v, want ErrTooLarge", err)
 	}
 	check(t, s.exchange(exchangesOf(largeBytes)["answer"]))
+}
+
+// A paddingCounter counts the frames with which a sender tests the receiver's limit.
+type paddingCounter struct {
+	grpc.ServerStream
+	count *atomic.Int64
+}
+
+func (c paddingCounter) RecvMsg(message any) error {
+	err := c.ServerStream.RecvMsg(message)
+	if m, ok := message.(*remote.RemoteMessage); ok && proto.Size(m) > 4<<20 &&
+		slices.Contains(m.GetMessageBatch().GetTypeNames(), "actor.Unwatch") {
+		c.count.Add(1)
+	}
+	return err
+}
+
+// A test of the limit would reject the size if a further loss fell into it.
+func TestALossStartsNoTestOfASizeThatHasArrivedBefore(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	if !proctest.IsAlone(t) {
+		return
+	}
+	var paddings atomic.Int64
+	count := func(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo,
+		handler grpc.StreamHandler,
+	) error {
+		return handler(server, paddingCounter{stream, &paddings})
+	}
+	s := startServed(t, 1,
+		remote.WithServerOptions(grpc.MaxRecvMsgSize(6<<20), grpc.ChainStreamInterceptor(count)))
+	e := exchangesOf(largeBytes)["command"]
+	check(t, s.exchange(e))
+	time.Sleep(16 * time.Second) // for 15 s, a loss might be due to that command
+	check(t, s.exchange(e))
+	s.hosts[0].proxy.Cut()
+	check(t, s.exchange(exchangesOf(0)["command"]))
+	check(t, s.exchange(e))
+	if got := paddings.Load(); got > 0 {
+		t.Errorf("got %d frames of padding, want none", got)
+	}
 }
 
 func TestASubscriptionEndsAtACommandAboveTheFrame(t *testing.T) {

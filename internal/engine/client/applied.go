@@ -125,7 +125,9 @@ type appliedStream struct {
 	// next is the first index that was not received. Zero: the stream has not started yet.
 	next node.Index
 	// tooLargeAt is the value that next had when a subscription last ended with TOO_LARGE.
-	tooLargeAt node.Index
+	// tooLargeEnds counts the subscriptions that have ended there for that reason.
+	tooLargeAt   node.Index
+	tooLargeEnds int
 	// failures counts the subscriptions that have failed since the last start.
 	failures int
 	// tried lists the members that have failed or stalled in this round, that is, since any member
@@ -319,15 +321,17 @@ func (s *appliedStream) stream(
 	return 0, nil
 }
 
-// checkSize returns an error if the same command has ended two subscriptions as too large. Once is
-// not enough: a member reports that reason for any loss of remoting's connection after a large
+// checkSize returns an error if the same command has ended three subscriptions as too large. Fewer
+// are no proof: a member reports that reason for any loss of remoting's connection after a large
 // command.
 func (s *appliedStream) checkSize(end *raftpb.SubscriptionEnded) error {
 	if end.Reason != raftpb.SubscriptionEnded_TOO_LARGE {
 		return nil
 	}
 	if s.tooLargeAt != s.next || s.next == 0 {
-		s.tooLargeAt = s.next
+		s.tooLargeAt, s.tooLargeEnds = s.next, 0
+	}
+	if s.tooLargeEnds++; s.tooLargeEnds < 3 {
 		return nil
 	}
 	return reject.New(raftpb.Code_TOO_LARGE, raftpb.Outcome_NOT_APPLIED, "%s", end.Detail).Err()

@@ -62,6 +62,9 @@ type frameLimit struct {
 	mu locks.Mutex // held while a large message is sent, and during a test; guards all fields
 	// suspects are the recent large messages, oldest first.
 	suspects []suspect
+	// acceptedBytes is the size of the largest message that no loss has followed. Messages up to that
+	// size are not suspected, so an unreliable network cannot get them rejected.
+	acceptedBytes int
 	// rejectedBytes is the frame size that has broken a connection in the test at testedAt. That
 	// result holds for verdictTime. It ends earlier if the connection is lost again, because the
 	// receiver may have restarted with a different limit.
@@ -88,7 +91,7 @@ func (w *window) sendLarge(d delivery, t *Tracked, size int) {
 	}
 	if w.rejects(size) {
 		t.OnTooLarge(w.describeExcess(size), false)
-	} else if sentAt := time.Now(); w.sendPaced(d, t, size) {
+	} else if sentAt := time.Now(); w.sendPaced(d, t, size) && size > l.acceptedBytes {
 		l.suspects = append(l.suspects, suspect{size, sentAt, t.OnTooLarge})
 	}
 }
@@ -119,8 +122,13 @@ func (w *window) describeExcess(size int) string {
 // their senders. The caller holds limit.mu.
 func (w *window) testSuspects() {
 	l := &w.limit
+	for _, s := range l.suspects {
+		if time.Since(s.sentAt) > suspicionTime { // an earlier loss would have removed it
+			l.acceptedBytes = max(l.acceptedBytes, s.bytes)
+		}
+	}
 	l.suspects = slices.DeleteFunc(l.suspects, func(s suspect) bool {
-		return time.Since(s.sentAt) > suspicionTime
+		return s.bytes <= l.acceptedBytes
 	})
 	if len(l.suspects) == 0 || !w.isLostSince(l.suspects[0].sentAt) {
 		return
@@ -132,6 +140,9 @@ func (w *window) testSuspects() {
 	}
 	// Test the default limit first: most receivers have it, and one test then covers all larger sizes.
 	for _, size := range []int{RemotingFrameBytesMax, largest} {
+		if size <= l.acceptedBytes {
+			continue
+		}
 		if !w.awaitStable() {
 			return
 		}
