@@ -30,6 +30,9 @@ const (
 	// Otherwise a busy process could start a new stream just after the decision, and the report would
 	// stop it. The delay is harmless, because the report is needed only after a panic.
 	successorWait = 500 * time.Millisecond
+	// retryWait is how long the connection of a failed attempt stays open, because an interceptor of
+	// the program may try again on it.
+	retryWait = 5 * time.Second
 	// receiveMethod is remoting's only stream.
 	receiveMethod = "/remote.Remoting/Receive"
 )
@@ -39,6 +42,8 @@ const (
 type streams struct {
 	mu        sync.Mutex
 	byAddress map[string][]*stream // the oldest first; guarded by mu
+	// lastAttempt has the newest stream of each connection that has not connected yet; guarded by mu.
+	lastAttempt map[*grpc.ClientConn]*stream
 }
 
 // A stream wraps a gRPC stream of remoting, to control the error with which it ends. Only
@@ -59,7 +64,9 @@ type stream struct {
 	isReported bool        // owned by the receiver
 }
 
-func newStreams() *streams { return &streams{byAddress: map[string][]*stream{}} }
+func newStreams() *streams {
+	return &streams{byAddress: map[string][]*stream{}, lastAttempt: map[*grpc.ClientConn]*stream{}}
+}
 
 // open is a [grpc.StreamClientInterceptor].
 func (all *streams) open(
@@ -82,6 +89,18 @@ func (all *streams) add(s *stream) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	all.byAddress[s.conn.Target()] = append(all.byAddress[s.conn.Target()], s)
+	all.lastAttempt[s.conn] = s
+}
+
+// endAttempts forgets the connection of s and reports true, unless a newer stream uses it.
+func (all *streams) endAttempts(s *stream) bool {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.lastAttempt[s.conn] != s {
+		return false
+	}
+	delete(all.lastAttempt, s.conn)
+	return true
 }
 
 // remove removes a stream. It returns the remaining streams to the same address, and the newer
@@ -150,12 +169,18 @@ func (s *stream) RecvMsg(message any) error {
 func (s *stream) finishHandshake(isConnected bool) {
 	s.isConnected = isConnected
 	close(s.handshakeDone)
-	if !isConnected {
-		_ = s.conn.Close() // it fails only if it is closed
-		// Keep the failed stream listed for a while, so that an older, closed stream sees it and reports
-		// no loss. The failed stream's writer tries again by itself, after two seconds.
-		time.AfterFunc(2*successorWait, func() { s.all.remove(s) })
+	if isConnected {
+		s.all.endAttempts(s)
+		return
 	}
+	time.AfterFunc(retryWait, func() {
+		if s.all.endAttempts(s) {
+			_ = s.conn.Close() // it fails only if it is closed
+		}
+	})
+	// Keep the failed stream listed for a while, so that an older, closed stream sees it and reports no
+	// loss. The failed stream's writer tries again by itself, after two seconds.
+	time.AfterFunc(2*successorWait, func() { s.all.remove(s) })
 }
 
 // end returns the error that remoting gets for an ended stream: io.EOF if a different stream has
