@@ -318,35 +318,44 @@ func TestARaisedLimitIsTheOneThatCounts(t *testing.T) {
 	check(t, s.exchange(exchangesOf(largeBytes)["answer"]))
 }
 
-// A paddingCounter counts the frames with which a sender tests the receiver's limit.
-type paddingCounter struct {
+// A watchedStream passes each frame above gRPC's default limit to onLarge, which may reject it.
+type watchedStream struct {
 	grpc.ServerStream
-	count *atomic.Int64
+	onLarge func(*remote.MessageBatch) error
 }
 
-func (c paddingCounter) RecvMsg(message any) error {
-	err := c.ServerStream.RecvMsg(message)
-	if m, ok := message.(*remote.RemoteMessage); ok && proto.Size(m) > 4<<20 &&
-		slices.Contains(m.GetMessageBatch().GetTypeNames(), "actor.Unwatch") {
-		c.count.Add(1)
+func (s watchedStream) RecvMsg(message any) error {
+	err := s.ServerStream.RecvMsg(message)
+	if m, ok := message.(*remote.RemoteMessage); ok && proto.Size(m) > 4<<20 {
+		return s.onLarge(m.GetMessageBatch())
 	}
 	return err
 }
 
 // A test of the limit would reject the size if a further loss fell into it.
-func TestALossStartsNoTestOfASizeThatHasArrivedBefore(t *testing.T) {
+func TestAnAcceptedSizeIsTestedOnlyAfterSeveralLosses(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	if !proctest.IsAlone(t) {
 		return
 	}
 	var paddings atomic.Int64
-	count := func(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo,
+	var isLimitLowered atomic.Bool
+	onLarge := func(batch *remote.MessageBatch) error {
+		if isLimitLowered.Load() {
+			return errors.New("too large")
+		}
+		if slices.Contains(batch.GetTypeNames(), "actor.Unwatch") {
+			paddings.Add(1)
+		}
+		return nil
+	}
+	watch := func(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo,
 		handler grpc.StreamHandler,
 	) error {
-		return handler(server, paddingCounter{stream, &paddings})
+		return handler(server, watchedStream{stream, onLarge})
 	}
 	s := startServed(t, 1,
-		remote.WithServerOptions(grpc.MaxRecvMsgSize(6<<20), grpc.ChainStreamInterceptor(count)))
+		remote.WithServerOptions(grpc.MaxRecvMsgSize(6<<20), grpc.ChainStreamInterceptor(watch)))
 	e := exchangesOf(largeBytes)["command"]
 	check(t, s.exchange(e))
 	time.Sleep(16 * time.Second) // for 15 s, a loss might be due to that command
@@ -357,6 +366,8 @@ func TestALossStartsNoTestOfASizeThatHasArrivedBefore(t *testing.T) {
 	if got := paddings.Load(); got > 0 {
 		t.Errorf("got %d frames of padding, want none", got)
 	}
+	isLimitLowered.Store(true)
+	s.expectTooLarge(s.exchange(e))
 }
 
 func TestASubscriptionEndsAtACommandAboveTheFrame(t *testing.T) {

@@ -25,15 +25,13 @@
 // # Known gaps
 //
 //   - A message above the receiver's limit breaks the connection two or three times before it is
-//     rejected. A program that keeps sending oversized messages breaks the connection again every
-//     minute.
+//     rejected, and twice more if the receiver has accepted that size before. A program that keeps
+//     sending oversized messages breaks the connection again every minute.
 //   - If a connection that has just carried its largest message above 4 MiB is lost for any reason,
 //     the sender tests the receiver's limit. That delays further large messages, and the messages
 //     after them, by about 3 s.
 //   - If the connection is lost again during that test, messages of that size are rejected for a
 //     minute, although the receiver accepts them.
-//   - If a receiver restarts with a lower limit, messages of a size that it has accepted before time
-//     out, and are not rejected.
 //   - The pacing assumes that the receiver has not lowered gRPC's limit.
 //   - If a receiver is frozen for over a minute, the messages that wait for it may exceed a frame.
 package async

@@ -32,6 +32,9 @@ const (
 	// verdictTime is how long a test's result stays valid. It limits the harm if an unrelated loss
 	// has coincided with the test.
 	verdictTime = time.Minute
+	// doubtsMax is the number of losses after which an accepted size is tested again, because the
+	// receiver may have restarted with a lower limit.
+	doubtsMax = 3
 )
 
 // FrameAdvice is the end of an error text. It states remoting's limit for a frame, and how to raise
@@ -62,9 +65,10 @@ type frameLimit struct {
 	mu locks.Mutex // held while a large message is sent, and during a test; guards all fields
 	// suspects are the recent large messages, oldest first.
 	suspects []suspect
-	// acceptedBytes is the size of the largest message that no loss has followed. Messages up to that
-	// size are not suspected, so an unreliable network cannot get them rejected.
-	acceptedBytes int
+	// acceptedBytes is the size of the largest message that no loss has followed. Sizes up to it are
+	// not tested, so an unreliable network seldom gets them rejected.
+	// doubts counts the losses in a row that have followed such messages.
+	acceptedBytes, doubts int
 	// rejectedBytes is the frame size that has broken a connection in the test at testedAt. That
 	// result holds for verdictTime. It ends earlier if the connection is lost again, because the
 	// receiver may have restarted with a different limit.
@@ -91,7 +95,7 @@ func (w *window) sendLarge(d delivery, t *Tracked, size int) {
 	}
 	if w.rejects(size) {
 		t.OnTooLarge(w.describeExcess(size), false)
-	} else if sentAt := time.Now(); w.sendPaced(d, t, size) && size > l.acceptedBytes {
+	} else if sentAt := time.Now(); w.sendPaced(d, t, size) {
 		l.suspects = append(l.suspects, suspect{size, sentAt, t.OnTooLarge})
 	}
 }
@@ -122,14 +126,11 @@ func (w *window) describeExcess(size int) string {
 // their senders. The caller holds limit.mu.
 func (w *window) testSuspects() {
 	l := &w.limit
-	for _, s := range l.suspects {
-		if time.Since(s.sentAt) > suspicionTime { // an earlier loss would have removed it
-			l.acceptedBytes = max(l.acceptedBytes, s.bytes)
-		}
+	for len(l.suspects) > 0 && time.Since(l.suspects[0].sentAt) > suspicionTime {
+		// An earlier loss would have removed this suspect.
+		l.acceptedBytes, l.doubts = max(l.acceptedBytes, l.suspects[0].bytes), 0
+		l.suspects = slices.Delete(l.suspects, 0, 1)
 	}
-	l.suspects = slices.DeleteFunc(l.suspects, func(s suspect) bool {
-		return s.bytes <= l.acceptedBytes
-	})
 	if len(l.suspects) == 0 || !w.isLostSince(l.suspects[0].sentAt) {
 		return
 	}
@@ -137,6 +138,12 @@ func (w *window) testSuspects() {
 	l.suspects = nil
 	for _, s := range suspects {
 		largest = max(largest, s.bytes)
+	}
+	if largest <= l.acceptedBytes {
+		if l.doubts++; l.doubts < doubtsMax {
+			return
+		}
+		l.acceptedBytes, l.doubts = 0, 0
 	}
 	// Test the default limit first: most receivers have it, and one test then covers all larger sizes.
 	for _, size := range []int{RemotingFrameBytesMax, largest} {
