@@ -167,6 +167,11 @@ func (s *stream) RecvMsg(message any) error {
 // Remoting would leak the connection at its next attempt, and gRPC would keep dialing for half an
 // hour.
 func (s *stream) finishHandshake(isConnected bool) {
+	select {
+	case <-s.handshakeDone: // an interceptor of the program asks for the cause of a failed send
+		return
+	default:
+	}
 	s.isConnected = isConnected
 	close(s.handshakeDone)
 	if isConnected {
