@@ -11,6 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/harness/sampletest"
 )
 
 // A pipeline passes a large order through stages, each of which sends it on to
@@ -91,6 +93,47 @@ func TestABacklogThatFillsTheBudgetDrains(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The last stage is slow, so each earlier one fills its allowance in each partition. At the ceiling,
+// no turn could pass its message on.
+func TestTheAllowancesOfManyPartitionsStayBelowTheCeiling(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	const stages, ceiling = 6, budget + budget/2 + 16<<20
+	o := durableOptions
+	o.Partitions = 32
+	simulateWith(t, 1, o, func(e *estate) {
+		e.account.set(func(ctx actor.Context) bool {
+			order, isOrder := ctx.Message().(*wrapperspb.BytesValue)
+			if !isOrder {
+				return true
+			}
+			self := cluster.GetClusterIdentity(ctx).Identity
+			switch stage, _ := strconv.Atoi(self[:1]); {
+			case ctx.Sender() != nil:
+				Tell(ctx, "account", "0-", order)
+				ctx.Respond(wrapperspb.String("{}"))
+			case stage == stages+1:
+				time.Sleep(50 * time.Millisecond)
+				Tell(ctx, "account", "total", wrapperspb.String("add 1"))
+			case stage == stages:
+				Tell(ctx, "account", fmt.Sprint(stage+1, "-"), order)
+			default:
+				time.Sleep(100 * time.Millisecond)
+				for k := range 2 {
+					Tell(ctx, "account", fmt.Sprint(stage+1, self[1:], k), order)
+				}
+			}
+			return false
+		})
+		e.limitMemory(e.machines[0], 4*budget)
+		want := sendOrdersUntilRefused(e, e.machines[0].node, false) << stages
+		for began := time.Now(); e.call("total", "").Balance < want; time.Sleep(10 * time.Second) {
+			if stored := storedBytes(e); stored > ceiling*9/10 || time.Since(began) > time.Hour {
+				e.Fatalf("got %v of %d, with %d bytes", e.call("total", ""), want, stored)
+			}
+		}
+	})
 }
 
 // sendOrdersUntilRefused returns the number of accepted orders.

@@ -20,18 +20,28 @@ import (
 // memory. So the overdraft ends when the states alone fill the budget, or at a ceiling.
 
 const (
-	// overdraftBytesMax is the allowance of one level in one partition.
+	// overdraftBytesMax is the largest allowance of one level in one partition.
 	overdraftBytesMax = 512 << 10
 	// The ceiling is one and a half budgets plus ceilingMarginBytes, which leaves room for the
 	// allowances if the budget is small.
 	ceilingMarginBytes = 16 << 20
 )
 
+// headroom returns the distance between a budget and its ceiling.
+func headroom(budget int64) int64 { return budget/2 + ceilingMarginBytes }
+
+// overdraftAllowance returns the allowance of one level in one partition. All allowances together
+// take half of the headroom at most, because small letters need about twice their size in memory.
+func (s *Service) overdraftAllowance() int64 {
+	allowances := int64(len(s.slots)) * store.OverdraftLevelMax
+	return min(overdraftBytesMax, headroom(s.hardLimit.Load()/budgetDivisor)/2/allowances)
+}
+
 // refusesOverdraft reports whether a process has a shortage that passing messages on cannot cure.
 func (m memory) refusesOverdraft() bool {
 	budget := m.Hard / budgetDivisor
 	return m.isVolumeShort ||
-		m.isFull() && (m.states >= budget || m.stored >= budget+budget/2+ceilingMarginBytes)
+		m.isFull() && (m.states >= budget || m.stored >= budget+headroom(budget))
 }
 
 // inheritOverdraft passes a letter's level on to the messages of its turn while the budget is full.
@@ -57,7 +67,7 @@ func (pl *partitionLeader) mayOverdraw(t *turn) bool {
 	freesMemory := t.key != "" && t.growth-t.sentBytes < 0
 	level := min(t.letter.GetOverdraftLevel()+1, store.OverdraftLevelMax)
 	queue, outboxes := pl.pending.OverdraftBytes(level)
-	if !freesMemory || queue+outboxes >= overdraftBytesMax {
+	if !freesMemory || queue+outboxes >= pl.service.overdraftAllowance() {
 		return false
 	}
 	t.overdraftLevel = level
@@ -70,5 +80,5 @@ func (pl *partitionLeader) mayOverdraw(t *turn) bool {
 // other.
 func (pl *partitionLeader) acceptsOverdraft(mail *wire.Mail) bool {
 	queue, _ := pl.pending.OverdraftBytes(mail.OverdraftLevel)
-	return mail.OverdraftLevel > 0 && queue < overdraftBytesMax
+	return mail.OverdraftLevel > 0 && queue < pl.service.overdraftAllowance()
 }

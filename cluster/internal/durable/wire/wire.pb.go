@@ -154,7 +154,7 @@ type Letter struct {
 	// The number of watched turns of this letter during which the leader stopped, as in a crash.
 	// Release 0.5 ignores it.
 	LostTurns uint32 `protobuf:"varint,7,opt,name=lost_turns,json=lostTurns,proto3" json:"lost_turns,omitempty"`
-	// The number of consecutive turns before this letter that have sent messages although the memory
+	// The number of turns before this letter that have added to the messages although the memory
 	// budget was full. Release 0.9 ignores it.
 	OverdraftLevel uint32 `protobuf:"varint,8,opt,name=overdraft_level,json=overdraftLevel,proto3" json:"overdraft_level,omitempty"`
 	unknownFields  protoimpl.UnknownFields
