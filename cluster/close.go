@@ -58,7 +58,7 @@ import (
 //
 // Close also moves the replicas of this process to other processes. If no replica has moved for
 // DrainTimeout, the process stops with its replicas, and logs a warning. With StatesOnDisk, it also
-// waits as long as a transfer advances, until ctx ends. If there are too few other processes to
+// waits as long as a transfer advances, with no time limit. If there are too few other processes to
 // take the replicas, it stops without waiting, and logs that at Info. Wait until the status shows
 // three replicas before you stop the next process. If stopping would cost a partition its quorum,
 // and the other processes can prevent that, Close waits for ReplaceAfter instead of DrainTimeout.
