@@ -90,6 +90,10 @@ func proposeMany(t *testing.T, client *raft.Client, count int) {
 	callers.Wait()
 }
 
+// tooEarly matches the warning of a newer protoactor-go about a peer's message that arrives after
+// the start of remoting, but before that of the transport. The peer repeats the message.
+var tooEarly = regexp.MustCompile(`.*"EndpointReader failed to get local process" pid=raft-.*\n`)
+
 func TestThreeProcessesShowTheSameLinesAfterTheLeaderIsKilled(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	const count = 1100 // beyond the first credit
@@ -103,7 +107,7 @@ func TestThreeProcessesShowTheSameLinesAfterTheLeaderIsKilled(t *testing.T) {
 	}
 	for _, term := range terminals {
 		term.await(t, "ready: type a line, and it appears in all terminals")
-		if log := term.Log.String(); log != "" {
+		if log := tooEarly.ReplaceAllString(term.Log.String(), ""); log != "" {
 			t.Errorf("got a log before the first line:\n%s", log)
 		}
 	}
