@@ -38,3 +38,19 @@ func TestAnOverloadDemandsMoreTimeOnlyWhileCommandsKeepFailing(t *testing.T) {
 		}
 	}
 }
+
+// The backlogs of other senders can keep all results from a client for seconds. A probe at its last
+// moment would then time out in flight.
+func TestOnlyAFirstCommandProbesAtItsLastMoment(t *testing.T) {
+	const timeout, stalled, left = 5 * time.Second, 4 * time.Second, 100 * time.Millisecond
+	l := newList(t, 10, 1000, true)
+	o := mustAdd(t, l, true)
+	l.progressAt -= ticksOf(stalled)
+	if got := l.probeVerdict(o, timeout, left); got != noReason {
+		t.Errorf("got the verdict %v for a first command, want it to be sent", got)
+	}
+	l.hasResult = true
+	if got := l.probeVerdict(o, timeout, left); got != tooLate {
+		t.Errorf("got the verdict %v after a result, want a refusal", got)
+	}
+}
