@@ -95,8 +95,8 @@ func TestABacklogThatFillsTheBudgetDrains(t *testing.T) {
 	}
 }
 
-// The last stage is slow, so each earlier one fills its allowance in each partition. At the ceiling,
-// no turn could pass its message on.
+// The last stage is slow, so each earlier one fills its allowance in each partition. At the
+// ceiling, no turn could pass its message on.
 func TestTheAllowancesOfManyPartitionsStayBelowTheCeiling(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	const stages, ceiling = 6, budget + budget/2 + 16<<20

@@ -32,7 +32,8 @@ func (p *Process) Leave(ctx context.Context) (remaining int, lacksSites bool) {
 		if !slices.EqualFunc(v.Partitions, former.Partitions, haveSameVoters) {
 			former, lastMove = v, time.Now()
 		}
-		if p.Service.StatesOnDisk && time.Since(lastMove) > idlePause && transfers.haveAdvanced(ctx) {
+		if p.Service.StatesOnDisk && time.Since(lastMove) > idlePause &&
+			transfers.haveAdvanced(ctx) {
 			lastMove = time.Now()
 		}
 		// Two other sites cannot take all three copies. But they are enough for a quorum if one of them

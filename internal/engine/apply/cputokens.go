@@ -18,8 +18,8 @@ import (
 // a database, and would keep a token from the others meanwhile.
 
 const (
-	// tokensPerProcessor is above one, so that a few snapshots that wait, as for a state on disk, do
-	// not slow the others down.
+	// tokensPerProcessor is above one, so that a few snapshots that wait, as for a state on disk,
+	// do not slow the others down.
 	tokensPerProcessor = 2
 	// tokenLease is the time after which a held token is taken back, because the state machine is
 	// probably blocked or hangs.

@@ -47,7 +47,8 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 	writer := &snapshotWriterActor{
 		create: a.CreateSnapshot, member: a.Member, meta: meta,
 		header: header, view: view, isStopping: &a.isStopping,
-		pacer: newPacer(&a.Hub.Applied, a.IsSnapshotAwaited), tokens: tokensFor(a.System, a.machine),
+		pacer:  newPacer(&a.Hub.Applied, a.IsSnapshotAwaited),
+		tokens: tokensFor(a.System, a.machine),
 	}
 	ctx.Spawn(a.ChildProps(a.Member, func() actor.Actor { return writer }))
 	return nil

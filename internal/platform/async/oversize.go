@@ -65,9 +65,9 @@ type frameLimit struct {
 	mu locks.Mutex // held while a large message is sent, and during a test; guards all fields
 	// suspects are the recent large messages, oldest first.
 	suspects []suspect
-	// acceptedBytes is the size of the largest message that no loss has followed. Sizes up to it are
-	// not tested, so an unreliable network seldom gets them rejected.
-	// doubts counts the losses in a row that have followed such messages.
+	// acceptedBytes is the size of the largest message that no loss has followed. Sizes up to it
+	// are not tested, so an unreliable network seldom gets them rejected. doubts counts the losses
+	// in a row that have followed such messages.
 	acceptedBytes, doubts int
 	// rejectedBytes is the frame size that has broken a connection in the test at testedAt. That
 	// result holds for verdictTime. It ends earlier if the connection is lost again, because the

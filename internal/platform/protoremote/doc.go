@@ -19,6 +19,6 @@
 //   - An actor system may not reconnect to a peer until the next lost connection. That happens if
 //     two systems share a configuration, and the first system's writer panics just as the second
 //     system's writer fails to connect to the same peer.
-//   - The connection of a failed attempt is closed after retryWait, so an interceptor of the program
-//     that pauses for longer cannot retry on it. Remoting's own retries follow.
+//   - The connection of a failed attempt is closed after retryWait, so an interceptor of the
+//     program that pauses for longer cannot retry on it. Remoting's own retries follow.
 package protoremote

@@ -30,8 +30,8 @@ const (
 	// Otherwise a busy process could start a new stream just after the decision, and the report would
 	// stop it. The delay is harmless, because the report is needed only after a panic.
 	successorWait = 500 * time.Millisecond
-	// retryWait is how long the connection of a failed attempt stays open, because an interceptor of
-	// the program may try again on it.
+	// retryWait is how long the connection of a failed attempt stays open, because an interceptor
+	// of the program may try again on it.
 	retryWait = 5 * time.Second
 	// receiveMethod is remoting's only stream.
 	receiveMethod = "/remote.Remoting/Receive"
