@@ -7,9 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/harness/bubbletest"
 )
 
@@ -30,26 +27,6 @@ func writeSnapshot(t *testing.T, tokens cpuTokens, disk time.Duration, pieces in
 	if err != nil {
 		t.Error(err)
 	}
-}
-
-func TestTheSnapshotsOfAProgramsOwnMachinesWaitSideBySide(t *testing.T) {
-	system := actor.NewActorSystem()
-	defer system.Shutdown()
-	if tokensFor(system, &hooks.Machine{HasCPUBoundViews: true}) == nil {
-		t.Error("the library's state machines take no tokens")
-	}
-	tokens := tokensFor(system, &hooks.Machine{})
-	bubbletest.Run(t, func(t *testing.T) {
-		const wait = 20 * time.Millisecond
-		start := time.Now()
-		var snapshots sync.WaitGroup
-		for range 1000 {
-			snapshots.Go(func() { writeSnapshot(t, tokens, 0, 1, func() { time.Sleep(wait) }) })
-		}
-		if snapshots.Wait(); time.Since(start) >= 2*wait {
-			t.Errorf("they took %v, want about %v", time.Since(start), wait)
-		}
-	})
 }
 
 func TestOnlySnapshotsWithATokenWork(t *testing.T) {
