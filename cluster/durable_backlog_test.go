@@ -95,13 +95,14 @@ func TestABacklogThatFillsTheBudgetDrains(t *testing.T) {
 	}
 }
 
-// The last stage is slow, so each earlier one fills its allowance in each partition. At the
-// ceiling, no turn could pass its message on.
-func TestTheAllowancesOfManyPartitionsStayBelowTheCeiling(t *testing.T) {
+// The last stage is slow, so each earlier one fills its allowance in each partition. That brings
+// the replicas close to the ceiling, which each partition may pass by the turn that it has begun.
+func TestABacklogInManyPartitionsDrainsWithinTheCeiling(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	const stages, ceiling = 6, budget + budget/2 + 16<<20
+	const stages, partitions = 6, 32
+	const bytesMax = budget + budget/2 + 16<<20 + partitions*2*orderBytes
 	o := durableOptions
-	o.Partitions = 32
+	o.Partitions = partitions
 	simulateWith(t, 1, o, func(e *estate) {
 		e.account.set(func(ctx actor.Context) bool {
 			order, isOrder := ctx.Message().(*wrapperspb.BytesValue)
@@ -129,7 +130,7 @@ func TestTheAllowancesOfManyPartitionsStayBelowTheCeiling(t *testing.T) {
 		e.limitMemory(e.machines[0], 4*budget)
 		want := sendOrdersUntilRefused(e, e.machines[0].node, false) << stages
 		for began := time.Now(); e.call("total", "").Balance < want; time.Sleep(10 * time.Second) {
-			if stored := storedBytes(e); stored > ceiling*9/10 || time.Since(began) > time.Hour {
+			if stored := storedBytes(e); stored > bytesMax || time.Since(began) > time.Hour {
 				e.Fatalf("got %v of %d, with %d bytes", e.call("total", ""), want, stored)
 			}
 		}

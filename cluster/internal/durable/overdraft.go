@@ -30,8 +30,9 @@ const (
 // headroom returns the distance between a budget and its ceiling.
 func headroom(budget int64) int64 { return budget/2 + ceilingMarginBytes }
 
-// overdraftAllowance returns the allowance of one level in one partition. All allowances together
-// take half of the headroom at most, because small letters need about twice their size in memory.
+// overdraftAllowance returns the allowance of one level in one partition. All allowances add up to
+// half of the headroom at most. The rest is for the turn or the mail that passes an allowance,
+// which is admitted whole, and for the overhead of small letters. Only the ceiling is a firm limit.
 func (s *Service) overdraftAllowance() int64 {
 	allowances := int64(len(s.slots)) * store.OverdraftLevelMax
 	return min(overdraftBytesMax, headroom(s.hardLimit.Load()/budgetDivisor)/2/allowances)
