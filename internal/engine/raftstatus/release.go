@@ -9,7 +9,7 @@ import (
 
 // Release is the release of this library, as the changelog names it. Between two releases, it is
 // the next one, because any commit may become that release.
-const Release = "0.10"
+const Release = "0.11"
 
 // ReleaseOf returns the release of the member whose status is s. Up to 0.4, a status does not name
 // it. Release 0.5 calls itself "0.5-dev".

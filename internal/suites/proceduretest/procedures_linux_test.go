@@ -24,7 +24,7 @@ import (
 var every = flag.Bool("every", false, "run each procedure with each program that it applies to")
 
 // The commits of the release from which the upgrade begins, of 0.6 and of 0.4.
-const lastRelease, release06, release04 = "71bd5ad", "bbe0dff", "3265f50"
+const lastRelease, release06, release04 = "4a85fb6", "bbe0dff", "3265f50"
 
 // The place of the program.
 const module, pkg = "cluster", "./internal/proceduretest/app"
