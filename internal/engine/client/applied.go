@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/client/routing"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/rafterr"
@@ -72,7 +73,7 @@ func (c *Client) Results(
 
 func (c *Client) follow(ctx context.Context, from position) iter.Seq2[hooks.Applied, error] {
 	if from.group == 0 && from.next > 1 {
-		from.group = c.groupID.Load()
+		from.group = c.router.Group()
 	}
 	return func(yield func(hooks.Applied, error) bool) {
 		follow := c.followShared
@@ -151,7 +152,7 @@ type appliedStream struct {
 	messages chan any
 	// choices receives the result of each periodic health check of the members, while the stream is
 	// subscribed. chosen is the member to use next, or nil to try the members in turn.
-	choices chan memberChoice
+	choices chan routing.Choice
 	chosen  *actor.PID
 }
 
@@ -179,8 +180,8 @@ func (s *appliedStream) run(ctx context.Context) error {
 	if s.client.unusable != nil {
 		return s.client.unusable
 	}
-	for member := s.client.firstSource(); ; {
-		s.client.worker.post(membersNeeded{})
+	for member := s.client.router.First(); ; {
+		s.client.router.Discover()
 		s.chosen = nil
 		resume, err := s.stream(ctx, member)
 		if err != nil || s.isEnded {
@@ -203,7 +204,9 @@ func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume
 	s.failures, s.tried = s.failures+1, append(s.tried, member)
 	if s.next != 0 && resume > s.next && (s.resume == 0 || resume < s.resume) {
 		s.resume = resume
-		s.client.learnSources(ctx, member)
+		s.client.router.LearnSources(ctx, func(ctx context.Context) (*raftpb.Status, error) {
+			return s.client.BriefStatus(ctx, member)
+		})
 	}
 	if resume == 0 && !s.current.hasTimedOut {
 		s.absent = append(s.absent, member)
@@ -224,14 +227,14 @@ func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume
 // all members are in s.tried, it returns the reason why none can continue the stream, or begins
 // another round.
 func (s *appliedStream) nextMember(last *actor.PID) (*actor.PID, error) {
-	members := s.client.table.streamSources()
+	members := s.client.router.Sources()
 	k := slices.IndexFunc(members, last.Equal) + 1
 	members = slices.Concat(members[k:], members[:k])
 	if s.chosen != nil {
 		members = slices.Insert(members, 0, s.chosen)
 	}
 	for _, m := range members {
-		if !slices.ContainsFunc(s.tried, func(p *actor.PID) bool { return isSameMember(p, m) }) {
+		if !slices.ContainsFunc(s.tried, func(p *actor.PID) bool { return routing.IsSameMember(p, m) }) {
 			return m, nil
 		}
 	}
@@ -256,18 +259,18 @@ func (s *appliedStream) endRound() {
 
 // staysAfter reports whether the stream stays with its member after a health check has recommended
 // c. If not, it sets s.chosen.
-func (s *appliedStream) staysAfter(c memberChoice, member *actor.PID, silence time.Duration) bool {
-	if !c.isEscape {
+func (s *appliedStream) staysAfter(c routing.Choice, member *actor.PID, silence time.Duration) bool {
+	if !c.IsEscape {
 		s.endRound()
-	} else if silence >= memberCheckInterval/2 {
+	} else if silence >= routing.CheckInterval/2 {
 		s.tried = append(s.tried, member)
 	}
 	// Do not move to a member that has compacted the next command while the current member still
 	// delivers.
-	stays := c.member.Equal(member) ||
-		c.firstIndex > s.next && s.next != 0 && !slices.Contains(s.tried, member)
+	stays := c.Member.Equal(member) ||
+		c.FirstIndex > s.next && s.next != 0 && !slices.Contains(s.tried, member)
 	if !stays {
-		s.chosen = c.member
+		s.chosen = c.Member
 	}
 	return stays
 }
@@ -281,8 +284,8 @@ func (s *appliedStream) stream(
 	defer unsubscribe()
 	checking, stopChecks := context.WithCancel(ctx)
 	defer stopChecks()
-	s.messages, s.choices = messages, make(chan memberChoice)
-	go s.client.chooseMembers(checking, member, s.choices)
+	s.messages, s.choices = messages, make(chan routing.Choice)
+	go s.client.router.WatchSource(checking, member, s.choices)
 	s.current = appliedSubscription{
 		member: member, subscriber: subscriber,
 		granted: creditWindow, grantedBytes: creditWindowBytes,
@@ -293,8 +296,8 @@ func (s *appliedStream) stream(
 		if err != nil {
 			return 0, err
 		}
-		if choice, ok := message.(memberChoice); ok {
-			sub.silence, sub.isReady = sub.silence+waited, !choice.isEscape
+		if choice, ok := message.(routing.Choice); ok {
+			sub.silence, sub.isReady = sub.silence+waited, !choice.IsEscape
 			goesOn = s.staysAfter(choice, member, sub.silence)
 			continue
 		}
@@ -423,8 +426,8 @@ func subscribeTo(
 	}
 }
 
-// receive returns the next message from the member, or the next memberChoice, or nil after a
-// timeout. With a memberChoice, it also returns how long it has waited.
+// receive returns the next message from the member, or the next routing.Choice, or nil after a
+// timeout. With a routing.Choice, it also returns how long it has waited.
 func (s *appliedStream) receive(
 	ctx context.Context, timeout time.Duration,
 ) (message any, waited time.Duration, err error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"example.com/raftactor/internal/engine/client/routing"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/platform/async"
 )
@@ -29,7 +30,7 @@ type attempt struct {
 	// request is nil unless the client awaits its reply.
 	request *request.Request
 	// to is nil before the first attempt.
-	to     *destination
+	to     *routing.Route
 	sentAt int64 // by the worker's clock
 	// late is the previous attempt, if its reply is overdue but may still arrive.
 	late *attempt
@@ -131,7 +132,7 @@ func (o *clientRequest) overdueAt() int64 {
 	wait := cmp.Or(o.attempt.request.Timeout, lostAttemptMax)
 	wait += wait / 4 // let the member's own rejection, which names the cause, arrive first
 	lostAt := o.attempt.sentAt + ticksOf(wait)
-	if !o.isRepeatable(o.attempt.to.isLocal) {
+	if !o.isRepeatable(o.attempt.to.IsLocal) {
 		return lostAt
 	}
 	return min(lostAt, o.waitsSince()+ticksOf(o.retryTimeout()))

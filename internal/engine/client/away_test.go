@@ -14,6 +14,7 @@ import (
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/engine/client/routing"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/rafterr"
@@ -306,7 +307,7 @@ func TestMembersForwardRequestsToALeaderThatAClientDoesNotReach(t *testing.T) {
 	actortest.Done[*raftpb.LeadershipTransferred](f, leader,
 		&raftpb.TransferLeadership{Target: uint64(f.Others(leader)[0])})
 	f.End(f.Proposes(t.Context(), c, "d"))
-	f.Pass(int(discoverTicks * clientTick / actortest.Step))
+	f.Pass(int(routing.PollTicks * clientTick / actortest.Step))
 	counts := countParcels(f)
 	f.End(f.Proposes(t.Context(), c, "e"))
 	f.End(f.Proposes(t.Context(), c, "f"))

@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/client/routing"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/request"
@@ -34,7 +35,7 @@ type Client struct {
 	// term is Config.Term: the only term in which the client's commands may be appended, or zero. If
 	// it is set, all commands go to fenced, the configured member.
 	term   node.Term
-	fenced *destination
+	fenced *routing.Route
 	// stream identifies the ordered commands at the leader if they have no session.
 	stream uint64
 	// firstSuffix is a suffix of commands that only the first command of a group needs. See
@@ -47,14 +48,8 @@ type Client struct {
 	asksWait bool
 	// asks keeps the callbacks of Ask in order.
 	asks reenter.Order
-	// route is the member that gets the requests: the leader, if it is known. Nil if there are no
-	// members. Only the worker changes it.
-	route atomic.Pointer[destination]
-	// groupID is the group id that the configured members report, or zero. After a recovery, a
-	// discovered address may belong to a different group, which the id reveals. Clients from
-	// NewSibling share this value.
-	groupID *atomic.Uint64
-	table   *memberTable
+	// router chooses the member that gets the requests.
+	router *routing.Router
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -119,12 +114,7 @@ func NewWithConfig(system *actor.ActorSystem, cfg Config) (*Client, error) {
 // NewSibling returns a client of the same members for queries, with its own limit on the requests
 // in flight. Each of the two uses the members that the other has discovered.
 func (c *Client) NewSibling(inFlightMax int) *Client {
-	cfg := Config{Members: c.members, InFlightMax: inFlightMax, found: c.table.discoveries}
-	sibling := newClient(c.system, cfg)
-	if first := c.firstSource(); first != c.members[0] {
-		sibling.route.Store(sibling.resolve(first)) // its worker does not use the route yet
-	}
-	return sibling
+	return newClient(c.system, Config{Members: c.members, InFlightMax: inFlightMax, sibling: c})
 }
 
 func newClient(system *actor.ActorSystem, cfg Config) *Client {
@@ -132,11 +122,9 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 	cfg.Members = slices.DeleteFunc(slices.Clone(cfg.Members), isNil)
 	countMax := cmp.Or(cfg.InFlightMax, inFlightMaxDefault)
 	bytesMax := cmp.Or(cfg.InFlightBytesMax, inFlightBytesMaxDefault)
-	found := cmp.Or(cfg.found, new(discoveries))
 	c := &Client{
 		system:   system,
 		members:  cfg.Members,
-		groupID:  &found.groupID,
 		version:  cfg.Version,
 		term:     cfg.Term,
 		isPaced:  !cfg.NoPacing,
@@ -164,8 +152,6 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 	}
 	c.asks.OnUnhandled = c.failures.Report
 	if c.unusable == nil {
-		c.fenced = c.resolve(c.members[0])
-		c.route.Store(c.fenced)
 		if kit := hooks.KitOf(system); kit != nil {
 			c.kit = kit.NewClient(process.GroupOf(c.members[0]))
 		}
@@ -173,12 +159,21 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 		c.members = nil
 	}
 	c.remoteRequests = newRemoteRequests(system, &c.subscribeToEvents().awaited)
+	c.router = c.newRouter(cfg)
+	c.fenced = c.router.Route()
 	c.worker = newClientWorker(c, cfg)
-	c.table = newMemberTable(c, found)
 	return c
 }
 
-func (c *Client) isLocal(member *actor.PID) bool { return async.IsLocal(c.system, member) }
+func (c *Client) newRouter(cfg Config) *routing.Router {
+	table, first := routing.NewTable(c.system, c.members), (*actor.PID)(nil)
+	if cfg.sibling != nil {
+		table, first = cfg.sibling.router.Table, cfg.sibling.router.First()
+	} else if len(c.members) > 0 {
+		first = c.members[0]
+	}
+	return routing.NewRouter(table, routedClient{c}, first, cfg.Timer == nil)
+}
 
 func (c *Client) lists() []*requestList {
 	return []*requestList{&c.commands, &c.queries, &c.openings}
@@ -207,7 +202,7 @@ func (c *Client) start(o *clientRequest) error {
 		return err
 	}
 	if first != nil {
-		to.send(first)
+		c.transmit(to, first)
 	}
 	w := c.worker
 	isFirstCallback := o.done == nil && !w.hasCallbacks.Load() && o.Context.Done() != nil
@@ -221,7 +216,7 @@ func (c *Client) start(o *clientRequest) error {
 }
 
 // add is the part of start that needs the mutex.
-func (c *Client) add(o *clientRequest) (to *destination, first *request.Request, err error) {
+func (c *Client) add(o *clientRequest) (to *routing.Route, first *request.Request, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := o.list.add(o); err != nil {

@@ -43,7 +43,7 @@ func (c *Client) Close() {
 		c.unsubscribeFromEvents()
 		c.remoteRequests.close()
 		c.deletion.close()
-		c.table.close()
+		c.router.Close()
 		persystem.BeginStop(c.system)
 		c.system.Root.Stop(c.worker.self)
 	})
@@ -162,7 +162,7 @@ func (c *Client) progress() progress {
 // peers returns the addresses of the members in other processes. If the client knows of none, it
 // returns the address of its own actor system.
 func (c *Client) peers() (addresses []string) {
-	for _, member := range c.table.members() {
+	for _, member := range c.router.Members() {
 		if !async.IsLocal(c.system, member) {
 			addresses = append(addresses, member.Address)
 		}

@@ -25,8 +25,9 @@ type Config struct {
 	InFlightBytesMax int
 	NoPacing         bool
 	Logger           hclog.Logger
-	// found contains the members that another client has discovered, for NewSibling. It may be nil.
-	found *discoveries
+	// sibling is the client whose table of members the new client shares, for NewSibling. It may be
+	// nil.
+	sibling *Client
 
 	// Only tests set the remaining fields.
 

@@ -91,17 +91,18 @@ func (w *clientWorker) suspectDeletion() { w.inquireUntil = w.clock.Ticks() + su
 // failIfDeleted fails the requests when they find no member because their group was deleted.
 func (w *clientWorker) failIfDeleted(now int64) {
 	c := w.client
-	id := c.groupID.Load()
+	id := c.router.Group()
 	isDeleted := c.deletion.isDeleted(id)
 	switch {
 	case isDeleted && c.hasSearchedInVain():
 		w.failAll(rafterr.ErrDeleted)
 	case now < w.inquireAt:
 	case isDeleted:
-		w.inquireAt, w.discoverAt = now+inquiryTicks, now
+		w.inquireAt = now + inquiryTicks
+		c.router.PollBy(now)
 	case now < w.inquireUntil:
 		w.inquireAt = now + inquiryTicks
-		c.askForDeletion(id, c.table.members()...)
+		c.askForDeletion(id, c.router.Members()...)
 	}
 }
 

@@ -113,21 +113,18 @@
 // # Where to start
 //
 // This package does not import the raft actor. A member in the same actor system gets an attempt as
-// a [request.Request], and any other member gets a message of raftpb (route.go, remote.go).
+// a [request.Request], and any other member gets a message of raftpb (transmit.go, remote.go).
 //
 //   - A command from its call to its outcome: propose.go, list.go, send.go, request.go.
 //   - Why a request waits: wait.go, with order.go, resultwindow.go, pace.go and shedding.go.
-//   - Retries and failover: retry.go, attempt.go, discovery.go, failover.go, own.go.
+//   - Retries and failover: retry.go, attempt.go, late.go.
+//   - Which member gets a request or serves a stream: package routing, which members.go connects.
 //   - Commands that the group refuses for their version: versionrefusals.go.
 //   - Timeouts that can be extended or lifted, and the end of a client: timeouts.go, close.go,
 //     outage.go.
-//   - The members that a client knows, and how healthy each of them is: discoveries.go,
-//     membertable.go.
-//   - How a client without requests follows its group to new hosts: quiet.go.
 //   - The causes that an error names: advice.go, deletion.go.
 //   - Concurrent queries in one request: sharedqueries.go.
-//   - [Client.Applied]: applied.go; its choice of a member: choice.go; loops that share a
-//     subscription: taps.go.
+//   - [Client.Applied]: applied.go; loops that share a subscription: taps.go.
 //   - What raftactortest may do to a request: kit.go.
 //
 // # Known gaps
@@ -163,9 +160,4 @@
 //     member's PendingMax, by all but one of its queries.
 //   - A client that is idle while the last group of its members' processes is deleted gets
 //     ErrUnreachable instead of ErrDeleted, because the processes close their ports.
-//   - An idle client notices a new voter only when it loses the connection to an old one. It loses
-//     a group whose voters all leave processes that keep running, or whose only voter is replaced,
-//     or whose former voters all stop together. Plain remoting reports no lost connection to it.
-//   - A configured member that was removed and keeps running can name former voters to the client.
-//     Commands still work, but a backup or a check of the health can fail.
 package client

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/eventstream"
 
 	"example.com/raftactor/actor/event"
+	"example.com/raftactor/internal/engine/client/routing"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
@@ -29,14 +30,10 @@ type clientEvents struct {
 	events, notices *eventstream.Subscription
 	// traced lists the clients that have had a request within a trace, by group.
 	traced map[string][]*Client
-	// connected lists, by address, the workers to notify when that connection is next lost.
-	connected map[string][]*clientWorker
 }
 
 var sharedClientEvents = persystem.NewSlot(func(system *actor.ActorSystem) *clientEvents {
-	return &clientEvents{
-		system: system, traced: map[string][]*Client{}, connected: map[string][]*clientWorker{},
-	}
+	return &clientEvents{system: system, traced: map[string][]*Client{}}
 })
 
 func (c *Client) subscribeToEvents() *clientEvents {
@@ -91,35 +88,6 @@ func (e *clientEvents) onLeaderChanged(published *event.LeaderChanged) {
 	}
 }
 
-func (e *clientEvents) addConnection(w *clientWorker, address string) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.connected[address] = append(e.connected[address], w)
-}
-
-func (e *clientEvents) removeConnections(w *clientWorker, addresses []string) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	isIt := func(other *clientWorker) bool { return other == w }
-	for _, address := range addresses {
-		others := slices.DeleteFunc(e.connected[address], isIt)
-		if e.connected[address] = others; len(others) == 0 {
-			delete(e.connected, address)
-		}
-	}
-}
-
-// onConnectionLost notifies each worker once, although each failed dial repeats the event.
-func (e *clientEvents) onConnectionLost(address string) {
-	e.mu.Lock()
-	workers := e.connected[address]
-	delete(e.connected, address)
-	e.mu.Unlock()
-	for _, w := range workers {
-		w.post(connectionLost{address})
-	}
-}
-
 // onEvent rejects attempts that get no reply, because the actor or its system is gone. It also
 // records new leaders and lost connections.
 func (e *clientEvents) onEvent(published any) {
@@ -136,6 +104,6 @@ func (e *clientEvents) onEvent(published any) {
 		for _, r := range e.awaited.all() {
 			r.reject(published.Address)
 		}
-		e.onConnectionLost(published.Address)
+		routing.ReportLoss(e.system, published.Address)
 	}
 }

@@ -51,7 +51,7 @@ func TestAClientThatKnowsAFollowerFindsTheLeader(t *testing.T) {
 	if got := f.End(f.Proposes(context.Background(), client, "x")); got.Err != nil {
 		t.Fatal(got.Err)
 	}
-	if got := client.route.Load().pid; got.Id != process.MemberName("g", leader) {
+	if got := client.router.Route().PID; got.Id != process.MemberName("g", leader) {
 		t.Errorf("it asks %v, want the leader, %d", got, leader)
 	}
 	f.Stop(leader)
@@ -71,7 +71,7 @@ func TestAClientFollowsATransferAtOnce(t *testing.T) {
 		&raftpb.TransferLeadership{Target: uint64(next)})
 	f.Proposes(context.Background(), client, "y")
 	f.Settle()
-	if got := client.route.Load().pid; got.Id != process.MemberName("g", next) {
+	if got := client.router.Route().PID; got.Id != process.MemberName("g", next) {
 		t.Errorf("requests go to %v, want %d", got, next)
 	}
 }
@@ -108,38 +108,6 @@ func TestAClientStaysWithAMemberThatLostTheLeader(t *testing.T) {
 	f.Settle()
 	if a.Ended != 1 || len(first.Proposals()) != 2 || len(second.Requests) > 0 {
 		t.Errorf("ended %d times after %d attempts", a.Ended, len(first.Proposals()))
-	}
-}
-
-func TestAClientFollowsTheNewestLeaderThatAnswers(t *testing.T) {
-	f := actortest.NewFixture(t)
-	for id := range node.ID(3) {
-		f.NewStub(id+1, nil)
-	}
-	f.PIDs[4] = actor.NewPID("elsewhere:1", process.MemberName("g", 4))
-	client := clientOf(f, Config{}, 1, 2, 3, 4)
-	defer client.Close()
-	client.commands.nextSequence = 2 // it has proposed
-	for _, c := range []struct {
-		what   string
-		status *raftpb.Status
-		want   node.ID
-	}{
-		{"a follower", &raftpb.Status{Id: 2, Term: 1, Leader: 3}, 1},
-		{"the leader", &raftpb.Status{Id: 2, Term: 2, Role: raftpb.Status_LEADER}, 2},
-		{"an earlier leader", &raftpb.Status{Id: 3, Term: 1, Role: raftpb.Status_LEADER}, 2},
-		{
-			"a leader in another system, which the local member reaches",
-			&raftpb.Status{Id: 4, Term: 3, Role: raftpb.Status_LEADER}, 2,
-		},
-		{"an unknown member", &raftpb.Status{Id: 5, Term: 4, Role: raftpb.Status_LEADER}, 2},
-		{"the next leader", &raftpb.Status{Id: 3, Term: 4, Role: raftpb.Status_LEADER}, 3},
-	} {
-		c.status.Group = "g"
-		client.worker.onStatus(c.status)
-		if got := client.route.Load().pid; got.Id != process.MemberName("g", c.want) {
-			t.Errorf("after the status of %s: requests go to %v, want %d", c.what, got, c.want)
-		}
 	}
 }
 
@@ -302,52 +270,4 @@ func TestOutcomesWhenContextsEndDuringReplies(t *testing.T) {
 		t.Errorf("%d applied, %d in doubt, %d not; counted are %d (%v)", applied, inDoubt, not, n, err)
 	}
 	actortest.Await(t, "nothing in flight", c.worker.isIdle)
-}
-
-// Only the members that the client was given decide which group it uses.
-func TestAClientIgnoresAnotherGroupAtADiscoveredAddress(t *testing.T) {
-	f := actortest.NewFixture(t)
-	f.PIDs[1] = actor.NewPID("given:1", process.MemberName("g", 1))
-	client := clientOf(f, Config{}, 1)
-	defer client.Close()
-	for _, c := range []struct{ id, group, want uint64 }{{1, 5, 5}, {2, 7, 5}, {1, 0, 5}, {1, 9, 9}} {
-		client.table.setMembers([]*actor.PID{
-			f.PIDs[1], actor.NewPID("discovered:1", process.MemberName("g", 2)),
-		})
-		client.worker.onStatus(&raftpb.Status{Group: "g", Id: c.id, GroupId: c.group})
-		if got := client.groupID.Load(); got != c.want {
-			t.Errorf("after group %d of member %d: got %d, want %d", c.group, c.id, got, c.want)
-		}
-	}
-}
-
-// A silent leader's connection lasts longer than the election of the next one.
-func TestAClientLeavesASilentLeaderForTheNextOne(t *testing.T) {
-	f := actortest.NewFixture(t)
-	members := map[string]*actortest.Inbox{
-		"a:1": actortest.NewInbox(f.System), "b:1": actortest.NewInbox(f.System),
-	}
-	f.System.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
-		return members[pid.Address], members[pid.Address] != nil
-	})
-	f.PIDs[1], f.PIDs[2] = actor.NewPID("a:1", process.MemberName("g", 1)),
-		actor.NewPID("b:1", process.MemberName("g", 2))
-	client := clientOf(f, Config{}, 1, 2)
-	defer client.Close()
-	client.commands.session = 1
-	f.Proposes(t.Context(), client, "x")
-	f.Settle()
-	next := members["b:1"]
-	next.Take()
-	if f.Pass(6); len(next.Take()) == 0 {
-		t.Error("the client has not asked the other member for its status")
-	}
-	client.worker.post(&raftpb.Status{Group: "g", Id: 2, Term: 3, Role: raftpb.Status_LEADER})
-	f.Pass(3)
-	if !slices.ContainsFunc(next.Take(), func(m any) bool {
-		_, ok := m.(*raftpb.Propose)
-		return ok
-	}) {
-		t.Error("the next leader has not received the command")
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/client/routing"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/request/querybatch"
 	"example.com/raftactor/internal/engine/share"
@@ -66,7 +67,7 @@ func (c *Client) QueryLocal(
 // SendQuery sends a query in a request of its own, and returns the answer.
 func (c *Client) SendQuery(ctx context.Context, q Query) (Answer, error) {
 	o := c.newQuery(ctx, q)
-	o.target = &target{origin: Origin{System: c.system, Closed: c.closed, Group: c.groupID.Load()}}
+	o.target = &target{origin: Origin{System: c.system, Closed: c.closed, Group: c.router.Group()}}
 	result, err := c.run(o)
 	if err != nil {
 		return Answer{}, err
@@ -84,12 +85,12 @@ func (c *Client) newQuery(ctx context.Context, q Query) *clientRequest {
 }
 
 // recordOrigin records the member whose attempt has the answer.
-func (o *clientRequest) recordOrigin(to *destination) {
+func (o *clientRequest) recordOrigin(to *routing.Route) {
 	origin := &o.target.origin
-	origin.Member = to.pid
+	origin.Member = to.PID
 	// The group id is unconfirmed if the attempt did not contain it, as with a local member, or if the
 	// client's id has changed since.
-	if to.isLocal || origin.Group != o.list.client.groupID.Load() {
+	if to.IsLocal || origin.Group != o.list.client.router.Group() {
 		origin.Group = 0
 	}
 }

@@ -168,7 +168,8 @@ func (o *clientRequest) OnReply(answered *request.Request, r request.Reply) {
 		c.worker.post(attemptRejected{o, answered, r.Rejected})
 		return
 	}
-	c.worker.onResult(r.Term)
+	c.leaders.record(r.Term, 0, false)
+	c.router.OnResult(r.Term)
 	if o.takeResult(answered, r) {
 		o.done <- struct{}{} // without the mutex: the woken goroutine may preempt this one
 	}

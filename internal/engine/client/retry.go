@@ -3,6 +3,7 @@ package client
 import (
 	"time"
 
+	"example.com/raftactor/internal/engine/client/routing"
 	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
@@ -48,9 +49,9 @@ func (w *clientWorker) abandonAll(l *requestList, matches func(*clientRequest) b
 // delivered. If another attempt follows, the abandoned attempt stays open.
 func (w *clientWorker) abandon(o *clientRequest) {
 	r, to := o.attempt.request, o.attempt.to
-	rejected := reject.New(raftpb.Code_DEADLINE, r.LostOutcome(), "%s has not answered", to.name())
+	rejected := reject.New(raftpb.Code_DEADLINE, r.LostOutcome(), "%s has not answered", to.Name())
 	switch {
-	case !o.isRepeatable(to.isLocal):
+	case !o.isRepeatable(to.IsLocal):
 		if r.Answered.CompareAndSwap(false, true) {
 			w.onRejected(o, r, rejected)
 		}
@@ -98,7 +99,7 @@ func (w *clientWorker) retryOrFail(o *clientRequest, rejected *raftpb.Rejected) 
 // learnFrom changes the client's member or session if a rejection calls for that. It reports
 // whether the next attempt needs no pause.
 func (w *clientWorker) learnFrom(o *clientRequest, rejected *raftpb.Rejected) (needsNoPause bool) {
-	w.discoverAt = min(w.discoverAt, w.client.now()+discoverTicksMin)
+	w.client.router.PollBy(w.client.now() + routing.PollTicksMin)
 	switch rejected.Code {
 	case raftpb.Code_UNREACHABLE, raftpb.Code_STOPPED:
 		if rejected.Code == raftpb.Code_STOPPED {
@@ -108,10 +109,10 @@ func (w *clientWorker) learnFrom(o *clientRequest, rejected *raftpb.Rejected) (n
 		// A member that has just lost the leader sets RetryAfterMs, and holds the next attempt
 		// until there is a new leader. So stay with that member.
 		if rejected.RetryAfterMs == 0 || !needsNoPause {
-			w.tryNextMember(o.attempt.to)
+			w.client.router.TryNext(o.attempt.to)
 		}
 	case raftpb.Code_NOT_LEADER, raftpb.Code_DEADLINE:
-		w.tryNextMember(o.attempt.to)
+		w.client.router.TryNext(o.attempt.to)
 	case raftpb.Code_SESSION_EXPIRED: // open a new session, unless that has been done
 		if o.attemptsInDoubt == 0 && o.list.session == o.id.Session {
 			o.list.session = 0

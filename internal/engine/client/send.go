@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 
+	"example.com/raftactor/internal/engine/client/routing"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/session"
 )
@@ -10,7 +11,7 @@ import (
 // beginNew lets the goroutine of a caller make the first attempt, unless the request has to wait.
 // That saves a hand-over to the worker. It returns the attempt of an unordered request, or nil. The
 // caller sends that attempt after it has released the mutex, and thus need not lock it again.
-func (l *requestList) beginNew(o *clientRequest) (*destination, *request.Request) {
+func (l *requestList) beginNew(o *clientRequest) (*routing.Route, *request.Request) {
 	if o.isOrdered {
 		l.sendOrdered()
 	} else if l.maySend(o) {
@@ -93,11 +94,11 @@ func (l *requestList) send(o *clientRequest) {
 	to, r := l.beginAttempt(o)
 	l.client.mu.Unlock()
 	defer l.client.mu.Lock()
-	to.send(r)
+	l.client.transmit(to, r)
 }
 
 // beginAttempt puts a request in flight, and returns the attempt that has to be sent.
-func (l *requestList) beginAttempt(o *clientRequest) (*destination, *request.Request) {
+func (l *requestList) beginAttempt(o *clientRequest) (*routing.Route, *request.Request) {
 	c, r := l.client, &o.first
 	if o.wasSent() { // a member may still be using the previous attempt
 		r = &request.Request{
@@ -114,23 +115,23 @@ func (l *requestList) beginAttempt(o *clientRequest) (*destination, *request.Req
 	if r.Batch() == nil {
 		r.Responder = o
 	}
-	r.Payload, r.Timeout = o.Data, o.attemptTimeout(to.isLocal)
+	r.Payload, r.Timeout = o.Data, o.attemptTimeout(to.IsLocal)
 	o.attempt.request, o.attempt.to, o.attempt.sentAt = r, to, c.now()
 	o.attemptsInDoubt++
 	return to, r
 }
 
 // destination returns the member for the next attempt.
-func (o *clientRequest) destination() *destination {
+func (o *clientRequest) destination() *routing.Route {
 	switch c := o.list.client; {
 	case o.onlyMember() != nil:
-		return c.resolve(o.onlyMember())
+		return c.router.Resolve(o.onlyMember())
 	case o.first.AllowStale:
-		return o.localDestination()
+		return c.router.LocalRoute(o.lastRejection.GetCode())
 	case o.first.Kind == request.Propose && c.term != 0:
 		return c.fenced
 	default:
-		return c.route.Load()
+		return c.router.Route()
 	}
 }
 

@@ -36,10 +36,10 @@ func (s *sharedQueries) init(c *Client) {
 // mayShare reports whether a query may share a request. All concurrent queries must fit into the
 // client's limits, so that none overtakes another that waits for room.
 func (c *Client) mayShare(payload []byte) bool {
-	callers, route := c.shared.Callers(), c.route.Load()
+	callers, route := c.shared.Callers(), c.router.Route()
 	fits := len(payload) <= sharedBytesMax && callers <= c.queries.countMax &&
 		callers*sharedBytesMax <= c.queries.bytesMax
-	return fits && route != nil && route.isLocal && querybatch.Len(payload) == 0
+	return fits && route != nil && route.IsLocal && querybatch.Len(payload) == 0
 }
 
 // queryShared runs a query in a shared request. isDone is false if the query needs a request of its

@@ -29,7 +29,7 @@ func (w *clientWorker) onTick(now int64) {
 	c.remoteRequests.reject("")
 	w.failIfDeleted(now)
 	w.watchReads(now)
-	w.discover(now)
+	c.router.Poll()
 	w.stopTicksIfIdle()
 }
 
@@ -78,10 +78,9 @@ func (w *clientWorker) startTicks() {
 	w.alarm, w.alarmAt, w.idle = w.clock.NewAlarm(func() { w.post(ticked{}) }), noTime, 0
 	if !w.stoppedAt.IsZero() { // the clock may have been stopped while the client was idle
 		missed := ticksOf(time.Since(w.stoppedAt)) - (w.clock.Ticks() - w.stoppedTick)
-		w.discoverAt -= missed
-		w.ownCheckAt -= missed
+		w.client.router.AddIdleTime(missed)
 	}
-	w.discover(w.clock.Ticks()) // now, because the only known member may end soon
+	w.client.router.Poll() // now, because the only known member may end soon
 }
 
 // setAlarm schedules the worker's next wake-up: at the next tick, or later if nothing is urgent.
@@ -89,9 +88,9 @@ func (w *clientWorker) setAlarm() {
 	if !w.ticking.Load() {
 		return
 	}
-	now, route := w.clock.Ticks(), w.client.route.Load()
+	now, route := w.clock.Ticks(), w.client.router.Route()
 	at := now + relaxedTicks
-	if w.hasCallbacks.Load() || route == nil || !route.isLocal {
+	if w.hasCallbacks.Load() || route == nil || !route.IsLocal {
 		at = now + 1
 	}
 	if at = min(at, max(w.nextCheckAt, now+1)); at < w.alarmAt {

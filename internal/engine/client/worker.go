@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/client/routing"
 	"example.com/raftactor/internal/engine/request"
 	"example.com/raftactor/internal/engine/ticker"
 	"example.com/raftactor/internal/platform/async"
@@ -54,31 +55,11 @@ type clientWorker struct {
 	// due is the buffer of runCallbacks.
 	due []*clientRequest
 
-	// next is the index of the known member to try next. The members are asked for their status at
-	// discoverAt. term is the highest term in any status from the group whose id is group.
 	// leaderTerm is the last term in which a status named a leader.
-	next       int
-	discoverAt int64
-	group      uint64
-	term       uint64
 	leaderTerm uint64
-	// discoverTerm is the lowest term whose results start a search for the leader, because a
-	// different member may lead. Any goroutine may use it.
-	discoverTerm atomic.Uint64
-	// fitLeader is a fit leader that has answered since the members were last asked, or nil.
-	fitLeader *actor.PID
-	// checkAt is the earliest time at which a late read triggers another request for the members'
-	// status.
-	checkAt int64
-	// ownCheckAt is the time of the next check of the configured member in this actor system, while
-	// the client uses a different member (see own.go). mayReturn is true once the first of these
-	// checks has begun.
-	ownCheckAt int64
-	mayReturn  bool
 	// The worker asks whether the group was deleted: next at the tick inquireAt, and until the tick
 	// inquireUntil.
 	inquireAt, inquireUntil int64
-	contact                 voterContact
 }
 
 // Messages to the worker.
@@ -94,13 +75,8 @@ type (
 		*clientRequest
 		request *request.Request
 	}
-	// ownMemberLeft: the client has left a member in its own actor system.
-	ownMemberLeft struct{ member *actor.PID }
-	ticksNeeded   struct{}
-	// membersNeeded: the client needs to find the leader, or the members beyond the configured
-	// ones.
-	membersNeeded struct{}
-	ticked        struct{}
+	ticksNeeded struct{}
+	ticked      struct{}
 	// workerStopped signals that Proto.Actor has finished with the worker, which is later than the
 	// message Stopped. It is posted while the worker stops, so it is never delivered, and becomes a
 	// dead letter at that moment.
@@ -108,7 +84,7 @@ type (
 )
 
 const (
-	clientTick = 10 * time.Millisecond
+	clientTick = routing.Tick
 	idleTicks  = 2
 	// relaxedTicks is the time between two wake-ups while all requests go to a member in this actor
 	// system. That member enforces their deadlines, and no reply is overdue so soon.
@@ -122,9 +98,6 @@ const (
 	// quickRetriesMax limits the retries of a request without a pause. When a leader's process
 	// ends, another member holds the request until the next leader is elected.
 	quickRetriesMax = 3
-	// The members are asked for their status every discoverTicks, or every discoverTicksMin until
-	// the leader answers and after a rejection.
-	discoverTicks, discoverTicksMin = 1000, 100
 	// lateTicks is the time without a reply after which a leader may have fallen silent. The client
 	// then begins to ask the members who leads, because they elect a new leader before the
 	// connection to the old one times out.
@@ -189,7 +162,7 @@ func (w *clientWorker) Receive(ctx actor.Context) {
 		if w.ticking.Load() {
 			w.alarm.Close()
 		}
-		w.endContact()
+		w.client.router.EndContact()
 		w.failAll(ErrClosed)
 	}
 }
@@ -206,23 +179,12 @@ func (w *clientWorker) handle(message any) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		w.onStranded(m.clientRequest, m.request)
-	case ownMemberLeft:
-		c.table.poll(m.member) // adviceOnSilence quotes the reply in errors
 	case ticked:
 		w.onTick(c.now())
-	case membersNeeded:
-		w.discoverAt = 0
-		w.discover(c.now())
 	case ticksNeeded:
 		w.startTicks()
-	case *raftpb.Status:
-		w.onStatus(m)
-	case connectionLost:
-		w.onConnectionLost(m.address)
-	case voterPauseOver:
-		w.onVoterPauseOver()
-	case voterAnswered:
-		w.onVoterAnswered(m.status)
+	case func(): // from the router
+		m()
 	}
 }
 

@@ -20,7 +20,7 @@ func TestAClosedClientLeavesNoDeadLetters(t *testing.T) {
 			t.Errorf("got a dead letter %T to %v", e.Message, e.PID)
 		}
 	})
-	for _, waiting := range []any{ticksNeeded{}, membersNeeded{}, ticked{}} {
+	for _, waiting := range []any{ticksNeeded{}, woken{}, ticked{}} {
 		c.worker.post(waiting)
 	}
 	c.Close()

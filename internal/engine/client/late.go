@@ -3,6 +3,7 @@ package client
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/engine/client/routing"
 	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/engine/request"
@@ -21,12 +22,44 @@ const waitPerInterval = int64(retryTimeoutMin/clientTick) / lateTicks
 // watchLeader asks the members for their status earlier than usual, if the command o may be waiting
 // at a former leader.
 func (w *clientWorker) watchLeader(o *clientRequest, now int64) {
-	mayBeSilent := o.list == &w.client.commands && o.isLate() && !w.client.route.Load().isLocal
+	mayBeSilent := o.list == &w.client.commands && o.isLate() && !w.client.router.Route().IsLocal
 	if mayBeSilent || o.isRepeatedCommand() {
 		interval := max(lateTicks<<o.lateCount, (now-o.attempt.sentAt)/waitPerInterval)
-		w.discoverAt = min(w.discoverAt, now+min(interval, discoverTicksMin))
-		w.wakeAt(w.discoverAt)
+		w.wakeAt(w.client.router.PollBy(now + min(interval, routing.PollTicksMin)))
 	}
+}
+
+// watchReads handles linearizable reads that are late at a member in another system. It lets the
+// router check that member, and repeats the reads that wait at a member that the client has left.
+func (w *clientWorker) watchReads(now int64) {
+	c, route := w.client, w.client.router.Route()
+	if route == nil || route.IsLocal {
+		return
+	}
+	isHere := false
+	w.abandonAll(&c.queries, func(o *clientRequest) bool {
+		if !o.isLateRead() {
+			return false
+		}
+		isAtRoute := o.attempt.to.PID.Equal(route.PID)
+		isHere = isHere || isAtRoute
+		return !isAtRoute
+	})
+	if isHere && c.router.OnLateRead(now) {
+		w.abandonAt(route, &c.queries, (*clientRequest).isMovableRead)
+	}
+}
+
+// isMovableRead reports whether any member can answer a query.
+func (o *clientRequest) isMovableRead() bool { return !o.first.AllowStale && o.onlyMember() == nil }
+
+func (o *clientRequest) isLateRead() bool { return o.isMovableRead() && o.isLate() }
+
+// abandonAt abandons the matching attempts at a member that the client has left.
+func (w *clientWorker) abandonAt(
+	former *routing.Route, l *requestList, matches func(*clientRequest) bool,
+) {
+	w.abandonAll(l, func(o *clientRequest) bool { return o.attempt.to == former && matches(o) })
 }
 
 // onLeaderKnown abandons the attempts of repeated commands if the leader is new. They may wait at a
@@ -66,7 +99,7 @@ func (o *clientRequest) isRepeatedCommand() bool {
 // isLate reports whether a repeatable attempt at a member in another actor system has had no reply
 // for lateTicks.
 func (o *clientRequest) isLate() bool {
-	return o.awaitsReply() && !o.attempt.to.isLocal && o.isIdempotent() &&
+	return o.awaitsReply() && !o.attempt.to.IsLocal && o.isIdempotent() &&
 		o.list.client.now()-o.attempt.sentAt >= lateTicks
 }
 
@@ -80,15 +113,15 @@ func (o *clientRequest) isStuck() bool {
 // Later commands cannot overtake it, so it must not wait there for its whole retry timeout. If that
 // member still works, the command is probably just slow, and gets more time.
 func (w *clientWorker) isLeftBehind(o *clientRequest, now int64) bool {
-	route, to := w.client.route.Load(), o.attempt.to
+	route, to := w.client.router.Route(), o.attempt.to
 	if !o.isOrdered || !o.isIdempotent() || to == route {
 		return false
 	}
 	waited := now - o.waitsSince() - ticksOf(o.transferTime())
-	if waited < lateTicks || isSameMember(to.pid, route.pid) {
+	if waited < lateTicks || routing.IsSameMember(to.PID, route.PID) {
 		return false
 	}
-	return waited >= ticksOf(progressTime) || !to.isDetour || !w.client.table.serves(to.pid, w.term)
+	return waited >= ticksOf(progressTime) || !w.client.router.IsHarmlessDetour(to)
 }
 
 // leaveStalledMembers repeats the late commands at the members that a leader knows to be stalled.
@@ -101,7 +134,7 @@ func (w *clientWorker) leaveStalledMembers(leader *raftpb.Status) {
 		}
 		stalled := actor.NewPID(m.Address, process.MemberName(leader.Group, node.ID(m.Id)))
 		w.abandonAll(&w.client.commands, func(o *clientRequest) bool {
-			return o.isLate() && isSameMember(o.attempt.to.pid, stalled)
+			return o.isLate() && routing.IsSameMember(o.attempt.to.PID, stalled)
 		})
 	}
 }

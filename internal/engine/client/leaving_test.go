@@ -2,17 +2,14 @@ package client
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/process"
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -173,87 +170,23 @@ func TestALateReadLeavesOnlyAnUnwellMemberForAFitLeader(t *testing.T) {
 	}
 }
 
-// withFarMember runs a test in fake time, with a client of one member.
-func withFarMember(t *testing.T, test func(*testing.T, *Client, *farMember)) {
-	bubbletest.Run(t, func(t *testing.T) {
-		system := actortest.QuietSystem()
-		defer system.Shutdown()
-		member := newFarMember(system, "a:1", 1)
-		c := New(system, member.pid)
-		defer c.Close()
-		test(t, c, member)
-	})
-}
-
-// checkWith returns the report of a check, which the member answers if it is asked.
-func checkWith(t *testing.T, c *Client, m *farMember, reply any) (r memberReport, requests int) {
-	var checker sync.WaitGroup
-	checker.Go(func() { r = c.table.check(t.Context(), m.pid) })
-	time.Sleep(time.Millisecond)
-	requests = m.answer(c.system, reply)
-	checker.Wait()
-	return r, requests
-}
-
-func TestStreamsShareAFreshReport(t *testing.T) {
-	withFarMember(t, func(t *testing.T, c *Client, m *farMember) {
-		fit := memberReport{grade: gradeFit, firstIndex: 7}
-		for _, step := range []struct {
-			pause    time.Duration
-			reply    any
-			want     memberReport
-			requests int
-		}{
-			{0, &raftpb.Status{FirstIndex: 7}, fit, 1},
-			{0, &raftpb.Status{FirstIndex: 8}, fit, 0},
-			{reportFreshness, &raftpb.Rejected{Code: raftpb.Code_STOPPED}, memberReport{}, 1},
-			{reportFreshness, &raftpb.Status{FirstIndex: 7}, fit, 1},
-		} {
-			time.Sleep(step.pause)
-			got, requests := checkWith(t, c, m, step.reply)
-			if got != step.want || requests != step.requests {
-				t.Errorf("%v: got %v after %d requests, want %v after %d", step.reply, got,
-					requests, step.want, step.requests)
-			}
-		}
-		time.Sleep(reportFreshness)
-		if got := c.table.check(t.Context(), m.pid); got != (memberReport{}) {
-			t.Errorf("without a reply: got %v, want no report", got)
-		}
-	})
-}
-
-func TestTheCheckOfAStreamLetsTheWorkerSleep(t *testing.T) {
-	withFarMember(t, func(t *testing.T, c *Client, m *farMember) {
-		status := &raftpb.Status{Group: "g", Id: 1, GroupId: 5}
-		checkWith(t, c, m, status)
-		time.Sleep(time.Second)
-		if c.groupID.Load() != 0 || c.worker.ticking.Load() {
-			t.Error("the worker has got the status of a stream, or ticks")
-		}
-		c.table.poll(m.pid)
-		m.answer(c.system, status)
-		time.Sleep(time.Second)
-		if got := c.groupID.Load(); got != 5 {
-			t.Errorf("after the worker's own request: got the group %d, want 5", got)
-		}
-	})
-}
-
-func TestAFormerMemberKeepsItsRowOnlyWhileItIsAsked(t *testing.T) {
-	withFarMember(t, func(t *testing.T, c *Client, given *farMember) {
-		used, unused := newFarMember(c.system, "b:1", 2), newFarMember(c.system, "c:1", 3)
-		c.table.poll(given.pid)
-		c.table.poll(unused.pid)
-		time.Sleep(2 * rowLife)
-		c.table.poll(used.pid)
-		c.table.setMembers(c.members)
-		var got []string
-		for _, r := range c.table.rows {
-			got = append(got, r.member.Address)
-		}
-		if want := []string{"a:1", "b:1"}; !slices.Equal(got, want) {
-			t.Errorf("got %v, want %v", got, want)
-		}
-	})
+// A silent leader's connection lasts longer than the election of the next one.
+func TestAClientLeavesASilentLeaderForTheNextOne(t *testing.T) {
+	f := actortest.NewFixture(t)
+	silent, next := newFarMember(f.System, "a:1", 1), newFarMember(f.System, "b:1", 2)
+	f.PIDs[1], f.PIDs[2] = silent.pid, next.pid
+	client := clientOf(f, Config{}, 1, 2)
+	defer client.Close()
+	client.commands.session = 1
+	f.Proposes(t.Context(), client, "x")
+	f.Settle()
+	next.answer(f.System, &raftpb.Status{Group: "g", Id: 2, Term: 2, Leader: 1})
+	f.Pass(6)
+	leads := &raftpb.Status{Group: "g", Id: 2, Term: 3, Role: raftpb.Status_LEADER}
+	if next.answer(f.System, leads) == 0 {
+		t.Error("the client has not asked the other member for its status")
+	}
+	if f.Pass(3); next.commandCount() == 0 {
+		t.Error("the next leader has not received the command")
+	}
 }
