@@ -204,9 +204,7 @@ func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume
 	s.failures, s.tried = s.failures+1, append(s.tried, member)
 	if s.next != 0 && resume > s.next && (s.resume == 0 || resume < s.resume) {
 		s.resume = resume
-		s.client.router.LearnSources(ctx, func(ctx context.Context) (*raftpb.Status, error) {
-			return s.client.BriefStatus(ctx, member)
-		})
+		s.client.router.LearnSources(ctx, member, s.client.BriefStatus)
 	}
 	if resume == 0 && !s.current.hasTimedOut {
 		s.absent = append(s.absent, member)

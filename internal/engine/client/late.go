@@ -134,7 +134,8 @@ func (w *clientWorker) leaveStalledMembers(leader *raftpb.Status) {
 		}
 		stalled := actor.NewPID(m.Address, process.MemberName(leader.Group, node.ID(m.Id)))
 		w.abandonAll(&w.client.commands, func(o *clientRequest) bool {
-			return o.isLate() && routing.IsSameMember(o.attempt.to.PID, stalled)
+			return o.isLate() &&
+				routing.IsSameMember(w.client.router.Identify(o.attempt.to.PID), stalled)
 		})
 	}
 }

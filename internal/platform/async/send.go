@@ -60,6 +60,10 @@ func HeadersFit(headers map[string]string) bool {
 	return len(headers) <= HeadersMax && bytes <= HeadersBytesMax
 }
 
+// ProbeHeader marks a request that only tests whether an address leads anywhere. Its failure is no
+// fault.
+const ProbeHeader = "raft-probe"
+
 // HeadersOf returns the headers of a message that may have an envelope, without copying them.
 func HeadersOf(posted any) map[string]string {
 	if envelope, ok := posted.(*actor.MessageEnvelope); ok {

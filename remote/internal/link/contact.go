@@ -48,6 +48,10 @@ func (p *peer) setReachable(kind connKind, system string) {
 // still counts as reachable: after a certificate has expired, a group keeps working over the open
 // connections until the certificate is replaced.
 func (p *peer) reportFailure(reason error) {
+	if p.isProbed.Load() && !p.isUsed() { // from outside, a member's address may lead anywhere
+		p.t.cfg.Logger.Debug("probe failed", "address", p.address, "error", reason)
+		return
+	}
 	if !p.outbound[controlConn].isConnected() {
 		p.setUnreachable(reason)
 	}

@@ -38,6 +38,9 @@ func (r remoteActor) SendUserMessage(pid *actor.PID, posted any) {
 		p.undelivered(m)
 		return
 	}
+	if isProbe := async.HeadersOf(posted)[async.ProbeHeader] != ""; isProbe != p.isProbed.Load() {
+		p.isProbed.Store(isProbe)
+	}
 	p.recordSubscription(m, request, sender)
 	p.send(m)
 }

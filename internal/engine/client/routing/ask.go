@@ -28,29 +28,21 @@ type inbox struct {
 
 var _ async.DirectProcess = (*inbox)(nil)
 
-func (r *Router) newInbox(kind string) *inbox {
-	in := &inbox{r, async.RandomName(r.system, kind)}
-	r.system.ProcessRegistry.Add(in, in.name)
-	return in
-}
-
-func (in *inbox) close() {
-	system := in.router.system
-	system.ProcessRegistry.Remove(system.NewLocalPID(in.name))
-}
-
 // ask sends a request for a member's status, even if an earlier request is open, because messages
 // can be lost. It returns a channel that is closed at the next reply, and is safe for concurrent
 // use.
-func (in *inbox) ask(member *actor.PID, why purpose) <-chan struct{} {
-	system := in.router.system
-	rowID, answered := in.router.recordRequest(member)
+func (r *Router) ask(member *actor.PID, why purpose) <-chan struct{} {
+	rowID, answered := r.recordRequest(member)
 	sender := &actor.PID{
-		Address: system.Address(), Id: in.name, RequestId: rowID*uint32(purposes) + uint32(why),
+		Address: r.system.Address(), Id: r.inbox.name,
+		RequestId: rowID*uint32(purposes) + uint32(why),
 	}
 	request := &actor.MessageEnvelope{Message: &raftpb.GetStatus{}, Sender: sender}
-	if !async.Post(system, member, request) {
-		in.SendUserMessage(sender, nil)
+	if r.isIndirect.Load() && !r.isGiven(member) {
+		request.SetHeader(async.ProbeHeader, "true")
+	}
+	if !async.Post(r.system, member, request) {
+		r.inbox.SendUserMessage(sender, nil)
 	}
 	return answered
 }
@@ -66,9 +58,9 @@ func (in *inbox) SendUserMessage(sender *actor.PID, reply any) {
 	}
 	switch purpose(id) % purposes {
 	case forRoute:
-		r.client.Post(func() { r.onStatus(s) })
+		r.client.Post(func() { r.onStatus(asked, s) })
 	case forContact:
-		r.client.Post(func() { r.onVoterAnswered(s) })
+		r.client.Post(func() { r.onVoterAnswered(asked, s) })
 	}
 }
 

@@ -23,6 +23,10 @@
 //	the client's own member is ready again         that member                  own.go
 //	the member was removed while the client idled  a voter                      quiet.go
 //
+// An address is a way to a member, and not its name. A client that is given a tunnel or a load
+// balancer does not follow the leader while that address works, and uses only the voters that have
+// answered with its group's ID (alias.go).
+//
 // A stream of applied commands does not use the route, but chooses its own member from the same
 // table (stream.go).
 //

@@ -6,7 +6,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/process"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -45,7 +44,7 @@ func (r *Router) Poll() {
 	route := r.Route()
 	for _, member := range r.Members() {
 		if !route.IsLocal || r.isLocal(member) {
-			r.inbox.ask(member, forRoute)
+			r.ask(member, forRoute)
 		}
 	}
 }
@@ -92,8 +91,8 @@ func (r *Router) OnLateRead(now int64) (hasLeft bool) {
 }
 
 // onStatus records the group's ID, the leader and the voters from the reply to a poll.
-func (r *Router) onStatus(s *raftpb.Status) {
-	from := memberOf(s, r.Members())
+func (r *Router) onStatus(asked *actor.PID, s *raftpb.Status) {
+	from := r.senderOf(s, asked, r.Members())
 	if from == nil || !r.isCurrent(from, s) {
 		return
 	}
@@ -105,7 +104,6 @@ func (r *Router) onStatus(s *raftpb.Status) {
 		r.follow(from, gradeOf(s))
 	}
 	r.client.OnStatus(s)
-	r.keepContact(from, s)
 	if r.isLocal(from) && s.Version > s.GroupVersion {
 		// This program is newer than the group. Use the other voters only for streams, not for requests:
 		// older members do not know which version a command of this program needs.
@@ -113,6 +111,7 @@ func (r *Router) onStatus(s *raftpb.Status) {
 	} else {
 		r.setMembers(s)
 	}
+	r.keepContact(from, s)
 }
 
 // isCurrent records the group's ID and the term in a status. It reports whether the status is from
@@ -143,7 +142,8 @@ func (r *Router) follow(leader *actor.PID, g grade) {
 	}
 	route := r.Route()
 	isFree := r.client.HasProposed() || !r.isGiven(route.PID)
-	if !isFree || leader.Equal(route.PID) || route.IsLocal && !r.isLocal(leader) {
+	if !isFree || r.staysAtAlias() || leader.Equal(route.PID) ||
+		route.IsLocal && !r.isLocal(leader) {
 		return
 	}
 	route.isDetour = true
@@ -151,21 +151,4 @@ func (r *Router) follow(leader *actor.PID, g grade) {
 	if !r.IsHarmlessDetour(route) {
 		r.client.RepeatStuckCommands(route)
 	}
-}
-
-// memberOf returns the member that has sent a status, or nil.
-func memberOf(s *raftpb.Status, members []*actor.PID) (from *actor.PID) {
-	for _, member := range members {
-		switch isThere := member.Address == s.Address; member.Id {
-		case process.MemberName(s.Group, node.ID(s.Id)):
-			if from == nil || isThere { // after a move, the member is listed with two addresses
-				from = member
-			}
-		case process.MemberName(s.Group, 0): // ID 0 matches any member at that address
-			if isThere {
-				from = member
-			}
-		}
-	}
-	return from
 }

@@ -30,7 +30,7 @@ func TestAClientFollowsTheNewestLeaderThatAnswers(t *testing.T) {
 			{"the next leader", &raftpb.Status{Id: 3, Term: 4, Role: raftpb.Status_LEADER}, 3},
 		} {
 			c.status.Group = "g"
-			f.onStatus(c.status)
+			f.onStatus(nil, c.status)
 			if got := f.Route().PID; !got.Equal(local(c.want)) {
 				t.Errorf("after the status of %s: requests go to %v, want %d", c.what, got, c.want)
 			}

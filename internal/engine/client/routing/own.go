@@ -68,7 +68,7 @@ func (r *Router) checkOwnMember(now int64) {
 	r.own.checkAt = now + ownCheckTicks
 	if own := r.ownMember(); own != nil {
 		r.own.mayReturn = true
-		r.inbox.ask(own, forRoute)
+		r.ask(own, forRoute)
 	}
 }
 

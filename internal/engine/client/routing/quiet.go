@@ -26,10 +26,10 @@ const voterPauseMin = time.Second
 // A voterContact tracks a client's connections to the voters.
 type voterContact struct {
 	isEnabled bool
-	// voters are the voters in other actor systems, according to a status whose commit index was
-	// commitIndex.
-	voters      []*actor.PID
-	commitIndex uint64
+	// voters are the voters in other actor systems, according to a status with this group ID and
+	// commit index.
+	voters             []*actor.PID
+	group, commitIndex uint64
 	// wasFirstListed is true once a status has listed the first given member.
 	wasFirstListed bool
 	// connected lists the addresses that have answered since their connection was last lost.
@@ -56,13 +56,19 @@ func (r *Router) keepContact(from *actor.PID, s *raftpb.Status) {
 	}
 	r.recordConnection(from.Address)
 	k.commitIndex = s.CommitIndex
-	isFirstListed := isListed(s, r.given[0])
+	isFirstListed := r.isListed(s, r.given[0])
 	k.wasFirstListed = k.wasFirstListed || isFirstListed
 	r.hasFirstLeft.Store(k.wasFirstListed && !isFirstListed)
 	voters := slices.DeleteFunc(r.votersOf(s), r.isLocal)
-	if !slices.EqualFunc(voters, k.voters, (*actor.PID).Equal) {
-		k.voters = voters
-		k.pauseFor(voterPauseMin)
+	if k.group == s.GroupId && slices.EqualFunc(voters, k.voters, (*actor.PID).Equal) {
+		return
+	}
+	k.voters, k.group = voters, s.GroupId
+	k.pauseFor(voterPauseMin)
+	for _, voter := range voters {
+		if r.isUnconfirmed(voter) { // no poll asks it
+			r.ask(voter, forContact)
+		}
 	}
 }
 
@@ -84,13 +90,18 @@ func (r *Router) recordConnection(address string) {
 func (r *Router) onConnectionLost(address string) {
 	k := &r.contact
 	k.connected = slices.DeleteFunc(k.connected, func(a string) bool { return a == address })
+	if r.isIndirect.Load() {
+		r.search.pollAt = 0 // the next connection may lead to a different member
+	}
 	r.askVoters(address)
 	k.pauseFor(voterPauseMin)
 }
 
 func (r *Router) onVoterPauseOver() {
 	k := &r.contact
-	isMissing := func(voter *actor.PID) bool { return !slices.Contains(k.connected, voter.Address) }
+	isMissing := func(voter *actor.PID) bool {
+		return !slices.Contains(k.connected, voter.Address) || r.isUnconfirmed(voter)
+	}
 	if slices.ContainsFunc(k.voters, isMissing) {
 		r.askVoters("")
 		k.pauseFor(2 * min(k.pause, math.MaxInt64/2))
@@ -101,7 +112,7 @@ func (r *Router) onVoterPauseOver() {
 func (r *Router) askVoters(except string) {
 	for _, voter := range r.contact.voters {
 		if voter.Address != except {
-			r.inbox.ask(voter, forContact)
+			r.ask(voter, forContact)
 		}
 	}
 }
@@ -109,8 +120,8 @@ func (r *Router) askVoters(except string) {
 // onVoterAnswered updates the list of voters, unless the status is outdated or from a different
 // group. If the route's member is no longer in the group, it also changes the route to the sender
 // of the status, because the next request might otherwise wait for a timeout.
-func (r *Router) onVoterAnswered(s *raftpb.Status) {
-	from := memberOf(s, r.contact.voters)
+func (r *Router) onVoterAnswered(asked *actor.PID, s *raftpb.Status) {
+	from := r.senderOf(s, asked, r.contact.voters)
 	if from == nil || s.GroupId != r.Group() {
 		return
 	}
@@ -120,14 +131,15 @@ func (r *Router) onVoterAnswered(s *raftpb.Status) {
 	}
 	r.setMembers(s)
 	r.keepContact(from, s)
-	if route := r.Route(); !route.IsLocal && !isListed(s, route.PID) && isListed(s, from) {
+	if route := r.Route(); !route.IsLocal && !r.isListed(s, route.PID) && r.isListed(s, from) {
 		r.setRoute(from)
 	}
 }
 
-// isListed reports whether a status lists any member at the address of member.
-func isListed(s *raftpb.Status, member *actor.PID) bool {
-	isThere := func(m *raftpb.MemberInfo) bool { return m.Address == member.Address }
+// isListed reports whether a status lists any member at the host to which member leads.
+func (t *Table) isListed(s *raftpb.Status, member *actor.PID) bool {
+	address := t.Identify(member).Address
+	isThere := func(m *raftpb.MemberInfo) bool { return m.Address == address }
 	return slices.ContainsFunc(s.Members, isThere)
 }
 

@@ -81,7 +81,8 @@ type Router struct {
 // Close and EndContact when the client ends.
 func NewRouter(t *Table, client Client, first *actor.PID, isRealTime bool) *Router {
 	r := &Router{Table: t, client: client, contact: voterContact{isEnabled: isRealTime}}
-	r.inbox = r.newInbox("status")
+	r.inbox = &inbox{r, async.RandomName(t.system, "status")}
+	t.system.ProcessRegistry.Add(r.inbox, r.inbox.name)
 	if first != nil {
 		r.route.Store(t.Resolve(first))
 	}
@@ -89,7 +90,7 @@ func NewRouter(t *Table, client Client, first *actor.PID, isRealTime bool) *Rout
 }
 
 // Close drops all further replies. It is safe for concurrent use.
-func (r *Router) Close() { r.inbox.close() }
+func (r *Router) Close() { r.system.ProcessRegistry.Remove(r.system.NewLocalPID(r.inbox.name)) }
 
 // Route returns the route for the next attempt, or nil if there are no members. It is safe for
 // concurrent use.
@@ -135,6 +136,6 @@ func (r *Router) setRoute(member *actor.PID) {
 	next := r.Resolve(member)
 	if former := r.route.Swap(next); former.IsLocal && !next.IsLocal {
 		r.own = ownCheck{checkAt: r.client.Now() + awayTicks}
-		r.client.Post(func() { r.inbox.ask(former.PID, forRoute) }) // errors quote its report
+		r.client.Post(func() { r.ask(former.PID, forRoute) }) // errors quote its report
 	}
 }

@@ -2,6 +2,7 @@ package routing
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -79,25 +80,41 @@ func (r *Router) check(ctx context.Context, member *actor.PID) report {
 	ctx, cancel := context.WithTimeout(ctx, CheckInterval)
 	defer cancel()
 	select {
-	case <-r.inbox.ask(member, forStream):
+	case <-r.ask(member, forStream):
 		return r.rowOf(member).report
 	case <-ctx.Done():
 		return report{}
 	}
 }
 
-// LearnSources takes the voters from the result of status, unless the client already knows members
-// beyond the given ones. Otherwise a new client would report a gap in a stream merely because its
-// worker had not received a status yet.
+// LearnSources takes the voters from the status of a member, unless the client already knows
+// members beyond the given ones. Otherwise a new client would report a gap in a stream merely
+// because its worker had not received a status yet. An indirect client also waits for the voters to
+// confirm their group.
 func (r *Router) LearnSources(
-	ctx context.Context, status func(context.Context) (*raftpb.Status, error),
+	ctx context.Context, member *actor.PID,
+	statusOf func(context.Context, *actor.PID) (*raftpb.Status, error),
 ) {
 	if len(r.Sources()) > len(r.given) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, CheckInterval)
 	defer cancel()
-	if s, err := status(ctx); err == nil {
-		r.setSources(s)
+	s, err := statusOf(ctx, member)
+	if err != nil {
+		return
 	}
+	rowID, _ := r.recordRequest(member)
+	r.recordReply(rowID, s)
+	if r.isIndirect.Load() && r.isGiven(member) {
+		r.group.CompareAndSwap(0, s.GroupId)
+	}
+	r.setSources(s)
+	var checks sync.WaitGroup
+	for _, voter := range r.votersOf(s) {
+		if r.isUnconfirmed(voter) {
+			checks.Go(func() { r.check(ctx, voter) })
+		}
+	}
+	checks.Wait()
 }

@@ -24,6 +24,8 @@ type Table struct {
 	// address may belong to a different group, which the ID reveals.
 	group        atomic.Uint64
 	hasFirstLeft atomic.Bool
+	// isIndirect is true if the client knows the group only by aliases (alias.go).
+	isIndirect atomic.Bool
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -40,6 +42,7 @@ type row struct {
 	id     uint32
 	member *actor.PID
 
+	identity            identity
 	report              report
 	askedAt, answeredAt time.Time
 	// answered is closed at the next reply. It is nil unless a request is open. openedAt is the
@@ -70,18 +73,18 @@ func (t *Table) Group() uint64 { return t.group.Load() }
 func (t *Table) HasFirstLeft() bool { return t.hasFirstLeft.Load() }
 
 // Members returns the members that may get requests: the given members, followed by the voters that
-// the client has discovered.
+// the client has discovered and, if it is indirect, confirmed.
 func (t *Table) Members() []*actor.PID {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.known
+	return t.usable(t.known)
 }
 
 // Sources is like Members, but returns the members that may serve a stream of applied commands.
 func (t *Table) Sources() []*actor.PID {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.sources
+	return t.usable(t.sources)
 }
 
 // HasLocalMember reports whether any of the members runs in the client's actor system.
@@ -177,6 +180,9 @@ func (t *Table) recordReply(rowID uint32, s *raftpb.Status) (asked *actor.PID) {
 	}
 	r := t.rows[k]
 	r.report, r.answeredAt = reportOf(s), time.Now()
+	if s != nil {
+		t.recordIdentity(r, s)
+	}
 	if r.answered != nil {
 		close(r.answered)
 		r.answered = nil
