@@ -173,6 +173,10 @@ func (p *program) openLocal(
 // address of one member, or several comma-separated addresses. The client discovers the other
 // members and fails over to them. It needs no port of its own.
 //
+// An address may also be another name of a member's host, a forwarded port or a load balancer. The
+// client then stays with that address until it fails, and fails over only to the voters that it can
+// reach, and that have answered with the same group ID.
+//
 // Read and Watch fetch the whole state, while a [Query] fetches only its answer.
 //
 // These options apply: TLS and its related options, Insecure, Version, Codec, Strict, TimeZones,

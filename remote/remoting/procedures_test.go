@@ -5,11 +5,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/raftctl"
@@ -176,4 +180,31 @@ func TestTheDirectoriesMoveToOpenMachine(t *testing.T) {
 				fmt.Sprint("--timeout=", patience), "--at", strings.Join(addresses, ","))
 		})
 	}
+}
+
+// The client's actor system has no transport, so only remoting reports its lost connections.
+func TestAQuietClientFollowsItsGroupToNewHosts(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	if !proctest.IsAlone(t) {
+		return
+	}
+	sites := newSites(t, 7)
+	old, added, outside := sites[:3], sites[3:6], sites[6]
+	bootstrap(old...)
+	client := raft.NewClient(outside.system, actor.NewPID(old[0].address(), old[0].pid.Id))
+	defer client.Close()
+	expectList(t, client, 1)
+	for k, s := range old {
+		time.Sleep(2 * time.Second) // the client connects to a new voter after a second
+		s.grow(added[k])
+		added[k].repeat("a removal", func(ctx context.Context) error {
+			return added[k].client.RemoveMember(ctx, s.id)
+		})
+		s.stop()
+		s.proxy.Close()
+		eventually(t, "the new voter at the client", func() bool {
+			return slices.ContainsFunc(client.Members(), added[k].pid.Equal)
+		})
+	}
+	expectList(t, client, 1)
 }

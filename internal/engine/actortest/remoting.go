@@ -2,20 +2,24 @@ package actortest
 
 import (
 	"fmt"
+	"maps"
 	"sync"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 )
 
 // A Remoting connects actor systems within a process, like Proto.Actor's remoting between
 // processes: it encodes all messages. They wait until the test delivers them in order, unless the
-// Remoting is immediate.
+// Remoting is immediate. A test in remote/remoting compares the two. The real one takes seconds to
+// return a request to an unreachable system.
 type Remoting struct {
 	testing.TB
 	Immediate bool
@@ -38,6 +42,7 @@ type Parcel struct {
 	From     string
 	Target   *actor.PID
 	sender   *actor.PID // or nil
+	header   map[string]string
 	isSystem bool
 	Kind     protoreflect.FullName
 	data     []byte
@@ -78,8 +83,7 @@ type foreign struct {
 }
 
 func (p *foreign) SendUserMessage(to *actor.PID, message any) {
-	_, message, sender := actor.UnwrapEnvelope(message)
-	p.send(to, sender, message, false)
+	p.send(to, message, false)
 }
 
 func (p *foreign) SendSystemMessage(to *actor.PID, message any) {
@@ -92,14 +96,15 @@ func (p *foreign) SendSystemMessage(to *actor.PID, message any) {
 		w.unwatch(m.Watcher, to)
 	}
 	w.mu.Unlock()
-	p.send(to, nil, message, true)
+	p.send(to, message, true)
 }
 
 func (p *foreign) Stop(pid *actor.PID) {
 	p.remoting.Errorf("%s is stopped from another system", pid)
 }
 
-func (p *foreign) send(to, sender *actor.PID, message any, isSystem bool) {
+func (p *foreign) send(to *actor.PID, posted any, isSystem bool) {
+	_, message, sender := actor.UnwrapEnvelope(posted)
 	m, ok := message.(proto.Message)
 	if !ok {
 		p.remoting.Errorf("%T is sent to %s: it cannot travel", message, to)
@@ -116,6 +121,7 @@ func (p *foreign) send(to, sender *actor.PID, message any, isSystem bool) {
 	p.remoting.accept(&Parcel{
 		From: p.home.Address(), Target: Copied(to), sender: Copied(sender), isSystem: isSystem,
 		Kind: m.ProtoReflect().Descriptor().FullName(), data: data,
+		header: maps.Clone(async.HeadersOf(posted)),
 	})
 }
 
@@ -175,10 +181,11 @@ func (w *Remoting) Hand(p *Parcel, system *actor.ActorSystem) {
 	message := p.Message()
 	if !p.isSystem {
 		system.Root.Send(Copied(p.Target),
-			&actor.MessageEnvelope{Message: message, Sender: Copied(p.sender)})
+			&actor.MessageEnvelope{Header: p.header, Message: message, Sender: Copied(p.sender)})
 		return
 	}
 	if m, ok := message.(*actor.Terminated); ok {
+		m.Why = actor.TerminatedReason_Stopped
 		w.mu.Lock()
 		w.unwatch(p.Target, m.Who)
 		w.mu.Unlock()
@@ -249,7 +256,7 @@ func (w *Remoting) Lose(address string) {
 	}
 	for name, system := range systems {
 		if name != address {
-			system.EventStream.Publish(&node.AddressUnreachable{Address: address})
+			system.EventStream.Publish(&remote.EndpointTerminatedEvent{Address: address})
 		}
 	}
 }
@@ -261,7 +268,7 @@ func (w *Remoting) Heal() {
 	clear(w.lost)
 }
 
-// Silence disconnects an address without an AddressUnreachable.
+// Silence disconnects an address without an event.
 func (w *Remoting) Silence(address string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

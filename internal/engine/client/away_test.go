@@ -486,6 +486,10 @@ func TestOutcomesOfRequestsThatAreNotRepeated(t *testing.T) {
 		},
 		"the address is": {lostAnswers, func(f *actortest.Fixture, leader node.ID) {
 			f.Remoting.Lose(actortest.HostOf(leader))
+		}, raftpb.ErrDeadline},
+		"the link reports that": {lostAnswers, func(f *actortest.Fixture, leader node.ID) {
+			f.Remoting.Lose(actortest.HostOf(leader))
+			reportLoss(f, leader)
 		}, raftpb.ErrUnreachable},
 		"the member was stopped": {nil, func(f *actortest.Fixture, leader node.ID) {
 			f.Stop(leader)

@@ -37,23 +37,37 @@ func TestStoppedLeaderIsSucceededWithoutATick(t *testing.T) {
 	f.Agree(f.Others(0)...)
 }
 
-// TestClientElsewhereGoesOnWithoutATick: it has no member in its own system, and its leader's process
-// ends.
-func TestClientElsewhereGoesOnWithoutATick(t *testing.T) {
-	f, leader := actortest.NewScatteredGroup(t)
-	c := awayClient(f, 1, 2, 3)
-	f.End(f.Proposes(t.Context(), c, "before"))
-	f.Held[process.MemberName("g", leader)] = true
-	onTheWay := f.Proposes(t.Context(), c, "on the way")
-	f.Settle()
-	clear(f.Held)
-	f.Crash(leader)
-	next := f.Proposes(t.Context(), c, "next")
-	f.Settle()
-	for _, p := range []*actortest.Promise{onTheWay, next} {
-		if p.Ended != 1 || p.Err != nil {
-			t.Errorf("a proposal has ended %d times, with %v", p.Ended, p.Err)
-		}
+// reportLoss publishes the link's event for a lost connection to a member.
+func reportLoss(f *actortest.Fixture, id node.ID) {
+	f.System.EventStream.Publish(&node.AddressUnreachable{Address: actortest.HostOf(id)})
+}
+
+// The client has no member in its own system, and its leader's process ends.
+func TestAClientElsewhereGoesOnAfterItsLeadersEnd(t *testing.T) {
+	for name, wait := range map[string]func(*actortest.Fixture, node.ID){
+		"with the link, without a tick": reportLoss,
+		"with only remoting, when the command is late": func(f *actortest.Fixture, _ node.ID) {
+			f.Pass(int(3 * lateTicks * clientTick / actortest.Step))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, leader := actortest.NewScatteredGroup(t)
+			c := awayClient(f, 1, 2, 3)
+			f.End(f.Proposes(t.Context(), c, "before"))
+			f.Held[process.MemberName("g", leader)] = true
+			inFlight := f.Proposes(t.Context(), c, "in flight")
+			f.Settle()
+			clear(f.Held)
+			f.Crash(leader)
+			wait(f, leader)
+			next := f.Proposes(t.Context(), c, "next")
+			f.Settle()
+			for _, p := range []*actortest.Promise{inFlight, next} {
+				if p.Ended != 1 || p.Err != nil {
+					t.Errorf("a proposal has ended %d times, with %v", p.Ended, p.Err)
+				}
+			}
+		})
 	}
 }
 

@@ -42,6 +42,15 @@ const ignoringProcess = "eventstream"
 // remoting.
 func IsRemoting(process actor.Process) bool { return remotingTypeName(process) != "" }
 
+// LostAddress returns the address in an event with which Proto.Actor's remoting reports a lost
+// connection, or a failed attempt to connect. For any other event, isLoss is false.
+func LostAddress(event any) (address string, isLoss bool) {
+	if remotingTypeName(event) != "EndpointTerminatedEvent" {
+		return "", false
+	}
+	return reflect.ValueOf(event).Elem().FieldByName("Address").String(), true
+}
+
 // remotingTypeName returns the name of the type to which value points, if Proto.Actor's package
 // remote declares that type, and otherwise "". It uses reflection, because importing that package
 // would link gRPC into every program.
@@ -99,10 +108,10 @@ func (all *windows) of(address string) *window {
 
 // onEvent records a lost connection in its address's window, if the event reports one.
 func (all *windows) onEvent(event any) {
-	if remotingTypeName(event) != "EndpointTerminatedEvent" {
+	address, isLoss := LostAddress(event)
+	if !isLoss {
 		return
 	}
-	address := reflect.ValueOf(event).Elem().FieldByName("Address").String()
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if w := all.byAddress[address]; w != nil {
