@@ -135,7 +135,7 @@ func (m *Machine) replace(s any, o codec.Origin, at hooks.Position) {
 // SetHooks implements [hooks.Provider].
 func (m *Machine) SetHooks(h *hooks.Machine) {
 	h.SlowQuerier, h.Pager, h.LocalReader, h.History = m, m, m, m
-	h.SplitResult, h.HasCPUBoundViews = m.encoding.split, true
+	h.SplitResult, h.HasCPUBoundViews = m.encoding.split, m.encoding.own == nil
 	if m.encoding.own != nil && !m.cfg.IsDeterministic { // equal states may be encoded differently
 		h.HasOwnCodec, h.Hasher = true, nil
 	}

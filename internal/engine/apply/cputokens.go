@@ -14,8 +14,8 @@ import (
 // goroutines 10 ms in turn, so with 100 groups a heartbeat would wait for longer than an election
 // timeout. The snapshots of an actor system therefore share a few tokens that limit how many of
 // them run at once. A snapshot holds a token only while its state machine produces data, not during
-// a write to the disk. A program's own state machine takes no tokens, because its view may wait for
-// a database, and would keep a token from the others meanwhile.
+// a write to the disk. A program's own state machine or codec takes no tokens, because it may wait
+// for a database or a service, and would keep a token from the others meanwhile.
 
 const (
 	// tokensPerProcessor is above one, so that a few snapshots that wait, as for a state on disk,

@@ -2,6 +2,7 @@ package producttest
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"runtime"
@@ -100,6 +101,32 @@ func TestTheSnapshotsOfValuesTakeTurns(t *testing.T) {
 		})
 		if took < 4*viewTime {
 			t.Errorf("they took %v, want four turns of %v", took, viewTime)
+		}
+	})
+}
+
+// A waitingCodec waits while it decodes, as for a service that has its keys.
+type waitingCodec struct{}
+
+func (waitingCodec) Marshal(v any) ([]byte, error) { return json.Marshal(v) }
+
+func (waitingCodec) Unmarshal(data []byte, v any) error {
+	time.Sleep(viewTime)
+	return json.Unmarshal(data, v)
+}
+
+func TestTheSnapshotsOfAProgramsOwnCodecWaitSideBySide(t *testing.T) {
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		took := timeSnapshots(t, func(group string) func() error {
+			v, err := raftactor.Open(system, group, raftactor.Options{Codec: waitingCodec{}}, addUp)
+			must(t, err)
+			t.Cleanup(func() { must(t, v.Close(context.Background())) })
+			_, err = v.Propose(patient(t), 1)
+			must(t, err)
+			return func() error { return v.Snapshot(patient(t)) }
+		})
+		if took >= 2*viewTime {
+			t.Errorf("they took %v, want about %v", took, viewTime)
 		}
 	})
 }
