@@ -59,6 +59,7 @@ func (s *Store) recover() error {
 	w.storeID, w.next = cmp.Or(log.StoreID, s.opts.randomNonZero()), newSegment(log.Next)
 	s.snapshots = snapshot.NewDir(s.opts.fs, filepath.Join(s.dir, snapshotsDir), w.storeID, s.fail)
 	s.snapshots.Random, s.snapshots.MakeRoom = s.opts.randomNonZero, s.pool.shrink
+	s.snapshots.RemoveUnused = s.dropSnapshot
 	s.snapshots.TakeRoom, s.snapshots.Reads = s.takeSnapshotRoom, s.reads
 
 	// The new segment opens with the state that is known to be durable, followed by the records of

@@ -41,6 +41,12 @@ type MemoryStorage interface {
 	InMemory()
 }
 
+// A SuspendableReader is a [node.SnapshotReader] that can keep its snapshot without an open file.
+type SuspendableReader interface {
+	// Suspend closes the file until the next read. The snapshot stays readable.
+	Suspend()
+}
+
 // Storage contains the optional interfaces of a [node.Storage].
 type Storage struct {
 	// Shared may be nil.

@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor/internal/engine/transfer"
 	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/descriptors"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -64,6 +65,8 @@ func (b *backups) readSnapshot(m *raftpb.ReadSnapshot) (reply any) {
 	switch {
 	case err != nil && b.latest.Load().Index != latest.Index:
 		return b.readSnapshot(m) // retry: a newer snapshot was saved during the read
+	case m.Offset > 0 && descriptors.AreLacking(err): // the client repeats the request
+		return reject.WithTag(reject.Overloaded(err.Error()), m.Tag)
 	case err != nil:
 		rejected := reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED, "%v",
 			err)

@@ -91,6 +91,9 @@ type damageReportingReader struct {
 	index   node.Index
 }
 
+// Unwrap returns the storage's reader, for hooks.As.
+func (r damageReportingReader) Unwrap() node.SnapshotReader { return r.SnapshotReader }
+
 // ReadAt implements [node.SnapshotReader].
 func (r damageReportingReader) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := r.SnapshotReader.ReadAt(p, offset)

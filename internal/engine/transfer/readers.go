@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/transfer/stream"
 	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
@@ -33,6 +34,16 @@ type openSnapshot struct {
 	plain  node.SnapshotReader
 	meta   node.SnapshotMeta
 	expiry *time.Timer
+}
+
+// suspend closes the snapshot's file until the next request, if the storage supports that. The
+// member cannot know whether a client has received the last part, so a snapshot outlasts its
+// backup, and a process may have more groups than descriptors.
+func (s *openSnapshot) suspend() {
+	stored := node.SnapshotReader(compress.Stored(s.plain))
+	if file, ok := hooks.As[hooks.SuspendableReader](stored); ok {
+		file.Suspend()
+	}
 }
 
 // A PartRequest asks for a part of the snapshot at Index.
@@ -74,6 +85,7 @@ func (r *Readers) Read(
 		r.open[0].expiry.Reset(0)
 		r.open = r.open[1:]
 	}
+	defer s.suspend()
 	form := s.plain
 	if request.AcceptsCompressed {
 		form = compress.Stored(s.plain)

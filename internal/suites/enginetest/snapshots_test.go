@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"syscall"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -437,6 +438,17 @@ func TestAStoppedMemberClosesTheSnapshotOfABackup(t *testing.T) {
 	f.Stop(leader)
 	if n := f.Store(leader).Readers; n != 0 {
 		t.Errorf("got %d open snapshots, want none", n)
+	}
+}
+
+// A client repeats a request after OVERLOADED, so a begun backup outlasts the shortage.
+func TestALaterPartOfABackupWaitsForAFreeDescriptor(t *testing.T) {
+	f, leader := actortest.NewGroup(t)
+	index := actortest.Done[*raftpb.SnapshotTaken](f, leader, &raftpb.TakeSnapshot{}).Index
+	f.Store(leader).Set(func(s *actortest.Store) { s.OpenErr = syscall.EMFILE })
+	reply := f.Ask(leader, &raftpb.ReadSnapshot{Index: index, Offset: 1}).Wait(t)
+	if r, _ := reply.(*raftpb.Rejected); r.GetCode() != raftpb.Code_OVERLOADED {
+		t.Errorf("got %v, want OVERLOADED", reply)
 	}
 }
 

@@ -13,8 +13,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/persist"
 )
 
@@ -117,4 +122,66 @@ func TestALargeBackupHasEachPart(t *testing.T) {
 			}
 		}
 	})
+}
+
+// openSnapshotFiles returns the number of this process's descriptors for the snapshots of a store.
+func openSnapshotFiles(t *testing.T, dir string) (count int) {
+	descriptors, err := filepath.Glob("/proc/self/fd/*")
+	if must(t, err); len(descriptors) == 0 {
+		t.Skip("the system does not list the open files")
+	}
+	for _, descriptor := range descriptors {
+		file, _ := os.Readlink(descriptor) // it may have been closed meanwhile
+		if strings.HasPrefix(file, filepath.Join(dir, "snapshots", "books-")) {
+			count++
+		}
+	}
+	return count
+}
+
+// A process may have more groups than descriptors.
+func TestASnapshotWaitsForRepeatedRequestsWithoutAnOpenFile(t *testing.T) {
+	for name, size := range map[string]int{"one part": 10, "many parts": 500 << 10} {
+		t.Run(name, func(t *testing.T) {
+			withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+				o := raftactor.Options{Dir: t.TempDir(), Compress: size > 10}
+				v, err := raftactor.Open(system, "books", o, applyEdit)
+				must(t, err)
+				defer v.Close(context.Background())
+				read := func(index uint64) *raft.SnapshotPart {
+					t.Helper()
+					request := &raft.ReadSnapshot{Index: index}
+					reply, err := system.Root.RequestFuture(v.PID(), request, time.Second).Result()
+					part, ok := reply.(*raft.SnapshotPart)
+					if !ok {
+						t.Fatalf("got %v and %v, want a part", reply, err)
+					}
+					return part
+				}
+				expectFiles := func(want int) {
+					t.Helper()
+					synctest.Wait()
+					files, err := os.ReadDir(filepath.Join(o.Dir, "snapshots"))
+					if open := openSnapshotFiles(t, o.Dir); len(files) != want || open != 0 {
+						t.Errorf("got %d files, %d open, and %v, want %d, none open", len(files),
+							open, err, want)
+					}
+				}
+				propose(t, v, edit{Key: "a", Value: "a", Repeat: size})
+				must(t, v.Backup(t.Context(), io.Discard))
+				first := read(0)
+				expectFiles(1)
+
+				propose(t, v, edit{Key: "a", Value: "b", Repeat: size})
+				must(t, v.Snapshot(t.Context()))
+				time.Sleep(50 * time.Second)
+				if again := read(first.Index); !bytes.Equal(again.Data, first.Data) {
+					t.Error("the repeated request got different data")
+				}
+				expectFiles(2)
+				time.Sleep(61 * time.Second)
+				expectFiles(1)
+			})
+		})
+	}
 }

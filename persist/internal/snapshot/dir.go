@@ -35,6 +35,9 @@ type Dir struct {
 	MakeRoom func() bool
 	// TakeRoom reports whether the given number of bytes may be written. It may be nil.
 	TakeRoom func(bytes int64) bool
+	// RemoveUnused is called for a removed snapshot when its last reader closes. It must call
+	// Remove again, which the default does at once.
+	RemoveUnused func(handle string)
 	// Random returns random numbers for salts and names.
 	Random func() uint64
 	// Reads is the I/O budget for reading complete snapshots. The store also uses it for reads of
@@ -48,6 +51,7 @@ type Dir struct {
 	copies *iobudget.Budget
 	// syncBytes is iobudget.BytesMax, or less in a test.
 	syncBytes int64
+	users     users
 }
 
 // Owner identifies the member of a snapshot. Key is its first incarnation.
@@ -59,11 +63,13 @@ type Owner struct {
 
 // NewDir returns the directory of a store, which need not exist yet.
 func NewDir(fs vfs.FS, dir string, storeID uint64, onFailure func(error)) *Dir {
-	return &Dir{
+	d := &Dir{
 		fs: fs, dir: dir, storeID: storeID, onFailure: onFailure, Random: rand.Uint64,
 		syncBytes: iobudget.BytesMax, Writes: iobudget.New(), Reads: iobudget.New(),
 		copies: iobudget.New(),
 	}
+	d.RemoveUnused = func(handle string) { _ = d.Remove(handle) } // the next start repeats it
+	return d
 }
 
 // Init makes the directory, durably. It does nothing if there is one.
@@ -88,7 +94,7 @@ func (d *Dir) Check(owner Owner, meta node.SnapshotMeta, all bool) error {
 	}
 	defer r.Close()
 	if all {
-		return r.(*reader).verify()
+		return r.(keptReader).verify()
 	}
 	return nil
 }
@@ -100,11 +106,11 @@ func (d *Dir) Open(owner Owner, meta node.SnapshotMeta) (node.SnapshotReader, er
 		return nil, fmt.Errorf("persist: opening the snapshot at %d: invalid handle %v", meta.Index,
 			meta.Handle)
 	}
-	file, err := d.fs.Open(filepath.Join(d.dir, name))
+	file, err := d.keep(name)
 	if err != nil {
 		return nil, fmt.Errorf("persist: opening a snapshot: %w", err)
 	}
-	r, err := newReader(budgetedFile{file, d.Reads})
+	r, err := newReader(file)
 	if err == nil {
 		want := r.header
 		want.StoreID, want.Owner, want.Meta = d.storeID, owner, meta
@@ -117,21 +123,7 @@ func (d *Dir) Open(owner Owner, meta node.SnapshotMeta) (node.SnapshotReader, er
 		return nil, d.describe(name, owner, err)
 	}
 	r.describe = func(err error) error { return d.describe(name, owner, err) }
-	return r, nil
-}
-
-// A budgetedFile reads within a budget.
-type budgetedFile struct {
-	vfs.File
-	budget *iobudget.Budget
-}
-
-func (f budgetedFile) ReadAt(p []byte, off int64) (n int, err error) {
-	err = f.budget.Run(int64(len(p)), func() (err error) {
-		n, err = f.File.ReadAt(p, off)
-		return err
-	})
-	return n, err
+	return keptReader{r, file}, nil
 }
 
 // IsCompressed reports whether a file is a complete snapshot with a compressed state.
@@ -159,12 +151,17 @@ func (d *Dir) describe(name string, owner Owner, err error) error {
 	return damage
 }
 
-// Remove deletes a snapshot, if it exists. The deletion may not be durable, but the store repeats
-// it when it is next opened. It may wait for the disk.
+// Remove deletes a snapshot, if it exists. If the snapshot has readers, the file stays until they
+// are closed. The deletion may not be durable, but the store repeats it when it is next opened.
+// Remove may wait for the disk.
 func (d *Dir) Remove(handle string) error {
 	if !IsHandle(handle) {
 		return fmt.Errorf("persist: removing a snapshot: invalid handle %q", handle)
 	}
+	if d.users.update(handle, func(u *usage) { u.isRemoved = true }).readers > 0 {
+		return nil
+	}
+	defer d.users.update(handle, func(u *usage) { u.isRemoved = false })
 	return d.remove(handle)
 }
 

@@ -207,6 +207,33 @@ func TestAReaderOutlivesTheFile(t *testing.T) {
 	wantDamage(t, "a snapshot that a record refers to is gone", f.Check(snapshotOwner1, meta, false), meta.Handle.(string))
 }
 
+func TestARemovedSnapshotStaysUntilItsLastReaderCloses(t *testing.T) {
+	f, state := newFixture(t), someState(300_000)
+	meta := f.commit(snapshotOwner1, 4, state)
+	var readers [2]node.SnapshotReader
+	for k := range readers {
+		r, err := f.Open(snapshotOwner1, meta)
+		mustDo(t, err)
+		r.(keptReader).Suspend()
+		readers[k] = r
+	}
+	mustDo(t, f.Remove(meta.Handle.(string)))
+	if _, err := f.Open(snapshotOwner1, meta); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a further reader: got %v, want %v", err, fs.ErrNotExist)
+	}
+	for _, r := range readers {
+		got, err := io.ReadAll(io.NewSectionReader(r, 0, r.Size()))
+		if err != nil || !bytes.Equal(got, state) {
+			t.Errorf("got %d bytes and %v, want the state", len(got), err)
+		}
+		mustDo(t, r.Close())
+		_ = r.Close() // it must not count twice
+	}
+	if names := f.names(); len(names) > 0 || len(f.users.byName) > 0 {
+		t.Errorf("got the files %q and the users %v, want none", names, f.users.byName)
+	}
+}
+
 // wantDamage wants err to tell of damage in the file, to the member's user.
 func wantDamage(t *testing.T, what string, err error, name string) {
 	t.Helper()

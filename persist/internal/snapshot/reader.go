@@ -10,12 +10,18 @@ import (
 
 	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
-	"example.com/raftactor/persist/internal/vfs"
 )
+
+// A source is the part of a file's methods that a reader needs.
+type source interface {
+	io.ReaderAt
+	io.Closer
+	Size() (int64, error)
+}
 
 // A reader reads the state in a file. It is safe for concurrent use.
 type reader struct {
-	file        vfs.File
+	file        source
 	header      Header
 	headerBytes int64
 	size        int64
@@ -33,7 +39,7 @@ var _ node.SnapshotReader = (*reader)(nil)
 
 // newReader reads header and footer, and so checks that the file is complete. Chunks are checked
 // when they are read. After an error, the caller closes the file.
-func newReader(file vfs.File) (*reader, error) {
+func newReader(file source) (*reader, error) {
 	r := &reader{file: file, number: -1, describe: func(err error) error { return err }}
 	fileBytes, err := file.Size()
 	if err != nil {
