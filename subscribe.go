@@ -46,7 +46,8 @@ type SubscriptionEnded struct {
 // miss nothing during a restart.
 //
 // The actor gets one message at a time, and a slow actor delays no other subscriber. It may fall 64
-// MiB behind a member in this process, or Options.HistoryBytes if that is more.
+// MiB behind a member in this process (less in a small container), or Options.HistoryBytes if that
+// is more.
 //
 // # Where a subscription begins
 //
@@ -116,7 +117,8 @@ func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
 // each keeps a copy of the state, which counts as at most 48 MiB, so one copy always fits. At the
 // limit, the value that keeps the most drops its oldest commands or its oldest copy. A new
 // subscription that fetches the state also discards the copy of an ended one. An actor that
-// subscribes again within a second loses nothing to the limit.
+// subscribes again within a second loses nothing to the limit. In a small container, these sizes
+// are lower.
 func (v *Value[S, C, R]) SubscribeFrom(ctx actor.Context, cursor string) (stop func()) {
 	return v.core.SubscribeFrom(ctx, cursor, v.subscriptionMessages())
 }

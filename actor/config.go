@@ -96,9 +96,9 @@ type Limits struct {
 	// SessionsMax limits the number of client sessions in the group, and SessionBytesMax the size
 	// of the results that they keep for retries. Beyond either limit, the group evicts the least
 	// recently used sessions, and their clients continue in new ones. Evictions follow the leader's
-	// limits, and the size of the results at the leader. Defaults 4,096 and 64 MiB. Until its
-	// eviction, a session keeps its last results, also in snapshots and backups, and even if its
-	// client has ended.
+	// limits, and the size of the results at the leader. Defaults 4,096 and 64 MiB, or less in a
+	// small container. Until its eviction, a session keeps its last results, also in snapshots and
+	// backups, and even if its client has ended.
 	//
 	// A client keeps the expected results of its commands in flight below a quarter of
 	// SessionBytesMax, and further commands wait. A member exceeds the limit until it has applied
@@ -146,7 +146,7 @@ type Limits struct {
 	// SnapshotEntries is.
 	SnapshotBytes int
 	// RetainBytes limits the size of the RetainEntries. Default 32 MiB, or [Unlimited] if
-	// RetainEntries is set.
+	// RetainEntries is set. For a [MemoryStore] in a small container, both defaults are lower.
 	RetainBytes int
 }
 

@@ -64,12 +64,16 @@ func (r *raftActor) open() error {
 	if err != nil {
 		return fmt.Errorf("raft: opening the store: %w", err)
 	}
-	n, err := node.New(r.Config.NodeConfig(), storage.Log())
+	r.StorageHooks, r.storageLosses = hooks.StorageOf(storage)
+	cfg := r.Config
+	if r.StorageHooks.IsInMemory {
+		cfg = cfg.WithLogInMemory()
+	}
+	n, err := node.New(cfg.NodeConfig(), storage.Log())
 	if err = errors.Join(err, r.Config.CheckFounderAddresses()); err != nil {
 		return errors.Join(fmt.Errorf("raft: starting the member: %w", err), storage.Close())
 	}
 	r.Storage, r.Node = storage, n
-	r.StorageHooks, r.storageLosses = hooks.StorageOf(storage)
 	return nil
 }
 

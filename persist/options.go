@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/platform/heap"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/vfs"
@@ -31,8 +32,8 @@ type Options struct {
 	// of other members may double it. Default 8 MiB, at most 1 GiB.
 	BatchBytesMax int
 	// RecentBytesMax is the approximate limit on the memory that caches the newest entries of all
-	// logs. Older entries are read from disk. Default 128 MiB, or an eighth of GOMEMLIMIT if that
-	// is less.
+	// logs. Older entries are read from disk. Default 128 MiB, or an eighth of GOMEMLIMIT or of the
+	// container's limit if that is less.
 	RecentBytesMax int
 	// SegmentsMax is the number of segments beyond which members are asked to take a snapshot and
 	// release their entries in older segments. If a member does not, or is not open, its entries
@@ -95,7 +96,7 @@ func (o Options) withDefaults() Options {
 	o.SegmentBytes = cmp.Or(o.SegmentBytes, segmentBytesDefault)
 	o.BatchBytesMax = cmp.Or(o.BatchBytesMax, batchBytesMaxDefault)
 	o.RecentBytesMax = cmp.Or(o.RecentBytesMax,
-		int(min(recentBytesMaxDefault, debug.SetMemoryLimit(-1)/8)))
+		int(min(recentBytesMaxDefault, debug.SetMemoryLimit(-1)/8, heap.ContainerLimit()/8)))
 	o.hasDefaultSegmentsMax = o.hasDefaultSegmentsMax || o.SegmentsMax == 0
 	o.SegmentsMax = cmp.Or(o.SegmentsMax, segmentsMaxDefault)
 	o.copyBytes = cmp.Or(o.copyBytes, 1<<20)

@@ -123,7 +123,7 @@ func (all *mirrors) measure(owner *subscriber) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if m.owner == owner {
-		m.lingeringBytes = min(bytes, feed.CopyBytesMax)
+		m.lingeringBytes = min(bytes, feed.CopyBytesMax())
 	}
 }
 

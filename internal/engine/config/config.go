@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor/internal/engine/keeper"
 	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/internal/platform/heap"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 	"example.com/raftactor/timer"
@@ -121,7 +122,7 @@ func (c *Config) limits() []setting[int] {
 		{"SubscribersMax", &c.SubscribersMax, 1 << 16},
 		{"CommandBytesMax", &c.CommandBytesMax, 1 << 20},
 		{"SessionsMax", &c.SessionsMax, 1 << 12},
-		{"SessionBytesMax", &c.SessionBytesMax, session.BytesMaxDefault},
+		{"SessionBytesMax", &c.SessionBytesMax, heap.Fit(session.BytesMaxDefault)},
 	}
 }
 

@@ -1,10 +1,12 @@
 package config
 
 import (
+	"cmp"
 	"time"
 
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/internal/platform/heap"
 	"example.com/raftactor/node"
 )
 
@@ -19,6 +21,18 @@ const (
 	// interval, so that a follower is normally woken by a heartbeat first.
 	SleepMax = IdleHeartbeatInterval + time.Second
 )
+
+// WithLogInMemory returns a copy whose default sizes of the log fit the container.
+func (c Config) WithLogInMemory() Config {
+	bytes := heap.Fit(64 << 20) // without a container, the defaults of package node
+	if c.SnapshotEntries != node.Unlimited {
+		c.SnapshotBytes = cmp.Or(c.SnapshotBytes, bytes)
+	}
+	if c.RetainEntries == 0 {
+		c.RetainBytes = cmp.Or(c.RetainBytes, bytes/2)
+	}
+	return c
+}
 
 // NodeConfig returns the configuration of the node.
 func (c Config) NodeConfig() node.Config {

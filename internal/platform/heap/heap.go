@@ -6,6 +6,7 @@
 // # Known gaps
 //
 //   - The limit of a container is known only on Linux. Elsewhere, only GOMEMLIMIT causes a warning.
+//   - The sizes from [Fit] do not follow a container that is resized while it runs.
 //   - After the state has shrunk, the note in the status ends only with the next garbage
 //     collection, which may take two minutes.
 package heap
@@ -16,6 +17,7 @@ import (
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync"
 )
 
 // A Source is the origin of a limit.
@@ -45,6 +47,21 @@ func Measure() Usage {
 
 // ContainerLimit returns the present limit of the process's control group, or math.MaxInt64.
 func ContainerLimit() int64 { return cgroupLimit(os.DirFS("/")) }
+
+// Fit returns the default size for data that ordinary work accumulates in memory, such as a cache:
+// bytes, or less in a small container. A process has a few such sizes, so each gets a quarter of
+// the container's limit. Unless the runtime has a limit within the container's, the heap may
+// double, and each gets an eighth.
+func Fit(bytes int) int { return fit(bytes, firstContainerLimit(), debug.SetMemoryLimit(-1)) }
+
+var firstContainerLimit = sync.OnceValue(ContainerLimit)
+
+func fit(bytes int, container, runtime int64) int {
+	if container < runtime {
+		container /= 2
+	}
+	return int(min(int64(bytes), container/4))
+}
 
 func usageOf(live, container, runtime int64) Usage {
 	switch {

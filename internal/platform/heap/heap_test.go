@@ -59,3 +59,21 @@ func TestAHeapWithoutTheRuntimesLimitNeedsRoomToDouble(t *testing.T) {
 		}
 	}
 }
+
+func TestADefaultSizeShrinksOnlyInASmallContainer(t *testing.T) {
+	for name, c := range map[string]struct {
+		container, runtime int64
+		want               int
+	}{
+		"no limit":                  {none, none, 64},
+		"only the runtime's":        {none, 100, 64},
+		"a large container":         {512, none, 64},
+		"a small container":         {128, none, 16},
+		"with the runtime's limit":  {128, 100, 32},
+		"below the runtime's limit": {128, 200, 16},
+	} {
+		if got := fit(64, c.container, c.runtime); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
+}

@@ -1,15 +1,20 @@
 package feed
 
-import "sync"
+import (
+	"sync"
 
-// lingeringBytesMax limits the total memory that an actor system keeps for ended subscriptions, so
-// that restarted actors can resume them.
-const lingeringBytesMax = 64 << 20
+	"example.com/raftactor/internal/platform/heap"
+)
 
-// CopyBytesMax is the most that one copy of a state counts towards the budget, however large the
-// copy is. A copy cannot be kept in part, so without this cap, the subscriber of a large state
+// bytesMax returns the limit on the total memory that an actor system keeps for ended
+// subscriptions, so that restarted actors can resume them. It is also how far a cursor may fall
+// behind, unless the history is longer.
+var bytesMax = sync.OnceValue(func() int64 { return int64(heap.Fit(64 << 20)) })
+
+// CopyBytesMax returns the most that one copy of a state counts towards the budget, however large
+// the copy is. A copy cannot be kept in part, so without this cap, the subscriber of a large state
 // could never resume.
-const CopyBytesMax = lingeringBytesMax * 3 / 4
+func CopyBytesMax() int64 { return bytesMax() * 3 / 4 }
 
 // A Holder keeps memory for ended subscriptions. Its methods must not call its budget.
 type Holder interface {
@@ -39,7 +44,7 @@ func (b *Budget) Update(h Holder) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.count(h)
-	for b.total > lingeringBytesMax {
+	for b.total > bytesMax() {
 		largest := b.largest()
 		largest.Shed()
 		b.count(largest)

@@ -24,8 +24,6 @@ import (
 )
 
 const (
-	// backlogBytesMax is how far a cursor may fall behind, unless the history is longer.
-	backlogBytesMax = 64 << 20
 	// marginBytes is how much the ring keeps before the slowest cursor, so that a subscriber can
 	// resume a few commands earlier.
 	marginBytes = 256 << 10
@@ -308,7 +306,7 @@ func (r *Ring) firstNeeded(withLingering bool) int64 {
 	if !hasCursor {
 		return history
 	}
-	return min(history, max(r.offsetOf(r.search(slowest))-marginBytes, r.offset-backlogBytesMax))
+	return min(history, max(r.offsetOf(r.search(slowest))-marginBytes, r.offset-bytesMax()))
 }
 
 func (r *Ring) wake() {
