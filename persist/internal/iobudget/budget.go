@@ -7,6 +7,9 @@
 //
 // A store has one budget for new snapshots, and one for reads. Commands may be waiting for a state
 // machine that needs a read, so reads must not queue behind all snapshots.
+//
+// The price is that all snapshots together write only [BytesMax] in the time of one sync. The log
+// grows meanwhile, but cannot take the space that the store has reserved for them.
 package iobudget
 
 import "example.com/raftactor/internal/platform/locks"
