@@ -20,6 +20,7 @@ const goldenSums = `
 79e27bf10df47bbb9dcd88e2a69d02c3 testdata/22dacac/value.zip
 b9aaa04faf62d26eec4cab7271189191 testdata/3265f50/durable.zip
 567ca6712c411144c0cb06caa90b76f1 testdata/3265f50/imported.zip
+1363f98352caad56298f21e62ce96bf1 testdata/4a85fb6/ondisk.zip
 05ac348742320881cd5f89fbf58e05c7 testdata/4b782e1/golden-v1.txt
 6a8c1f39b47d71df4a61c7541fea7e0e testdata/4b782e1/golden-v1/0000000000000001.wal
 88527242007d20627ff310a28141e051 testdata/4b782e1/golden-v1/0000000000000002.wal
