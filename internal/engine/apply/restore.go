@@ -3,7 +3,9 @@ package apply
 import (
 	"errors"
 	"fmt"
+	"io"
 	"reflect"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -35,7 +37,8 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 		return fmt.Errorf("raft: opening the snapshot at %d: %w", meta.Index, err)
 	}
 	ctx.Send(a.Member, Restoring{IsCompressed: compress.IsUnpacked(state)})
-	sessions, own, err := session.ReadHeader(state, state.Size())
+	sessions, own, err := session.ReadHeader(countedReads{state, &a.Stats.RestoreReads},
+		state.Size())
 	if err != nil {
 		return fmt.Errorf("raft: restoring the snapshot at %d: %w", meta.Index, err)
 	}
@@ -164,6 +167,17 @@ func (a *applier) readCovered(m *RestoreSnapshot, from node.Index) ([]node.Entry
 		err = fmt.Errorf("index %d was compacted", from)
 	}
 	return entries, err
+}
+
+// countedReads counts the reads from a snapshot.
+type countedReads struct {
+	io.ReaderAt
+	count *atomic.Uint64
+}
+
+func (r countedReads) ReadAt(p []byte, offset int64) (int, error) {
+	r.count.Add(1)
+	return r.ReaderAt.ReadAt(p, offset)
 }
 
 // restoreFailed returns the error for a state machine that cannot use the snapshot at an index.

@@ -40,6 +40,8 @@ type publishedStatus struct {
 	unreachable []node.ID
 	// applied is the state machine's applied index at the last update.
 	applied node.Index
+	// restoreReads is Stats.RestoreReads at the last update.
+	restoreReads uint64
 	// appliedAt is the last tick at which the state machine advanced or had no entries to apply.
 	appliedAt int64
 	// updatedAt is the tick of the last update.
@@ -90,12 +92,14 @@ func (p *publishedStatus) update() {
 	p.nodeStatus, p.updatedAt = now, p.Clock
 	p.unreachable = append(p.unreachable[:0], p.addresses.Unreachable()...)
 	p.work.update(p.feed.Finished(), p.feed.Due(), p.Clock)
-	// A work item may contain many entries, so each applied entry also counts as progress.
-	if applied != p.applied {
+	// One work item can take long, so each applied entry and each read of a restore count as progress.
+	reads := p.Stats.RestoreReads.Load()
+	hasAdvanced := applied != p.applied || reads != p.restoreReads
+	if hasAdvanced {
 		p.work.progressAt = p.Clock
 	}
-	if applied != p.applied || applied >= now.Applicable {
-		p.applied, p.appliedAt = applied, p.Clock
+	if hasAdvanced || applied >= now.Applicable {
+		p.applied, p.restoreReads, p.appliedAt = applied, reads, p.Clock
 	}
 	p.unapplied.Update(applied, now.Applicable, p.Clock)
 	if now.Leader != node.None {
