@@ -357,15 +357,15 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 	if err := d.open('{', p); err != nil {
 		return err
 	}
-	var seen fieldSet
+	seen := newFieldSet(fields)
 	var unknown unknownFields
 	for isFirst, i := true, -1; ; isFirst = false {
 		if more, err := d.more('}', isFirst); !more {
 			if err == nil && d.gaps != nil {
-				d.noteGaps(fields, v, &seen)
+				d.noteGaps(fields, v, seen)
 			}
 			if err == nil && unknown.text != nil {
-				return d.keep(p, unknown, &seen)
+				return d.keep(p, unknown, seen)
 			}
 			return err
 		}
@@ -379,7 +379,7 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 			seen.add(i)
 		} else {
 			other = string(name)
-			known = d.inOtherCase(other, fields, &seen)
+			known = d.inOtherCase(other, fields, seen)
 		}
 		switch {
 		case known >= 0:
@@ -431,25 +431,20 @@ func lookUp(fields []field, name []byte, likely int) int {
 	return -1
 }
 
-// A fieldSet is a bit set of field indices. It ignores indices from fieldSetMax on, which few
-// structs reach.
-type fieldSet [fieldSetMax / 64]uint64
+// A fieldSet is a bit set of field indices.
+type fieldSet []uint64
 
-const fieldSetMax = 256
+// newFieldSet returns an empty set. For up to 256 fields, the compiler keeps it on the stack.
+func newFieldSet(fields []field) fieldSet { return make(fieldSet, (len(fields)+63)/64) }
 
-func (s *fieldSet) add(i int) {
-	if i < fieldSetMax {
-		s[i/64] |= 1 << (i % 64)
-	}
-}
-
-func (s *fieldSet) has(i int) bool { return i < fieldSetMax && s[i/64]&(1<<(i%64)) != 0 }
+func (s fieldSet) add(i int)      { s[i/64] |= 1 << (i % 64) }
+func (s fieldSet) has(i int) bool { return i/64 < len(s) && s[i/64]&(1<<(i%64)) != 0 }
 
 // inOtherCase returns the index of the field whose name differs from name only in case, or -1.
 // encoding/json accepts these names, too. But the program that wrote the data may have two fields,
 // such as ID and Id, of which this program knows only one. inOtherCase returns -1 if the data shows
 // that: exactMark follows the name, or, with hasExactNames, the field was already decoded.
-func (d *decoder) inOtherCase(name string, fields []field, seen *fieldSet) int {
+func (d *decoder) inOtherCase(name string, fields []field, seen fieldSet) int {
 	i := slices.IndexFunc(fields, func(f field) bool { return strings.EqualFold(f.name, name) })
 	if i < 0 || d.rules.hasExactNames && seen.has(i) || d.followsAll(exactMark) {
 		return -1

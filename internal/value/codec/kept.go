@@ -175,7 +175,7 @@ func (d *decoder) keepUnknown(name string, fields *unknownFields) error {
 
 // keep records the unknown fields of a struct. It fails if the data also lacks a known field: the
 // program may have renamed that field, and would silently continue with its zero value.
-func (d *decoder) keep(p *plan, unknown unknownFields, seen *fieldSet) error {
+func (d *decoder) keep(p *plan, unknown unknownFields, seen fieldSet) error {
 	unknown.path = d.path()
 	for i, f := range p.fields {
 		if !seen.has(i) {

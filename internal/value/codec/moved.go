@@ -79,8 +79,8 @@ func (f *unknownFields) movedError(to, name string) error {
 }
 
 // noteGaps records the fields that a struct's data lacks, and the fields behind its nil pointers.
-func (d *decoder) noteGaps(fields []field, v reflect.Value, seen *fieldSet) {
-	for i := range fields[:min(len(fields), fieldSetMax)] {
+func (d *decoder) noteGaps(fields []field, v reflect.Value, seen fieldSet) {
+	for i := range fields {
 		f := &fields[i]
 		if !seen.has(i) {
 			d.noteGap(f, false)

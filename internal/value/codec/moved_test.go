@@ -2,6 +2,8 @@ package codec
 
 import (
 	"errors"
+	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 )
@@ -114,5 +116,61 @@ func TestTheErrorForAnUnrelatedFieldOfTheSameNameHasRemediesThatWork(t *testing.
 		if got != "accepted" {
 			t.Errorf("%s: got %s, want accepted", remedy, got)
 		}
+	}
+}
+
+// wideStruct returns a pointer to a struct with 300 fields and the further ones. Each is 1.
+func wideStruct(further ...string) any {
+	var names []string
+	for i := range 300 {
+		names = append(names, fmt.Sprint("F", i))
+	}
+	var fields []reflect.StructField
+	for _, name := range append(names, further...) {
+		fields = append(fields, reflect.StructField{Name: name, Type: reflect.TypeFor[int]()})
+	}
+	wide := reflect.New(reflect.StructOf(fields))
+	for i := range fields {
+		wide.Elem().Field(i).SetInt(1)
+	}
+	return wide.Interface()
+}
+
+func TestTheLastFieldsOfAWideStructCountLikeTheFirst(t *testing.T) {
+	type holder struct{ Credit int }
+	moved := reflect.New(reflect.StructOf([]reflect.StructField{
+		{Name: "Wallet", Type: reflect.TypeOf(wideStruct("Credit")).Elem()},
+	})).Interface()
+	encode := func(state any) string {
+		data, err := new(KeptFields).Encode(keptSettings, state)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(data)
+	}
+	with := func(object, member string) string {
+		return strings.Replace(object, "}", ","+member+"}", 1)
+	}
+	for name, c := range map[string]struct {
+		data string
+		into any
+		want string
+	}{
+		"an unknown field": {encode(wideStruct("New")), wideStruct(), "<nil>"},
+		"a rename":         {encode(wideStruct("Old")), wideStruct("New"), `renamed to "New"`},
+		"a move": {
+			with(encode(&holder{1}), `"Wallet":`+encode(wideStruct())), moved, "may have moved",
+		},
+	} {
+		err := new(KeptFields).Decode(keptSettings, []byte(c.data), c.into)
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: got %v, want %s", name, err, c.want)
+		}
+	}
+
+	twin, into := with(encode(wideStruct("ID")), `"Id":2`), wideStruct("ID")
+	err := new(KeptFields).Decode(keptSettings, []byte(twin), into)
+	if got := reflect.ValueOf(into).Elem().FieldByName("ID").Int(); err != nil || got != 1 {
+		t.Errorf("got ID %d and %v beside an unknown field Id, want 1", got, err)
 	}
 }
