@@ -156,7 +156,7 @@ var imports = map[string]string{
 		"internal/engine/share leaves protoactor hclog",
 	"internal/value/codec":   "internal/platform protobuf",
 	"internal/value/feed":    "node internal/engine/hooks internal/platform/heap",
-	"internal/value/ordered": "internal/value/codec btree",
+	"internal/value/ordered": "internal/value/codec internal/platform",
 	"internal/value/paging":  "raftpb internal/engine/client leaves protobuf",
 	"internal/value/result":  "",
 	"internal/value/state":   "internal/platform internal/value/codec internal/value/ordered",

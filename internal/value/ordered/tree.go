@@ -6,14 +6,13 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/tidwall/btree"
-
+	"example.com/raftactor/internal/platform/btree"
 	"example.com/raftactor/internal/value/codec"
 )
 
 // A Tree is an ordered map. The zero value is empty, and so is a nil Tree for all reads.
 type Tree[K cmp.Ordered, V any] struct {
-	items btree.Map[K, item[V]]
+	items btree.Map[K, V]
 	// changes counts the writes, so that an iteration notices when its body changes the tree.
 	changes uint64
 	// hasReferences is true if a copy of a V can share memory with the original. The first write
@@ -36,10 +35,6 @@ type Tree[K cmp.Ordered, V any] struct {
 	mu sync.Mutex
 }
 
-// An item wraps a value to hide its methods from package btree, which would call a method named
-// Copy.
-type item[V any] struct{ value V }
-
 // Len returns the number of keys.
 func (t *Tree[K, V]) Len() int {
 	if t == nil {
@@ -59,7 +54,7 @@ func (t *Tree[K, V]) Get(key K) (value V, ok bool) {
 	if !ok {
 		return value, false
 	}
-	return t.lend(key, found.value), true
+	return t.lend(key, found), true
 }
 
 // Set sets the value of a key.
@@ -70,7 +65,7 @@ func (t *Tree[K, V]) Set(key K, value V) {
 	if t.changes == 0 {
 		t.hasReferences = codec.HasReferences[V]()
 	}
-	t.items.Set(key, item[V]{value})
+	t.items.Set(key, value)
 	if t.isShared() {
 		t.owned[key] = struct{}{}
 	} else {
@@ -113,11 +108,11 @@ func (t *Tree[K, V]) walk(from *K, direction int8, yield func(K, V) bool) {
 	for isChanged := true; isChanged; isResumed = true {
 		changes := t.changes
 		isChanged = false
-		t.visitFrom(last, direction, func(key K, found item[V]) bool {
+		t.visitFrom(last, direction, func(key K, found V) bool {
 			if isResumed && key == last.key {
 				return true
 			}
-			if last = at(key); !yield(key, t.lend(key, found.value)) {
+			if last = at(key); !yield(key, t.lend(key, found)) {
 				end = last
 				return false
 			}
@@ -127,16 +122,15 @@ func (t *Tree[K, V]) walk(from *K, direction int8, yield func(K, V) bool) {
 	}
 }
 
-func (t *Tree[K, V]) visitFrom(start bound[K], direction int8, visit func(K, item[V]) bool) {
-	switch {
-	case start.infinity == 0 && direction == up:
-		t.items.Ascend(start.key, visit)
-	case start.infinity == 0:
-		t.items.Descend(start.key, visit)
-	case direction == up:
-		t.items.Scan(visit)
-	default:
-		t.items.Reverse(visit)
+func (t *Tree[K, V]) visitFrom(start bound[K], direction int8, visit func(K, V) bool) {
+	var from *K
+	if start.infinity == 0 {
+		from = &start.key
+	}
+	if direction == up {
+		t.items.Ascend(from, visit)
+	} else {
+		t.items.Descend(from, visit)
 	}
 }
 
@@ -154,7 +148,7 @@ func (t *Tree[K, V]) lend(key K, value V) V {
 	return value
 }
 
-// isNaN reports whether a key is NaN. Package btree would consider NaN equal to every other key.
+// isNaN reports whether a key is NaN. NaN has no place in the order of the keys.
 func isNaN[K cmp.Ordered](key K) bool { return key != key }
 
 // isShared reports whether a view may read memory that the values refer to.
@@ -197,8 +191,8 @@ func (t *Tree[K, V]) Entries(yield func(key, value reflect.Value) bool) {
 	}
 	fields := reflect.ValueOf(&entry).Elem()
 	key, value := fields.Field(0), fields.Field(1)
-	t.items.Scan(func(k K, found item[V]) bool {
-		entry.Key, entry.Value = k, found.value
+	t.items.Ascend(nil, func(k K, found V) bool {
+		entry.Key, entry.Value = k, found
 		return yield(key, value)
 	})
 }

@@ -5,8 +5,10 @@ import (
 	"io"
 	"maps"
 	"reflect"
+	"runtime"
 	"slices"
 	"testing"
+	"weak"
 
 	"pgregory.net/rapid"
 
@@ -121,21 +123,6 @@ func TestReadersDoNotWriteToAFrozenTree(t *testing.T) {
 	}
 }
 
-// A copier has the method that package btree calls when it copies a node.
-type copier struct{}
-
-func (*copier) Copy() *copier { panic("called") }
-
-func TestMethodsOfValuesAreNotCalled(t *testing.T) {
-	tree := new(Tree[int, *copier])
-	tree.Set(1, nil)
-	frozen, release := tree.Freeze(nil)
-	defer release()
-	if tree.Set(2, nil); frozen.(*Tree[int, *copier]).Len() != 1 {
-		t.Error("the view has changed")
-	}
-}
-
 type (
 	intSlot   = codec.Slot[Tree[int, *int], *Tree[int, *int]]
 	table     struct{ intSlot }
@@ -188,5 +175,42 @@ func TestAViewDoesNotTouchTheWatchersOfATreeWithinIt(t *testing.T) {
 	access.Track(reader, func() { _, err = codec.Default{}.Marshal(&inner) })
 	if err != nil || len(reader.spans) == 0 {
 		t.Errorf("got %v, or the watcher does not depend on the tree in its answer", err)
+	}
+}
+
+func TestFormerValuesAreFreed(t *testing.T) {
+	const count = 5000
+	type payload = [64]byte
+	ascending := func(n int) int { return n }
+	overwrite := func(tree *Tree[int, *payload], key int) { tree.Set(key, nil) }
+	for name, c := range map[string]struct {
+		keyOf func(n int) int
+		// lag is the number of insertions between that of a value and its end.
+		lag int
+		end func(*Tree[int, *payload], int)
+	}{
+		"ascending":  {ascending, count, overwrite},
+		"descending": {func(n int) int { return -n }, count, overwrite},
+		"scattered":  {func(n int) int { return n * 7919 % count }, count, overwrite},
+		"soon after": {ascending, 100, overwrite},
+		"deleted":    {ascending, count, (*Tree[int, *payload]).Delete},
+	} {
+		tree, values := new(Tree[int, *payload]), []weak.Pointer[payload](nil)
+		for n := range count + c.lag {
+			if n < count {
+				value := new(payload)
+				tree.Set(c.keyOf(n), value)
+				values = append(values, weak.Make(value))
+			}
+			if ended := n - c.lag; ended >= 0 && ended%2 == 0 {
+				c.end(tree, c.keyOf(ended))
+			}
+		}
+		runtime.GC()
+		isFreed := func(v weak.Pointer[payload]) bool { return v.Value() == nil }
+		if got := len(slices.DeleteFunc(values, isFreed)); got != count/2 {
+			t.Errorf("%s: got %d values in memory, want %d", name, got, count/2)
+		}
+		runtime.KeepAlive(tree)
 	}
 }

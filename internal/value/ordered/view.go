@@ -59,7 +59,7 @@ func (t *Tree[K, V]) takeFromViews(key K, value V) V {
 	}
 	for _, v := range *views {
 		if found, ok := v.frozen.items.Get(key); ok {
-			v.save(reflect.ValueOf(new(key)).Elem(), reflect.ValueOf(&found.value).Elem())
+			v.save(reflect.ValueOf(new(key)).Elem(), reflect.ValueOf(&found).Elem())
 		}
 	}
 	t.owned[key] = struct{}{}
