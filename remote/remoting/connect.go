@@ -47,7 +47,8 @@ var (
 	errDisconnected = errors.New("remoting has lost the connection")
 	errSilent       = errors.New("it does not answer: check that the process runs, has called " +
 		"remoting.New, advertises exactly this address, and reaches this process with the same " +
-		"TLS settings; if its host was replaced, remoting needs remoting.Prepare here")
+		"TLS settings; if its host was replaced, remoting needs remoting.Prepare here, as the " +
+		"last option")
 )
 
 // An outage is the time for which a peer is unreachable. The zero value means none.

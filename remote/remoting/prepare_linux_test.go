@@ -342,3 +342,40 @@ func TestMembersReachAHostThatReplacesALostOne(t *testing.T) {
 		b.reach(t, a)
 	})
 }
+
+func TestAShutdownLogsNoErrorAfterItHasReturned(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	sampletest.SkipIfShort(t) // Proto.Actor's graceful shutdown has data races
+	eachPair(t, mendedPairs, func(t *testing.T, a, b *distantHost) {
+		a.reach(t, b)
+		a.remote.Shutdown(true)
+		before := len(a.log.String())
+		awaitNoConnection(t)
+		if late := a.log.String()[before:]; strings.Contains(late, "level=ERROR") {
+			t.Errorf("got the records\n%swant no error", late)
+		}
+	})
+}
+
+func TestPrepareRestoresWhatOtherOptionsHaveReplaced(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	twice := func(*testing.T, *distantHost, string) []remote.ConfigOption {
+		own := remote.WithServerOptions(grpc.ConnectionTimeout(time.Minute))
+		return []remote.ConfigOption{remoting.Prepare, own, remoting.Prepare}
+	}
+	config := remote.Configure("", 0, remoting.Prepare, remote.WithAdvertisedHost(" a:1"))
+	dials, servers := len(config.DialOptions), len(config.ServerOptions)
+	remoting.Prepare(config)
+	if config.AdvertisedHost != "a:1" || len(config.DialOptions) != dials ||
+		len(config.ServerOptions) != servers {
+		t.Errorf("got %+v, want the host without its space, and no further options", config)
+	}
+	pairs := map[string][2]setup{"the server's options": {prepared, twice}}
+	eachPair(t, pairs, func(t *testing.T, a, b *distantHost) {
+		a.send(b, wrapperspb.Bytes(make([]byte, 5<<20)))
+		eventually(t, "an outcome", func() bool { return b.received.Load()+a.losses.Load() > 0 })
+		if a.losses.Load() > 0 {
+			t.Error("a frame of 5 MiB has broken the connection")
+		}
+	})
+}

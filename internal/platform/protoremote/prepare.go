@@ -40,11 +40,12 @@ const (
 	queueSize = 1 << 10
 )
 
-// mended and prepared are dial options without effect. Their presence in a configuration shows that
-// Mend or Prepare has been applied to it.
+// These options have no effect. Their presence in a configuration shows that Mend or Prepare has
+// been applied to it. Each list needs its own mark, because a program can replace one list alone.
 type (
-	mended   struct{ grpc.EmptyDialOption }
-	prepared struct{ grpc.EmptyDialOption }
+	mended         struct{ grpc.EmptyDialOption }
+	prepared       struct{ grpc.EmptyDialOption }
+	preparedServer struct{ grpc.EmptyServerOption }
 )
 
 // mending serializes Mend, because a program may start several clusters with one configuration.
@@ -66,25 +67,30 @@ func Mend(config *remote.Config) {
 
 // Prepare does what Mend does, and also sets the frame size, keepalive and timeouts that this
 // file's constants define. It puts its options before the existing ones, so the existing options
-// prevail. It does not modify a configuration that it has already prepared.
+// prevail. A second call writes only the settings that other options have replaced since the first.
 func Prepare(config *remote.Config) {
-	if IsPrepared(config) {
-		return
-	}
 	Mend(config)
 	// The host may come from a list such as "a:1, b:2".
-	config.AdvertisedHost = strings.TrimSpace(config.AdvertisedHost)
-	pings := keepalive.ClientParameters{Time: pingInterval, Timeout: silenceMax}
-	config.DialOptions = append([]grpc.DialOption{
-		prepared{},
-		grpc.WithContextDialer(Dial),
-		grpc.WithKeepaliveParams(pings),
-	}, config.DialOptions...)
-	config.ServerOptions = append([]grpc.ServerOption{
-		grpc.MaxRecvMsgSize(FrameBytesMax),
-		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: peerPingIntervalMin}),
-		grpc.ChainStreamInterceptor(deliverByName(config)),
-	}, config.ServerOptions...)
+	if host := strings.TrimSpace(config.AdvertisedHost); host != config.AdvertisedHost {
+		config.AdvertisedHost = host
+	}
+	if !IsPrepared(config) {
+		pings := keepalive.ClientParameters{Time: pingInterval, Timeout: silenceMax}
+		config.DialOptions = append([]grpc.DialOption{
+			prepared{},
+			grpc.WithContextDialer(Dial),
+			grpc.WithKeepaliveParams(pings),
+		}, config.DialOptions...)
+	}
+	if !slices.Contains(config.ServerOptions, grpc.ServerOption(preparedServer{})) {
+		pings := keepalive.EnforcementPolicy{MinTime: peerPingIntervalMin}
+		config.ServerOptions = append([]grpc.ServerOption{
+			preparedServer{},
+			grpc.MaxRecvMsgSize(FrameBytesMax),
+			grpc.KeepaliveEnforcementPolicy(pings),
+			grpc.ChainStreamInterceptor(deliverByName(config)),
+		}, config.ServerOptions...)
+	}
 	if config.EndpointWriterQueueSize == remote.Configure("", 0).EndpointWriterQueueSize {
 		config.EndpointWriterQueueSize = queueSize
 	}

@@ -3,7 +3,6 @@ package protoremote
 import (
 	"context"
 	"io"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -23,7 +22,9 @@ import (
 //
 // To break the loop, this file ends a stream that has been replaced with io.EOF, which remoting
 // does not report. The end of the last stream must still be reported: after a panic of its writer,
-// nothing else makes remoting connect again.
+// nothing else makes remoting connect again. But a shutdown closes a stream in the same way, and
+// remoting logs each error of a stream as an Error. So a stream that its writer has closed ends
+// with a DisconnectRequest instead, which remoting also reports as a loss, but logs at Info.
 
 const (
 	// successorWait delays the decision whether to report a stream that its writer has closed.
@@ -146,10 +147,10 @@ func (s *stream) CloseSend() error {
 
 // RecvMsg implements [grpc.ClientStream].
 func (s *stream) RecvMsg(message any) error {
+	m, _ := message.(*remote.RemoteMessage)
 	err := s.ClientStream.RecvMsg(message)
 	switch {
 	case !s.isConnected:
-		m, _ := message.(*remote.RemoteMessage)
 		s.finishHandshake(err == nil && m.GetConnectResponse() != nil)
 		return err
 	case err == nil: // the peer announces its shutdown, which remoting reports as a loss
@@ -158,8 +159,10 @@ func (s *stream) RecvMsg(message any) error {
 		return nil
 	case s.isReported:
 		return io.EOF
+	case !s.isClosed.Load():
+		return s.endLost(err)
 	default:
-		return s.end(err)
+		return s.endClosed(m)
 	}
 }
 
@@ -188,17 +191,19 @@ func (s *stream) finishHandshake(isConnected bool) {
 	time.AfterFunc(2*successorWait, func() { s.all.remove(s) })
 }
 
-// end returns the error that remoting gets for an ended stream: io.EOF if a different stream has
-// taken over, and otherwise an error that makes remoting report a loss.
-func (s *stream) end(cause error) error {
-	if !s.isClosed.Load() {
-		// An older stream does not count as a replacement: it may wait for a lost host for many
-		// minutes.
-		if _, newer := s.all.remove(s); slices.ContainsFunc(newer, s.isReplacedBy) {
-			return io.EOF
-		}
-		return cause
+// endLost ends a stream that has failed. It returns io.EOF if a newer stream has taken over, and
+// otherwise the cause. An older stream is no replacement: it may wait for a lost host for many
+// minutes.
+func (s *stream) endLost(cause error) error {
+	if _, newer := s.all.remove(s); slices.ContainsFunc(newer, s.isReplacedBy) {
+		return io.EOF
 	}
+	return cause
+}
+
+// endClosed ends a stream that its writer has closed. It returns io.EOF if a different stream has
+// taken over, and otherwise makes the received message a DisconnectRequest.
+func (s *stream) endClosed(received *remote.RemoteMessage) error {
 	time.Sleep(successorWait)
 	// Here the replacement may be older than s, because a stopped writer first finishes its attempts
 	// to connect. A failed attempt also counts, because its writer tries again, or reports the loss
@@ -207,7 +212,11 @@ func (s *stream) end(cause error) error {
 	if others, _ := s.all.remove(s); slices.ContainsFunc(others, takesOver) {
 		return io.EOF
 	}
-	return net.ErrClosed // not cause, which may be io.EOF
+	s.isReported = true
+	received.MessageType = &remote.RemoteMessage_DisconnectRequest{
+		DisconnectRequest: &remote.DisconnectRequest{},
+	}
+	return nil
 }
 
 // isReplacedBy reports whether other, a stream to the same address, has connected for the same
