@@ -93,9 +93,9 @@ type running struct {
 // an error, nothing is left running.
 //
 // The actor system may also have Proto.Actor's remoting, for its other actors: on a port of its
-// own, started before or after this, or on the same port; see [New]. Remoting changes the system's
-// address without a lock, so the race detector reports a race if remoting starts while actors are
-// running.
+// own, started before or after this, or on the same port; see [New]. Proto.Actor has no lock for
+// the system's address and its address resolvers, and both starts change them. To avoid a data
+// race, call Start first, then start remoting, and only then spawn actors.
 func Start(system *actor.ActorSystem, cfg Config) (*Remote, error) {
 	r, err := New(cfg)
 	if err != nil {

@@ -54,6 +54,9 @@ var (
 
 // New starts the transport of an actor system. r is the system's remoting, which must have started.
 // A system has one transport at a time.
+//
+// If remoting advertises an address with spaces and lacks [Prepare], the first call changes the
+// system's address resolvers, which have no lock. Make that call before remoting has any traffic.
 func New(system *actor.ActorSystem, r *remote.Remote) (*Transport, error) {
 	if system == nil || r == nil || system.Address() == "nonhost" {
 		return nil, errors.New("remoting: starting the transport: the actor system has no " +
@@ -75,7 +78,7 @@ func New(system *actor.ActorSystem, r *remote.Remote) (*Transport, error) {
 		return nil, fmt.Errorf("remoting: starting the transport: the system at %s already has "+
 			"one: use it for all members, or stop it first", system.Address())
 	}
-	if address != system.Address() {
+	if found, _ := system.ProcessRegistry.Get(t.self); found != (process{t}) {
 		addAlias(system.ProcessRegistry, address)
 	}
 	return t, nil

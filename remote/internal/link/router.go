@@ -38,7 +38,8 @@ type router struct {
 var routers = persystem.NewSlot(newRouter)
 
 // newRouter returns the router of an actor system. It installs the router as the first resolver,
-// because the resolver of Proto.Actor's remoting claims all addresses.
+// because the resolver of Proto.Actor's remoting claims all addresses. The resolvers have no lock,
+// so that write races with remoting's traffic, unless the first transport starts before remoting.
 func newRouter(system *actor.ActorSystem) *router {
 	r, registry := &router{system: system}, system.ProcessRegistry
 	if len(registry.RemoteHandlers) == 0 {
