@@ -1,11 +1,14 @@
 package producttest
 
 import (
+	"io"
+	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/simtest"
 )
@@ -38,6 +41,65 @@ func TestAPlannedStopAndALateFounderLogNoWarning(t *testing.T) {
 		}
 		if got := warnings.Load(); got > 0 {
 			t.Errorf("got %d warnings, want none", got)
+		}
+	})
+}
+
+// putBehindProxy gives the address of a process to a proxy with HAProxy's defaults, which accepts
+// each connection, and then tries four times to reach its server, a second apart. The proxy ends
+// with the process, so restart only the values.
+func putBehindProxy(t *testing.T, p *simtest.Process) {
+	server := strings.Replace(p.Address, ":7001", ":7101", 1)
+	p.Options.Listen = server
+	serve := func(in net.Conn) {
+		defer in.Close()
+		out, err := p.Dial(t.Context(), "tcp", server)
+		for retries := 3; err != nil && retries > 0; retries-- {
+			time.Sleep(time.Second)
+			out, err = p.Dial(t.Context(), "tcp", server)
+		}
+		if err != nil {
+			return
+		}
+		go func() {
+			_, _ = io.Copy(out, in) // until either side closes
+			out.Close()
+		}()
+		_, _ = io.Copy(in, out)
+	}
+	listener := p.Listener(t, p.Address)
+	go func() {
+		for in, err := listener.Accept(); err == nil; in, err = listener.Accept() {
+			go serve(in)
+		}
+	}()
+}
+
+func TestBehindAProxyOnlySilenceIsAWarning(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		warnings, processes := countWarnings(w, ""), w.Processes(3)
+		for _, p := range processes {
+			putBehindProxy(t, p)
+		}
+		values := openSum(t, processes...)
+		client := connectSum(t, w, processes...)
+		for k, p := range processes {
+			add(t, client, 1)
+			closeSums(t, values[k])
+			add(t, client, 1)
+			time.Sleep(20 * time.Second)
+			reopened, err := raftactor.Open(p.System, "sum", p.Options, addUp)
+			must(t, err)
+			defer closeSums(t, reopened)
+			time.Sleep(5 * time.Second)
+		}
+		if got := warnings.Load(); got > 0 {
+			t.Errorf("got %d warnings in a rolling restart, want none", got)
+		}
+		unreachable := countWarnings(w, "peer is unreachable")
+		processes[2].Silence()
+		if time.Sleep(10 * time.Second); unreachable.Load() == 0 {
+			t.Error("got no warning about a silent host")
 		}
 	})
 }

@@ -36,7 +36,7 @@ func (p *peer) setReachable(kind connKind, system string) {
 		return
 	}
 	before := p.contact
-	p.contact, p.refusal = contactReachable, ""
+	p.contact, p.refusal, p.isSilent = contactReachable, "", false
 	p.mu.Unlock()
 	if before != contactReachable {
 		p.t.cfg.Logger.Info("peer is reachable", "peer", system, "address", p.address)
@@ -63,11 +63,11 @@ func (p *peer) setUnreachable(reason error) {
 	before := p.contact
 	p.contact = contactUnreachable
 	isNew := before != contactUnreachable
-	// A process that ends closes its connections. A timeout therefore indicates a lost host or route,
-	// which deserves a warning at once.
-	isSilent := before == contactReachable &&
-		(os.IsTimeout(reason) || errors.Is(reason, errHandshakeTimeout))
-	isWarning := p.absence.record(isNew, isSilent)
+	// A host that is silent on an open connection and at the next attempt is lost, or its route is.
+	// That deserves a warning at once. The attempt alone proves nothing: a proxy may accept it, and
+	// let it time out, after its process has ended.
+	isLost := before == contactReachable && p.isSilent && isTimeout(reason)
+	isWarning := p.absence.record(isNew, isLost)
 	p.mu.Unlock()
 	if isWarning {
 		p.t.cfg.Logger.Warn("peer is unreachable", "address", p.address, "error", reason)
@@ -79,11 +79,22 @@ func (p *peer) setUnreachable(reason error) {
 	}
 }
 
+// recordLoss records the reason why an open connection has ended.
+func (p *peer) recordLoss(reason error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.isSilent = isTimeout(reason)
+}
+
+func isTimeout(err error) bool {
+	return os.IsTimeout(err) || errors.Is(err, errTimeout) || errors.Is(err, errHandshakeTimeout)
+}
+
 // Each deployment stops and starts all processes, so a peer that is unreachable for a short time is
 // normal. Its absence is logged as a warning only in three cases: a reachable peer has timed out
-// instead of closing its port; the absence lasts for absenceMax; or there have been absencesMax
-// absences in a row, each beginning within twice absenceMax of the previous one. A release and its
-// rollback, each with a canary, stay below that number.
+// instead of closing its connections; the absence lasts for absenceMax; or there have been
+// absencesMax absences in a row, each beginning within twice absenceMax of the previous one. A
+// release and its rollback, each with a canary, stay below that number.
 const (
 	absenceMax  = 30 * time.Second
 	absencesMax = 5

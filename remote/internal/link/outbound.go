@@ -135,6 +135,7 @@ func (o *outbound) lose(reason error, hasFailed bool) {
 	if hasFailed {
 		p.reportFailure(reason)
 	} else {
+		p.recordLoss(reason)
 		p.t.metrics.lost.Add(1)
 		p.t.cfg.Logger.Debug("connection lost", "address", p.address, "kind", o.kind.String(),
 			"error", reason)
