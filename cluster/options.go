@@ -28,8 +28,10 @@ type Options struct {
 	// Lease. Default 3 s, which suits Proto.Cluster's default timeout.
 	Lease time.Duration
 	// TakeOverWhenRefused ends the lease of a silent process at once if its port refuses a
-	// connection. Behind a firewall that rejects connections, a grain may then run twice until the
-	// lease ends, and only a [Fence] protects its data. Set it in all members or in none.
+	// connection. Behind a firewall that rejects connections, or a proxy that restarts, a grain may
+	// then run twice until the lease ends, and only a [Fence] protects its data. Behind a sidecar,
+	// the option gains nothing, because the proxy accepts connections for a dead process. Set it in
+	// all members or in none.
 	TakeOverWhenRefused bool
 	// DrainTimeout limits the time for which a shard waits for its grains before it moves. A grain
 	// that needs longer for one message, or for its start or stop, is reported as stuck. A

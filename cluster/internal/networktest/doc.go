@@ -6,4 +6,8 @@
 //
 // That form has the default timeouts, so it needs a machine that does little else. Without -every,
 // it runs a short form with longer timeouts.
+//
+// With -haproxy, the processes also run behind HAProxy, which docs/operating/proxies.md configures:
+//
+//	go test ./internal/networktest -run HAProxy -haproxy -v
 package networktest

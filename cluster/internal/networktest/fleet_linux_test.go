@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 		service.Run(s.Settings)
 		return
 	}
-	if flag.Parse(); !*every {
+	if flag.Parse(); !*every && !*withHAProxy {
 		_ = flag.Set("test.parallel", "4") // the tests mostly wait
 	}
 	m.Run()
@@ -43,6 +43,8 @@ type fleet struct {
 	dir      string
 	// executables has the file that a host runs instead of this release.
 	executables map[int]string
+	// proxies is nil unless HAProxy accepts the connections, in place of the network.
+	proxies *proxies
 	// current has the latest process of each host, and all also the earlier ones.
 	current, all []*process
 }
@@ -89,6 +91,11 @@ func (f *fleet) startAll() {
 func (f *fleet) start(k int) {
 	s, host := f.settings, f.network.Hosts[k]
 	s.Index, s.Dir = k, fmt.Sprint(f.dir, "/", k)
+	if f.proxies == nil {
+		host.Up()
+	} else {
+		s.LinkTLS = f.proxies.certificate(k)
+	}
 	p := &process{host: k, started: time.Now()}
 	p.report.Store(new(service.Report))
 	cmd := proctest.Child(f.t, childSettings{s, host.NameServer()})
@@ -100,7 +107,6 @@ func (f *fleet) start(k int) {
 			p.report.Store(report)
 		}
 	})
-	host.Up()
 	p.Process = proctest.Start(f.t, host.Name, cmd)
 	f.current[k], f.all = p, append(f.all, p)
 }

@@ -91,6 +91,13 @@ func (h *Host) NewPort() Port {
 	return Port{Listen: at.String(), Advertised: fmt.Sprintf("%s:%d", h.Name, at.Port())}
 }
 
+// AddressFrom returns the address to which a different host resolves the name of a port. A test's
+// own proxy can listen there while the host is down.
+func (h *Host) AddressFrom(from *Host, port Port) string {
+	number := netip.MustParseAddrPort(port.Listen).Port()
+	return netip.AddrPortFrom(h.network.route(from, h), number).String()
+}
+
 // Up lets the host accept connections.
 func (h *Host) Up() {
 	n, config := h.network, new(net.ListenConfig)

@@ -3,7 +3,6 @@ package service
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -11,7 +10,6 @@ import (
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
 )
 
@@ -27,15 +25,7 @@ type grains struct {
 }
 
 func startGrains(system *actor.ActorSystem, config *remote.Config, s Settings) *grains {
-	var founders []string
-	for k, port := range s.Links[:MemberCount] {
-		founders = append(founders, fmt.Sprint(k+1, "=", port.Advertised))
-	}
-	options := raftactor.Options{Founders: strings.Join(founders, ","), Insecure: true}
-	if s.isMember() {
-		options.ID, options.Dir, options.Listen = uint64(s.Index+1), s.Dir, s.Links[s.Index].Listen
-	}
-	clusterOptions := raftcluster.Options{Raft: options, Durable: kinds[1:]}
+	clusterOptions := raftcluster.Options{Raft: s.raftOptions(), Durable: kinds[1:]}
 	if s.IsPatient {
 		clusterOptions.Lease, clusterOptions.Partitions = 8*time.Second, 3
 	}

@@ -6,11 +6,13 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"io"
 	"log"
 	"log/slog"
 	"net/netip"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +21,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
+	"example.com/raftactor"
 	"example.com/raftactor/remote/remoting"
 )
 
@@ -34,6 +37,7 @@ type Program string
 // The programs.
 const (
 	Actors Program = "actors" // raft.Spawn over remote/remoting, and raft.Client
+	Value  Program = "value"  // raftactor.Open and Connect
 	Grains Program = "grains" // ordinary and durable grains
 	Pings  Program = "pings"  // only the application's messages
 )
@@ -51,6 +55,10 @@ type Settings struct {
 	// CertDir has the files ca.crt, host.crt and host.key for remoting. Empty means no TLS.
 	CertDir    string
 	Unprepared bool
+	// LinkTLS is the certificate for raftactor.Options. Empty means no TLS.
+	LinkTLS string
+	// Balancer, if it is not empty, is the only address that the client of Value or Grains is given.
+	Balancer string
 	// IsPatient gives the cluster long timeouts and few partitions, for a busy machine.
 	IsPatient bool
 }
@@ -82,6 +90,8 @@ func Run(s Settings) {
 	switch config := s.remoteConfig(); s.Program {
 	case Actors:
 		a = startActors(system, config, s)
+	case Value:
+		a = startValue(system, config, s)
 	case Grains:
 		a = startGrains(system, config, s)
 	case Pings:
@@ -108,6 +118,23 @@ func load(running context.Context, a app, r *reporter) {
 		time.Sleep(callInterval)
 	}
 	calls.Wait()
+}
+
+func (s Settings) raftOptions() raftactor.Options {
+	var founders []string
+	for k, port := range s.Links[:MemberCount] {
+		founders = append(founders, fmt.Sprint(k+1, "=", port.Advertised))
+	}
+	options := raftactor.Options{TLS: s.LinkTLS, Insecure: s.LinkTLS == ""}
+	switch {
+	case s.isMember():
+		options.ID, options.Dir, options.Listen = uint64(s.Index+1), s.Dir, s.Links[s.Index].Listen
+	case s.Balancer != "":
+		options.Join = s.Balancer
+		return options
+	}
+	options.Founders = strings.Join(founders, ",")
+	return options
 }
 
 func (s Settings) remoteConfig() *remote.Config {

@@ -1,0 +1,135 @@
+package networktest
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"example.com/raftactor/cluster/internal/networktest/service"
+	"example.com/raftactor/internal/harness/hosttest"
+	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/suites/proceduretest"
+	"example.com/raftactor/remote/certs"
+)
+
+// A manual has the sections of the configuration in docs/operating/proxies.md.
+type manual struct{ defaults, sidecar, balancer string }
+
+func readManual(t *testing.T) manual {
+	page, err := os.ReadFile(filepath.Join(proceduretest.Root(t), "docs/operating/proxies.md"))
+	check(t, err)
+	_, block, _ := strings.Cut(string(page), "```haproxy\n")
+	block, _, _ = strings.Cut(block, "```")
+	sections := strings.Split(block, "\n\n")
+	if len(sections) != 3 {
+		t.Fatalf("got the configuration %q, want three sections", block)
+	}
+	return manual{sections[0] + "\n", sections[1] + "\n", sections[2]}
+}
+
+// replace replaces each of some texts, which a section must contain, with the text that follows it.
+func replace(t *testing.T, section string, pairs ...string) string {
+	for i := 0; i < len(pairs); i += 2 {
+		if !strings.Contains(section, pairs[i]) {
+			t.Fatalf("got the section %q, want %q in it", section, pairs[i])
+		}
+	}
+	return strings.NewReplacer(pairs...).Replace(section)
+}
+
+// proxies are the HAProxy processes of a fleet: a sidecar on each host, and a balancer on a further
+// host. The links use TLS, with certificates that also name the balancer.
+type proxies struct {
+	*fleet
+	manual   manual
+	balancer *hosttest.Host
+	certDir  string
+	// hidesMembers closes the ports of the members' links to the client.
+	hidesMembers bool
+	sidecars     [hostCount]*proctest.Process
+}
+
+func newProxies(t *testing.T, program service.Program) *proxies {
+	f := newFleet(t, program, hostCount+1, 0)
+	f.current = f.current[:hostCount]
+	f.settings.Remoting = f.settings.Remoting[:hostCount]
+	p := &proxies{
+		fleet: f, manual: readManual(t), balancer: f.network.Hosts[hostCount], certDir: t.TempDir(),
+	}
+	f.proxies = p
+	authority, err := certs.NewAuthority()
+	check(t, err)
+	for _, h := range f.network.Hosts[:service.MemberCount] {
+		identity := "raft://test/" + h.Name
+		check(t, authority.WriteFiles(p.certDir, h.Name, identity, h.Name, p.balancer.Name))
+	}
+	check(t, authority.WriteFiles(p.certDir, f.network.Hosts[client].Name, "raft://test"))
+	return p
+}
+
+func (p *proxies) certificate(k int) string {
+	return filepath.Join(p.certDir, p.network.Hosts[k].Name)
+}
+
+// startAll starts the sidecars, and then the processes.
+func (p *proxies) startAll() {
+	for k := range p.sidecars {
+		p.startSidecar(k)
+	}
+	p.fleet.startAll()
+}
+
+func (p *proxies) startSidecar(k int) {
+	host, config := p.network.Hosts[k], p.manual.defaults
+	ports := map[string]service.Port{
+		"link": p.settings.Links[k], "remoting": p.settings.Remoting[k],
+	}
+	var last string
+	for name, port := range ports {
+		var addresses []string
+		for i, from := range p.network.Hosts {
+			if i != client || name != "link" || !p.hidesMembers {
+				addresses = append(addresses, host.AddressFrom(from, hosttest.Port(port)))
+			}
+		}
+		last = addresses[len(addresses)-1]
+		config += replace(p.t, p.manual.sidecar, "listen sidecar", "listen "+name,
+			"db1:7001", strings.Join(addresses, ","), "127.0.0.1:7101", port.Listen)
+	}
+	p.sidecars[k] = p.run("the sidecar of "+host.Name, config, last)
+}
+
+// startBalancer starts the balancer, and makes it the only address that the client is given.
+func (p *proxies) startBalancer() {
+	port := p.settings.Links[hostCount]
+	address := p.balancer.AddressFrom(p.network.Hosts[client], hosttest.Port(port))
+	pairs := []string{"bank:7001", address}
+	for k, link := range p.settings.Links[:service.MemberCount] {
+		pairs = append(pairs, fmt.Sprintf("db%d:7001", k+1),
+			p.network.Hosts[k].AddressFrom(p.balancer, hosttest.Port(link)))
+	}
+	p.run("the balancer", p.manual.defaults+replace(p.t, p.manual.balancer, pairs...), address)
+	p.settings.Balancer = port.Advertised
+}
+
+// run starts HAProxy, and waits until it listens at an address.
+func (p *proxies) run(name, config, address string) *proctest.Process {
+	file := filepath.Join(p.t.TempDir(), "haproxy.cfg")
+	check(p.t, os.WriteFile(file, []byte(config), 0o600))
+	cmd := exec.Command("haproxy", "-db", "-n", "200", "-f", file)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	process := proctest.Start(p.t, name, cmd)
+	p.await("the port of "+name, func() bool {
+		if process.HasEnded() {
+			p.t.Fatalf("%s has ended", name)
+		}
+		conn, err := net.Dial("tcp", address)
+		return err == nil && conn.Close() == nil
+	})
+	return process
+}
