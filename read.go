@@ -10,7 +10,8 @@ import (
 
 // Read calls see with the state. The read is linearizable: the state contains all commands that
 // were acknowledged to any client before the call. Without a leader, Read waits until ctx is done.
-// If it returns an error, see was not called.
+// It also waits while the apply function of its own member hangs. If it returns an error, see was
+// not called.
 //
 // see gets the member's live state. It must not change the state, or keep any part that the apply
 // function changes. It must be quick, because the member applies no commands meanwhile.

@@ -22,6 +22,9 @@ func (c *Client) AddIncarnation(
 
 // ReplaceMember turns a member that has lost its storage into a learner. Pass the new incarnation
 // from the member's [Status]. Promote the member when it has caught up.
+//
+// For a few seconds after the member's restart, the leader may reject the request because it still
+// counts the old incarnation as running. Repeat the call then.
 func (c *Client) ReplaceMember(
 	ctx context.Context, id ID, address string, incarnation uint64,
 ) error {
