@@ -105,7 +105,7 @@ func (p *proxies) startSidecar(k int) {
 }
 
 // startBalancer starts the balancer, and makes it the only address that the client is given.
-func (p *proxies) startBalancer() {
+func (p *proxies) startBalancer() *proctest.Process {
 	port := p.settings.Links[hostCount]
 	address := p.balancer.AddressFrom(p.network.Hosts[client], hosttest.Port(port))
 	pairs := []string{"bank:7001", address}
@@ -113,8 +113,9 @@ func (p *proxies) startBalancer() {
 		pairs = append(pairs, fmt.Sprintf("db%d:7001", k+1),
 			p.network.Hosts[k].AddressFrom(p.balancer, hosttest.Port(link)))
 	}
-	p.run("the balancer", p.manual.defaults+replace(p.t, p.manual.balancer, pairs...), address)
 	p.settings.Balancer = port.Advertised
+	config := p.manual.defaults + replace(p.t, p.manual.balancer, pairs...)
+	return p.run("the balancer", config, address)
 }
 
 // run starts HAProxy, and waits until it listens at an address.

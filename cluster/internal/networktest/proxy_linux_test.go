@@ -2,7 +2,6 @@ package networktest
 
 import (
 	"flag"
-	"fmt"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -32,6 +31,7 @@ func TestBehindHAProxy(t *testing.T) {
 			p.startBalancer()
 			p.restartMembers()
 		},
+		"the loss of the balancer": (*proxies).loseBalancer,
 		"a client that reaches only the balancer": func(p *proxies) {
 			p.hidesMembers = true
 			p.startBalancer()
@@ -60,48 +60,49 @@ func (p *proxies) restartMembers() {
 		p.start(k)
 		p.awaitCalm()
 	}
-	p.checkCalls("a rolling restart", tally{}, false)
-	p.expectNoWarning()
+	p.expectNoRecord(complaint, ofProtoActor)
 }
 
-// restartSidecars kills and starts each sidecar. If a busy machine makes an outage outlast
-// remoting's first retry, calls may fail.
+// restartSidecars kills and starts each sidecar. That loses the messages in flight, and a request
+// to an ordinary grain is never repeated. All other calls must succeed.
 func (p *proxies) restartSidecars() {
-	const retryWait = 2 * time.Second
 	p.startAll()
 	for k := range p.sidecars {
-		before, killed := p.tally(), time.Now()
 		p.sidecars[k].Kill()
 		time.Sleep(200 * time.Millisecond)
 		p.startSidecar(k)
-		outage := time.Since(killed)
 		p.awaitCalm()
-		event := fmt.Sprintf("an outage of %.1f s", outage.Seconds())
-		p.checkCalls(event, before, outage > retryWait)
 	}
+	p.expectNoRecord(failedCall, lostRequest)
 }
 
-// checkCalls checks the calls that have ended since an earlier tally.
-func (p *proxies) checkCalls(event string, before tally, mayFail bool) {
-	after := p.tally()
-	failures := after.failures - before.failures
-	calls := failures + after.successes - before.successes
-	p.t.Logf("%s: %d of %d calls failed", event, failures, calls)
-	if failures > 0 && !mayFail {
-		p.t.Errorf("got %d failed calls, want none: %s", failures, after.lastFailure)
-	}
+// loseBalancer kills the balancer for good, so that the client has to use the voters.
+func (p *proxies) loseBalancer() {
+	balancer := p.startBalancer()
+	p.startAll()
+	balancer.Kill()
+	p.awaitCalm()
+	p.expectNoRecord(complaint, ofBalancer)
 }
 
 var (
-	warning = regexp.MustCompile(` level=(WARN|ERROR) `)
+	failedCall  = regexp.MustCompile(`a call has failed`)
+	lostRequest = regexp.MustCompile(`of kind "ordinary": the request may have run`)
+	// A complaint is a failed call, a warning or an error.
+	complaint = regexp.MustCompile(`a call has failed| level=(WARN|ERROR) `)
 	// Proto.Actor's remoting and gossip log these records whenever a process stops or starts.
 	ofProtoActor = regexp.MustCompile(` msg="(Endpoint|sendGossipForMember|Got gossip)`)
+	// A client warns if the balancer stays away for half a minute, as on a busy machine.
+	ofBalancer = regexp.MustCompile(ofProtoActor.String() + `|unreachable.* address=host5`)
 )
 
-func (p *proxies) expectNoWarning() {
+// expectNoRecord checks the logs of all processes that have run.
+func (p *proxies) expectNoRecord(unwanted, except *regexp.Regexp) {
+	sum := p.tally()
+	p.t.Logf("%d of %d calls failed", sum.failures, sum.failures+sum.successes)
 	for _, process := range p.all {
 		for record := range strings.Lines(process.Log.String()) {
-			if warning.MatchString(record) && !ofProtoActor.MatchString(record) {
+			if unwanted.MatchString(record) && !except.MatchString(record) {
 				p.t.Errorf("host %d has logged %s", process.host+1, record)
 			}
 		}
