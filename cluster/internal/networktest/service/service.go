@@ -57,7 +57,7 @@ type Settings struct {
 	Unprepared bool
 	// LinkTLS is the certificate for raftactor.Options. Empty means no TLS.
 	LinkTLS string
-	// Balancer, if it is not empty, is the only address that the client of Value or Grains is given.
+	// Balancer, if it is not empty, is the only address that a client of Value or Grains is given.
 	Balancer string
 	// IsPatient gives the cluster long timeouts and few partitions, for a busy machine.
 	IsPatient bool
