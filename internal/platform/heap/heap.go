@@ -48,19 +48,22 @@ func Measure() Usage {
 // ContainerLimit returns the present limit of the process's control group, or math.MaxInt64.
 func ContainerLimit() int64 { return cgroupLimit(os.DirFS("/")) }
 
-// Fit returns the default size for data that ordinary work accumulates in memory, such as a cache:
-// bytes, or less in a small container. A process has a few such sizes, so each gets a quarter of
-// the container's limit. Unless the runtime has a limit within the container's, the heap may
-// double, and each gets an eighth.
+// Fit returns the default size for data that ordinary work accumulates in memory, such as the
+// commands for a slow subscriber. Programs may rely on that size, so it is bytes wherever the
+// container holds four times as much. In a smaller container, it is a quarter of the limit, or an
+// eighth if the heap may double, because the runtime has no limit within the container's.
 func Fit(bytes int) int { return fit(bytes, firstContainerLimit(), debug.SetMemoryLimit(-1)) }
 
 var firstContainerLimit = sync.OnceValue(ContainerLimit)
 
 func fit(bytes int, container, runtime int64) int {
-	if container < runtime {
-		container /= 2
+	switch {
+	case container/4 >= int64(bytes):
+		return bytes
+	case container < runtime:
+		return int(container / 8)
 	}
-	return int(min(int64(bytes), container/4))
+	return int(container / 4)
 }
 
 func usageOf(live, container, runtime int64) Usage {

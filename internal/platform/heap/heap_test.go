@@ -67,7 +67,7 @@ func TestADefaultSizeShrinksOnlyInASmallContainer(t *testing.T) {
 	}{
 		"no limit":                  {none, none, 64},
 		"only the runtime's":        {none, 100, 64},
-		"a large container":         {512, none, 64},
+		"a large container":         {256, none, 64},
 		"a small container":         {128, none, 16},
 		"with the runtime's limit":  {128, 100, 32},
 		"below the runtime's limit": {128, 200, 16},
