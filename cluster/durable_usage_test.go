@@ -119,21 +119,6 @@ func TestAProcessWithoutRoomTakesNoFurtherCopy(t *testing.T) {
 	})
 }
 
-func TestTheRepliesOfOldCallsDoNotKeepAProcessFull(t *testing.T) {
-	simulateAlone(t, func(e *estate) {
-		e.limitMemory(e.machines[0], 4<<20)
-		e.call("ann", "add 1; grow 200000")
-		for range 4 {
-			e.call("ann", "add 1") // each reply has the state
-		}
-		if _, err := e.running()[0].call("bob", "add 1"); !errors.Is(err, ErrDiscarded) {
-			e.Errorf("got %v, want %v", err, ErrDiscarded)
-		}
-		time.Sleep(patience + 5*time.Second)
-		e.call("bob", "add 1")
-	})
-}
-
 // The heap of the test is far above half of this limit.
 func TestIdleGrainsStopWhenTheyFillTheHeap(t *testing.T) {
 	simulateAlone(t, func(e *estate) {

@@ -12,7 +12,7 @@ import (
 
 // A call takes effect at most once. Its outcome is stored together with its effects, and every
 // retry is answered from the stored outcome. The outcome is kept until the call's deadline, after
-// which no attempt runs.
+// which no attempt runs. A large response is dropped earlier (acknowledgements.go).
 //
 // A call that changes nothing stores no outcome, so a read writes nothing. But a different attempt
 // of the same call might find a different state, and then have an effect. The outcome of a retry is
@@ -49,7 +49,7 @@ func (pl *partitionLeader) onCall(c *wire.Call, header map[string]string, by req
 		return
 	}
 	if outcome := pl.pending.Outcome(key); outcome != nil {
-		pl.reply(by, outcome, true)
+		pl.replyToCall(by, outcome, true)
 		return
 	}
 	waiting := &call{
@@ -82,7 +82,15 @@ func (pl *partitionLeader) finishCall(c *call, outcome *wire.Outcome, hasEffect 
 	if isStored {
 		pl.pending.PutOutcome(c.key, outcome)
 	}
-	pl.reply(c.by, outcome, isStored)
+	pl.replyToCall(c.by, outcome, isStored)
+}
+
+func (pl *partitionLeader) replyToCall(to requester, outcome *wire.Outcome, isStored bool) {
+	reply := &wire.Reply{Outcome: outcome, IsFinal: isStored}
+	if isStored && store.IsLarge(outcome.Response) {
+		reply.AcknowledgeTo = pl.service.system.Address()
+	}
+	pl.sendAfterCommit(to, reply)
 }
 
 // outcomeOf returns an outcome whose response is m, a message of package wire.

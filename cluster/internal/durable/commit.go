@@ -17,7 +17,7 @@ func (pl *partitionLeader) commitBatches(ctx context.Context) error {
 	defer idle.Stop()
 	for {
 		pl.mu.Lock()
-		pause := min(pl.dispatch(), pl.admitAll())
+		pause := min(pl.dispatch(), pl.admitAll(), pl.dropResponses())
 		pl.pending.ExpireOutcomes(pl.clock.lastReading()) // no later leader runs those calls
 		b := pl.pending.Next()
 		pl.mu.Unlock()

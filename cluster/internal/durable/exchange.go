@@ -56,6 +56,8 @@ type exchange struct {
 	// rejected them.
 	unansweredAttempts []uint64
 	refusal            wire.Reply_Refusal
+	// acknowledgeTo is the address at which the accepted reply wants an acknowledgement, or empty.
+	acknowledgeTo string
 }
 
 // A subject is the request that an exchange sends: a call, mail for a different partition, or any
@@ -187,6 +189,7 @@ func (e *exchange) onReply(reply *wire.Reply) (*wire.Outcome, error) {
 	case reply.Outcome.Failure != "":
 		return nil, fmt.Errorf("%w: %s", ErrDiscarded, reply.Outcome.Failure)
 	default:
+		e.acknowledgeTo = reply.AcknowledgeTo
 		return reply.Outcome, nil
 	}
 	return nil, nil

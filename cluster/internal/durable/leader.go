@@ -42,11 +42,12 @@ type partitionLeader struct {
 	// callbacks counts the pending callbacks of replicated values, by the turn that requested them.
 	callbacks map[*turn]int
 	// calls contains the waiting and running calls.
-	calls     map[store.CallKey]*call
-	queue     queue
-	outboxes  []outbox
-	lanes     lanes
-	residents residents
+	calls            map[store.CallKey]*call
+	acknowledgements acknowledgements
+	queue            queue
+	outboxes         []outbox
+	lanes            lanes
+	residents        residents
 	// handover is nil unless the leader prepares a handover.
 	handover *handover
 	// memories contains the latest report of each process that is short of space, by address.
@@ -129,6 +130,8 @@ func (pl *partitionLeader) handle(request *wire.Request, from *actor.MessageEnve
 	switch body := request.Body.(type) {
 	case *wire.Request_Call:
 		pl.onCall(body.Call, from.Header, by)
+	case *wire.Request_Acknowledgement:
+		pl.onAcknowledgement(body.Acknowledgement)
 	case *wire.Request_Mail:
 		pl.onMail(body.Mail, by)
 	case *wire.Request_Drop:
@@ -150,10 +153,13 @@ func (pl *partitionLeader) handle(request *wire.Request, from *actor.MessageEnve
 
 // reply answers after the commit of all writes so far. The caller holds mu.
 func (pl *partitionLeader) reply(to requester, outcome *wire.Outcome, isFinal bool) {
+	pl.sendAfterCommit(to, &wire.Reply{Outcome: outcome, IsFinal: isFinal})
+}
+
+func (pl *partitionLeader) sendAfterCommit(to requester, reply *wire.Reply) {
 	pl.pending.AfterCommit(func() {
-		pl.service.root.Send(to.pid, &wire.Reply{
-			Attempt: to.attempt, Time: pl.clock.now(), Outcome: outcome, IsFinal: isFinal,
-		})
+		reply.Attempt, reply.Time = to.attempt, pl.clock.now()
+		pl.service.root.Send(to.pid, reply)
 	})
 }
 

@@ -40,9 +40,10 @@ const (
 // memory describes the size of a process's replicas, and its limits.
 type memory struct {
 	memlimit.Limits
-	// stored is the size of the replicas. It includes the sizes of the waiting messages and of the
-	// states.
-	stored, messages, states int64
+	// stored is the size of the replicas. It includes the sizes of the waiting messages, of the
+	// states in memory, and of the outcomes of calls.
+	stored, messages, states, outcomes int64
+	hasStatesOnDisk                    bool
 	// isVolumeShort is true if the process keeps states on disk, and has no space for more.
 	isVolumeShort bool
 	reportedAt    time.Time
@@ -68,8 +69,12 @@ func (m memory) isShort() bool {
 func (m memory) problem(process string) string {
 	const budget = "%d MiB of space, a quarter of its limit on memory"
 	remedy := ": raise that limit, add processes, or delete grains"
-	if m.messages > m.stored/2 {
+	switch {
+	case m.messages > m.stored/2:
 		remedy = ": most of it is messages that wait, so send fewer until the grains have caught up"
+	case m.outcomes > m.stored/2:
+		remedy = ": most of it is replies that stay until their calls time out, so shorten the " +
+			"replies or the timeout, and upgrade callers of release 0.10"
 	}
 	switch {
 	case m.isVolumeShort:
@@ -87,12 +92,12 @@ func (m memory) problem(process string) string {
 
 func (s *Service) memory() memory {
 	m := memory{Limits: memlimit.Limits{Hard: s.hardLimit.Load(), Soft: s.softLimit.Load()}}
-	m.isVolumeShort = s.isVolumeShort()
+	m.hasStatesOnDisk, m.isVolumeShort = s.StatesOnDisk, s.isVolumeShort()
 	for k := range s.slots {
 		if t := s.slots[k].table.Load(); t != nil {
 			c := t.Counts()
 			m.stored, m.messages = m.stored+c.MemoryBytes, m.messages+c.QueuedBytes+c.OutboxBytes
-			m.states += c.StateMemoryBytes
+			m.states, m.outcomes = m.states+c.StateMemoryBytes, m.outcomes+c.OutcomeBytes
 		}
 	}
 	return m
@@ -164,7 +169,8 @@ func (s *Service) reportMemory(m memory) {
 	report := &wire.Request_Memory{
 		Memory: &wire.Memory{
 			Address: own.Address, Stored: m.stored, Limit: m.Hard, SoftLimit: m.Soft,
-			Messages: m.messages, States: m.states, IsVolumeShort: m.isVolumeShort,
+			Messages: m.messages, States: m.states, Outcomes: m.outcomes,
+			HasStatesOnDisk: m.hasStatesOnDisk, IsVolumeShort: m.isVolumeShort,
 		},
 	}
 	for k, route := range s.routes.Load().leaders {
@@ -178,9 +184,11 @@ func (s *Service) reportMemory(m memory) {
 // onMemory records a process's report. The caller holds mu, as for the leader's other methods in
 // this file.
 func (pl *partitionLeader) onMemory(report *wire.Memory) {
-	limits := memlimit.Limits{Hard: report.Limit, Soft: report.SoftLimit}
 	pl.memories[report.Address] = memory{
-		limits, report.Stored, report.Messages, report.States, report.IsVolumeShort, time.Now(),
+		Limits: memlimit.Limits{Hard: report.Limit, Soft: report.SoftLimit},
+		stored: report.Stored, messages: report.Messages, states: report.States,
+		outcomes: report.Outcomes, hasStatesOnDisk: report.HasStatesOnDisk,
+		isVolumeShort: report.IsVolumeShort, reportedAt: time.Now(),
 	}
 	// Expired outcomes are removed only together with other writes, and a full partition may have
 	// none. Force a write.

@@ -75,6 +75,7 @@ func (s *Service) Begin(
 func (c *Call) close() {
 	c.exchange.close()
 	c.exchange.service.system.ProcessRegistry.Remove(c.pid)
+	c.acknowledge()
 }
 
 // receive receives the message that the caller's middleware has passed on, or the middleware's own

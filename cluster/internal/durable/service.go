@@ -230,6 +230,9 @@ func (s *Service) receive(_ *actor.PID, message any) {
 		pl.handle(request, envelope)
 		return
 	}
+	if request.GetAcknowledgement() != nil {
+		return
+	}
 	reply := &wire.Reply{Attempt: request.Attempt, Refusal: wire.Reply_NOT_HOSTED}
 	s.root.Send(envelope.Sender, reply)
 }

@@ -1,9 +1,25 @@
 package store
 
-import "example.com/raftactor/cluster/internal/durable/wire"
+import (
+	"strings"
 
-// expiredMax limits the outcomes that one call of ExpireOutcomes removes.
-const expiredMax = 4096
+	"google.golang.org/protobuf/types/known/anypb"
+
+	"example.com/raftactor/cluster/internal/durable/wire"
+)
+
+const (
+	// expiredMax limits the outcomes that one call of ExpireOutcomes removes.
+	expiredMax = 4096
+	// largeResponseBytes is the size from which a response is worth dropping before its deadline.
+	// That costs a message and a write, and leaves a row of about 120 bytes.
+	largeResponseBytes = 1 << 10
+)
+
+// IsLarge reports whether a response is worth a call of [Pending.DropResponse]. It may be nil.
+func IsLarge(response *anypb.Any) bool { return len(response.GetValue()) >= largeResponseBytes }
+
+func isCallKey(key string) bool { return strings.HasPrefix(key, callRow) }
 
 // A CallKey identifies a call. All attempts of the call have the same key.
 type CallKey struct{ key string }
@@ -27,6 +43,14 @@ func (p *Pending) PutOutcome(k CallKey, outcome *wire.Outcome) {
 	p.put(k.key, nonEmpty+mustEncode(outcome))
 }
 
+// DropResponse replaces the stored outcome of a call, if it has one, by an empty outcome.
+func (p *Pending) DropResponse(k CallKey) {
+	if len(p.rows.get(k.key)) > len(nonEmpty) {
+		p.BeginWrites()
+		p.PutOutcome(k, &wire.Outcome{})
+	}
+}
+
 // HasExpiredOutcomes reports whether a stored outcome has a deadline before now.
 func (p *Pending) HasExpiredOutcomes(now uint64) bool {
 	key, _ := p.rows.first(callRow, "")
@@ -36,7 +60,7 @@ func (p *Pending) HasExpiredOutcomes(now uint64) bool {
 // ExpireOutcomes removes outcomes whose deadline is before now. It does so only in a batch that has
 // other writes, so that an idle partition writes nothing.
 func (p *Pending) ExpireOutcomes(now uint64) {
-	if len(p.last().rows) == 0 {
+	if !p.HasNewWrites() {
 		return
 	}
 	var expired []string

@@ -22,6 +22,8 @@ type Counts struct {
 	// Messages is the number of messages of Tell in the queue and in the outboxes. QueuedBytes and
 	// OutboxBytes are their sizes. None of these includes reminders.
 	Messages, QueuedBytes, OutboxBytes int64
+	// OutcomeBytes is the size of the stored outcomes of calls.
+	OutcomeBytes int64
 
 	overdrafts overdrafts
 	// movableBytes is the size of the states in memory that could be in scratch files.
@@ -45,6 +47,8 @@ func (c *Counts) add(key string, v value, sign int64) {
 	c.MemoryBytes += memoryBytes
 	c.overdrafts.add(key, v.text, sign)
 	switch {
+	case isCallKey(key):
+		c.OutcomeBytes += bytes
 	case isStateKey(key):
 		c.Grains += sign
 		c.StateMemoryBytes += memoryBytes

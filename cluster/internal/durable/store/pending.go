@@ -79,6 +79,9 @@ func (p *Pending) IsBacklogged() bool { return len(p.batches) > 2 }
 // IsEmpty reports whether no write and no AfterCommit callback waits for a commit.
 func (p *Pending) IsEmpty() bool { return len(p.batches) == 1 && p.last().isEmpty() }
 
+// HasNewWrites reports whether the batch that takes the next write already contains a write.
+func (p *Pending) HasNewWrites() bool { return len(p.last().rows) > 0 }
+
 // put writes a row. An empty value deletes it.
 func (p *Pending) put(key, text string) {
 	b := p.last()

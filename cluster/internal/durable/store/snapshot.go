@@ -55,6 +55,7 @@ func (s *snapshot) WriteTo(w io.Writer) (written int64, err error) {
 		return err == nil
 	}
 	s.rows.tree.Scan(func(key string, v value) bool {
+		v = s.rows.resolve(key, v)
 		buffer = binary.AppendUvarint(appendText(buffer, key), uint64(v.size()))
 		if buffer = append(buffer, v.text...); v.place != nil {
 			start := len(buffer)
@@ -116,7 +117,7 @@ func (t *Table) load(r *bufio.Reader) error {
 		if next := (row{key, value{text: text}}); t.scratch != nil && next.isMovable() {
 			movable, movableBytes = append(movable, next), movableBytes+len(text)
 		} else {
-			t.rows.tree.Load(key, next.value)
+			t.rows.load(key, next.value)
 			t.counts.add(key, next.value, 1)
 		}
 	}

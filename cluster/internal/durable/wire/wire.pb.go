@@ -387,6 +387,7 @@ type Request struct {
 	//	*Request_GetUsage
 	//	*Request_Memory
 	//	*Request_Skip
+	//	*Request_Acknowledgement
 	Body          isRequest_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -506,6 +507,15 @@ func (x *Request) GetSkip() *Drop {
 	return nil
 }
 
+func (x *Request) GetAcknowledgement() *Call {
+	if x != nil {
+		if x, ok := x.Body.(*Request_Acknowledgement); ok {
+			return x.Acknowledgement
+		}
+	}
+	return nil
+}
+
 type isRequest_Body interface {
 	isRequest_Body()
 }
@@ -539,6 +549,12 @@ type Request_Skip struct {
 	Skip *Drop `protobuf:"bytes,9,opt,name=skip,proto3,oneof"`
 }
 
+type Request_Acknowledgement struct {
+	// The id and the deadline of a call whose caller has got the Reply, and waits for no other. It
+	// goes only to Reply.acknowledge_to, and its sender expects no Reply.
+	Acknowledgement *Call `protobuf:"bytes,10,opt,name=acknowledgement,proto3,oneof"`
+}
+
 func (*Request_Call) isRequest_Body() {}
 
 func (*Request_Mail) isRequest_Body() {}
@@ -552,6 +568,8 @@ func (*Request_GetUsage) isRequest_Body() {}
 func (*Request_Memory) isRequest_Body() {}
 
 func (*Request_Skip) isRequest_Body() {}
+
+func (*Request_Acknowledgement) isRequest_Body() {}
 
 // A Call has the same id and deadline in all attempts that may run.
 type Call struct {
@@ -1010,7 +1028,11 @@ type Memory struct {
 	// The process keeps states on disk, and its volume has no space for more. Release 0.9 ignores it.
 	IsVolumeShort bool `protobuf:"varint,6,opt,name=is_volume_short,json=isVolumeShort,proto3" json:"is_volume_short,omitempty"`
 	// The part of stored that the states of grains take.
-	States        int64 `protobuf:"varint,7,opt,name=states,proto3" json:"states,omitempty"`
+	States int64 `protobuf:"varint,7,opt,name=states,proto3" json:"states,omitempty"`
+	// The process keeps states on disk. Release 0.10 neither sets nor reads this and the next field.
+	HasStatesOnDisk bool `protobuf:"varint,8,opt,name=has_states_on_disk,json=hasStatesOnDisk,proto3" json:"has_states_on_disk,omitempty"`
+	// The part of stored that the outcomes of calls take.
+	Outcomes      int64 `protobuf:"varint,9,opt,name=outcomes,proto3" json:"outcomes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1094,6 +1116,20 @@ func (x *Memory) GetStates() int64 {
 	return 0
 }
 
+func (x *Memory) GetHasStatesOnDisk() bool {
+	if x != nil {
+		return x.HasStatesOnDisk
+	}
+	return false
+}
+
+func (x *Memory) GetOutcomes() int64 {
+	if x != nil {
+		return x.Outcomes
+	}
+	return 0
+}
+
 type Reply struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Attempt uint64                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
@@ -1102,7 +1138,9 @@ type Reply struct {
 	Refusal Reply_Refusal `protobuf:"varint,3,opt,name=refusal,proto3,enum=raftactor.durable.Reply_Refusal" json:"refusal,omitempty"`
 	Outcome *Outcome      `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// True if no other attempt of this request can have a different outcome.
-	IsFinal       bool `protobuf:"varint,5,opt,name=is_final,json=isFinal,proto3" json:"is_final,omitempty"`
+	IsFinal bool `protobuf:"varint,5,opt,name=is_final,json=isFinal,proto3" json:"is_final,omitempty"`
+	// The leader's address, if the leader asks for an acknowledgement. Release 0.10 ignores it.
+	AcknowledgeTo string `protobuf:"bytes,6,opt,name=acknowledge_to,json=acknowledgeTo,proto3" json:"acknowledge_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1172,7 +1210,15 @@ func (x *Reply) GetIsFinal() bool {
 	return false
 }
 
-// An Outcome is the response of a grain, or the reason why a request has had no effect.
+func (x *Reply) GetAcknowledgeTo() string {
+	if x != nil {
+		return x.AcknowledgeTo
+	}
+	return ""
+}
+
+// An Outcome is the response of a grain, or the reason why a request has had no effect. The
+// stored outcome of an acknowledged call is empty.
 type Outcome struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Response      *anypb.Any             `protobuf:"bytes,1,opt,name=response,proto3" json:"response,omitempty"`
@@ -1251,7 +1297,7 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\aFailure\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x14\n" +
-	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xa5\x03\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xea\x03\n" +
 	"\aRequest\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x04R\aattempt\x12-\n" +
@@ -1261,7 +1307,9 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\x04list\x18\x06 \x01(\v2\x17.raftactor.durable.ListH\x00R\x04list\x12:\n" +
 	"\tget_usage\x18\a \x01(\v2\x1b.raftactor.durable.GetUsageH\x00R\bgetUsage\x123\n" +
 	"\x06memory\x18\b \x01(\v2\x19.raftactor.durable.MemoryH\x00R\x06memory\x12-\n" +
-	"\x04skip\x18\t \x01(\v2\x17.raftactor.durable.DropH\x00R\x04skipB\x06\n" +
+	"\x04skip\x18\t \x01(\v2\x17.raftactor.durable.DropH\x00R\x04skip\x12C\n" +
+	"\x0facknowledgement\x18\n" +
+	" \x01(\v2\x17.raftactor.durable.CallH\x00R\x0facknowledgementB\x06\n" +
 	"\x04body\"\x90\x02\n" +
 	"\x04Call\x121\n" +
 	"\x06letter\x18\x01 \x01(\v2\x19.raftactor.durable.LetterR\x06letter\x12\x0e\n" +
@@ -1304,7 +1352,7 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\vwaiting_age\x18\x04 \x01(\x03R\n" +
 	"waitingAge\x12\x14\n" +
 	"\x05turns\x18\x05 \x01(\x03R\x05turns\x12'\n" +
-	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"\xcb\x01\n" +
+	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"\x94\x02\n" +
 	"\x06Memory\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x16\n" +
 	"\x06stored\x18\x02 \x01(\x03R\x06stored\x12\x14\n" +
@@ -1313,13 +1361,16 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"soft_limit\x18\x04 \x01(\x03R\tsoftLimit\x12\x1a\n" +
 	"\bmessages\x18\x05 \x01(\x03R\bmessages\x12&\n" +
 	"\x0fis_volume_short\x18\x06 \x01(\bR\risVolumeShort\x12\x16\n" +
-	"\x06states\x18\a \x01(\x03R\x06states\"\x8d\x02\n" +
+	"\x06states\x18\a \x01(\x03R\x06states\x12+\n" +
+	"\x12has_states_on_disk\x18\b \x01(\bR\x0fhasStatesOnDisk\x12\x1a\n" +
+	"\boutcomes\x18\t \x01(\x03R\boutcomes\"\xb4\x02\n" +
 	"\x05Reply\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\x04R\aattempt\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x04R\x04time\x12:\n" +
 	"\arefusal\x18\x03 \x01(\x0e2 .raftactor.durable.Reply.RefusalR\arefusal\x124\n" +
 	"\aoutcome\x18\x04 \x01(\v2\x1a.raftactor.durable.OutcomeR\aoutcome\x12\x19\n" +
-	"\bis_final\x18\x05 \x01(\bR\aisFinal\"I\n" +
+	"\bis_final\x18\x05 \x01(\bR\aisFinal\x12%\n" +
+	"\x0eacknowledge_to\x18\x06 \x01(\tR\racknowledgeTo\"I\n" +
 	"\aRefusal\x12\x17\n" +
 	"\x13REFUSAL_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -1376,16 +1427,17 @@ var file_cluster_internal_durable_wire_wire_proto_depIdxs = []int32{
 	11, // 8: raftactor.durable.Request.get_usage:type_name -> raftactor.durable.GetUsage
 	13, // 9: raftactor.durable.Request.memory:type_name -> raftactor.durable.Memory
 	8,  // 10: raftactor.durable.Request.skip:type_name -> raftactor.durable.Drop
-	2,  // 11: raftactor.durable.Call.letter:type_name -> raftactor.durable.Letter
-	0,  // 12: raftactor.durable.Call.origin:type_name -> raftactor.durable.Call.Origin
-	1,  // 13: raftactor.durable.Reply.refusal:type_name -> raftactor.durable.Reply.Refusal
-	15, // 14: raftactor.durable.Reply.outcome:type_name -> raftactor.durable.Outcome
-	17, // 15: raftactor.durable.Outcome.response:type_name -> google.protobuf.Any
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	6,  // 11: raftactor.durable.Request.acknowledgement:type_name -> raftactor.durable.Call
+	2,  // 12: raftactor.durable.Call.letter:type_name -> raftactor.durable.Letter
+	0,  // 13: raftactor.durable.Call.origin:type_name -> raftactor.durable.Call.Origin
+	1,  // 14: raftactor.durable.Reply.refusal:type_name -> raftactor.durable.Reply.Refusal
+	15, // 15: raftactor.durable.Reply.outcome:type_name -> raftactor.durable.Outcome
+	17, // 16: raftactor.durable.Outcome.response:type_name -> google.protobuf.Any
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_cluster_internal_durable_wire_wire_proto_init() }
@@ -1401,6 +1453,7 @@ func file_cluster_internal_durable_wire_wire_proto_init() {
 		(*Request_GetUsage)(nil),
 		(*Request_Memory)(nil),
 		(*Request_Skip)(nil),
+		(*Request_Acknowledgement)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
