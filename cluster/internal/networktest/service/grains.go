@@ -39,13 +39,17 @@ func startGrains(system *actor.ActorSystem, config *remote.Config, s Settings) *
 	if s.IsPatient {
 		clusterOptions.Lease, clusterOptions.Partitions = 8*time.Second, 3
 	}
-	g := &grains{isMember: s.isMember(), provider: must(raftcluster.New(clusterOptions))}
-	kind := func(name string, isDurable bool) *cluster.Kind {
-		return cluster.NewKind(name,
-			actor.PropsFromProducer(func() actor.Actor { return &grain{isDurable: isDurable} }))
+	durable := func() actor.Actor { return &grain{isDurable: true} }
+	if s.Program == Edits {
+		durable = func() actor.Actor { return &document{host: s.Index} }
+		clusterOptions.Partitions = 1
+		clusterOptions.Raft.Priority = MemberCount - s.Index // the first running member leads
 	}
-	clusterConfig := cluster.Configure("shop", nil, nil, config,
-		cluster.WithKinds(kind(kinds[0], false), kind(kinds[1], true)), g.provider.Configure)
+	g := &grains{isMember: s.isMember(), provider: must(raftcluster.New(clusterOptions))}
+	clusterConfig := cluster.Configure("shop", nil, nil, config, cluster.WithKinds(
+		cluster.NewKind(kinds[0], actor.PropsFromProducer(func() actor.Actor { return &grain{} })),
+		cluster.NewKind(kinds[1], actor.PropsFromProducer(durable)),
+	), g.provider.Configure)
 	if s.IsPatient {
 		clusterConfig.RequestTimeoutTime = 20 * time.Second
 	}

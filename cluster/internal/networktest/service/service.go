@@ -35,6 +35,7 @@ type Program string
 const (
 	Actors Program = "actors" // raft.Spawn over remote/remoting, and raft.Client
 	Grains Program = "grains" // ordinary and durable grains
+	Edits  Program = "edits"  // the client edits a durable grain, which replies with its large state
 	Pings  Program = "pings"  // only the application's messages
 )
 
@@ -84,6 +85,8 @@ func Run(s Settings) {
 		a = startActors(system, config, s)
 	case Grains:
 		a = startGrains(system, config, s)
+	case Edits:
+		a = &edits{grains: startGrains(system, config, s), reporter: r}
 	case Pings:
 		a = startPings(system, config)
 	}

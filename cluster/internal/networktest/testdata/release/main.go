@@ -1,4 +1,4 @@
-// This is the process of a host that runs release 0.9.
+// This is the process of a host that runs an earlier release.
 package main
 
 import (
