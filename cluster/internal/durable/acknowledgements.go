@@ -12,11 +12,11 @@ import (
 // The outcome of a call is stored until the call's deadline (calls.go). With large responses, each
 // replica would need their size times the rate of the calls times their timeout. So the reply with
 // a large stored response asks for an acknowledgement, which the caller sends when it has stopped
-// waiting for replies. The leader then replaces the outcome by an empty one. That still keeps a late
-// attempt from running, and no caller waits for the reply to such an attempt.
+// waiting for replies. The leader then replaces the outcome by an empty one. That still keeps a
+// late attempt from running, and no caller waits for the reply to such an attempt.
 //
-// An acknowledgement is sent once. If it is lost, the leader has changed, or the caller runs release
-// 0.10, the response stays until the deadline, and counts in the memory budget.
+// An acknowledgement is sent once. If it is lost, the leader has changed, or the caller runs
+// release 0.10, the response stays until the deadline, and counts in the memory budget.
 
 // acknowledgementPause is the longest time that an acknowledgement waits for other writes. If each
 // had its own command, a caller's next call would have to wait for that command.
@@ -35,7 +35,8 @@ func (c *Call) acknowledge() {
 	if e.acknowledgeTo == "" {
 		return
 	}
-	e.service.root.RequestWithCustomSender(actor.NewPID(e.acknowledgeTo, serviceName), &wire.Request{
+	leader := actor.NewPID(e.acknowledgeTo, serviceName)
+	e.service.root.RequestWithCustomSender(leader, &wire.Request{
 		Partition: uint32(e.partition),
 		Body: &wire.Request_Acknowledgement{
 			Acknowledgement: &wire.Call{Id: c.pid.Id, Deadline: c.deadline},

@@ -66,7 +66,8 @@ func TestDroppedResponsesLeaveTheHeap(t *testing.T) {
 	follower, before := NewTable(), heapBytes()
 	for n := range calls + inFlight {
 		if n < calls {
-			follower.setInMemory(row{callKey(n).key, value{text: nonEmpty + mustEncode(largeOutcome)}})
+			text := nonEmpty + mustEncode(largeOutcome)
+			follower.setInMemory(row{callKey(n).key, value{text: text}})
 		}
 		if n >= inFlight {
 			follower.setInMemory(row{callKey(n - inFlight).key, value{text: nonEmpty}})

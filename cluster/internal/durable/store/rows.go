@@ -34,9 +34,9 @@ const numberBytes = 8
 // rows is an ordered map that can be copied in constant time. It contains no empty values.
 type rows struct {
 	tree *btree.Map[string, value]
-	// largeOutcomes contains the texts of the rows that have the value setAside in tree. When a node
-	// splits, its array keeps old copies of half of its rows until the node is deleted. So replacing
-	// a large outcome in tree would often free no memory before the call's deadline.
+	// largeOutcomes contains the texts of the rows that have the value setAside in tree. When a
+	// node splits, its array keeps old copies of half of its rows until the node is deleted. So
+	// replacing a large outcome in tree would often free no memory before the call's deadline.
 	largeOutcomes *btree.Map[string, string]
 }
 

@@ -41,7 +41,8 @@ func (e *edits) call(ctx context.Context, _ int) error {
 	var host int
 	var revision int64
 	var text string
-	if _, err := fmt.Sscan(reply.(*wrapperspb.StringValue).Value, &host, &revision, &text); err != nil {
+	_, err = fmt.Sscan(reply.(*wrapperspb.StringValue).Value, &host, &revision, &text)
+	if err != nil {
 		return err
 	}
 	_, isRepeated := e.revisions.LoadOrStore(revision, true)

@@ -35,7 +35,7 @@ type Program string
 const (
 	Actors Program = "actors" // raft.Spawn over remote/remoting, and raft.Client
 	Grains Program = "grains" // ordinary and durable grains
-	Edits  Program = "edits"  // the client edits a durable grain, which replies with its large state
+	Edits  Program = "edits"  // the client edits a durable grain that has large replies
 	Pings  Program = "pings"  // only the application's messages
 )
 
