@@ -34,6 +34,9 @@ func (r *raftActor) handleControl(message any) {
 	case *apply.Started:
 		r.Machine = m.Machine
 		r.HasOwnCodec.Store(r.Machine.HasOwnCodec)
+		if r.Machine.Notes != nil {
+			r.MachineNotes.Store(&r.Machine.Notes)
+		}
 		r.divergence.OnMachineStarted()
 		// An in-memory state machine may apply committed entries before the local log is synced. A
 		// durable state machine may not, because it could be ahead of the log after a crash.

@@ -200,6 +200,11 @@
 // With StatesOnDisk, a replica that replays its log on a full volume keeps the states in memory,
 // even beyond the budget. Up to half of that memory may stay in use until the next restart.
 //
+// The leaders know the memory of a different process only from its reports. Its replicas can exceed
+// their threshold by the commands in flight, and by all that is written while the process is down.
+// Give all processes the same limit and the same StatesOnDisk. Calls that wait for their turn count
+// in no budget, so callers must limit their number.
+//
 // A process may have no disk space or memory budget for a replica. Once two moves wait for this
 // process, all other moves wait too. Give the process more space, or stop it.
 //
@@ -253,7 +258,7 @@ package raftcluster
 //     internal/copies/leave.go, members.go.
 //   - The reminders of durable grains: internal/durable/reminders.go.
 //   - Which reminder runs next: internal/durable/queue.go, internal/durable/lanes.go.
-//   - The memory budget: internal/durable/memory.go, internal/durable/overdraft.go.
+//   - The memory budget: memory.go, budget.go and overdraft.go in internal/durable.
 //   - The stored rows, and states on disk: internal/durable/store/doc.go.
 //   - The active grains with states on disk: internal/durable/residents.go.
 //   - The list of durable grains: internal/durable/list.go.

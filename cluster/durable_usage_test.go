@@ -98,6 +98,30 @@ func (e *estate) fillRoom(machines ...*machine) {
 	}
 }
 
+func TestAShortageIsANoteInRaftctlAndOneRecordAMinute(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		log := e.recordWarnings()
+		e.fillRoom(e.machines...)
+		log.take()
+		for range 90 {
+			if _, err := e.running()[0].call("new", "add 1"); !errors.Is(err, ErrDiscarded) {
+				e.Fatalf("got %v, want %v", err, ErrDiscarded)
+			}
+			time.Sleep(time.Second)
+		}
+		records := strings.Join(log.take(), "\n")
+		if strings.Count(records, "discarded") != 2 || strings.Contains(records, "level=ERROR") {
+			e.Errorf("got the records %s, want two warnings about the turns", records)
+		}
+		out, err := runCtl(e.world.System, "status", "--all", "--wait", "--insecure",
+			"--at", addressesOf(e.machines))
+		const want = "note: the durable grains in this process have filled"
+		if err != nil || !strings.Contains(out, want) {
+			e.Errorf("got %v and %s, want success with a note", err, out)
+		}
+	})
+}
+
 func TestAGrainWhoseStartAddsDataCanBeDeletedWithoutRoom(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
 		e.fillRoom(e.machines...)

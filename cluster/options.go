@@ -77,7 +77,8 @@ type Options struct {
 	// MemoryBytesMax is a hard limit on the memory of this process. Its replicas of durable grains
 	// stop growing at a quarter of the hard limit: a turn that would add data is discarded, with an
 	// error that names the process. That includes the start of a new grain whose Init sets data or
-	// a reminder.
+	// a reminder. Overwrites and deletions continue, unless their replies or messages take the
+	// replicas to about half of the hard limit. Reads and plain deletions are never discarded.
 	//
 	// On Linux, the system also sets a hard limit, and the lower one applies. The system's limit is
 	// 80 percent of the cgroup's limit or of "ulimit -d". A GOMEMLIMIT between 80 and 100 percent

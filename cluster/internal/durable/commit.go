@@ -20,6 +20,7 @@ func (pl *partitionLeader) commitBatches(ctx context.Context) error {
 		pause := min(pl.dispatch(), pl.admitAll(), pl.dropResponses())
 		pl.pending.ExpireOutcomes(pl.clock.lastReading()) // no later leader runs those calls
 		b := pl.pending.Next()
+		pl.publishUncommitted()
 		pl.mu.Unlock()
 		if b != nil {
 			if err := pl.commit(ctx, b); err != nil {

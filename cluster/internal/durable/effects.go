@@ -189,6 +189,7 @@ func (a *activation) checkStateless() error {
 func (a *activation) write(state string) {
 	key := a.grain.stateKey
 	a.turn.growth += len(state) - a.storedBytes
+	a.turn.scratchGrowth += store.SavedBytes(len(state)) - store.SavedBytes(a.storedBytes)
 	a.turn.writesState = true
 	a.saved, a.storedBytes = state, len(state)
 	a.turn.add(key.WriteBytes(len(state)), func() { a.leader.pending.PutState(key, state) })

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/engine/hooks"
@@ -99,7 +100,8 @@ func (pl *partitionLeader) extendFollowUps(g *grain) {
 // A machine is the table of a partition, and a [hooks.Yielder] for its leader.
 type machine struct {
 	*store.Table
-	slot *slot
+	service *Service
+	slot    *slot
 	// setScratch is nil if the states stay in memory.
 	setScratch func(hooks.Scratch)
 }
@@ -109,6 +111,13 @@ var _ hooks.Provider = machine{}
 // SetHooks implements [hooks.Provider].
 func (m machine) SetHooks(h *hooks.Machine) {
 	h.Yielder, h.SetScratch, h.HasCPUBoundViews = m, m.setScratch, true
+	h.Notes = m.service.notes
+}
+
+// Apply implements [raft.Machine].
+func (m machine) Apply(c raft.Command) ([]byte, error) {
+	defer m.service.countApplied(int64(len(c.Data)))
+	return m.Table.Apply(c)
 }
 
 // PrepareToYield implements [hooks.Yielder].

@@ -2,8 +2,8 @@ package durable
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"sync"
@@ -19,7 +19,7 @@ import (
 // The replicas of partitions are kept in memory, and a process that runs out of memory would die
 // again at each restart. So the replicas of a process may use only a share of its memory limit: the
 // budget. While the budget of any replica's process is full, the leader discards turns that would
-// make the partition grow (checkBudget has the exceptions). The leader checks its own process
+// make the partition grow (budget.go has the rules). The leader checks its own process
 // directly, and the other processes send reports when they run short. Exceeding a soft limit does
 // not kill a process, so a soft limit only causes a warning.
 
@@ -32,6 +32,9 @@ const (
 	// A process that is short of memory sends a report every memoryPause. A report is valid for
 	// memoryLifetime.
 	memoryPause, memoryLifetime = 500 * time.Millisecond, 2 * time.Second
+	// A process whose budget is full also reports each growth by reportStepBytes at once, because a
+	// burst could take it far beyond its threshold within memoryPause.
+	reportStepBytes = 1 << 20
 	// queuedBytesWhenFull limits the mail that a partition accepts while the budget is full. It
 	// accepts some, because a message may make its grain delete data.
 	queuedBytesWhenFull = 1 << 20
@@ -68,26 +71,41 @@ func (m memory) isShort() bool {
 // the situation stays the same.
 func (m memory) problem(process string) string {
 	const budget = "%d MiB of space, a quarter of its limit on memory"
-	remedy := ": raise that limit, add processes, or delete grains"
-	switch {
-	case m.messages > m.stored/2:
-		remedy = ": most of it is messages that wait, so send fewer until the grains have caught up"
-	case m.outcomes > m.stored/2:
-		remedy = ": most of it is replies that stay until their calls time out, so shorten the " +
-			"replies or the timeout, and upgrade callers of release 0.10"
-	}
 	switch {
 	case m.isVolumeShort:
 		return fmt.Sprintf("the volume of %s has no space for further states of durable grains, "+
 			"so they cannot grow: enlarge the volume, add processes, or delete grains", process)
 	case m.isFull():
 		return fmt.Sprintf("the durable grains in %s have filled its "+budget+
-			", so they cannot grow"+remedy, process, m.Hard/budgetDivisor>>20)
+			", so they cannot grow: %s", process, m.Hard/budgetDivisor>>20, m.remedy())
 	case m.isShort():
-		return fmt.Sprintf("the durable grains in %s have used %d %% of its "+budget+remedy,
-			process, warningPercent, m.budget()>>20)
+		return fmt.Sprintf("the durable grains in %s have used %d %% of its "+budget+": %s",
+			process, warningPercent, m.budget()>>20, m.remedy())
 	}
 	return ""
+}
+
+func (m memory) remedy() string {
+	switch {
+	case m.messages > m.stored/2:
+		return "most of it is messages that wait, so send fewer until the grains have caught up"
+	case m.outcomes > m.stored/2:
+		return "most of it is replies that stay until their calls time out, so shorten the " +
+			"replies or the timeout, and upgrade processes of release 0.10"
+	}
+	return "raise that limit, add processes, or delete grains"
+}
+
+// shortageAt returns the error for a process whose budget or volume is full.
+func (m memory) shortageAt(address string) error {
+	return shortageError(m.problem("the process at " + address))
+}
+
+// dangerAt returns the error for a process whose replicas have reached their threshold.
+func (m memory) dangerAt(address string) error {
+	return shortageError(fmt.Sprintf("the durable grains in the process at %s are about to "+
+		"exhaust its limit on memory of %d MiB, so they cannot grow, not even by a reply or a "+
+		"message: %s", address, m.Hard>>20, m.remedy()))
 }
 
 func (s *Service) memory() memory {
@@ -111,14 +129,18 @@ func (s *Service) Stored() (bytes, budget int64) {
 }
 
 // CheckBudget returns an error if this process has no space for more data.
-func (s *Service) CheckBudget() error { return s.check(memory.refusesGrowth) }
-
-func (s *Service) check(refuses func(memory) bool) error {
-	if s.hardLimit.Load() == 0 && !s.isVolumeShort() {
-		return nil
+func (s *Service) CheckBudget() error {
+	if m := s.memory(); m.refusesGrowth() {
+		return m.shortageAt(s.system.Address())
 	}
-	if m := s.memory(); refuses(m) {
-		return errors.New(m.problem("the process at " + s.system.Address()))
+	return nil
+}
+
+// notes returns the shortage of this process, for the status of its replicas. A problem there would
+// make scripts wait before the restarts that raise a limit.
+func (s *Service) notes() []string {
+	if problem := s.memory().problem("this process"); problem != "" {
+		return []string{problem}
 	}
 	return nil
 }
@@ -130,6 +152,7 @@ func (s *Service) Run(ctx context.Context) {
 		loops.Go(func() { s.limitActivations(ctx) })
 		loops.Go(func() { s.compact(ctx) })
 	}
+	loops.Go(func() { s.reportBursts(ctx) })
 	s.watchMemory(ctx)
 	loops.Wait()
 }
@@ -161,6 +184,32 @@ func (s *Service) watchMemory(ctx context.Context) {
 			idle.FromContext(ctx).Hold()
 		case <-ctx.Done():
 		}
+	}
+}
+
+// countApplied wakes reportBursts whenever the replicas may have grown by reportStepBytes.
+func (s *Service) countApplied(bytes int64) {
+	if sum := s.appliedBytes.Add(bytes); sum/reportStepBytes != (sum-bytes)/reportStepBytes {
+		select {
+		case s.mayHaveGrown <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// reportBursts reports a fast growth beyond the budget, until ctx ends.
+func (s *Service) reportBursts(ctx context.Context) {
+	for former := int64(0); ; {
+		select {
+		case <-s.mayHaveGrown:
+		case <-ctx.Done():
+			return
+		}
+		m := s.memory()
+		if m.isFull() && m.stored > former {
+			s.reportMemory(m)
+		}
+		former = m.stored
 	}
 }
 
@@ -203,37 +252,20 @@ func (pl *partitionLeader) forgetOldMemories() {
 	})
 }
 
-// checkBudget returns an error if a replica has no space for a turn's writes. A grain with a stored
-// state may always start, so that it can be read and deleted.
-func (pl *partitionLeader) checkBudget(t *turn) error {
-	pl.inheritOverdraft(t)
-	switch {
-	case t.hasDeleted:
-		return nil
-	case t.growth <= 0 && t.writesState && !t.isStart && len(pl.memories) > 0:
-		return pl.checkCopies(memory.refusesStates)
-	case t.growth <= 0, t.isStart && pl.pending.StateBytes(t.grain.stateKey) > 0:
-		return nil
-	}
-	if err := pl.checkCopies(memory.refusesGrowth); err != nil && !pl.mayOverdraw(t) {
-		return err
-	}
-	return nil
-}
-
-func (pl *partitionLeader) checkCopies(refuses func(memory) bool) error {
-	pl.forgetOldMemories()
-	for address, m := range pl.memories {
-		if refuses(m) && address != pl.service.system.Address() {
-			return errors.New(m.problem("the process at " + address))
+// replicaMemories yields the address and the memory of each replica's process that may lack space.
+func (pl *partitionLeader) replicaMemories() iter.Seq2[string, memory] {
+	return func(yield func(string, memory) bool) {
+		s, own := pl.service, pl.service.system.Address()
+		pl.forgetOldMemories()
+		for address, m := range pl.memories {
+			if address != own && !yield(address, m) {
+				return
+			}
+		}
+		if s.hardLimit.Load() > 0 || s.isVolumeShort() {
+			yield(own, s.memory())
 		}
 	}
-	return pl.service.check(refuses)
-}
-
-func (pl *partitionLeader) hasBudgetForMail(mail *wire.Mail) bool {
-	return pl.table.Counts().QueuedBytes < queuedBytesWhenFull || pl.acceptsOverdraft(mail) ||
-		pl.checkCopies(memory.refusesGrowth) == nil
 }
 
 // shortages describes the problem of each process that is short of space.

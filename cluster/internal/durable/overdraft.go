@@ -17,22 +17,26 @@ import (
 // into their own level, so a longer chain of growing turns can still stop.
 //
 // The receivers may turn these messages into states or reminders, which frees the allowance but no
-// memory. So the overdraft ends when the states alone fill the budget, or at a ceiling.
+// memory. So the overdraft ends when the states in memory alone fill the budget, or at a ceiling.
+// Deletions can put more messages than that into the replicas. While the other data fits the
+// budget, the overdraft therefore continues up to the threshold (budget.go).
 
 const (
 	// overdraftBytesMax is the largest allowance of one level in one partition.
 	overdraftBytesMax = 512 << 10
-	// The ceiling is one and a half budgets plus ceilingMarginBytes, which leaves room for the
-	// allowances if the budget is small.
-	ceilingMarginBytes = 16 << 20
+	// The ceiling is one and a half budgets plus marginBytes, which leaves room for the allowances
+	// if the budget is small.
+	marginBytes = 16 << 20
 )
 
 // headroom returns the distance between a budget and its ceiling.
-func headroom(budget int64) int64 { return budget/2 + ceilingMarginBytes }
+func headroom(budget int64) int64 { return budget/2 + marginBytes }
+
+func (m memory) ceiling() int64 { return m.Hard/budgetDivisor + headroom(m.Hard/budgetDivisor) }
 
 // overdraftAllowance returns the allowance of one level in one partition. All allowances add up to
 // half of the headroom at most. The rest is for the turn or the mail that passes an allowance,
-// which is admitted whole, and for the overhead of small letters. Only the ceiling is a firm limit.
+// which is admitted whole, and for the overhead of small letters.
 func (s *Service) overdraftAllowance() int64 {
 	allowances := int64(len(s.slots)) * store.OverdraftLevelMax
 	return min(overdraftBytesMax, headroom(s.hardLimit.Load()/budgetDivisor)/2/allowances)
@@ -41,8 +45,9 @@ func (s *Service) overdraftAllowance() int64 {
 // refusesOverdraft reports whether a process has a shortage that passing messages on cannot cure.
 func (m memory) refusesOverdraft() bool {
 	budget := m.Hard / budgetDivisor
+	isAtCeiling := m.stored >= m.ceiling() && m.stored-m.messages >= budget
 	return m.isVolumeShort ||
-		m.isFull() && (m.states >= budget || m.stored >= budget+headroom(budget))
+		m.isFull() && (m.states >= budget || isAtCeiling || m.stored >= m.threshold())
 }
 
 // inheritOverdraft passes a letter's level on to the messages of its turn while the budget is full.
@@ -50,25 +55,30 @@ func (m memory) refusesOverdraft() bool {
 // leader's other methods in this file.
 func (pl *partitionLeader) inheritOverdraft(t *turn) {
 	level := t.letter.GetOverdraftLevel()
-	if level > 0 && pl.checkCopies(memory.refusesGrowth) != nil {
+	if level > 0 && pl.hasFullReplica() {
 		t.overdraftLevel = level
 	}
 }
 
-// mayOverdraw reports whether a turn may commit although the budget is full, and then sets the
-// level of its messages.
-func (pl *partitionLeader) mayOverdraw(t *turn) bool {
-	if pl.checkCopies(memory.refusesOverdraft) != nil {
-		return false
-	}
-	if t.isStart && pl.mayTakeLetter(t.grain) { // the letter's turn frees more than this
+// advancesBacklog reports whether a turn leads to the removal of a letter that is larger than all
+// that it adds, apart from its messages. growth is the turn's growth in one replica.
+func (pl *partitionLeader) advancesBacklog(t *turn, growth int) bool {
+	if t.isStart && pl.mayTakeLetter(t.grain) {
 		_, letter := pl.firstLetter(t.grain)
-		return t.growth < store.LetterBytes(letter)
+		return growth < store.LetterBytes(letter)
 	}
-	freesMemory := t.key != "" && t.growth-t.sentBytes < 0
+	return t.key != "" && growth < t.sentBytes
+}
+
+// overdraw reports whether the messages of a turn that advances the backlog fit an allowance, and
+// then sets their level. A start needs none, because the turn of its letter frees more memory.
+func (pl *partitionLeader) overdraw(t *turn) bool {
+	if t.isStart {
+		return true
+	}
 	level := min(t.letter.GetOverdraftLevel()+1, store.OverdraftLevelMax)
 	queue, outboxes := pl.pending.OverdraftBytes(level)
-	if !freesMemory || queue+outboxes >= pl.service.overdraftAllowance() {
+	if queue+outboxes >= pl.service.overdraftAllowance() {
 		return false
 	}
 	t.overdraftLevel = level

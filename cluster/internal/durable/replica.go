@@ -58,7 +58,7 @@ func (s *Service) Open(
 
 func (r *replica) newMachine() raft.Machine {
 	s, t := r.service, store.NewTable()
-	m := machine{Table: t, slot: &s.slots[r.partition]}
+	m := machine{Table: t, service: s, slot: &s.slots[r.partition]}
 	if s.StatesOnDisk {
 		m.setScratch = func(scratch hooks.Scratch) {
 			s.scratch.Store(&scratch)

@@ -77,6 +77,11 @@ type Service struct {
 	scratch atomic.Pointer[hooks.Scratch]
 	// hardLimit and softLimit are the last result of MemoryLimits.
 	hardLimit, softLimit atomic.Int64
+	// appliedBytes is the size of all commands that the replicas have applied.
+	appliedBytes atomic.Int64
+	mayHaveGrown chan struct{}
+	// refusalLoggedAt is nil until a turn has been discarded for lack of space.
+	refusalLoggedAt atomic.Pointer[time.Time]
 	// idle is nil outside of a simulation.
 	idle *idle.Gate
 	// kit is nil outside of the test kit.
@@ -105,6 +110,8 @@ type slot struct {
 	changed chan struct{}
 	// table is nil unless the process has a replica.
 	table atomic.Pointer[store.Table]
+	// uncommittedBytes is the size of the leader's writes that are not committed yet.
+	uncommittedBytes atomic.Int64
 	// isStopping is true once the process shuts down gracefully. The leader then does not resume
 	// its work after a handover.
 	isStopping atomic.Bool
@@ -148,7 +155,7 @@ func NewService(c *cluster.Cluster, config Config) *Service {
 		Config: config, cluster: c, system: c.ActorSystem, idle: persystem.IdleGate(c.ActorSystem),
 		root:  actor.NewRootContext(c.ActorSystem, nil),
 		slots: make([]slot, config.Partitions), kinds: map[string]*kind{},
-		kit: hooks.KitOf(c.ActorSystem),
+		kit: hooks.KitOf(c.ActorSystem), mayHaveGrown: make(chan struct{}, 1),
 	}
 	s.isolation.admitted = map[*partitionLeader]int{}
 	s.active.woken = make(chan struct{}, 1)

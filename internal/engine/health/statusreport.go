@@ -78,6 +78,9 @@ func (r *statusReporter) status() *raftpb.Status {
 		s.Notes = append(s.Notes, "this member keeps its data in memory only")
 	}
 	s.Notes = slices.Concat(s.Notes, r.programNotes(s), r.divergence.Notes(s.Members))
+	if notes := r.MachineNotes.Load(); notes != nil {
+		s.Notes = append(s.Notes, (*notes)()...)
+	}
 	s.Problems = slices.Concat(s.Problems, statusProblems(r.Config, r.TransportHooks, s),
 		configProblems(r.Config, s), skipProblems(s, r.feed.Skips()),
 		r.transportReports.Problems(s), r.catchUp.ProblemsOf(s))

@@ -40,6 +40,8 @@ type Machine struct {
 	// HasCPUBoundViews reports that the WriteTo of its views computes, and seldom waits. Only such
 	// snapshots take turns at the processors.
 	HasCPUBoundViews bool
+	// Notes returns notes for the member's status. It is safe for concurrent use.
+	Notes func() []string
 
 	Trial Trial
 }

@@ -12,12 +12,21 @@ const (
 	// expiredMax limits the outcomes that one call of ExpireOutcomes removes.
 	expiredMax = 4096
 	// largeResponseBytes is the size from which a response is worth dropping before its deadline.
-	// That costs a message and a write, and leaves a row of about 120 bytes.
-	largeResponseBytes = 1 << 10
+	// That costs a message and a write, and leaves a row of about emptyOutcomeBytes.
+	largeResponseBytes, emptyOutcomeBytes = 1 << 10, 100
 )
 
 // IsLarge reports whether a response is worth a call of [Pending.DropResponse]. It may be nil.
 func IsLarge(response *anypb.Any) bool { return len(response.GetValue()) >= largeResponseBytes }
+
+// OutcomeBytes estimates the memory for the stored outcome with a response, or returns zero for
+// nil.
+func OutcomeBytes(response *anypb.Any) int {
+	if response == nil {
+		return 0
+	}
+	return emptyOutcomeBytes + len(response.TypeUrl) + len(response.Value)
+}
 
 func isCallKey(key string) bool { return strings.HasPrefix(key, callRow) }
 

@@ -30,6 +30,14 @@ type Counts struct {
 	movableBytes int64
 }
 
+// SavedBytes returns the memory that scratch files save for a state of this size.
+func SavedBytes(stateBytes int) int {
+	if stateBytes < movedBytesMin {
+		return 0
+	}
+	return stateBytes - placeMemoryBytes
+}
+
 // add counts a row if sign is 1, and uncounts it if sign is -1. It ignores an empty value.
 func (c *Counts) add(key string, v value, sign int64) {
 	if v == (value{}) {

@@ -79,6 +79,14 @@ func (p *Pending) IsBacklogged() bool { return len(p.batches) > 2 }
 // IsEmpty reports whether no write and no AfterCommit callback waits for a commit.
 func (p *Pending) IsEmpty() bool { return len(p.batches) == 1 && p.last().isEmpty() }
 
+// Bytes returns the size of the writes that are not committed yet.
+func (p *Pending) Bytes() (bytes int) {
+	for _, b := range p.batches {
+		bytes += b.bytes
+	}
+	return bytes
+}
+
 // HasNewWrites reports whether the batch that takes the next write already contains a write.
 func (p *Pending) HasNewWrites() bool { return len(p.last().rows) > 0 }
 

@@ -74,6 +74,8 @@ type Member struct {
 	Machine *hooks.Machine
 	// HasOwnCodec is a copy of Machine.HasOwnCodec for the status. Any goroutine may read it.
 	HasOwnCodec atomic.Bool
+	// MachineNotes points to Machine.Notes for the status, or is nil. Any goroutine may read it.
+	MachineNotes atomic.Pointer[func() []string]
 	// IsOutvoted is true while a majority of the voters agrees on a state that differs from this
 	// member's state. Package divergence sets it, and any goroutine may read it.
 	IsOutvoted atomic.Bool

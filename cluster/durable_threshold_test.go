@@ -1,0 +1,128 @@
+package raftcluster
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/harness/sampletest"
+)
+
+// threshold is the size at which the replicas of a process with a budget are in danger.
+func threshold(budget int64) int64 { return budget*9/4 + 16<<20 }
+
+// ceiling is a size that replicas may always reach with turns that add no data.
+func ceiling(budget int64) int64 { return budget*3/2 + 16<<20 }
+
+func TestAtTheThresholdOnlyTurnsThatNeedMemoryAreRefused(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	simulateWith(t, 1, statesOnDisk, func(e *estate) {
+		const stateBytes = 200_000
+		e.limitMemory(e.machines[0], 4*budget)
+		for _, identity := range []string{"ann", "bob", "cy"} {
+			e.call(identity, fmt.Sprint("add 1000; grow ", stateBytes))
+		}
+		e.call("small", "add 1")
+		caller := e.client()
+		caller.meddle.Store(new(dropAcknowledgements))
+		var err error
+		for k := 0; err == nil && k < 200; k++ {
+			_, err = caller.call("ann", "add 1")
+		}
+		if stored := storedBytes(e); !errors.Is(err, ErrDiscarded) ||
+			!strings.Contains(err.Error(), "most of it is replies") ||
+			stored > threshold(budget) || stored < ceiling(budget)-2*stateBytes {
+			e.Fatalf("got %v with %d bytes, want a refusal near the threshold", err, stored)
+		}
+		script := "delete; tell ann " + strings.Repeat("x", stateBytes)
+		if _, err := caller.call("cy", script); !errors.Is(err, ErrDiscarded) {
+			e.Errorf("a deletion with a large message: got %v, want %v", err, ErrDiscarded)
+		}
+
+		caller.meddle.Store(new(func(message any, deliver func(any)) {
+			if call := requestIn(message).GetCall(); call != nil {
+				call.IsRepeated = true
+			}
+			dropAcknowledgements(message, deliver)
+		}))
+		mustAccept := func(identity, script string) {
+			if _, err := caller.call(identity, script); err != nil {
+				e.Fatalf("%q at %s: %v", script, identity, err)
+			}
+		}
+		mustAccept("small", "add 1")
+		for storedBytes(e) < threshold(budget) {
+			mustAccept("ann", "") // the outcome of a retry is stored
+		}
+		if _, err := caller.call("small", "add 1"); !errors.Is(err, ErrDiscarded) {
+			e.Errorf("beyond the threshold: got %v, want %v", err, ErrDiscarded)
+		}
+		mustAccept("bob", "")
+		mustAccept("bob", "delete")
+		time.Sleep(patience + 5*time.Second)
+		e.call("ann", "add 1")
+	})
+}
+
+// A state on disk may grow in a process whose memory is full, whichever process leads.
+func TestEachReplicaIsJudgedByItsOwnOption(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	for _, isFullOnDisk := range []bool{true, false} {
+		o := onePartition
+		o.StatesOnDisk = !isFullOnDisk
+		simulateWith(t, 3, o, func(e *estate) {
+			e.awaitHealth()
+			e.call("ann", "grow 1000")
+			for k := range 11 {
+				e.call("bob", fmt.Sprint("after 1h ", k, " ", strings.Repeat("x", 100_000)))
+			}
+			full := e.besides(e.leaderOf("ann"))
+			full.options.StatesOnDisk, full.options.Raft.Priority = isFullOnDisk, -1
+			e.stop(full)
+			full.memoryLimit = 4 * budget
+			e.start(full)
+			full.node.awaitProblem(e.T, "so they cannot grow")
+			if _, err := e.running()[0].call("ann", "grow 1000"); (err == nil) != isFullOnDisk {
+				e.Errorf("got %v; the full process has its states on disk: %t", err, isFullOnDisk)
+			}
+		})
+	}
+}
+
+// The leader has no limit, and the turns take much less time than the pause between two reports.
+func TestABurstOfDeletionsStopsAtTheThresholdOfAFollower(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	const count, stateBytes, inFlightBytes = 300, 100_000, 4 << 20
+	o := onePartition
+	o.StatesOnDisk = true
+	simulateWith(t, 3, o, func(e *estate) {
+		e.awaitHealth()
+		for k := range count {
+			e.call("sender", fmt.Sprintf("tell %d grow %d", k, stateBytes))
+		}
+		small := e.besides(e.leaderOf("sender"))
+		small.options.Raft.Priority = -1
+		e.limitMemory(small, 4*budget)
+		e.onText("archive", func(ctx actor.Context) {
+			Tell(ctx, "account", "archive", wrapperspb.String(strings.Repeat("x", stateBytes)))
+			Delete(ctx)
+		})
+		script := "tell archive sleep 5s"
+		for k := range count {
+			script += fmt.Sprintf("; tell %d archive", k)
+		}
+		e.call("sender", script)
+		time.Sleep(time.Second)
+		stored := small.node.provider.Status(e.Context()).StoredBytes
+		if stored < ceiling(budget)-stateBytes || stored > threshold(budget)+inFlightBytes {
+			e.Errorf("got %d bytes, want about %d", stored, threshold(budget))
+		}
+		time.Sleep(2 * time.Minute)
+		e.expectStoredBelow(budget)
+	})
+}
