@@ -14,7 +14,9 @@ import (
 )
 
 // threshold is the size at which the replicas of a process with a budget are in danger.
-func threshold(budget int64) int64 { return budget*9/4 + 16<<20 }
+func threshold(budget int64) int64 {
+	return max(budget*9/4+16<<20, ceiling(budget)+budget/4+8<<20)
+}
 
 // ceiling is a size that replicas may always reach with turns that add no data.
 func ceiling(budget int64) int64 { return budget*3/2 + 16<<20 }
@@ -36,7 +38,7 @@ func TestAtTheThresholdOnlyTurnsThatNeedMemoryAreRefused(t *testing.T) {
 		}
 		if stored := storedBytes(e); !errors.Is(err, ErrDiscarded) ||
 			!strings.Contains(err.Error(), "most of it is replies") ||
-			stored > threshold(budget) || stored < ceiling(budget)-2*stateBytes {
+			stored > threshold(budget) || stored < ceiling(budget)-budget {
 			e.Fatalf("got %v with %d bytes, want a refusal near the threshold", err, stored)
 		}
 		script := "delete; tell ann " + strings.Repeat("x", stateBytes)
@@ -97,7 +99,7 @@ func TestEachReplicaIsJudgedByItsOwnOption(t *testing.T) {
 // The leader has no limit, and the turns take much less time than the pause between two reports.
 func TestABurstOfDeletionsStopsAtTheThresholdOfAFollower(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	const count, stateBytes, inFlightBytes = 300, 100_000, 4 << 20
+	const count, stateBytes = 300, 100_000
 	o := onePartition
 	o.StatesOnDisk = true
 	simulateWith(t, 3, o, func(e *estate) {
@@ -117,9 +119,9 @@ func TestABurstOfDeletionsStopsAtTheThresholdOfAFollower(t *testing.T) {
 			script += fmt.Sprintf("; tell %d archive", k)
 		}
 		e.call("sender", script)
-		time.Sleep(time.Second)
+		time.Sleep(4 * time.Second) // for two retries
 		stored := small.node.provider.Status(e.Context()).StoredBytes
-		if stored < ceiling(budget)-stateBytes || stored > threshold(budget)+inFlightBytes {
+		if stored < ceiling(budget)-budget || stored > threshold(budget) {
 			e.Errorf("got %d bytes, want about %d", stored, threshold(budget))
 		}
 		time.Sleep(2 * time.Minute)

@@ -17,8 +17,13 @@ import (
 //
 // A turn that passes a waiting message on may exceed the budget by an allowance (overdraft.go).
 
-// refusalLogPause is the time between two log records about turns that lack space.
-const refusalLogPause = time.Minute
+const (
+	// The processes of a partition's other replicas lead partitions too, and may have as many
+	// writes in flight as this one. So concurrentWriters processes share the space that is left.
+	concurrentWriters = 3
+	// refusalLogPause is the time between two log records about turns that lack space.
+	refusalLogPause = time.Minute
+)
 
 // A shortageError is the reason why a process has no space for a turn or a replica.
 type shortageError string
@@ -34,14 +39,13 @@ func (e shortageError) Error() string { return string(e) }
 //	StatesOnDisk   all survive and start   one runs out of memory
 //	without        238 and 246 MiB         265 and 272 MiB
 //	with           219, 262 and 285 MiB    302 MiB
-func (m memory) threshold() int64 { return m.Hard/16*9 + marginBytes }
+//
+// With a hard limit below 64 MiB, it is higher, so that the reserve lies above the ceiling.
+func (m memory) threshold() int64 { return max(m.Hard/16*9+marginBytes, m.ceiling()+m.reserve()) }
 
-// thresholdForData is lower than threshold. It keeps space for turns that only store a small
-// response, for the overdraft that drains the messages, and for the commands that other leaders
-// have in flight.
-func (m memory) thresholdForData() int64 {
-	return max(m.threshold()-headroom(m.Hard/budgetDivisor)/2, m.ceiling())
-}
+// reserve returns the space below the threshold that only some turns may use: those that store just
+// a small response, and the overdraft, without which the messages could not drain.
+func (m memory) reserve() int64 { return headroom(m.Hard/budgetDivisor) / 2 }
 
 // growthIn estimates the memory that a turn adds to a replica in a process, without its response.
 func (t *turn) growthIn(m memory) int {
@@ -73,7 +77,10 @@ func (t *turn) exceedsThreshold(m memory, uncommitted int64) bool {
 	case growth <= 0 && !store.IsLarge(t.response):
 		return !t.hasDeleted && m.stored >= m.threshold()
 	}
-	return m.stored+uncommitted+int64(added) > m.thresholdForData()
+	if m.isFull() {
+		uncommitted *= concurrentWriters
+	}
+	return m.stored+uncommitted+int64(added) > m.threshold()-m.reserve()
 }
 
 // checkBudget returns an error if a replica has no space for a turn's writes. A grain with a stored
