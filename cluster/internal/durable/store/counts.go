@@ -22,10 +22,20 @@ type Counts struct {
 	// Messages is the number of messages of Tell in the queue and in the outboxes. QueuedBytes and
 	// OutboxBytes are their sizes. None of these includes reminders.
 	Messages, QueuedBytes, OutboxBytes int64
+	// OutcomeBytes is the size of the stored outcomes of calls.
+	OutcomeBytes int64
 
 	overdrafts overdrafts
 	// movableBytes is the size of the states in memory that could be in scratch files.
 	movableBytes int64
+}
+
+// SavedBytes returns the memory that scratch files save for a state of this size.
+func SavedBytes(stateBytes int) int {
+	if stateBytes < movedBytesMin {
+		return 0
+	}
+	return stateBytes - placeMemoryBytes
 }
 
 // add counts a row if sign is 1, and uncounts it if sign is -1. It ignores an empty value.
@@ -45,6 +55,8 @@ func (c *Counts) add(key string, v value, sign int64) {
 	c.MemoryBytes += memoryBytes
 	c.overdrafts.add(key, v.text, sign)
 	switch {
+	case isCallKey(key):
+		c.OutcomeBytes += bytes
 	case isStateKey(key):
 		c.Grains += sign
 		c.StateMemoryBytes += memoryBytes

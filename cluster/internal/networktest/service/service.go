@@ -39,6 +39,7 @@ const (
 	Actors Program = "actors" // raft.Spawn over remote/remoting, and raft.Client
 	Value  Program = "value"  // raftactor.Open and Connect
 	Grains Program = "grains" // ordinary and durable grains
+	Edits  Program = "edits"  // the client edits a durable grain that has large replies
 	Pings  Program = "pings"  // only the application's messages
 )
 
@@ -94,6 +95,8 @@ func Run(s Settings) {
 		a = startValue(system, config, s)
 	case Grains:
 		a = startGrains(system, config, s)
+	case Edits:
+		a = &edits{grains: startGrains(system, config, s), reporter: r}
 	case Pings:
 		a = startPings(system, config)
 	}
