@@ -185,6 +185,7 @@ func (r *raftActor) perform(actions []node.Action) {
 		case *node.TakeSnapshot:
 			first := r.Storage.Log().FirstIndex()
 			r.feed.Work().Add(&apply.TakeSnapshot{Meta: a.Meta, First: first})
+			r.snapshots.OnBegun(a.Meta.Index)
 		case *node.SendSnapshot:
 			r.snapshots.Send(a)
 		case *node.AcceptSnapshot:

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,62 @@ func (c *Client) OpenSnapshot(
 		return meta, nil, err
 	}
 	s := &snapshotDownload{client: c, member: member, acceptsCompressed: acceptsCompressed}
+	return s.start(ctx)
+}
+
+// BeginSnapshot makes an up-to-date member begin a snapshot, and returns its index without waiting
+// until it is written. It fails at a member of release 0.10 or earlier.
+func (c *Client) BeginSnapshot(ctx context.Context, member *actor.PID) (node.Index, error) {
+	if _, err := c.Ready(ctx, member); err != nil {
+		return 0, err
+	}
+	request := &raftpb.ReadSnapshot{Index: stream.BeginIndex}
+	reply, err := requestInline(ctx, c.system, member, request, c.closed)
+	if begun, ok := reply.(*raftpb.SnapshotPart); ok {
+		return node.Index(begun.Index), nil
+	}
+	return 0, cmp.Or(err, fmt.Errorf("unexpected reply %T", reply))
+}
+
+// KeepInterval is the time after which a client should repeat [KeepSnapshot].
+const KeepInterval = stream.IdleMax / 4
+
+// KeepSnapshot asks a member to keep a snapshot for another minute. The request may be lost.
+func KeepSnapshot(system *actor.ActorSystem, member *actor.PID, index node.Index) {
+	async.Post(system, member, &raftpb.ReadSnapshot{Index: uint64(index), PartBytes: 1})
+}
+
+// OpenBegunSnapshot is like OpenSnapshot, for the snapshot from [Client.BeginSnapshot].
+func (c *Client) OpenBegunSnapshot(
+	ctx context.Context, member *actor.PID, index node.Index, acceptsCompressed bool,
+) (meta node.SnapshotMeta, data io.ReadCloser, err error) {
+	s := &snapshotDownload{
+		client: c, member: member, acceptsCompressed: acceptsCompressed, index: uint64(index),
+	}
+	return s.start(ctx)
+}
+
+// backupOutageMin is how long a backup waits for a member that it cannot reach. The caller has
+// already written the earlier parts, so the backup cannot continue at another member.
+const backupOutageMin = 30 * time.Second
+
+// A snapshotDownload reads a member's snapshot.
+type snapshotDownload struct {
+	client            *Client
+	member            *actor.PID
+	acceptsCompressed bool
+	// index is zero before the first part, unless the snapshot has already begun. streamID is set
+	// only if the snapshot is streamed from the state, without a file.
+	index, streamID uint64
+	// size is the size of the snapshot, if it has a file.
+	size  int64
+	parts *stream.Reader
+}
+
+// start returns the snapshot once its first part has arrived.
+func (s *snapshotDownload) start(
+	ctx context.Context,
+) (meta node.SnapshotMeta, data io.ReadCloser, err error) {
 	first, err := s.open(ctx)
 	if err != nil {
 		return meta, nil, err
@@ -50,28 +107,14 @@ func (c *Client) OpenSnapshot(
 	}, data, err
 }
 
-// backupOutageMin is how long a backup waits for a member that it cannot reach. The caller has
-// already written the earlier parts, so the backup cannot continue at another member.
-const backupOutageMin = 30 * time.Second
-
-// A snapshotDownload reads a member's snapshot.
-type snapshotDownload struct {
-	client            *Client
-	member            *actor.PID
-	acceptsCompressed bool
-	// index is zero before the first part. streamID is set only if the snapshot is streamed from
-	// the state, without a file.
-	index, streamID uint64
-	// size is the size of the snapshot, if it has a file.
-	size  int64
-	parts *stream.Reader
-}
-
-// open makes the member take a snapshot, and returns the first part.
+// open makes the member take a snapshot unless one has begun, and returns the first part.
 func (s *snapshotDownload) open(ctx context.Context) (*raftpb.SnapshotPart, error) {
 	c := s.client
 	for {
-		_, err := c.TakeSnapshot(ctx, s.member)
+		var err error
+		if s.index == 0 {
+			_, err = c.TakeSnapshot(ctx, s.member)
+		}
 		if s.streamID = 0; errors.Is(err, raftpb.ErrNoSpace) {
 			s.streamID = rand.Uint64() | 1
 		} else if err != nil {

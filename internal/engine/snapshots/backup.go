@@ -25,6 +25,9 @@ type backups struct {
 	// latest describes the log's current snapshot. Any goroutine may read it.
 	latest  atomic.Pointer[node.SnapshotMeta]
 	readers transfer.Readers
+	// unfinished is the index of the snapshot that has begun for a backup and is still being
+	// written, or zero. Any goroutine may access it.
+	unfinished atomic.Uint64
 	// reads counts the ReadSnapshot requests in progress. Any goroutine may access it.
 	reads atomic.Int64
 }
@@ -35,6 +38,10 @@ const snapshotReadsMax = 64
 // startSnapshotRead answers a ReadSnapshot request on a new goroutine, because the disk may be
 // slow. It is safe for concurrent use.
 func (b *backups) startSnapshotRead(m *raftpb.ReadSnapshot, sender *actor.PID) {
+	if m.Index == stream.BeginIndex {
+		b.begin(m, sender)
+		return
+	}
 	if b.reads.Add(1) > snapshotReadsMax {
 		b.reads.Add(-1)
 		b.RejectSender(sender, reject.WithTag(reject.Overloaded("too many backups at once"), m.Tag))
@@ -55,7 +62,10 @@ func (b *backups) readSnapshot(m *raftpb.ReadSnapshot) (reply any) {
 	if m.Index == stream.BackupIndex {
 		return b.streams.read(m)
 	}
-	latest := *b.latest.Load()
+	unfinished, latest := b.unfinished.Load(), *b.latest.Load()
+	if m.Index == unfinished && node.Index(unfinished) > latest.Index {
+		return reject.WithTag(reject.Overloaded("the snapshot is still being written"), m.Tag)
+	}
 	index := cmp.Or(node.Index(m.Index), latest.Index)
 	storage := damageReportingStorage{b.Storage, b.Mailbox}
 	meta, size, data, err := b.readers.Read(storage, latest, transfer.PartRequest{

@@ -19,7 +19,8 @@
 //   - Taking a snapshot, and compacting the log: taking.go. The reply: confirmations.go.
 //   - The problem SNAPSHOT_FAILED: failures.go, with its causes in stalls.go and damage.go.
 //   - Sending and receiving: transfers.go.
-//   - Backups: backup.go. Backups from a full disk: backupstream.go.
+//   - Backups: backup.go. Backups from a full disk: backupstream.go. Backups that fix a state
+//     before they copy it: backupbegin.go.
 //
 // # Known gaps
 //
@@ -27,6 +28,8 @@
 //     all encode their states at once, a command can wait for some hundred milliseconds.
 //   - The status shows a new snapshot one sync before it is durable. A member that stops during
 //     that sync publishes no SnapshotSaved for it.
+//   - A backup cannot begin its snapshot while a different request waits for the running one, or
+//     while the store verifies that one. The messages of durable grains then wait, too.
 //   - A backup of a new snapshot waits for that sync, so it times out at a member whose log hangs,
 //     even if the member can still write snapshot files.
 //   - The transfer of a snapshot resumes after a network outage, but starts over after a restart or

@@ -123,6 +123,9 @@ func (m *Manager) OnSynced() {
 // Take answers a TakeSnapshot request once a durable snapshot covers all entries applied so far.
 func (m *Manager) Take(c *request.Request) { m.own.take(c) }
 
+// OnBegun must be called when the node has started a snapshot.
+func (m *Manager) OnBegun(index node.Index) { m.own.onBegun(index) }
+
 // Send starts the transfer that the node has requested.
 func (m *Manager) Send(a *node.SendSnapshot) { m.transfers.sendSnapshot(a) }
 
@@ -143,6 +146,7 @@ func (m *Manager) Create(
 	} else if w, err = m.member.Storage.CreateSnapshot(meta); err != nil {
 		return nil, false, err
 	}
+	w = supersedableWriter{w, meta.Index, &m.own.superseded}
 	return reportStalls(w, meta.Index, m.member.Mailbox), isCompressed, nil
 }
 

@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -33,6 +34,12 @@ type ownSnapshots struct {
 	// compactIndex is the index up to which the storage has asked to compact the log, or zero if no
 	// request is pending. The storage's goroutine sets it.
 	compactIndex atomic.Uint64
+
+	// running is the index of the snapshot that is being written, or zero.
+	running node.Index
+	// superseded is the index of the last snapshot that a backup has made the member abandon. The
+	// writer of a snapshot reads it.
+	superseded atomic.Uint64
 
 	// unadopted lists the saved snapshots that the node does not know of yet, because the entries
 	// that they cover are not yet durable.
@@ -121,12 +128,17 @@ func (s *ownSnapshots) cover(index node.Index) {
 
 // onEnded handles the result of writing a snapshot, which may be a failure.
 func (s *ownSnapshots) onEnded(m *apply.SnapshotEnded) {
-	if m.Err != nil {
+	s.running = 0
+	switch {
+	case errors.Is(m.Err, errSuperseded):
+		s.Step(&node.SnapshotFailed{Index: m.Meta.Index})
+		s.serveSnapshotRequests()
+	case m.Err != nil:
 		s.onFailed(m)
-		return
+	default:
+		s.unadopted = append(s.unadopted, m)
+		s.adoptDurable()
 	}
-	s.unadopted = append(s.unadopted, m)
-	s.adoptDurable()
 }
 
 // adoptDurable passes each saved snapshot to the node once the entries that it covers are durable.
@@ -180,7 +192,7 @@ func (s *ownSnapshots) limitKeptLog(saved node.Index) {
 // onDeferred postpones a snapshot until m.Until is applied. A state machine that persists its own
 // state can be ahead of the requested index, and cannot write a snapshot of an earlier state.
 func (s *ownSnapshots) onDeferred(m *apply.SnapshotDeferred) {
-	s.dueAt = m.Until
+	s.dueAt, s.running = m.Until, 0
 	s.Step(&node.SnapshotFailed{Index: m.Index})
 }
 
@@ -236,4 +248,5 @@ func (s *ownSnapshots) take(c *request.Request) {
 	}
 	s.requests = append(s.requests, c)
 	s.serveSnapshotRequests()
+	s.serveBeginRequests()
 }
