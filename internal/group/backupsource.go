@@ -48,17 +48,22 @@ func BackupSourcesOf(name string, g *verdict.Group) (sources []BackupSource) {
 func TryBackup(
 	sources []BackupSource, backUp func(BackupSource) error, passOver func(BackupSource, error),
 ) (BackupSource, error) {
-	sources = slices.Clone(sources)
-	slices.SortStableFunc(sources, func(a, b BackupSource) int {
-		return cmp.Compare(a.rankingFault(), b.rankingFault())
-	})
-	for ; ; sources = sources[1:] {
+	for sources = ranked(sources); ; sources = sources[1:] {
 		err := backUp(sources[0])
 		if len(sources) == 1 || !errors.As(err, new(UnservedError)) {
 			return sources[0], err
 		}
 		passOver(sources[0], err)
 	}
+}
+
+// BestBackupSource returns the source that [TryBackup] tries first.
+func BestBackupSource(sources []BackupSource) BackupSource { return ranked(sources)[0] }
+
+func ranked(sources []BackupSource) []BackupSource {
+	return slices.SortedStableFunc(slices.Values(sources), func(a, b BackupSource) int {
+		return cmp.Compare(a.rankingFault(), b.rankingFault())
+	})
 }
 
 // rankingFault returns the fault by which a source is ranked. A source that is not ready, or is

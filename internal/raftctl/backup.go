@@ -21,6 +21,7 @@ import (
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/platform/synced"
+	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
 
@@ -118,12 +119,12 @@ func (p *processes) groupOf(name, address string) (*verdict.Group, error) {
 // backUpFrom writes the backup of one member.
 func (c *backupCommand) backUpFrom(out *printer, client *groupClient, s group.BackupSource) error {
 	if c.File == "-" {
-		_, err := client.backUp(context.Background(), s.Member, out.w)
+		_, err := client.backUp(context.Background(), s.Member, newSnapshot, out.w)
 		return err
 	}
 	ctx, stop := untilSignal()
 	defer stop()
-	index, _, err := client.backUpToFile(ctx, s.Member, c.File)
+	index, _, err := client.backUpToFile(ctx, s.Member, newSnapshot, c.File)
 	if err != nil {
 		return err
 	}
@@ -179,10 +180,24 @@ func (c *groupClient) backupSources() (sources []group.BackupSource, _ error) {
 
 var errSentNothing = errors.New("has sent nothing")
 
+// newSnapshot stands in for the index of a begun snapshot, and makes the member take a new one.
+const newSnapshot raft.Index = 0
+
+func (c *groupClient) openSnapshot(
+	ctx context.Context, member *actor.PID, begun raft.Index,
+) (node.SnapshotMeta, io.ReadCloser, error) {
+	const acceptsCompressed = true // the member decides whether to compress
+	engine := (*client.Client)(c.Client)
+	if begun == newSnapshot {
+		return engine.OpenSnapshot(ctx, member, acceptsCompressed)
+	}
+	return engine.OpenBegunSnapshot(ctx, member, begun, acceptsCompressed)
+}
+
 // backUp writes a member's backup, and returns its index. A backup may take long, so the timeout
 // applies to each wait for the member.
 func (c *groupClient) backUp(
-	parent context.Context, member *actor.PID, w io.Writer,
+	parent context.Context, member *actor.PID, begun raft.Index, w io.Writer,
 ) (raft.Index, error) {
 	ctx, cancel := context.WithCancelCause(parent)
 	defer cancel(nil)
@@ -190,8 +205,7 @@ func (c *groupClient) backUp(
 		cancel(fmt.Errorf("backing up: %s %w for %v: raise --timeout, or ask another member",
 			member.Address, errSentNothing, c.Timeout))
 	})
-	const acceptsCompressed = true // the member decides whether to compress
-	meta, state, err := (*client.Client)(c.Client).OpenSnapshot(ctx, member, acceptsCompressed)
+	meta, state, err := c.openSnapshot(ctx, member, begun)
 	silence.Stop()
 	if err != nil && parent.Err() == nil && !errors.Is(err, raft.ErrDenied) {
 		return 0, group.UnservedError{Cause: cmp.Or(context.Cause(ctx), err)}
@@ -208,11 +222,11 @@ func (c *groupClient) backUp(
 
 // backUpToFile is backUp into a new file. It also returns the file's SHA-256, in hexadecimal.
 func (c *groupClient) backUpToFile(
-	ctx context.Context, member *actor.PID, name string,
+	ctx context.Context, member *actor.PID, begun raft.Index, name string,
 ) (index raft.Index, checksum string, err error) {
 	sum := sha256.New()
 	err = createFile(ctx, name, func(ctx context.Context, w io.Writer) (err error) {
-		index, err = c.backUp(ctx, member, io.MultiWriter(w, sum))
+		index, err = c.backUp(ctx, member, begun, io.MultiWriter(w, sum))
 		return err
 	})
 	return index, hex.EncodeToString(sum.Sum(nil)), err

@@ -88,17 +88,22 @@ func (p *processes) beginBackup(name string, groups []surveyed) (*pendingBackup,
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
 	backups := make([]copied, len(groups))
+	for k, g := range groups {
+		backups[k] = copied{name: g.name, group: g.Group}
+	}
 	return &pendingBackup{dir, groups, list, backups, p.doubtful(groups)}, nil
 }
 
 // fill backs up the groups, and completes the list of contents. It removes the directory if ctx
 // ends or all groups fail. After any other error the directory stays, and the error names it.
 func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) error {
-	releaseMail := p.holdMail(b.groups)
+	releaseMail := func() error { return nil }
+	if !b.copyPartitions(ctx, out, p) && ctx.Err() == nil {
+		releaseMail = p.holdMail(b.groups).release
+	}
 	errs := make([]error, len(b.groups))
 	failures := forEach(out, "backing up", b.groups, func(k int) error {
-		if ctx.Err() == nil {
-			b.backups[k] = copied{name: b.groups[k].name, group: b.groups[k].Group}
+		if ctx.Err() == nil && b.backups[k].source == nil {
 			errs[k] = p.backUp(ctx, b.groups[k], b.dir, &b.list.Groups[k], &b.backups[k])
 		}
 		return errs[k]
@@ -169,7 +174,8 @@ func (p *processes) backUp(
 	source, err := group.TryBackup(sources, func(s group.BackupSource) error {
 		client, release := p.client(g.name, []string{s.Member.Address})
 		defer release()
-		index, sum, err := client.backUpToFile(ctx, s.Member, filepath.Join(dir, listed.File))
+		file := filepath.Join(dir, listed.File)
+		index, sum, err := client.backUpToFile(ctx, s.Member, newSnapshot, file)
 		// Try the next member even if this one has stalled midway: each attempt uses a new file.
 		if errors.Is(err, errSentNothing) {
 			return group.UnservedError{Cause: err}

@@ -3,7 +3,6 @@ package raftctl
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,15 +11,15 @@ import (
 	"strconv"
 	"time"
 
-	"example.com/raftactor/internal/platform/async"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/platform/parallel"
 	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // The durable grains of module cluster are stored in several groups, their partitions, which send
 // each other messages ("mail"). If a message moved between the backups of two partitions, a restore
-// would contain it twice, or not at all. So the partitions accept no mail during a backup. They
-// still serve calls.
+// would contain it twice, or not at all. So the partitions accept no mail while a backup fixes
+// their states. They still serve calls.
 
 var partitionName = regexp.MustCompile(`^(.+)\.durable\.\d+-of-(\d+)$`)
 
@@ -33,44 +32,61 @@ const (
 	holdRoundsMax = 50
 )
 
-// holdMail pauses the messages between those groups that are partitions of durable grains. release
-// ends the pause. It returns an error if the backups that were taken in between may be inconsistent
-// with each other.
-func (p *processes) holdMail(groups []surveyed) (release func() error) {
-	partitions, missing := partitionsIn(groups)
-	if len(partitions) == 0 {
-		return func() error { return missing }
-	}
-	var before [][]byte
-	received, err := p.hold(partitions, holdTime)
-	for round := 0; err == nil && round < holdRoundsMax; round++ {
-		if slices.EqualFunc(before, received, bytes.Equal) {
+// A mailHold is a pause of the messages between partitions.
+type mailHold struct {
+	p          *processes
+	partitions []surveyed
+	// missing reports partitions that the processes lack, and err a failure to hold the others.
+	missing, err error
+	// settled and released have the results of the last command that began the pause, and of the
+	// command that ended it, for each partition.
+	settled, released []raft.Result
+	stopRenewing      func()
+}
+
+// holdMail pauses the messages between those groups that are partitions of durable grains.
+func (p *processes) holdMail(groups []surveyed) *mailHold {
+	h := &mailHold{p: p}
+	h.partitions, h.missing = partitionsIn(groups)
+	var before []raft.Result
+	h.settled, h.err = p.hold(h.partitions, holdTime)
+	for round := 0; h.err == nil && round < holdRoundsMax; round++ {
+		if haveSameTokens(before, h.settled) {
 			break
 		}
-		before = received
-		received, err = p.hold(partitions, holdTime)
+		before = h.settled
+		h.settled, h.err = p.hold(h.partitions, holdTime)
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	stopped := make(chan struct{})
-	go func() {
-		defer close(stopped)
-		for async.Sleep(ctx, holdTime/3) == nil {
-			_, _ = p.hold(partitions, holdTime) // release notices if mail has moved
-		}
-	}()
-	return func() error {
-		stop()
-		<-stopped
-		after, releaseErr := p.hold(partitions, 0)
-		if err = errors.Join(missing, err, releaseErr); err == nil &&
-			!slices.EqualFunc(received, after, bytes.Equal) {
-			err = errors.New("messages have moved between them: run only one backup at a time")
-		}
-		if err != nil {
-			return fmt.Errorf("the partitions of durable grains may not fit together: %w", err)
-		}
-		return nil
+	h.stopRenewing = repeatEvery(holdTime/3, func() {
+		_, _ = p.hold(h.partitions, holdTime) // release notices if mail has moved
+	})
+	return h
+}
+
+// release ends the pause. It returns an error if the backups that were taken during the pause may
+// be inconsistent with each other.
+func (h *mailHold) release() (err error) {
+	h.stopRenewing()
+	h.released, err = h.p.hold(h.partitions, 0)
+	if err = errors.Join(h.missing, h.err, err); err == nil &&
+		!haveSameTokens(h.settled, h.released) {
+		err = errors.New("messages have moved between them: run only one backup at a time")
 	}
+	if err != nil {
+		return fmt.Errorf("the partitions of durable grains may not fit together: %w", err)
+	}
+	return nil
+}
+
+// covers reports whether an index of partition k lies within the released pause.
+func (h *mailHold) covers(k int, index raft.Index) bool {
+	return h.settled[k].Index <= index && index < h.released[k].Index
+}
+
+func haveSameTokens(a, b []raft.Result) bool {
+	return slices.EqualFunc(a, b, func(a, b raft.Result) bool {
+		return bytes.Equal(a.Data, b.Data)
+	})
 }
 
 // partitionsIn returns the groups that are partitions, and an error if some are missing.
@@ -93,18 +109,18 @@ func partitionsIn(groups []surveyed) (partitions []surveyed, missing error) {
 	return partitions, missing
 }
 
-// hold tells the partitions to accept no mail for the duration d. It returns a token from each
-// partition, which changes whenever that partition accepts mail.
-func (p *processes) hold(partitions []surveyed, d time.Duration) ([][]byte, error) {
-	received, errs := make([][]byte, len(partitions)), make([]error, len(partitions))
+// hold tells the partitions to accept no mail for the duration d. The data of each result is a
+// token, which changes whenever that partition accepts mail.
+func (p *processes) hold(partitions []surveyed, d time.Duration) ([]raft.Result, error) {
+	results, errs := make([]raft.Result, len(partitions)), make([]error, len(partitions))
 	parallel.Each(len(partitions), groupsAtOnce, func(k int) {
 		client, release := p.client(partitions[k].name, partitions[k].answering())
 		defer release()
 		command := fmt.Append(nil, grainadmin.HoldCommand, d.Milliseconds())
 		result, err := client.Propose(client.ctx, command)
-		if received[k] = result.Data; err != nil {
+		if results[k] = result; err != nil {
 			errs[k] = fmt.Errorf("%s: %w", partitions[k].name, err)
 		}
 	})
-	return received, cmp.Or(errs...)
+	return results, cmp.Or(errs...)
 }

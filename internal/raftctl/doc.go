@@ -11,7 +11,8 @@
 //
 // A path that begins with a slash starts at the root of the repository.
 //
-//   - A backup of durable grains: backupmail.go, /cluster/internal/durable/store/table.go.
+//   - A backup of durable grains: backuppartitions.go, backupmail.go,
+//     /cluster/internal/durable/store/table.go.
 //   - A command of raftctl: run.go lists the type of each one.
 //   - The flag --all: statusall.go and the like; survey.go and processes.go find the groups.
 //   - Whether a group can do without a process: stopcheck.go, /actor/checkstop.proto,

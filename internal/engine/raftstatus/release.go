@@ -2,6 +2,7 @@ package raftstatus
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"example.com/raftactor/raftpb"
@@ -23,3 +24,9 @@ func ReleaseOf(s *raftpb.Status) string {
 
 // IsBefore06 reports whether the member whose status is s runs release 0.5 or an earlier one.
 func IsBefore06(s *raftpb.Status) bool { return s.Release == "" || ReleaseOf(s) == "0.5" }
+
+// IsBefore011 reports whether the member whose status is s runs release 0.10 or an earlier one.
+func IsBefore011(s *raftpb.Status) bool {
+	return IsBefore06(s) ||
+		slices.Contains([]string{"0.6", "0.7", "0.8", "0.9", "0.10"}, ReleaseOf(s))
+}

@@ -1,0 +1,182 @@
+package raftctl
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/parallel"
+)
+
+// Copying the partitions of durable grains may take minutes, and their mail would pile up
+// meanwhile. But the mail has to wait only until each partition has fixed the state that it will
+// send. So a backup first tries this order: hold the mail, begin a snapshot in each partition,
+// release the mail, and copy exactly those snapshots.
+//
+// A snapshot that began after the release would not fit the others, so this order cannot turn to a
+// different member. After any failure, the backup starts again, and holds the mail while it copies.
+// With a member of release 0.10 or earlier, it does that from the start.
+
+// begunMax limits the snapshots that begin at once, because each takes a descriptor and buffers.
+const begunMax = 256
+
+// A begunBackup is the snapshot that a member has begun for the backup of one partition.
+type begunBackup struct {
+	// position is the partition's index in pendingBackup.groups.
+	position int
+	source   group.BackupSource
+	// index is zero if no snapshot has begun.
+	index raft.Index
+	// isCopying is true once the snapshot no longer waits for its turn.
+	isCopying atomic.Bool
+}
+
+// copyPartitions backs up all partitions with a short pause of their mail, and reports whether it
+// has succeeded. Otherwise it leaves no file.
+func (b *pendingBackup) copyPartitions(ctx context.Context, out *printer, p *processes) bool {
+	partitions, missing := partitionsIn(b.groups)
+	if missing != nil || len(partitions) == 0 || len(partitions) > begunMax ||
+		slices.ContainsFunc(partitions, surveyed.hasOlderMember) {
+		return false
+	}
+	attempt, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	begun, err := b.beginSnapshots(p, partitions)
+	if err != nil {
+		fail(err)
+	}
+	defer p.keepSnapshots(begun)()
+	step := out.progress("backing up the partitions", len(begun))
+	parallel.Each(len(begun), groupsAtOnce, func(k int) {
+		if err := b.copyBegun(attempt, p, begun[k], len(begun)); err != nil {
+			fail(fmt.Errorf("%s: %w", partitions[k].name, err))
+		} else {
+			step()
+		}
+	})
+	if attempt.Err() == nil || ctx.Err() != nil {
+		return ctx.Err() == nil
+	}
+	out.note("%v; starting again, with a pause of Tell until the end", context.Cause(attempt))
+	parallel.Each(len(begun), len(begun), func(k int) { b.discardBegun(ctx, p, begun[k]) })
+	return false
+}
+
+// hasOlderMember reports whether a group has a member that cannot begin a snapshot for a backup.
+func (g surveyed) hasOlderMember() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(g.Answers)), raftstatus.IsBefore011)
+}
+
+// beginSnapshots begins a snapshot of each partition while the mail is held. It returns an error
+// unless all have begun, and fit together.
+func (b *pendingBackup) beginSnapshots(
+	p *processes, partitions []surveyed,
+) ([]*begunBackup, error) {
+	begun, errs := make([]*begunBackup, len(partitions)), make([]error, len(partitions))
+	hold := p.holdMail(partitions)
+	parallel.Each(len(begun), groupsAtOnce, func(k int) {
+		g := partitions[k]
+		isSame := func(other surveyed) bool { return other.name == g.name }
+		begun[k] = &begunBackup{position: slices.IndexFunc(b.groups, isSame)}
+		if hold.err == nil {
+			errs[k] = begun[k].begin(p, g)
+		}
+	})
+	err := cmp.Or(hold.release(), cmp.Or(errs...))
+	for k, one := range begun {
+		if err == nil && !hold.covers(k, one.index) {
+			err = fmt.Errorf("%s: the snapshot began outside the pause", partitions[k].name)
+		}
+	}
+	return begun, err
+}
+
+func (one *begunBackup) begin(p *processes, g surveyed) error {
+	sources, err := g.backupSources()
+	if err != nil {
+		return fmt.Errorf("%s: %w", g.name, err)
+	}
+	one.source = group.BestBackupSource(sources)
+	member := one.source.Member
+	c, release := p.client(g.name, []string{member.Address})
+	defer release()
+	if one.index, err = (*client.Client)(c.Client).BeginSnapshot(c.ctx, member); err != nil {
+		return fmt.Errorf("%s: %s has begun no snapshot: %w", g.name, member.Address, err)
+	}
+	return nil
+}
+
+// copyBegun writes the backup of one of count partitions.
+func (b *pendingBackup) copyBegun(
+	ctx context.Context, p *processes, one *begunBackup, count int,
+) (err error) {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	one.isCopying.Store(true)
+	listed, member := &b.list.Groups[one.position], one.source.Member
+	c, release := p.client(b.groups[one.position].name, []string{member.Address})
+	defer release()
+	// All snapshots share the volumes, so each takes longer than it would among groupsAtOnce.
+	c.Timeout *= time.Duration((count + groupsAtOnce - 1) / groupsAtOnce)
+	file := filepath.Join(b.dir, listed.File)
+	listed.Index, listed.SHA256, err = c.backUpToFile(ctx, member, one.index, file)
+	b.backups[one.position].source = one.source.Status
+	return err
+}
+
+// discardBegun removes the backup of a partition. It also waits until the snapshot is written,
+// because the next attempt would otherwise wait for that while it holds the mail.
+func (b *pendingBackup) discardBegun(ctx context.Context, p *processes, one *begunBackup) {
+	listed, member := &b.list.Groups[one.position], one.source.Member
+	listed.Index, listed.SHA256, b.backups[one.position].source = 0, "", nil
+	_ = os.Remove(filepath.Join(b.dir, listed.File)) // the next attempt reports a remaining file
+	if one.index == 0 {
+		return
+	}
+	c, release := p.client(b.groups[one.position].name, []string{member.Address})
+	defer release()
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	if _, state, err := c.openSnapshot(ctx, member, one.index); err == nil {
+		state.Close()
+	}
+}
+
+// keepSnapshots makes the members keep the snapshots that wait for their turn, until stop.
+func (p *processes) keepSnapshots(begun []*begunBackup) (stop func()) {
+	return repeatEvery(client.KeepInterval, func() {
+		for _, one := range begun {
+			if one.index != 0 && !one.isCopying.Load() {
+				client.KeepSnapshot(p.system, one.source.Member, one.index)
+			}
+		}
+	})
+}
+
+// repeatEvery calls f after each interval. stop waits for a call in progress.
+func repeatEvery(interval time.Duration, f func()) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var repeating sync.WaitGroup
+	repeating.Go(func() {
+		for async.Sleep(ctx, interval) == nil {
+			f()
+		}
+	})
+	return func() {
+		cancel()
+		repeating.Wait()
+	}
+}
