@@ -49,7 +49,7 @@ var imports = map[string]string{
 	"cluster/internal/soaktest":    ". admin cluster remote/remoting",
 	"cluster/internal/copies": ". actor persist cluster/internal/durable internal/host leaves " +
 		"protoactor",
-	"cluster/internal/durable": ". actor leaves grains protoactor protobuf otel btree memlimit",
+	"cluster/internal/durable": ". actor leaves grains protoactor protobuf otel memlimit",
 	"cluster/raftclustertest": ". actor cluster raftactortest internal/harness " +
 		"internal/platform",
 
@@ -183,7 +183,6 @@ var libraries = map[string][]string{
 		module + "/actor/event", module + "/actor/machine", module + "/raftpb", module + "/node",
 		module + "/mailbox",
 	},
-	"btree":    {"github.com/tidwall/btree"},
 	"grains":   {protoActor + "cluster"},
 	"memlimit": {"github.com/KimMachineGun/automemlimit"},
 	"hclog":    {"github.com/hashicorp/go-hclog"},

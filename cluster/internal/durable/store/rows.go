@@ -5,8 +5,9 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/platform/btree"
 )
 
 // The first byte of a key is the kind of its row. FORMAT.md describes each kind.
@@ -32,15 +33,7 @@ const nonEmpty = "="
 const numberBytes = 8
 
 // rows is an ordered map that can be copied in constant time. It contains no empty values.
-type rows struct {
-	tree *btree.Map[string, value]
-	// largeOutcomes contains the texts of the rows that have the value setAside in tree. When a
-	// node splits, its array keeps old copies of half of its rows until the node is deleted. So
-	// replacing a large outcome in tree would often free no memory before the call's deadline.
-	largeOutcomes *btree.Map[string, string]
-}
-
-var setAside = value{place: new(place)}
+type rows struct{ tree *btree.Map[string, value] }
 
 // A value contains either the text of a row, or the place of a state in a scratch file.
 type value struct {
@@ -55,21 +48,12 @@ func (v value) size() int {
 	return len(v.text)
 }
 
-func newRows() rows { return rows{new(btree.Map[string, value]), new(btree.Map[string, string])} }
+func newRows() rows { return rows{new(btree.Map[string, value])} }
 
 // value returns the zero value for a row that is missing.
 func (r rows) value(key string) value {
 	v, _ := r.tree.Get(key)
-	return r.resolve(key, v)
-}
-
-// resolve returns the value of a row, given its value in the tree.
-func (r rows) resolve(key string, v value) value {
-	if v != setAside {
-		return v
-	}
-	text, _ := r.largeOutcomes.Get(key)
-	return value{text: text}
+	return v
 }
 
 // get returns the text of a row, or "".
@@ -77,44 +61,20 @@ func (r rows) get(key string) string { return r.value(key).text }
 
 // set deletes the row if the value is empty. It returns the former value.
 func (r rows) set(key string, v value) (former value) {
-	isLarge := isLargeOutcome(key, v.text)
-	switch {
-	case v == value{}:
+	if v == (value{}) {
 		former, _ = r.tree.Delete(key)
-	case isLarge:
-		former, _ = r.tree.Set(key, setAside)
-	default:
+	} else {
 		former, _ = r.tree.Set(key, v)
 	}
-	if former == setAside {
-		text, _ := r.largeOutcomes.Delete(key)
-		former = value{text: text}
-	}
-	if isLarge {
-		r.largeOutcomes.Set(key, v.text)
-	}
 	return former
-}
-
-// load is like set for a new row, and is faster if its key is the highest so far.
-func (r rows) load(key string, v value) {
-	if isLargeOutcome(key, v.text) {
-		r.set(key, v)
-	} else {
-		r.tree.Load(key, v)
-	}
-}
-
-func isLargeOutcome(key, text string) bool {
-	return len(text) >= largeResponseBytes && isCallKey(key)
 }
 
 // scan yields the key and the text of the rows whose keys have the prefix and are not below from.
 // The loop must change no row.
 func (r rows) scan(prefix, from string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
-		r.tree.Ascend(max(prefix, from), func(key string, v value) bool {
-			return strings.HasPrefix(key, prefix) && yield(key, r.resolve(key, v).text)
+		r.tree.Ascend(new(max(prefix, from)), func(key string, v value) bool {
+			return strings.HasPrefix(key, prefix) && yield(key, v.text)
 		})
 	}
 }
@@ -128,7 +88,7 @@ func (r rows) first(prefix, from string) (key, value string) {
 }
 
 // copy modifies the tree of r, so it needs the same lock as set.
-func (r rows) copy() rows { return rows{r.tree.Copy(), r.largeOutcomes.Copy()} }
+func (r rows) copy() rows { return rows{r.tree.Copy()} }
 
 func number[N int | uint32 | uint64](n N) string {
 	var bytes [numberBytes]byte

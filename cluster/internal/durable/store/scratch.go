@@ -145,9 +145,6 @@ func textsOf(rows []row) []byte {
 
 // setOnDisk appends the movable states of some rows to the newest file, and then sets all the rows
 // at once. After an error, it has set none.
-//
-// The states must not enter the tree even for a moment. A split leaves old copies of its rows in a
-// node's array, and these would keep up to half of the states in memory.
 func (t *Table) setOnDisk(rows []row, isUrgent bool) error {
 	movable := slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return !r.isMovable() })
 	return t.append(movable, textsOf(movable), isUrgent, func(places []*place) {

@@ -54,8 +54,7 @@ func (s *snapshot) WriteTo(w io.Writer) (written int64, err error) {
 		written, buffer = written+int64(n), buffer[:0]
 		return err == nil
 	}
-	s.rows.tree.Scan(func(key string, v value) bool {
-		v = s.rows.resolve(key, v)
+	s.rows.tree.Ascend(nil, func(key string, v value) bool {
 		buffer = binary.AppendUvarint(appendText(buffer, key), uint64(v.size()))
 		if buffer = append(buffer, v.text...); v.place != nil {
 			start := len(buffer)
@@ -117,7 +116,7 @@ func (t *Table) load(r *bufio.Reader) error {
 		if next := (row{key, value{text: text}}); t.scratch != nil && next.isMovable() {
 			movable, movableBytes = append(movable, next), movableBytes+len(text)
 		} else {
-			t.rows.load(key, next.value)
+			t.rows.tree.Set(key, next.value)
 			t.counts.add(key, next.value, 1)
 		}
 	}
