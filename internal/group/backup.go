@@ -44,31 +44,33 @@ const backupPatience = 1500 * time.Millisecond
 func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 	for patience := backupPatience; ; patience *= 2 {
 		sources := g.backupSources(ctx, patience > backupPatience)
-		isAnyLate := false
+		needsRound := false
 		_, err := TryBackup(sources, func(s BackupSource) error {
 			limited, cancel := context.WithTimeout(ctx, patience)
 			defer cancel()
 			if _, err := g.client.Ready(limited, s.Member); err != nil {
-				isAnyLate = isAnyLate || limited.Err() != nil
+				needsRound = needsRound || limited.Err() != nil
 				return UnservedError{g.Explain(err)}
 			}
 			attempt, giveUp := context.WithCancel(ctx)
 			defer giveUp()
 			endWatch := g.watchDisk(attempt, s.Member, patience, giveUp)
-			meta, state, err := g.client.OpenSnapshot(attempt, s.Member, g.cfg.Compress)
+			meta, state, err := g.client.DownloadSnapshot(attempt, s.Member, 0, g.cfg.Compress)
 			endWatch()
 			if attempt.Err() != nil && ctx.Err() == nil {
-				isAnyLate = true
+				needsRound = true
 				err = fmt.Errorf("a write of member %d has taken more than %v", s.Status.Id,
 					patience)
 			}
+			// Behind a load balancer, the address may lead to a different member by now.
+			needsRound = needsRound || g.routes != nil && errors.Is(err, raft.ErrStopped)
 			if err != nil {
 				return UnservedError{g.Explain(err)}
 			}
 			defer state.Close()
 			return persist.WriteBackup(w, g.cfg.Name, meta, state)
 		}, func(BackupSource, error) {})
-		if !isAnyLate || ctx.Err() != nil || !errors.As(err, new(UnservedError)) {
+		if !needsRound || ctx.Err() != nil || !errors.As(err, new(UnservedError)) {
 			return err
 		}
 	}

@@ -191,7 +191,7 @@ func (c *groupClient) openSnapshot(
 	if begun == newSnapshot {
 		return engine.OpenSnapshot(ctx, member, acceptsCompressed)
 	}
-	return engine.OpenBegunSnapshot(ctx, member, begun, acceptsCompressed)
+	return engine.DownloadSnapshot(ctx, member, begun, acceptsCompressed)
 }
 
 // backUp writes a member's backup, and returns its index. A backup may take long, so the timeout

@@ -35,8 +35,7 @@ func (c *Client) OpenSnapshot(
 	if _, err := c.Ready(ctx, member); err != nil {
 		return meta, nil, err
 	}
-	s := &snapshotDownload{client: c, member: member, acceptsCompressed: acceptsCompressed}
-	return s.start(ctx)
+	return c.DownloadSnapshot(ctx, member, 0, acceptsCompressed)
 }
 
 // BeginSnapshot makes an up-to-date member begin a snapshot, and returns its index without waiting
@@ -61,14 +60,27 @@ func KeepSnapshot(system *actor.ActorSystem, member *actor.PID, index node.Index
 	async.Post(system, member, &raftpb.ReadSnapshot{Index: uint64(index), PartBytes: 1})
 }
 
-// OpenBegunSnapshot is like OpenSnapshot, for the snapshot from [Client.BeginSnapshot].
-func (c *Client) OpenBegunSnapshot(
+// DownloadSnapshot is like OpenSnapshot, but does not wait until the member is ready. index is the
+// result of [Client.BeginSnapshot], or zero for a new snapshot.
+func (c *Client) DownloadSnapshot(
 	ctx context.Context, member *actor.PID, index node.Index, acceptsCompressed bool,
 ) (meta node.SnapshotMeta, data io.ReadCloser, err error) {
 	s := &snapshotDownload{
 		client: c, member: member, acceptsCompressed: acceptsCompressed, index: uint64(index),
 	}
-	return s.start(ctx)
+	first, err := s.open(ctx)
+	if err != nil {
+		return meta, nil, err
+	}
+	configuration, err := node.DecodeConfiguration(first.Configuration)
+	if data = io.NopCloser(bytes.NewReader(first.Data)); !isLastPart(first) {
+		s.index, s.size, data = first.Index, first.Size, s
+		s.parts = stream.NewReader(ctx, s.streamConfig(first.Data))
+	}
+	return node.SnapshotMeta{
+		Index: node.Index(first.Index), Term: node.Term(first.Term), Time: first.TimeUnixNano,
+		Configuration: configuration, ConfigurationIndex: node.Index(first.ConfigurationIndex),
+	}, data, err
 }
 
 // backupOutageMin is how long a backup waits for a member that it cannot reach. The caller has
@@ -86,25 +98,6 @@ type snapshotDownload struct {
 	// size is the size of the snapshot, if it has a file.
 	size  int64
 	parts *stream.Reader
-}
-
-// start returns the snapshot once its first part has arrived.
-func (s *snapshotDownload) start(
-	ctx context.Context,
-) (meta node.SnapshotMeta, data io.ReadCloser, err error) {
-	first, err := s.open(ctx)
-	if err != nil {
-		return meta, nil, err
-	}
-	configuration, err := node.DecodeConfiguration(first.Configuration)
-	if data = io.NopCloser(bytes.NewReader(first.Data)); !isLastPart(first) {
-		s.index, s.size, data = first.Index, first.Size, s
-		s.parts = stream.NewReader(ctx, s.streamConfig(first.Data))
-	}
-	return node.SnapshotMeta{
-		Index: node.Index(first.Index), Term: node.Term(first.Term), Time: first.TimeUnixNano,
-		Configuration: configuration, ConfigurationIndex: node.Index(first.ConfigurationIndex),
-	}, data, err
 }
 
 // open makes the member take a snapshot unless one has begun, and returns the first part.

@@ -2,6 +2,8 @@ package producttest
 
 import (
 	"context"
+	"errors"
+	"io"
 	"maps"
 	"net"
 	"os"
@@ -137,10 +139,8 @@ func TestAClientLeavesAnAliasWhoseMemberIsCutOffOrSilent(t *testing.T) {
 				subscriber.do(func(ctx actor.Context) { g.client.Subscribe(ctx) })
 				time.Sleep(time.Second)
 				fail(g.processes)
-				_, err := g.client.Propose(timeout(t, 1900*time.Millisecond), 7)
-				must(t, err)
-				g.expectServed("Read", "Watch", "Query.Watch")
-				subscriber.expectTotals(t, 7)
+				g.expectServed("Propose", "Read", "Watch", "Query.Watch")
+				subscriber.expectTotals(t, 1)
 			})
 		})
 	}
@@ -272,4 +272,29 @@ func TestAClientBehindABalancerOutlastsARollingRestart(t *testing.T) {
 			time.Sleep(2 * time.Second)
 		}
 	})
+}
+
+// The balancer leads to a different member after the stop, at each step of the backup. A snapshot
+// whose request is lost has an unknown outcome.
+func TestABackupBehindABalancerOutlastsTheStopOfItsMember(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	for delay := time.Millisecond; delay < 100*time.Millisecond; delay += 10 * time.Millisecond {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			g, gate := newAliasedGroup(t, w)
+			gate.restart(g.processes...)
+			g.lead(1)
+			g.outside.SetLink(simtest.Link{Delay: 10 * time.Millisecond})
+			g.expectServed("Propose")
+			var stop sync.WaitGroup
+			defer stop.Wait()
+			stop.Go(func() {
+				time.Sleep(delay)
+				g.stop(0)
+			})
+			err := g.client.Backup(timeout(t, 10*time.Second), io.Discard)
+			if err != nil && !errors.Is(err, raft.ErrUnreachable) {
+				t.Errorf("with a stop after %v: %v", delay, err)
+			}
+		})
+	}
 }

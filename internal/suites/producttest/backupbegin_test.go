@@ -35,7 +35,7 @@ func proposeEmpty(t *testing.T, m *raftactor.Member) raft.Index {
 
 func expectBegunSnapshot(t *testing.T, m *raftactor.Member, c *client.Client, index raft.Index) {
 	t.Helper()
-	meta, state, err := c.OpenBegunSnapshot(patient(t), m.PID(), index, false)
+	meta, state, err := c.DownloadSnapshot(patient(t), m.PID(), index, false)
 	must(t, err)
 	if must(t, state.Close()); meta.Index != index {
 		t.Errorf("got the snapshot at %d, want %d", meta.Index, index)

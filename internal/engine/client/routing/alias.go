@@ -1,11 +1,14 @@
 package routing
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -29,9 +32,14 @@ type identity struct {
 
 // recordIdentity records who has answered for a row. The caller holds mu.
 func (t *Table) recordIdentity(r *row, s *raftpb.Status) {
-	r.identity = identity{s.GroupId, r.member}
-	if s.Address != "" && s.Address != r.member.Address {
-		r.identity.advertised = actor.NewPID(s.Address, process.MemberName(s.Group, node.ID(s.Id)))
+	r.identity.group = s.GroupId
+	switch address := cmp.Or(s.Address, raftstatus.AddressOf(s, s.Id)); address {
+	case "": // a member that is not listed, and whose transport has no address
+		r.identity.advertised = cmp.Or(r.identity.advertised, r.member)
+	case r.member.Address:
+		r.identity.advertised = r.member
+	default:
+		r.identity.advertised = actor.NewPID(address, process.MemberName(s.Group, node.ID(s.Id)))
 	}
 	isAlias := func(r *row) bool { return r.identity.advertised != r.member }
 	hasAlias, hasOwnAddress := false, false
@@ -76,16 +84,20 @@ func (t *Table) isUnconfirmed(voter *actor.PID) bool {
 
 func (r row) belongsTo(group uint64) bool { return group != 0 && r.identity.group == group }
 
+// aliasPatience is how long a client waits for the reply at an alias when a new term has begun. It
+// is below the election timeout, so that a silent leader is left as soon as it has a successor.
+const aliasPatience = 300 * time.Millisecond
+
 // staysAtAlias reports whether the client is indirect, and its route is a given address that has
-// not failed. An address has failed if it is missing, or has answered the current poll, and does
-// not serve the newest term.
+// not failed: the member there serves the newest term, or its reply is not due yet.
 func (r *Router) staysAtAlias() bool {
 	member := r.Route().PID
 	if !r.isIndirect.Load() || !r.isGiven(member) {
 		return false
 	}
 	last := r.rowOf(member)
-	return last.serves(r.search.term) || !last.hasAnswered() && !last.isMissing()
+	isAwaited := !last.hasAnswered() && time.Since(last.openedAt) < aliasPatience
+	return last.serves(r.search.term) || isAwaited
 }
 
 // senderOf returns the one of the members that has sent a status, or nil. An indirect client knows

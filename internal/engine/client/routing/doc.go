@@ -40,4 +40,7 @@
 //     or whose former voters all stop together.
 //   - A given member that was removed and keeps running can name former voters to the client.
 //     Commands still work, but a backup or a check of the health can fail.
+//   - The rare probes of a client behind an alias are silent only in its own link. Proto.Actor's
+//     remoting repeats and logs each failed dial, and a cluster with other certificates logs the
+//     rejected connection.
 package routing

@@ -114,7 +114,10 @@ func (r *Router) TryNext(failed *Route) {
 	r.search.fromTerm.Store(0)
 	members := r.Members()
 	r.next++
-	if members[r.next%len(members)].Equal(failed.PID) {
+	// The member behind a failed alias has probably failed itself, so prefer any other voter.
+	isBehindAlias := len(members) > len(r.given)+1 &&
+		members[r.next%len(members)].Equal(r.Identify(failed.PID))
+	if isBehindAlias || members[r.next%len(members)].Equal(failed.PID) {
 		r.next++
 	}
 	r.setRoute(members[r.next%len(members)])
