@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/wire"
@@ -167,5 +168,20 @@ func TestRepliesWithoutAnAcknowledgementFillTheBudgetUntilTheirDeadline(t *testi
 		}
 		time.Sleep(patience + 5*time.Second)
 		e.call("bob", "add 1")
+	})
+}
+
+// The manual's recipe for erasing data relies on this, because it begins with a rolling restart.
+func TestANewLeaderRemovesTheExpiredRepliesOfAnIdlePartition(t *testing.T) {
+	simulateOnePartition(t, func(e *estate) {
+		e.call("ann", fmt.Sprint("grow ", largeStateBytes))
+		leader, caller := e.leaderOf("ann"), e.client()
+		caller.meddle.Store(new(dropAcknowledgements))
+		if _, err := caller.call("ann", "add 1", cluster.WithTimeout(5*time.Second)); err != nil {
+			e.Fatal(err)
+		}
+		time.Sleep(10 * time.Second)
+		e.stop(leader)
+		e.expectStoredBelow(2 * largeStateBytes)
 	})
 }

@@ -90,8 +90,9 @@ type Options struct {
 	MemoryBytesMax int64
 	// StatesOnDisk keeps the states of this process's replicas in scratch files in Raft.Dir, so
 	// that they can be larger than its memory. States below 512 bytes, identities, reminders and
-	// messages stay in memory. Active grains then get at most a quarter of the memory limit, or 1
-	// GiB without one: idle grains are stopped, and further ones wait for their start.
+	// messages stay in memory. An active grain then counts with three times its encoded state.
+	// Idle grains are stopped above a tenth of the memory limit, and further ones wait for their
+	// start, so that all stay below a quarter. No limit counts as 4 GiB.
 	//
 	// The volume needs eight times the size of the states. Each start writes the files anew, so
 	// members may differ in this option. Turn it off only if the states fit into the memory again.

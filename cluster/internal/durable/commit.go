@@ -15,8 +15,12 @@ var errSuperseded = errors.New("another host has begun")
 func (pl *partitionLeader) commitBatches(ctx context.Context) error {
 	idle := time.NewTimer(0)
 	defer idle.Stop()
+	began := pl.clock.lastReading()
 	for {
 		pl.mu.Lock()
+		if pl.pending.HasExpiredOutcomes(began) {
+			pl.stamp() // force a write, so that a restart erases old responses from an idle partition
+		}
 		pause := min(pl.dispatch(), pl.admitAll(), pl.dropResponses())
 		pl.pending.ExpireOutcomes(pl.clock.lastReading()) // no later leader runs those calls
 		b := pl.pending.Next()
