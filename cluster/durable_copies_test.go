@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -264,4 +265,19 @@ func TestALeaderCorrectsAReportWithoutTheIDOfItsGroup(t *testing.T) {
 			e.Errorf("got the ID %d, want %d", got, want)
 		}
 	})
+}
+
+func TestThePartitionsCatchUpWithinAQuarterOfTheirContainer(t *testing.T) {
+	for name, c := range map[string]struct {
+		container        int64
+		partitions, want int
+	}{
+		"no container":      {math.MaxInt64, defaultPartitions, 64 << 20},
+		"a small container": {512 << 20, defaultPartitions, 8 << 20},
+		"many partitions":   {512 << 20, partitionsMax, 4 << 20},
+	} {
+		if got := unappliedBytesMax(c.container, c.partitions); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
 }

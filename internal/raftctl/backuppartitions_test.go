@@ -2,17 +2,21 @@ package raftctl
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/raftctl/grainadmin"
 )
 
 // A slowPartition stands in for a partition that gets no mail, and needs a time for each snapshot.
@@ -64,5 +68,106 @@ func TestAReplacedSnapshotOfAPartitionWaitsForItsTurnToBeCopied(t *testing.T) {
 			strings.Contains(out.String(), "starting again") {
 			t.Errorf("got the code %d and %q, want a backup at the first attempt", code, &out)
 		}
+	})
+}
+
+// A scriptedPartition stands in for a partition. apply returns its token, and write runs during
+// each snapshot. Either may be nil.
+type scriptedPartition struct {
+	slowPartition
+	apply func(command string) (token []byte)
+	write func(io.Writer) error
+}
+
+func (m scriptedPartition) Snapshot() (raft.View, error) { return m, nil }
+
+func (m scriptedPartition) Apply(c raft.Command) ([]byte, error) {
+	if m.apply == nil {
+		return nil, nil
+	}
+	return m.apply(string(c.Data)), nil
+}
+
+func (m scriptedPartition) WriteTo(w io.Writer) (int64, error) {
+	if m.write == nil {
+		return 0, nil
+	}
+	return 0, m.write(w)
+}
+
+func openPartitions(t *testing.T, p *simtest.Process, partitions ...scriptedPartition) {
+	for k, partition := range partitions {
+		name := fmt.Sprintf("shop.durable.%d-of-%d", k, len(partitions))
+		m, err := raftactor.OpenMachine(p.System, name, p.Options,
+			func() raft.Machine { return partition })
+		must(t, err)
+		t.Cleanup(func() { m.Close(context.Background()) })
+	}
+}
+
+func expectBackup(t *testing.T, p *simtest.Process, startsAgain bool) *contents {
+	t.Helper()
+	var out strings.Builder
+	dir := filepath.Join(t.TempDir(), "backup")
+	args := []string{"backup", "--all", dir, "--insecure", "--at", p.Address}
+	if code := Run(newSystem, args, &out, &out); code != exitOK ||
+		strings.Contains(out.String(), "starting again") != startsAgain {
+		t.Fatalf("got the code %d and %q, want a backup (second attempt: %t)",
+			code, &out, startsAgain)
+	}
+	list, err := readContents(dir)
+	must(t, err)
+	return list
+}
+
+func TestABackupStartsAgainIfMailHasMovedWhileItsSnapshotsBegan(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		p := simtest.Of(t).Processes(1)[0]
+		var token []byte
+		openPartitions(t, p, scriptedPartition{apply: func(command string) []byte {
+			if command == grainadmin.HoldCommand+"0" {
+				token = []byte("mail has arrived")
+			}
+			return token
+		}})
+		expectBackup(t, p, true)
+	})
+}
+
+func TestABackupThatStartsAgainKeepsNoPartitionOfItsFirstAttempt(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		p := simtest.Of(t).Processes(1)[0]
+		var hasFailed atomic.Bool
+		openPartitions(t, p, scriptedPartition{}, scriptedPartition{write: func(io.Writer) error {
+			if time.Sleep(3 * time.Second); !hasFailed.Swap(true) {
+				return errors.New("a fault")
+			}
+			return nil
+		}})
+		// Both partitions have the same commands.
+		if groups := expectBackup(t, p, true).Groups; groups[0].Index != groups[1].Index {
+			t.Errorf("got the indices %d and %d, want the same", groups[0].Index, groups[1].Index)
+		}
+	})
+}
+
+// sharingAVolume returns partitions of which groupsAtOnce write their snapshots in eight seconds.
+func sharingAVolume(count int) []scriptedPartition {
+	volume := make(chan struct{}, 1)
+	return slices.Repeat([]scriptedPartition{{write: func(io.Writer) error {
+		for range 10 {
+			volume <- struct{}{}
+			time.Sleep(800 * time.Millisecond / groupsAtOnce)
+			<-volume
+		}
+		return nil
+	}}}, count)
+}
+
+func TestTheTimeoutOfABackupAllowsForAllSnapshotsThatShareAVolume(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		p := simtest.Of(t).Processes(1)[0]
+		openPartitions(t, p, sharingAVolume(2*groupsAtOnce)...)
+		expectBackup(t, p, false)
 	})
 }

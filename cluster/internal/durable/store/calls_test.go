@@ -78,3 +78,18 @@ func TestDroppedResponsesLeaveTheHeap(t *testing.T) {
 	}
 	runtime.KeepAlive(follower)
 }
+
+func TestManyDroppedResponsesAreSpreadOverCommands(t *testing.T) {
+	const calls = 50_000
+	table := NewTable()
+	for n := range calls {
+		table.setInMemory(row{callKey(n).key, value{text: nonEmpty + "a response"}})
+	}
+	p := NewPending(table)
+	for n := range calls {
+		p.DropResponse(callKey(n))
+	}
+	if got, limit := len(p.Next().Command(1)), batchBytes+TurnBytesMax; got > limit {
+		t.Errorf("got a command of %d bytes, want at most %d", got, limit)
+	}
+}
