@@ -29,8 +29,9 @@ import (
 // different member. After any failure, the backup starts again, and holds the mail while it copies.
 // With a member of release 0.10 or earlier, it does that from the start.
 
-// begunMax limits the snapshots that begin at once, because each takes a descriptor and buffers.
-const begunMax = 256
+// begunMax limits the snapshots that begin at once, because each takes a descriptor and, with
+// compression, about 1 MiB.
+const begunMax = 64
 
 // A begunBackup is the snapshot that a member has begun for the backup of one partition.
 type begunBackup struct {
@@ -53,7 +54,7 @@ func (b *pendingBackup) copyPartitions(ctx context.Context, out *printer, p *pro
 	}
 	attempt, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	begun, err := b.beginSnapshots(p, partitions)
+	begun, err := b.beginSnapshots(ctx, p, partitions)
 	if err != nil {
 		fail(err)
 	}
@@ -70,7 +71,9 @@ func (b *pendingBackup) copyPartitions(ctx context.Context, out *printer, p *pro
 		return ctx.Err() == nil
 	}
 	out.note("%v; starting again, with a pause of Tell until the end", context.Cause(attempt))
-	parallel.Each(len(begun), len(begun), func(k int) { b.discardBegun(ctx, p, begun[k]) })
+	parallel.Each(len(begun), len(begun), func(k int) {
+		b.discardBegun(ctx, p, begun[k], len(begun))
+	})
 	return false
 }
 
@@ -82,7 +85,7 @@ func (g surveyed) hasOlderMember() bool {
 // beginSnapshots begins a snapshot of each partition while the mail is held. It returns an error
 // unless all have begun, and fit together.
 func (b *pendingBackup) beginSnapshots(
-	p *processes, partitions []surveyed,
+	ctx context.Context, p *processes, partitions []surveyed,
 ) ([]*begunBackup, error) {
 	begun, errs := make([]*begunBackup, len(partitions)), make([]error, len(partitions))
 	hold := p.holdMail(partitions)
@@ -91,7 +94,7 @@ func (b *pendingBackup) beginSnapshots(
 		isSame := func(other surveyed) bool { return other.name == g.name }
 		begun[k] = &begunBackup{position: slices.IndexFunc(b.groups, isSame)}
 		if hold.err == nil {
-			errs[k] = begun[k].begin(p, g)
+			errs[k] = begun[k].begin(ctx, p, g)
 		}
 	})
 	err := cmp.Or(hold.release(), cmp.Or(errs...))
@@ -103,7 +106,7 @@ func (b *pendingBackup) beginSnapshots(
 	return begun, err
 }
 
-func (one *begunBackup) begin(p *processes, g surveyed) error {
+func (one *begunBackup) begin(ctx context.Context, p *processes, g surveyed) error {
 	sources, err := g.backupSources()
 	if err != nil {
 		return fmt.Errorf("%s: %w", g.name, err)
@@ -112,7 +115,9 @@ func (one *begunBackup) begin(p *processes, g surveyed) error {
 	member := one.source.Member
 	c, release := p.client(g.name, []string{member.Address})
 	defer release()
-	if one.index, err = (*client.Client)(c.Client).BeginSnapshot(c.ctx, member); err != nil {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	if one.index, err = (*client.Client)(c.Client).BeginSnapshot(ctx, member); err != nil {
 		return fmt.Errorf("%s: %s has begun no snapshot: %w", g.name, member.Address, err)
 	}
 	return nil
@@ -129,17 +134,24 @@ func (b *pendingBackup) copyBegun(
 	listed, member := &b.list.Groups[one.position], one.source.Member
 	c, release := p.client(b.groups[one.position].name, []string{member.Address})
 	defer release()
-	// All snapshots share the volumes, so each takes longer than it would among groupsAtOnce.
-	c.Timeout *= time.Duration((count + groupsAtOnce - 1) / groupsAtOnce)
+	c.Timeout = sharedTimeout(c.Timeout, count)
 	file := filepath.Join(b.dir, listed.File)
 	listed.Index, listed.SHA256, err = c.backUpToFile(ctx, member, one.index, file)
 	b.backups[one.position].source = one.source.Status
 	return err
 }
 
+// sharedTimeout returns the timeout for each of count snapshots. They share the volumes, so each
+// takes longer than it would among groupsAtOnce.
+func sharedTimeout(timeout time.Duration, count int) time.Duration {
+	return timeout * time.Duration((count+groupsAtOnce-1)/groupsAtOnce)
+}
+
 // discardBegun removes the backup of a partition. It also waits until the snapshot is written,
 // because the next attempt would otherwise wait for that while it holds the mail.
-func (b *pendingBackup) discardBegun(ctx context.Context, p *processes, one *begunBackup) {
+func (b *pendingBackup) discardBegun(
+	ctx context.Context, p *processes, one *begunBackup, count int,
+) {
 	listed, member := &b.list.Groups[one.position], one.source.Member
 	listed.Index, listed.SHA256, b.backups[one.position].source = 0, "", nil
 	_ = os.Remove(filepath.Join(b.dir, listed.File)) // the next attempt reports a remaining file
@@ -148,7 +160,7 @@ func (b *pendingBackup) discardBegun(ctx context.Context, p *processes, one *beg
 	}
 	c, release := p.client(b.groups[one.position].name, []string{member.Address})
 	defer release()
-	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, sharedTimeout(c.Timeout, count))
 	defer cancel()
 	if _, state, err := c.openSnapshot(ctx, member, one.index); err == nil {
 		state.Close()

@@ -1,6 +1,7 @@
 package raftctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -169,5 +170,62 @@ func TestTheTimeoutOfABackupAllowsForAllSnapshotsThatShareAVolume(t *testing.T) 
 		p := simtest.Of(t).Processes(1)[0]
 		openPartitions(t, p, sharingAVolume(2*groupsAtOnce)...)
 		expectBackup(t, p, false)
+	})
+}
+
+// slowlyWritten is the write function of a snapshot that takes three minutes.
+func slowlyWritten(w io.Writer) error {
+	for range 180 {
+		time.Sleep(time.Second)
+		if _, err := w.Write(make([]byte, 100)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// interruptBackup starts a backup, and ends its context after five seconds, as Ctrl-C does.
+func interruptBackup(t *testing.T, at string) {
+	c := connection{At: []string{at}, Timeout: 10 * time.Minute, newSystem: newSystem}
+	c.Insecure = true
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	defer cancel()
+	start := time.Now()
+	err := c.connect(func(p *processes) error {
+		out := &printer{w: io.Discard, notes: io.Discard}
+		groups, err := p.surveyWhile(out, surveyed.isElecting)
+		must(t, err)
+		b, err := p.beginBackup(filepath.Join(t.TempDir(), "backup"), groups)
+		must(t, err)
+		return b.fill(ctx, out, p)
+	})
+	if took := time.Since(start); err == nil || took > 6*time.Second {
+		t.Errorf("got %v after %v, want an error after 5 s", err, took)
+	}
+}
+
+func TestABackupAfterAnInterruptedOneHoldsTheMailBriefly(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		p := simtest.Of(t).Processes(1)[0]
+		var heldAt time.Time
+		openPartitions(t, p, scriptedPartition{write: slowlyWritten, apply: func(c string) []byte {
+			if held := time.Since(heldAt); c != grainadmin.HoldCommand+"0" {
+				heldAt = cmp.Or(heldAt, time.Now())
+			} else if heldAt = (time.Time{}); held > 2*time.Second {
+				t.Errorf("the mail was held for %v, want at most 2 s", held)
+			}
+			return nil
+		}})
+		interruptBackup(t, p.Address)
+		interruptBackup(t, p.Address)
+	})
+}
+
+func TestABackupCanBeInterruptedWhileItWaitsForASnapshot(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		p := simtest.Of(t).Processes(1)[0]
+		openPartitions(t, p, scriptedPartition{write: slowlyWritten})
+		expectOutput(t, exitFailed, "", "snapshot", "--all", "--insecure", "--at", p.Address)
+		interruptBackup(t, p.Address)
 	})
 }

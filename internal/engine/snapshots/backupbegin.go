@@ -2,6 +2,7 @@ package snapshots
 
 import (
 	"errors"
+	"slices"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -19,7 +20,8 @@ import (
 // (stream.BeginIndex), and read that snapshot later.
 //
 // A member writes one snapshot at a time. To begin at once, it abandons a running snapshot for
-// which no request waits. The new snapshot serves the compaction of the log just as well.
+// which only earlier backups wait. The new snapshot serves the compaction of the log just as well.
+// An earlier backup has probably been interrupted, and otherwise starts again.
 
 var errSuperseded = errors.New("a backup needs a newer snapshot")
 
@@ -69,14 +71,18 @@ func (s *ownSnapshots) onBegun(index node.Index) {
 }
 
 // serveBeginRequests announces the running snapshot to the requests that it covers. If it is too
-// old for the only request, it is abandoned.
+// old for one, and only backups wait, it is abandoned.
 func (s *ownSnapshots) serveBeginRequests() {
+	isOrdinary := func(c *request.Request) bool {
+		_, isBegin := c.Responder.(*beginRequest)
+		return !isBegin
+	}
 	for _, c := range s.requests {
 		switch r, isBegin := c.Responder.(*beginRequest); {
 		case !isBegin || s.running == 0:
 		case c.Index <= s.running:
 			r.announce(s.running)
-		case len(s.requests) == 1:
+		case !slices.ContainsFunc(s.requests, isOrdinary):
 			s.superseded.Store(uint64(s.running))
 		}
 	}

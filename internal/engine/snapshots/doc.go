@@ -28,7 +28,7 @@
 //     all encode their states at once, a command can wait for some hundred milliseconds.
 //   - The status shows a new snapshot one sync before it is durable. A member that stops during
 //     that sync publishes no SnapshotSaved for it.
-//   - A backup cannot begin its snapshot while a different request waits for the running one, or
+//   - A backup cannot begin its snapshot while an ordinary request waits for the running one, or
 //     while the store verifies that one. The messages of durable grains then wait, too.
 //   - A backup of a new snapshot waits for that sync, so it times out at a member whose log hangs,
 //     even if the member can still write snapshot files.

@@ -2,6 +2,7 @@ package producttest
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -57,7 +58,7 @@ func TestTheSnapshotOfABackupSupersedesARunningOne(t *testing.T) {
 	})
 }
 
-func TestTheSnapshotOfABackupWaitsForThatOfAnotherAndOutlastsNewerOnes(t *testing.T) {
+func TestTheSnapshotOfABackupSupersedesThatOfAnotherAndOutlastsNewerOnes(t *testing.T) {
 	withSlowSnapshots(t, func(t *testing.T, m *raftactor.Member, c *client.Client) {
 		var begun []raft.Index
 		for range 2 {
@@ -70,8 +71,10 @@ func TestTheSnapshotOfABackupWaitsForThatOfAnotherAndOutlastsNewerOnes(t *testin
 		}
 		proposeEmpty(t, m)
 		must(t, m.Snapshot(patient(t)))
-		for _, index := range begun {
-			expectBegunSnapshot(t, m, c, index)
+		_, _, err := c.DownloadSnapshot(patient(t), m.PID(), begun[0], false)
+		if err == nil || !strings.Contains(err.Error(), "start again") {
+			t.Errorf("got %v for the abandoned snapshot, want the advice to start again", err)
 		}
+		expectBegunSnapshot(t, m, c, begun[1])
 	})
 }
