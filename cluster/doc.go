@@ -258,7 +258,8 @@ package raftcluster
 //     internal/copies/leave.go, members.go.
 //   - The reminders of durable grains: internal/durable/reminders.go.
 //   - Which reminder runs next: internal/durable/queue.go, internal/durable/lanes.go.
-//   - The memory budget: memory.go, budget.go and overdraft.go in internal/durable.
+//   - The memory budget: internal/durable/memory.go, internal/durable/budget.go,
+//     internal/durable/overdraft.go.
 //   - The stored rows, and states on disk: internal/durable/store/doc.go.
 //   - The active grains with states on disk: internal/durable/residents.go.
 //   - The list of durable grains: internal/durable/list.go.

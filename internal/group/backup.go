@@ -108,7 +108,7 @@ func (g *Group) backupSources(ctx context.Context, wasLate bool) []BackupSource 
 		return []BackupSource{{g.entries[0], &raft.Status{}}} // the attempt reports the cause
 	}
 	own := BackupSource{g.entries[0], status}
-	if g.routes != nil { // behind a load balancer, the next connection may lead to a different member
+	if g.routes != nil { // behind a load balancer, the next connection may lead elsewhere
 		own.Member = g.Peer(status, status.Id)
 	}
 	if !wasLate && own.rankingFault() == raftstatus.NoFault {

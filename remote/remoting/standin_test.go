@@ -88,13 +88,14 @@ func (c connection) testUnreachableSystem() {
 
 func (c connection) testWatches() {
 	missing, stopped, lost := actor.NewPID(c.far.Address(), "missing"), c.spawnEcho(), c.spawnEcho()
+	stop := func() { c.far.Root.Stop(actortest.Copied(stopped)) }
 	for _, step := range []struct {
 		who *actor.PID
 		end func()
 		why actor.TerminatedReason
 	}{
 		{missing, func() {}, actor.TerminatedReason_Stopped},
-		{stopped, func() { c.far.Root.Stop(actortest.Copied(stopped)) }, actor.TerminatedReason_Stopped},
+		{stopped, stop, actor.TerminatedReason_Stopped},
 		{lost, c.killFar, actor.TerminatedReason_AddressTerminated},
 	} {
 		watcher, messages, _ := async.NewInbox(c.near, "watcher", 1)

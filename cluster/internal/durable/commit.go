@@ -18,8 +18,9 @@ func (pl *partitionLeader) commitBatches(ctx context.Context) error {
 	began := pl.clock.lastReading()
 	for {
 		pl.mu.Lock()
+		// Force a write, so that a restart erases the old responses of an idle partition.
 		if pl.pending.HasExpiredOutcomes(began) {
-			pl.stamp() // force a write, so that a restart erases old responses from an idle partition
+			pl.stamp()
 		}
 		pause := min(pl.dispatch(), pl.admitAll(), pl.dropResponses())
 		pl.pending.ExpireOutcomes(pl.clock.lastReading()) // no later leader runs those calls

@@ -232,7 +232,8 @@ func (s *appliedStream) nextMember(last *actor.PID) (*actor.PID, error) {
 		members = slices.Insert(members, 0, s.chosen)
 	}
 	for _, m := range members {
-		if !slices.ContainsFunc(s.tried, func(p *actor.PID) bool { return routing.IsSameMember(p, m) }) {
+		isSame := func(p *actor.PID) bool { return routing.IsSameMember(p, m) }
+		if !slices.ContainsFunc(s.tried, isSame) {
 			return m, nil
 		}
 	}
@@ -257,7 +258,9 @@ func (s *appliedStream) endRound() {
 
 // staysAfter reports whether the stream stays with its member after a health check has recommended
 // c. If not, it sets s.chosen.
-func (s *appliedStream) staysAfter(c routing.Choice, member *actor.PID, silence time.Duration) bool {
+func (s *appliedStream) staysAfter(
+	c routing.Choice, member *actor.PID, silence time.Duration,
+) bool {
 	if !c.IsEscape {
 		s.endRound()
 	} else if silence >= routing.CheckInterval/2 {

@@ -107,8 +107,8 @@ func (e *clientEvents) onEvent(published any) {
 		routing.ReportLoss(e.system, published.Address)
 	default:
 		// A loss of remoting's connection rejects no attempt. Replies use a second connection, and
-		// remoting returns the unsent requests only after this event, which proves that they have had
-		// no effect.
+		// remoting returns the unsent requests only after this event, which proves that they have
+		// had no effect.
 		if address, isLoss := async.LostAddress(published); isLoss {
 			routing.ReportLoss(e.system, address)
 		}

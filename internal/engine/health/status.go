@@ -92,7 +92,8 @@ func (p *publishedStatus) update() {
 	p.nodeStatus, p.updatedAt = now, p.Clock
 	p.unreachable = append(p.unreachable[:0], p.addresses.Unreachable()...)
 	p.work.update(p.feed.Finished(), p.feed.Due(), p.Clock)
-	// One work item can take long, so each applied entry and each read of a restore count as progress.
+	// One work item can take long, so each applied entry and each read of a restore count as
+	// progress.
 	reads := p.Stats.RestoreReads.Load()
 	hasAdvanced := applied != p.applied || reads != p.restoreReads
 	if hasAdvanced {

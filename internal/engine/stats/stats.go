@@ -13,8 +13,8 @@ type Member struct {
 	// IsRestoring is true until the state machine has restored the snapshot from which it starts.
 	// Cleared by the applier.
 	IsRestoring atomic.Bool
-	// RestoreReads counts the reads from the snapshots that the state machine restores. It shows that
-	// a long restore advances.
+	// RestoreReads counts the reads from the snapshots that the state machine restores. It shows
+	// that a long restore advances.
 	RestoreReads atomic.Uint64
 	// IsCaptureSlow is true if capturing the state takes so long that the member would not hash it
 	// while it leads. Written by the applier.

@@ -177,7 +177,9 @@ func TestAClientThatReachesOnlyAnAliasIsNotDisturbed(t *testing.T) {
 	type setUp func(*movingGroup, *gateway) (check func())
 	failWith := func(wait func(context.Context) error) setUp {
 		return func(_ *movingGroup, gate *gateway) func() {
-			gate.beyond = func(ctx context.Context, _ string) (net.Conn, error) { return nil, wait(ctx) }
+			gate.beyond = func(ctx context.Context, _ string) (net.Conn, error) {
+				return nil, wait(ctx)
+			}
 			return func() {}
 		}
 	}

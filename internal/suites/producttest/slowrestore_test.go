@@ -29,7 +29,8 @@ func (m slowReader) Restore(r io.Reader) error {
 }
 
 func TestARestoreIsStalledOnlyIfItDoesNotAdvance(t *testing.T) {
-	for pause, wantStall := range map[time.Duration]bool{3 * time.Second: false, time.Minute: true} {
+	stalls := map[time.Duration]bool{3 * time.Second: false, time.Minute: true}
+	for pause, wantStall := range stalls {
 		simtest.Run(t, func(t *testing.T, w *simtest.World) {
 			p := w.Process()
 			open := func() *raftactor.Member {

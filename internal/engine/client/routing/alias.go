@@ -26,7 +26,8 @@ import (
 // balancer, it may change with each connection.
 type identity struct {
 	group uint64
-	// advertised is the member's PID in the group's configuration. It is nil before the first status.
+	// advertised is the member's PID in the group's configuration. It is nil before the first
+	// status.
 	advertised *actor.PID
 }
 

@@ -72,10 +72,10 @@ func TestAClientLeavesAnAliasForANewLeaderOnlyIfItHasFailed(t *testing.T) {
 		play func(*fixture)
 		want string
 	}{
-		"it follows the leader": {func(f *fixture) { f.answer("tunnel:1", ledBy(3, 2, 1)) }, "tunnel:1"},
-		"its reply is not due":  {func(*fixture) {}, "tunnel:1"},
-		"it is silent":          {func(f *fixture) { f.pass(aliasPatience) }, "c:1"},
-		"it is cut off":         {func(f *fixture) { f.answer("tunnel:1", ledBy(0, 1, 1)) }, "c:1"},
+		"it follows":    {func(f *fixture) { f.answer("tunnel:1", ledBy(3, 2, 1)) }, "tunnel:1"},
+		"it is not due": {func(*fixture) {}, "tunnel:1"},
+		"it is silent":  {func(f *fixture) { f.pass(aliasPatience) }, "c:1"},
+		"it is cut off": {func(f *fixture) { f.answer("tunnel:1", ledBy(0, 1, 1)) }, "c:1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withAlias(t, func(t *testing.T, f *fixture) {

@@ -24,8 +24,8 @@ type fixture struct {
 	posts chan func()
 
 	mu sync.Mutex
-	// askers lists the senders of the open requests, by the address that they have asked. Guarded by
-	// mu.
+	// askers lists the senders of the open requests, by the address that they have asked. Guarded
+	// by mu.
 	askers map[string][]*actor.PID
 }
 

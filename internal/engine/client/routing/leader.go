@@ -105,8 +105,8 @@ func (r *Router) onStatus(asked *actor.PID, s *raftpb.Status) {
 	}
 	r.client.OnStatus(s)
 	if r.isLocal(from) && s.Version > s.GroupVersion {
-		// This program is newer than the group. Use the other voters only for streams, not for requests:
-		// older members do not know which version a command of this program needs.
+		// This program is newer than the group. Use the other voters only for streams, not for
+		// requests: older members do not know which version a command of this program needs.
 		r.setSources(s)
 	} else {
 		r.setMembers(s)

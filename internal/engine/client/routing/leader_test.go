@@ -48,8 +48,8 @@ func TestAClientIgnoresAnotherGroupAtADiscoveredAddress(t *testing.T) {
 			s.GroupId = c.group
 			f.Discover()
 			if f.answer(s.Address, s) == 0 || f.Group() != c.want {
-				t.Errorf("after group %d of member %d: got %d, want a request and %d", c.group, c.id,
-					f.Group(), c.want)
+				t.Errorf("after group %d of member %d: got %d, want a request and %d",
+					c.group, c.id, f.Group(), c.want)
 			}
 		}
 	})

@@ -33,8 +33,8 @@ func (r *Router) LocalRoute(last raftpb.Code) *Route {
 	case own == nil && last == raftpb.Code_NOT_LEADER:
 		return route
 	case own == nil, last == raftpb.Code_STOPPED:
-		// While the group has no majority, other requests move the route through all members in turn,
-		// including the silent ones.
+		// While the group has no majority, other requests move the route through all members in
+		// turn, including the silent ones.
 		if r.rowOf(route.PID).isMissing() {
 			if running, _ := r.Leaderless(); running != nil {
 				return r.Resolve(running)
@@ -81,8 +81,8 @@ func (r *Router) returnIfReady(from *actor.PID, s *raftpb.Status) {
 	}
 	r.setRoute(from)
 	r.client.RepeatLateReads(route)
-	// If the member that the client leaves is the leader, its commands are only slow. Repeating them
-	// would add a second entry for each.
+	// If the member that the client leaves is the leader, its commands are only slow. Repeating
+	// them would add a second entry for each.
 	route.isDetour = raftstatus.AddressOf(s, s.Leader) == route.PID.Address
 	if !route.isDetour {
 		r.client.RepeatStuckCommands(route)

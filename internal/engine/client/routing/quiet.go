@@ -181,8 +181,9 @@ func (c *connections) add(r *Router, address string) {
 func (c *connections) remove(r *Router, addresses []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	isIt := func(other *Router) bool { return other == r }
 	for _, address := range addresses {
-		others := slices.DeleteFunc(c.routers[address], func(other *Router) bool { return other == r })
+		others := slices.DeleteFunc(c.routers[address], isIt)
 		if c.routers[address] = others; len(others) == 0 {
 			delete(c.routers, address)
 		}

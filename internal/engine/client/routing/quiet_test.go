@@ -60,8 +60,8 @@ func TestAQuietClientTakesOnlyNewerVotersOfItsOwnGroup(t *testing.T) {
 				s.GroupId, s.CommitIndex = c.group, c.commitIndex
 				f.answer("a:1", s)
 				if got := f.Members(); len(got) != c.want || f.Group() != 5 {
-					t.Errorf("got %v of the group %d, want %d members of the group 5", got, f.Group(),
-						c.want)
+					t.Errorf("got %v of the group %d, want %d members of the group 5",
+						got, f.Group(), c.want)
 				}
 			})
 		})

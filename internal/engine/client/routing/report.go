@@ -12,8 +12,8 @@ type report struct {
 	firstIndex node.Index
 	// noLeader is the detail of the problem NO_LEADER, or empty.
 	noLeader string
-	// servedTerm is the member's term if it knows a leader and neither its disk nor its state machine
-	// hangs. Otherwise it is zero.
+	// servedTerm is the member's term if it knows a leader and neither its disk nor its state
+	// machine hangs. Otherwise it is zero.
 	servedTerm uint64
 }
 

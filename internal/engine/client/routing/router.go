@@ -23,8 +23,8 @@ type Client interface {
 	HasProposed() bool
 	// OnStatus passes on a status of the client's group, unless its term is outdated.
 	OnStatus(*raftpb.Status)
-	// RepeatStuckCommands and RepeatLateReads make the client repeat the requests that wait too long
-	// at a former route.
+	// RepeatStuckCommands and RepeatLateReads make the client repeat the requests that wait too
+	// long at a former route.
 	RepeatStuckCommands(at *Route)
 	RepeatLateReads(at *Route)
 }

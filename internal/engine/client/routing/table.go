@@ -142,7 +142,9 @@ func (t *Table) votersOf(s *raftpb.Status) (members []*actor.PID) {
 	return members
 }
 
-func (t *Table) isGiven(member *actor.PID) bool { return slices.ContainsFunc(t.given, member.Equal) }
+func (t *Table) isGiven(member *actor.PID) bool {
+	return slices.ContainsFunc(t.given, member.Equal)
+}
 
 func (t *Table) isLocal(member *actor.PID) bool { return async.IsLocal(t.system, member) }
 
