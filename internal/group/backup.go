@@ -63,7 +63,8 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 					patience)
 			}
 			// Behind a load balancer, the address may lead to a different member by now.
-			needsRound = needsRound || g.routes != nil && errors.Is(err, raft.ErrStopped)
+			isAlias := g.routes != nil && s.Member.Address != s.Status.Address
+			needsRound = needsRound || isAlias && errors.Is(err, raft.ErrStopped)
 			if err != nil {
 				return UnservedError{g.Explain(err)}
 			}

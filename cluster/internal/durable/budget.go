@@ -40,8 +40,8 @@ func (e shortageError) Error() string { return string(e) }
 //	without        238 and 246 MiB         265 and 272 MiB
 //	with           219, 262 and 285 MiB    302 MiB
 //
-// The host was short of CPU. Under 100 edits of 50 KB a second, a member ran out of memory while it
-// caught up after a restart, with replicas of 212 MiB and also of 187 MiB.
+// The host was short of CPU. With replicas of 212 MiB and 100 edits of 50 KB a second, a member
+// that caught up after a restart had a live heap of 390 MiB, so there is little to spare.
 //
 // With a hard limit below 64 MiB, it is higher, so that the reserve lies above the ceiling.
 func (m memory) threshold() int64 { return max(m.Hard/16*9+marginBytes, m.ceiling()+m.reserve()) }

@@ -74,8 +74,8 @@ func (r *Readers) Read(
 		r.open = slices.Delete(r.open, k, k+1)
 		s.expiry.Reset(readTimeout)
 	case index != latest.Index || index == 0:
-		return meta, 0, nil, fmt.Errorf(
-			"there is no snapshot at %d, because it has failed or expired: start again", index)
+		return meta, 0, nil, fmt.Errorf("there is no snapshot at %d, because it has failed, has "+
+			"expired, or was replaced for a different backup: start again", index)
 	default:
 		if s.plain, err = openPlain(storage, latest); err != nil {
 			return meta, 0, nil, fmt.Errorf("opening the snapshot at %d: %w", index, err)

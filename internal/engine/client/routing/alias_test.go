@@ -91,9 +91,13 @@ func TestAClientLeavesAnAliasForANewLeaderOnlyIfItHasFailed(t *testing.T) {
 }
 
 func TestAFailedAliasIsLeftForADifferentMember(t *testing.T) {
-	withAlias(t, func(t *testing.T, f *fixture) {
-		if f.TryNext(f.Route()); f.Route().PID.Address != "b:1" {
-			t.Errorf("got the route %v, want member 2", f.Route().PID)
-		}
-	})
+	for next := range 4 {
+		withAlias(t, func(t *testing.T, f *fixture) {
+			f.next = next
+			f.TryNext(f.Route())
+			if got := f.Route().PID.Address; got != "b:1" && got != "c:1" {
+				t.Errorf("after %d failures: got the route %s, want member 2 or 3", next, got)
+			}
+		})
+	}
 }

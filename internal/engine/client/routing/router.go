@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -112,13 +113,15 @@ func (r *Router) TryNext(failed *Route) {
 		return
 	}
 	r.search.fromTerm.Store(0)
-	members := r.Members()
+	members, skipped := r.Members(), []*actor.PID{failed.PID}
+	if len(members) > len(r.given)+1 { // the member behind a failed alias has probably failed, too
+		skipped = append(skipped, r.Identify(failed.PID))
+	}
 	r.next++
-	// The member behind a failed alias has probably failed itself, so prefer any other voter.
-	isBehindAlias := len(members) > len(r.given)+1 &&
-		members[r.next%len(members)].Equal(r.Identify(failed.PID))
-	if isBehindAlias || members[r.next%len(members)].Equal(failed.PID) {
-		r.next++
+	for range skipped {
+		if slices.ContainsFunc(skipped, members[r.next%len(members)].Equal) {
+			r.next++
+		}
 	}
 	r.setRoute(members[r.next%len(members)])
 }
