@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -153,6 +154,7 @@ func TestTheSenderOfASubscribeGetsTheSubscribersIndexIfThereIsALeader(t *testing
 		for statusOf(t, v).Leader == 0 {
 			time.Sleep(100 * time.Microsecond)
 		}
+		synctest.Wait() // the status may name the leader before the end of the member's turn
 		subscriber, sender := subscribeAnother(p.System, v)
 		reply := nextOf[*raft.SubscriptionStarted](t, sender.got)
 		add(t, members[0], 10)
