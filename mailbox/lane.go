@@ -8,7 +8,7 @@ type laneQueue struct {
 
 	// Guarded by Mailbox.mu.
 	posted   buffer
-	waiting  int    // messages that no turn has taken
+	waiting  int    // messages that no turn has taken; a bundle counts each of its requests
 	bytes    int    // the size of these messages
 	rejected uint64 // messages ever rejected
 
@@ -22,40 +22,55 @@ type laneQueue struct {
 // A buffer is a list of messages with their sizes.
 type buffer struct {
 	messages []any
-	bytes    []int
+	sizes    []size
 }
 
-// exclusive is the special size that marks a message that is delivered alone, after all earlier
+// A size is what a message counts towards the limits. Only a bundle has a count above one.
+type size struct{ count, bytes int }
+
+// exclusive is the special number of bytes that marks a message that is delivered alone, after all earlier
 // messages of its lane and before all later ones.
 const exclusive = 0
 
-// hasRoom reports whether the lane accepts a message. An empty lane accepts a message of any size.
-func (q *laneQueue) hasRoom(bytes int) bool {
-	return q.waiting == 0 || q.waiting < q.messagesMax && bytes <= q.bytesMax-q.bytes
+// hasRoom reports whether the lane accepts a message. An empty lane accepts a single message of any
+// size.
+func (q *laneQueue) hasRoom(s size) bool {
+	return q.waiting == 0 && s.count == 1 ||
+		s.count <= q.messagesMax-q.waiting && s.bytes <= q.bytesMax-q.bytes
 }
 
-func (q *laneQueue) push(message any, bytes int) {
+func (q *laneQueue) push(message any, s size) {
 	q.posted.messages = append(q.posted.messages, message)
-	q.posted.bytes = append(q.posted.bytes, bytes)
-	q.waiting++
-	q.bytes += bytes
+	q.posted.sizes = append(q.posted.sizes, s)
+	q.waiting += s.count
+	q.bytes += s.bytes
+}
+
+// extendNewest adds to the size of the newest message. No turn may have begun since its push.
+func (q *laneQueue) extendNewest(s size) {
+	newest := &q.posted.sizes[len(q.posted.sizes)-1]
+	newest.count += s.count
+	newest.bytes += s.bytes
+	q.waiting += s.count
+	q.bytes += s.bytes
 }
 
 // take borrows the next message if it is exclusive. Otherwise it borrows the messages before the
 // next exclusive one, up to messagesMax messages and bytesMax bytes. A single message may exceed
-// bytesMax. The result is valid until release is called.
+// both. The result is valid until release is called.
 func (q *laneQueue) take(messagesMax, bytesMax int) (messages []any, isExclusive bool) {
 	sizes := q.sizes()
-	n, bytes := 0, 0
-	for n < min(messagesMax, len(sizes)) && sizes[n] != exclusive &&
-		(n == 0 || sizes[n] <= bytesMax-bytes) {
-		bytes += sizes[n]
+	n, count, bytes := 0, 0, 0
+	for n < len(sizes) && sizes[n].bytes != exclusive &&
+		(n == 0 || sizes[n].count <= messagesMax-count && sizes[n].bytes <= bytesMax-bytes) {
+		count += sizes[n].count
+		bytes += sizes[n].bytes
 		n++
 	}
 	if n == 0 && len(sizes) > 0 {
-		n, isExclusive = 1, true
+		n, count, isExclusive = 1, 1, true
 	}
-	q.waiting -= n
+	q.waiting -= count
 	q.bytes -= bytes
 	q.borrowed = q.delivered + n
 	return q.taking.messages[q.delivered:q.borrowed:q.borrowed], isExclusive
@@ -71,14 +86,14 @@ func (q *laneQueue) release() {
 const smallCap = 1024
 
 // sizes returns the sizes of the next messages. It exchanges the buffers if taking is used up.
-func (q *laneQueue) sizes() []int {
+func (q *laneQueue) sizes() []size {
 	if q.delivered == len(q.taking.messages) && len(q.posted.messages) > 0 {
-		empty := buffer{q.taking.messages[:0], q.taking.bytes[:0]}
+		empty := buffer{q.taking.messages[:0], q.taking.sizes[:0]}
 		if cap(empty.messages) > max(smallCap, 4*len(q.taking.messages)) {
 			empty = buffer{} // free a buffer that a burst has enlarged
 		}
 		q.posted, q.taking = empty, q.posted
 		q.delivered, q.borrowed = 0, 0
 	}
-	return q.taking.bytes[q.delivered:]
+	return q.taking.sizes[q.delivered:]
 }

@@ -28,11 +28,11 @@ func TestLaneQueueIsABoundedQueue(t *testing.T) {
 				bytes := rapid.IntRange(0, 120).Draw(t, "bytes")
 				fits := len(model) == 0 ||
 					len(model) < q.messagesMax && sum(model)+bytes <= q.bytesMax
-				if got := q.hasRoom(bytes); got != fits {
+				if got := q.hasRoom(size{1, bytes}); got != fits {
 					t.Fatalf("room for %d bytes: got %v, want %v", bytes, got, fits)
 				}
 				if fits {
-					q.push(posted, bytes)
+					q.push(posted, size{1, bytes})
 					model = append(model, element{posted, bytes})
 					posted++
 				}
@@ -78,7 +78,7 @@ func TestLaneQueueReleasesMemoryAfterABurst(t *testing.T) {
 	q := laneQueue{messagesMax: Unlimited, bytesMax: Unlimited}
 	turn := func(messages int) {
 		for range messages {
-			q.push("m", 1)
+			q.push("m", size{1, 1})
 		}
 		q.take(Unlimited, Unlimited)
 		q.release()

@@ -20,19 +20,10 @@ var awaitingSpace = reject.Overloaded("a disk has little space: its store is mak
 // command fits on the leader's disk and on the disks of a majority. isFirstOfTurn marks the first
 // command of a batch, for which Reserve looks up the free space again.
 func (t *Tracker) Reserve(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
-	storage := t.member.StorageHooks.Shared
-	if isFirstOfTurn {
-		t.ownBytes, t.majorityBytes = math.MaxInt64, t.majoritySpace()
-		if storage != nil {
-			t.ownBytes, _ = storage.Room()
-		}
-	}
-	bytes := int64(entryBytes + len(command))
-	if bytes <= min(t.ownBytes, t.majorityBytes) {
-		t.ownBytes -= bytes
-		t.majorityBytes -= bytes
+	if t.TryReserve(1, len(command), isFirstOfTurn) {
 		return nil
 	}
+	storage, bytes := t.member.StorageHooks.Shared, int64(entryBytes+len(command))
 	// Ask the followers even if the leader's own disk is full. Volumes often fill up together, and
 	// the operator should learn of all full disks at once.
 	t.askFollowers(bytes)
@@ -44,6 +35,24 @@ func (t *Tracker) Reserve(command []byte, isFirstOfTurn bool) *raftpb.Rejected {
 		return t.noSpace(t.followersWithout(bytes), command)
 	}
 	return awaitingSpace
+}
+
+// TryReserve is like Reserve, for count commands of commandBytes in total. If they do not all fit,
+// it returns false and has no effect.
+func (t *Tracker) TryReserve(count, commandBytes int, isFirstOfTurn bool) bool {
+	if isFirstOfTurn {
+		t.ownBytes, t.majorityBytes = math.MaxInt64, t.majoritySpace()
+		if storage := t.member.StorageHooks.Shared; storage != nil {
+			t.ownBytes, _ = storage.Room()
+		}
+	}
+	bytes := int64(count*entryBytes + commandBytes)
+	if bytes > min(t.ownBytes, t.majorityBytes) {
+		return false
+	}
+	t.ownBytes -= bytes
+	t.majorityBytes -= bytes
+	return true
 }
 
 func (t *Tracker) noSpace(members []node.ID, command []byte) *raftpb.Rejected {

@@ -2,9 +2,11 @@ package dispatch
 
 import (
 	"cmp"
+	"time"
 
 	"example.com/raftactor/internal/engine/reject"
 	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/raftpb"
 )
 
@@ -32,7 +34,7 @@ func (a *admittedRequests) admit(c *request.Request) *raftpb.Rejected {
 	if _, hasNoSender := c.Responder.(*nilSender); isAfterLog || hasNoSender {
 		timeout = min(timeout, a.Config.RequestTimeout)
 	}
-	if c.Batch() != nil && !u.HasRoomForBatch(c, requestsMax, bytesMax) {
+	if c.Batch() != nil && !u.HasRoomForAll(c, requestsMax, bytesMax) {
 		return reject.PendingFull // the client retries each query separately, and some may fit
 	}
 	if !u.HasRoom(c.Bytes(), requestsMax, bytesMax) {
@@ -45,11 +47,16 @@ func (a *admittedRequests) admit(c *request.Request) *raftpb.Rejected {
 	if len(a.open) >= max(a.compactAt, compactMin) {
 		a.compact()
 	}
-	// Add one tick, because the current tick has partly passed.
-	c.Deadline = a.Clock + a.Ticks(timeout) + 1
+	c.Deadline = deadlineAfter(a.Member, a.Clock, timeout)
 	a.open, a.deadline = append(a.open, c), min(a.deadline, c.Deadline)
 	u.Add(c)
 	return nil
+}
+
+// deadlineAfter returns the tick at which a timeout ends that has begun at a tick. It adds one tick,
+// because that tick had partly passed.
+func deadlineAfter(m *core.Member, tick int64, timeout time.Duration) int64 {
+	return tick + m.Ticks(timeout) + 1
 }
 
 // reportOverload updates the problem OVERLOADED at each tick. The problem begins when all requests

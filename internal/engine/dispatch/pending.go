@@ -50,6 +50,13 @@ func (a *admittedRequests) pending() (requests, bytes int64) {
 // compact removes the answered requests.
 func (a *admittedRequests) compact() {
 	a.open = slices.DeleteFunc(a.open, func(c *request.Request) bool {
+		if b := c.Burst(); b != nil && !b.IsIntact() && !c.Answered.Load() && c.DropCanceled() {
+			if c.AtApplier {
+				a.hasAbandoned = true
+			} else {
+				c.ReleaseAnswered()
+			}
+		}
 		if !c.Answered.Load() {
 			return false
 		}
@@ -86,7 +93,7 @@ func (a *admittedRequests) expire(isLeaderless, isStalled bool) {
 		switch {
 		case c.Answered.Load():
 		case c.Deadline <= a.Clock:
-			c.Reject(a.System, reject.TimedOut(c.Outcome()))
+			timeOut(a.Member, c, reject.TimedOut(c.Outcome()))
 		case isReplaced && c.AtApplier && c.Kind == request.Propose && !c.IsFenced:
 			c.ReportStranded()
 		case c.AtApplier || !c.Submitted || !c.IsIdempotent():

@@ -46,20 +46,30 @@ func (d *Dispatcher) validate(c *request.Request) *raftpb.Rejected {
 
 // checkCommand calls the state machine's CheckCommand once per command, as soon as the state
 // machine exists. It returns the rejection of an invalid command, or nil.
-func (d *Dispatcher) checkCommand(c *request.Request) *raftpb.Rejected {
-	// This member cannot check a command of a newer version. dispatch checks the version later.
-	isNewer := c.Version > d.member.Config.Version
-	isChecking := d.member.Machine != nil && d.member.Machine.Checker != nil
-	if !isChecking || c.Kind != request.Propose || c.IsChecked || isNewer {
+func (d *Dispatcher) checkCommand(c *request.Request) (rejected *raftpb.Rejected) {
+	if c.Kind != request.Propose || c.IsChecked || !d.mayCheck(c.Version) {
 		return nil
 	}
 	c.IsChecked = true
-	command, _ := session.Decode(c.Payload)
+	c.Version, rejected = d.check(c.Payload, c.Version)
+	return rejected
+}
+
+// mayCheck reports whether the state machine checks commands, and knows the sender's version. If
+// the sender is newer, dispatch later checks only the version.
+func (d *Dispatcher) mayCheck(sender uint32) bool {
+	return d.member.Machine != nil && d.member.Machine.Checker != nil &&
+		sender <= d.member.Config.Version
+}
+
+// check returns the version that an encoded command needs, or its rejection.
+func (d *Dispatcher) check(encoded []byte, sender uint32) (version uint32, _ *raftpb.Rejected) {
+	command, _ := session.Decode(encoded)
 	if err := apply.CallMachine("CheckCommand", func() (err error) {
-		c.Version, err = d.member.Machine.Checker.CheckCommand(command.Data, c.Version)
+		version, err = d.member.Machine.Checker.CheckCommand(command.Data, sender)
 		return err
 	}); err != nil {
-		return reject.Invalid("proposing: %v", err)
+		return 0, reject.Invalid("proposing: %v", err)
 	}
-	return nil
+	return version, nil
 }

@@ -11,13 +11,18 @@ import (
 // allowVersion reports whether the group has reached the application version that a command needs.
 // A leader first tries to raise the group's version, if that is too low.
 func (d *Dispatcher) allowVersion(version uint32) bool {
-	if d.member.Node.Role() != node.Leader {
-		return version <= d.member.Node.ReachedVersion()
-	}
-	if version > d.member.Node.Configuration().Version {
+	if d.member.Node.Role() == node.Leader && version > d.usableVersion() {
 		d.member.Step(&node.RequireVersion{Version: version})
 	}
-	return version <= d.member.Node.Configuration().Version
+	return version <= d.usableVersion()
+}
+
+// usableVersion returns the highest version of commands that this member appends or forwards now.
+func (d *Dispatcher) usableVersion() uint32 {
+	if d.member.Node.Role() != node.Leader {
+		return d.member.Node.ReachedVersion()
+	}
+	return d.member.Node.Configuration().Version
 }
 
 // versionRejection returns the rejection of a command whose version the group has not reached.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/node"
 )
@@ -45,6 +46,30 @@ type Link interface {
 	// RecordFailure stores the reason why the member has failed, so that the link can report it to
 	// requests from other actor systems.
 	RecordFailure(reason error)
+}
+
+// A BurstLink is a [node.Link] that may be able to carry several commands in one forwarded request.
+// Such a request gets several answers, although [node.Receiver] promises exactly one to any other
+// transport. The link learns the details from [ForwardedBurst].
+type BurstLink interface {
+	// CarriesBursts reports whether the link has that ability for its member.
+	CarriesBursts() bool
+}
+
+// CarriesBursts reports whether a link carries bursts. It does not unwrap the link, because a
+// wrapper sees the forwarded requests, and may rely on their documented form.
+func CarriesBursts(link node.Link) bool {
+	l, ok := link.(BurstLink)
+	return ok && l.CarriesBursts()
+}
+
+// A ForwardedBurst is a [node.ForwardedRequest] that may contain several commands.
+type ForwardedBurst interface {
+	// AuthorizeEach calls authorize with each command, and rejects those for which it returns an
+	// error. If the request is no burst, it does nothing and returns false.
+	AuthorizeEach(authorize func(proto.Message) error) (isBurst bool)
+	// AwaitsAnswers reports whether the request is a burst with commands that have no reply yet.
+	AwaitsAnswers() bool
 }
 
 // An Advertiser is a [node.Link] that knows its member's address, although its transport cannot
