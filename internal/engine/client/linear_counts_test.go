@@ -42,6 +42,7 @@ func (c counts) expectEverythingSeen(tb testing.TB) {
 	for _, name := range []string{
 		"attempts of Clients after the first", "attempts of Clients after one that was overdue",
 		"attempts of Clients in another session", "answers after giving up",
+		"bursts formed", "bursts dissolved", "bursts partly accepted",
 		"clock jumps", "commands published to subscribers", "duplicates suppressed",
 		"envelopes lost", "envelopes repeated", "envelopes overtaken", "forwarded requests lost", "ways delayed",
 		"members isolated", "one-way partitions", "members stopped", "members restarted", "members failed",

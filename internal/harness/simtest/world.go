@@ -33,6 +33,7 @@ import (
 	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/internal/platform/idle"
+	"example.com/raftactor/internal/platform/persystem"
 )
 
 // A World has the processes and the network of one test. It is safe for concurrent use.
@@ -53,6 +54,7 @@ type World struct {
 	hostCount int
 	systems   []*actor.ActorSystem
 	disks     []*Disk
+	bursts    *persystem.BurstProbe // or nil
 }
 
 // durationMax ends a test that waits for ever. The ticks of its members would keep time going.
@@ -187,6 +189,7 @@ func (w *World) newSystem(r *run, options []actor.ConfigOption) *actor.ActorSyst
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.systems = append(w.systems, system)
+	persystem.EdgesOf(system).Bursts = w.bursts
 	return system
 }
 

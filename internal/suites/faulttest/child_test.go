@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/rpc"
 	"os"
 	"os/signal"
@@ -17,6 +18,7 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/platform/persystem"
 )
 
 // A childConfig turns the test binary into a user's program.
@@ -78,6 +80,8 @@ func runChild(cfg childConfig) error {
 func (c *child) openAll(cfg childConfig) {
 	cfg.Options.Logger = hclog.New(&hclog.LoggerOptions{DisableTime: true})
 	system := actor.NewActorSystem()
+	// Each start draws from how many calls in flight the process forms bursts.
+	persystem.EdgesOf(system).Bursts = &persystem.BurstProbe{From: 1 << rand.N(5)}
 	c.tenants = &tenants{system: system, options: cfg.Options, values: map[string]*listValue{}}
 	parallel.Each(len(cfg.Groups), groupsAtOnce, func(group int) {
 		if err := c.open(system, cfg, group); err != nil {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -89,13 +90,29 @@ func skipIfQuick(t *testing.T) {
 }
 
 func runSeeds(t *testing.T, count uint64, run func(*scenario)) {
+	var mu sync.Mutex
+	var bursts simtest.BurstCounts // guarded by mu
+	runCount := 0
+	t.Cleanup(func() {
+		t.Logf("bursts in %d runs: %+v", runCount, bursts)
+		wantsAll := t.Name() == "TestTheProductKeepsItsPromises" && runCount >= 20
+		if err := bursts.Check(wantsAll); err != nil && runCount >= 3 {
+			t.Error(err)
+		}
+	})
 	for seed := range seeds(count) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			if *runTime == 0 {
 				t.Parallel()
 			}
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				thresholds := simtest.BurstThresholds
+				probe := w.ProbeBursts(thresholds[(seed-1)%uint64(len(thresholds))])
 				run(newScenario(t, w, seed))
+				mu.Lock()
+				defer mu.Unlock()
+				bursts.Add(probe)
+				runCount++
 			})
 		})
 	}

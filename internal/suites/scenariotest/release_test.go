@@ -33,6 +33,9 @@ func (s *scenario) newRelease() *release {
 		SnapshotEntries: pick(s, []int{64, 64, 512}), RetainEntries: 16,
 		SessionsMax: pick(s, []int{16, 0}), SessionBytesMax: pick(s, []int{32 << 10, 48 << 10}),
 	}}
+	if s.seed%3 == 0 { // a leader often accepts only a part of a burst
+		r.limits.UncommittedBytesMax = 2 << 10
+	}
 	r.text = strings.Repeat("x", s.random.IntN(20))
 	if (uint64(r.version)+s.seed/4)%2 == 1 {
 		r.text += strings.Repeat("x", 4<<10)
