@@ -28,8 +28,8 @@ type buffer struct {
 // A size is what a message counts towards the limits. Only a bundle has a count above one.
 type size struct{ count, bytes int }
 
-// exclusive is the special number of bytes that marks a message that is delivered alone, after all earlier
-// messages of its lane and before all later ones.
+// exclusive is the special number of bytes that marks a message that is delivered alone, after all
+// earlier messages of its lane and before all later ones.
 const exclusive = 0
 
 // hasRoom reports whether the lane accepts a message. An empty lane accepts a single message of any

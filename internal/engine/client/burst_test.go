@@ -26,7 +26,8 @@ type burstFixture struct {
 
 // newBurstFixture returns a fixture whose group has applied the command "opens".
 func newBurstFixture(t *testing.T, configure func(*config.Config)) *burstFixture {
-	f := &burstFixture{Fixture: actortest.NewFixture(t, 1, 2, 3), probe: &persystem.BurstProbe{From: 1}}
+	f := &burstFixture{Fixture: actortest.NewFixture(t, 1, 2, 3)}
+	f.probe = &persystem.BurstProbe{From: 1}
 	persystem.EdgesOf(f.System).Bursts = f.probe
 	if configure != nil {
 		f.Configure = configure
@@ -95,11 +96,12 @@ func TestACommandOfABurstPassesNoOtherRequest(t *testing.T) {
 }
 
 func TestTheLimitsOfAMemberCountTheCommandsOfABurst(t *testing.T) {
+	const fiveBytes = 5 * (request.BytesMin + 8) // five commands
 	for name, configure := range map[string]func(*config.Config){
 		"RequestsMax":         func(c *config.Config) { c.RequestsMax = 5 },
-		"RequestBytesMax":     func(c *config.Config) { c.RequestBytesMax = 5 * (request.BytesMin + 8) },
+		"RequestBytesMax":     func(c *config.Config) { c.RequestBytesMax = fiveBytes },
 		"PendingMax":          func(c *config.Config) { c.PendingMax = 5 },
-		"PendingBytesMax":     func(c *config.Config) { c.PendingBytesMax = 5 * (request.BytesMin + 8) },
+		"PendingBytesMax":     func(c *config.Config) { c.PendingBytesMax = fiveBytes },
 		"UncommittedBytesMax": func(c *config.Config) { c.UncommittedBytesMax = 5 * 60 },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -53,8 +53,8 @@ func (a *admittedRequests) admit(c *request.Request) *raftpb.Rejected {
 	return nil
 }
 
-// deadlineAfter returns the tick at which a timeout ends that has begun at a tick. It adds one tick,
-// because that tick had partly passed.
+// deadlineAfter returns the tick at which a timeout ends that has begun at a tick. It adds one
+// tick, because that tick had partly passed.
 func deadlineAfter(m *core.Member, tick int64, timeout time.Duration) int64 {
 	return tick + m.Ticks(timeout) + 1
 }

@@ -6,8 +6,8 @@ import (
 	"example.com/raftactor/internal/platform/persystem"
 )
 
-// BurstThresholds are the thresholds that random tests draw for [World.ProbeBursts]. The last one is
-// the product's own.
+// BurstThresholds are the thresholds that random tests draw for [World.ProbeBursts]. The last one
+// is the product's own.
 var BurstThresholds = []int{1, 2, 1, 4, 17}
 
 // ProbeBursts makes the clients of all processes that start later form bursts from the given number

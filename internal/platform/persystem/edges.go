@@ -30,14 +30,16 @@ type Edges struct {
 	Idle *idle.Gate
 	// OnApplied gets each command that a state machine has applied. It must not keep the bytes.
 	OnApplied func(Applied)
-	// Bursts lets a test choose when calls share a request, and count what becomes of those requests.
+	// Bursts lets a test choose when calls share a request, and count what becomes of those
+	// requests.
 	Bursts *BurstProbe
 }
 
-// A BurstProbe sets the threshold for bursts (request.Burst), and counts them. Several actor systems
-// may share one.
+// A BurstProbe sets the threshold for bursts (request.Burst), and counts them. Several actor
+// systems may share one.
 type BurstProbe struct {
-	// From is the number of calls in flight, including the new one, from which a client forms bursts.
+	// From is the number of calls in flight, including the new one, from which a client forms
+	// bursts.
 	From int
 	// Forwarded counts the bursts that a follower has sent to its leader in one message.
 	Formed, Dissolved, PartlyAccepted, Forwarded atomic.Int64
