@@ -1,46 +1,19 @@
 package raftclustertest_test
 
 import (
-	"context"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 
-	"example.com/raftactor"
 	"example.com/raftactor/cluster/example/durable/bank"
-	"example.com/raftactor/cluster/raftclustertest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/raftactortest"
 )
 
 // The tests of this file share the generated factory, so they do not run in parallel.
-
-// factories has the factory of each process, by its actor system.
-var factories sync.Map
-
-// An anyVersion becomes the version that is installed in its process.
-type anyVersion struct{ bank.Account }
-
-func (a *anyVersion) Init(ctx cluster.GrainContext) {
-	factory, _ := factories.Load(ctx.ActorSystem())
-	a.Account = factory.(func() bank.Account)()
-	a.Account.Init(ctx)
-}
-
-func bankWith(factory func() bank.Account) raftactortest.Program[*cluster.Cluster] {
-	kind := bank.NewAccountKind(func() bank.Account { return &anyVersion{} }, time.Minute)
-	return func(
-		ctx context.Context, system *actor.ActorSystem, o raftactor.Options,
-	) (*cluster.Cluster, error) {
-		factories.Store(system, factory)
-		return raftclustertest.Durable(kind)(ctx, system, o)
-	}
-}
 
 // A stubAccount shows its version as its balance. Its functions may be nil.
 type stubAccount struct {

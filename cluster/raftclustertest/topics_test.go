@@ -3,7 +3,6 @@ package raftclustertest_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,66 +11,15 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 	"github.com/asynkron/protoactor-go/remote"
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
+	"example.com/raftactor/cluster/example/topicstore"
 	"example.com/raftactor/cluster/raftclustertest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/raftactortest"
 )
-
-// These declarations keep the subscribers of topics in a value. docs/grains/cluster.md tells users
-// to copy them. A running cluster needs two deployments to adopt the store. The first only opens
-// the value, and restarts the founders before the other processes. The second passes the kind.
-//
-// A topic delivers nothing to a durable grain. Subscribe an ordinary grain instead, which passes
-// each message on with Cluster.Request.
-type (
-	Topics      = raftactor.Map[string, []byte]
-	TopicChange struct {
-		Topic       string
-		Subscribers []byte
-	}
-	TopicStore struct {
-		value *raftactor.Value[Topics, TopicChange, bool]
-	}
-)
-
-func changeTopic(topics *Topics, c TopicChange) (bool, error) {
-	if len(c.Subscribers) == 0 {
-		topics.Delete(c.Topic)
-	} else {
-		topics.Set(c.Topic, c.Subscribers)
-	}
-	return true, nil
-}
-
-func (s TopicStore) Set(ctx context.Context, topic string, all *cluster.Subscribers) error {
-	data, err := proto.Marshal(all)
-	if err == nil {
-		_, err = s.value.Propose(ctx, TopicChange{topic, data})
-	}
-	return err
-}
-
-func (s TopicStore) Get(ctx context.Context, topic string) (*cluster.Subscribers, error) {
-	var data []byte
-	if err := s.value.Read(ctx, func(topics *Topics) { data, _ = topics.Get(topic) }); err != nil {
-		return nil, err
-	}
-	all := &cluster.Subscribers{}
-	return all, proto.Unmarshal(data, all)
-}
-
-func (s TopicStore) Clear(ctx context.Context, topic string) error { return s.Set(ctx, topic, nil) }
-
-func (s TopicStore) Kind(logger *slog.Logger) *cluster.Kind {
-	return cluster.NewKind(cluster.TopicActorKind, actor.PropsFromProducer(func() actor.Actor {
-		return cluster.NewTopicActor(s, logger)
-	}))
-}
 
 // news counts the published messages that the subscribers of each sort have got.
 type news struct{ ordinary, durable, forwarded, client atomic.Int64 }
@@ -99,7 +47,7 @@ func (n *news) member(t *testing.T) raftactortest.Program[*cluster.Cluster] {
 	return func(
 		_ context.Context, system *actor.ActorSystem, o raftactor.Options,
 	) (*cluster.Cluster, error) {
-		value, err := raftactor.Open(system, "topics", o, changeTopic)
+		store, err := topicstore.Open(system, o)
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +57,7 @@ func (n *news) member(t *testing.T) raftactortest.Program[*cluster.Cluster] {
 		if err != nil {
 			return nil, err
 		}
-		kinds := cluster.WithKinds(TopicStore{value}.Kind(system.Logger()),
+		kinds := cluster.WithKinds(store.Kind(system.Logger()),
 			cluster.NewKind("ordinary", actor.PropsFromFunc(countIn(&n.ordinary))),
 			cluster.NewKind("durable", actor.PropsFromFunc(countIn(&n.durable))),
 			cluster.NewKind("relay", actor.PropsFromFunc(forward)),
@@ -162,12 +110,12 @@ func adopting(
 	) (*cluster.Cluster, error) {
 		kinds := []*cluster.Kind{cluster.NewKind("subscriber", actor.PropsFromFunc(subscriber))}
 		if deployments > 0 {
-			value, err := raftactor.Open(system, "topics", o, changeTopic)
+			store, err := topicstore.Open(system, o)
 			if err != nil {
 				return nil, err
 			}
 			if deployments > 1 {
-				kinds = append(kinds, TopicStore{value}.Kind(system.Logger()))
+				kinds = append(kinds, store.Kind(system.Logger()))
 			}
 		}
 		provider, err := raftcluster.New(raftcluster.Options{Raft: o})
