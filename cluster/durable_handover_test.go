@@ -292,7 +292,7 @@ func TestHeldMessagesAndEventsContinueInOrderAfterAFailedTransfer(t *testing.T) 
 	})
 }
 
-// docs/grains/operating.md warns of this.
+// The Known gaps of this package warn of this.
 func TestACallbackThatEndsItsProcessIsNeverPaused(t *testing.T) {
 	t.Parallel()
 	simulateAlone(t, func(e *estate) {

@@ -10,7 +10,7 @@ import (
 	"example.com/raftactor/internal/harness/simtest"
 )
 
-// docs/programming/subscriptions.md warns of the combination.
+// The comment of Value.Subscribe warns of the combination.
 func TestACursorAndStashEachReplayACommand(t *testing.T) {
 	for name, c := range map[string]struct {
 		hasCursor, stashes bool

@@ -31,7 +31,7 @@ import (
 	"example.com/raftactor/remote/remoting"
 )
 
-// These tests check the table in docs/operating/security.md.
+// These tests check "Who can administer a group" in docs/operating/security.md.
 
 // roles are the paths of certificates for this host, without ".crt".
 type roles struct{ own, member, client string }
