@@ -1,12 +1,16 @@
 package ticker
 
 import (
+	"runtime"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"pgregory.net/rapid"
 
+	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/platform/workers"
 	"example.com/raftactor/timer"
 )
 
@@ -126,5 +130,32 @@ func TestTheTimeOfASuspensionIsWithheld(t *testing.T) {
 	source.Jump(4 * time.Second)
 	if got := ticker.Withheld(); got != 3*time.Second {
 		t.Errorf("got %v, want 3s", got)
+	}
+}
+
+func TestTicksAreWithheldWhileTurnsWaitForSharedWorkers(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	system, source := actor.NewActorSystem(), timer.NewManual()
+	defer system.Shutdown()
+	persystem.EdgesOf(system).Timer = source
+	ticker, pool := Of(system, nil, time.Second), workers.Of(system)
+	defer ticker.NewAlarm(func() {}).Close()
+
+	// Between the workers' shifts, the gauge's goroutine gets the CPU many times.
+	const turns = 200_000
+	var ticked sync.WaitGroup
+	ticked.Add(2)
+	tick := func() { source.Advance(time.Second); ticked.Done() }
+	pool.Schedule(func() {
+		for k := range turns {
+			if k == 0 || k == turns/2 {
+				pool.Schedule(tick)
+			}
+			pool.Schedule(func() {})
+		}
+	})
+	ticked.Wait()
+	if got := ticker.Calls(); got != 1 {
+		t.Errorf("got %d ticks that count, want 1", got)
 	}
 }
