@@ -15,8 +15,16 @@ func countCommand(count *uint64, _ jsonCommand) (uint64, error) {
 	return *count, nil
 }
 
-func openOurHost(p plan) (host, error) {
-	system, o := newSystem(), openOptions(p, p.here[0])
+func openOurHost(p plan) (host, error) { return openGroups(p, openOptions(p, p.here[0])) }
+
+func openSharingHost(p plan) (host, error) {
+	o := openOptions(p, p.here[0])
+	o.SharedWorkers = true
+	return openGroups(p, o)
+}
+
+func openGroups(p plan, o raftactor.Options) (host, error) {
+	system := newSystem()
 	var h ourHost
 	for group := range p.groups {
 		v, err := raftactor.Open(system, ourGroup(group), o, countCommand)

@@ -27,7 +27,7 @@ func renderSheets(w io.Writer, all []*series) {
 	}
 }
 
-// renderSheet has a last column of ratios if it compares two contenders of different libraries.
+// renderSheet ends with the ratios of each contender to the last one, if it compares libraries.
 func renderSheet(w io.Writer, c cell, columns []*series) {
 	_, size, _ := strings.Cut(c.String(), ", ")
 	head := []string{size}
@@ -35,9 +35,16 @@ func renderSheet(w io.Writer, c cell, columns []*series) {
 		head = append(head, s.Contender)
 	}
 	kind := workloadNamed(c.Workload).kind
-	compares := len(columns) == 2 && kind != inState && kind != inDistance
-	if compares {
-		head = append(head, "ratio")
+	compared, last := columns[:len(columns)-1], columns[len(columns)-1]
+	if kind == inState || kind == inDistance {
+		compared = nil
+	}
+	for _, s := range compared {
+		if len(compared) == 1 {
+			head = append(head, "ratio")
+		} else {
+			head = append(head, "ratio of "+s.Contender)
+		}
 	}
 	lines := [][]string{head}
 	for _, r := range workloadNamed(c.Workload).rows {
@@ -45,8 +52,8 @@ func renderSheet(w io.Writer, c cell, columns []*series) {
 		for _, s := range columns {
 			line = append(line, r.show(s))
 		}
-		if compares {
-			line = append(line, r.ratio(columns[0], columns[1]))
+		for _, s := range compared {
+			line = append(line, r.ratio(s, last))
 		}
 		lines = append(lines, line)
 	}

@@ -25,3 +25,16 @@ func TestASheetHasMediansRatiosAndReasons(t *testing.T) {
 		"| 200 µs | fails | |", "| 40.0 MB | 30.0 MB (fails in 1 of 3) | 1.33 ~ |",
 		"| 50.0 MB | | |", "Medians of 3 rounds. "+chanceLegend)
 }
+
+func TestASheetComparesEachContenderWithTheLast(t *testing.T) {
+	var all []*series
+	for k, name := range []string{openJSON.name, openShared.name, "dragonboat-pebble"} {
+		m := newFigures()
+		m.Figures["rate"] = []float64{300, 400, 200}[k]
+		all = append(all, &series{
+			Cell: cell{Workload: "groups", Groups: 100}, Contender: name, Rounds: []measurement{m},
+		})
+	}
+	wantTables(t, all, "| ratio of raftactor-json | ratio of raftactor-shared |",
+		"| 300 | 400 | 200 | 1.50 ~ | 2.00 ~ |")
+}

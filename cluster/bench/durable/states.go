@@ -20,8 +20,9 @@ const statesTurn = 300 * time.Millisecond
 // by 15 % for as long as they run.
 const foundings = 5
 
-// A comparison has the figures of one load, from the rounds of all foundings.
-type comparison struct{ callsPerSecond, diskToMemory, memoryToOther []float64 }
+// A comparison has the figures of one load, from the rounds of all foundings: the rates of the
+// first fleet, and the ratios between fleets.
+type comparison struct{ callsPerSecond, secondToFirst, firstToThird []float64 }
 
 // compareStates compares a cluster that keeps its states in memory with one that keeps them on
 // disk. If build is not empty, a third cluster runs that program. A ratio is the median of the
@@ -55,9 +56,9 @@ func compareStates(dir, build string) {
 	for _, l := range loads {
 		c := results[l]
 		fmt.Printf("| %s | %s | %.2f |",
-			l.name, grouped(int(median(c.callsPerSecond))), median(c.diskToMemory))
-		if len(c.memoryToOther) > 0 {
-			fmt.Printf(" %.2f", median(c.memoryToOther))
+			l.name, grouped(int(median(c.callsPerSecond))), median(c.secondToFirst))
+		if len(c.firstToThird) > 0 {
+			fmt.Printf(" %.2f", median(c.firstToThird))
 		}
 		fmt.Println(" |")
 	}
@@ -78,9 +79,9 @@ func compareFleets(results map[load]*comparison, fleets []*fleet, kind string, l
 		}
 		c := results[l]
 		c.callsPerSecond = append(c.callsPerSecond, taken[0].callsPerSecond[1:]...)
-		c.diskToMemory = append(c.diskToMemory, taken[1].ratiosTo(taken[0])...)
+		c.secondToFirst = append(c.secondToFirst, taken[1].ratiosTo(taken[0])...)
 		if len(fleets) > 2 {
-			c.memoryToOther = append(c.memoryToOther, taken[0].ratiosTo(taken[2])...)
+			c.firstToThird = append(c.firstToThird, taken[0].ratiosTo(taken[2])...)
 		}
 	}
 }
