@@ -9,8 +9,9 @@ import (
 
 func TestAnEnvelopeDropsOnlySupersededMessages(t *testing.T) {
 	type (
-		ack    = node.AppendEntriesReply
-		notice = node.Heartbeat
+		ack     = node.AppendEntriesReply
+		notice  = node.Heartbeat
+		entries = node.AppendEntries
 	)
 	nextTerm, otherStorage := node.Header{Term: 1}, node.Header{ToIncarnation: 1}
 	for name, test := range map[string]struct {
@@ -28,7 +29,13 @@ func TestAnEnvelopeDropsOnlySupersededMessages(t *testing.T) {
 		"after a round":       {&notice{Round: 1}, &notice{Commit: 1}, false},
 		"before a round":      {&notice{}, &notice{Round: 1}, false},
 		"for another storage": {&notice{}, &notice{Header: otherStorage}, false},
-		"after entries":       {&node.AppendEntries{}, &notice{Commit: 1}, false},
+		"after entries":       {&entries{}, &notice{Commit: 1}, false},
+
+		"entries with the commit":     {&notice{Commit: 2}, &entries{PrevIndex: 2, Commit: 2}, true},
+		"entries with a lower commit": {&notice{Commit: 2}, &entries{PrevIndex: 2, Commit: 1}, false},
+		"entries before the commit":   {&notice{Commit: 2}, &entries{PrevIndex: 1, Commit: 2}, false},
+		"entries after a round":       {&notice{Round: 1}, &entries{}, false},
+		"entries of the next term":    {&notice{}, &entries{Header: nextTerm}, false},
 	} {
 		var out peerMessages
 		out.add(test.earlier)
