@@ -21,8 +21,8 @@ type Pool struct {
 	// hasSpare is true while a worker has been woken, but has not looked at the tasks yet.
 	// Invariant: it is true whenever tasks wait.
 	hasSpare bool
-	// parked contains a channel for each idle worker, the latest last. A value wakes the worker, and
-	// closing the channel ends it.
+	// parked contains a channel for each idle worker, the latest last. A value wakes the worker,
+	// and closing the channel ends it.
 	parked []chan struct{}
 	// users counts the calls of Acquire without a Release.
 	users int
@@ -36,7 +36,7 @@ const (
 	// shiftTasks is the number of tasks that a worker runs in a row. Ordinary turns then take far
 	// less than the 10 ms after which Go preempts a goroutine.
 	shiftTasks = 64
-	// backlogMin is the number of waiting tasks that counts as a backlog. One group has fewer actors.
+	// backlogMin is the number of waiting tasks that is a backlog. One group has fewer actors.
 	backlogMin = 8
 )
 

@@ -128,8 +128,8 @@ func TestOnlyTheOptionMakesSharedWorkersCallTheApplication(t *testing.T) {
 	for _, p := range places {
 		for _, want := range []bool{false, true} {
 			withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
-				stack := make(chan []byte, 1)
-				makeTrouble(t, openSharers(t, system, 1, p, want), func() { stack <- debug.Stack() })
+				stack, one := make(chan []byte, 1), openSharers(t, system, 1, p, want)
+				makeTrouble(t, one, func() { stack <- debug.Stack() })
 				if got := isOfAWorker(<-stack); got != want {
 					t.Errorf("%s: got a shared worker: %v, want %v", p, got, want)
 				}

@@ -31,11 +31,11 @@ func TestAnEnvelopeDropsOnlySupersededMessages(t *testing.T) {
 		"for another storage": {&notice{}, &notice{Header: otherStorage}, false},
 		"after entries":       {&entries{}, &notice{Commit: 1}, false},
 
-		"entries with the commit":     {&notice{Commit: 2}, &entries{PrevIndex: 2, Commit: 2}, true},
-		"entries with a lower commit": {&notice{Commit: 2}, &entries{PrevIndex: 2, Commit: 1}, false},
-		"entries before the commit":   {&notice{Commit: 2}, &entries{PrevIndex: 1, Commit: 2}, false},
-		"entries after a round":       {&notice{Round: 1}, &entries{}, false},
-		"entries of the next term":    {&notice{}, &entries{Header: nextTerm}, false},
+		"entries with as much":     {&notice{Commit: 2}, &entries{PrevIndex: 2, Commit: 2}, true},
+		"entries with less":        {&notice{Commit: 2}, &entries{PrevIndex: 2, Commit: 1}, false},
+		"entries from before":      {&notice{Commit: 2}, &entries{PrevIndex: 1, Commit: 2}, false},
+		"entries after a round":    {&notice{Round: 1}, &entries{}, false},
+		"entries of the next term": {&notice{}, &entries{Header: nextTerm}, false},
 	} {
 		var out peerMessages
 		out.add(test.earlier)
