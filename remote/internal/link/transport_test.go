@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/node"
 	"example.com/raftactor/remote/proxytest"
@@ -266,5 +268,22 @@ func TestAMemberMayMove(t *testing.T) {
 	receive(t, "the reply at the new address", moved.envelopes)
 	if len(two.envelopes) != 0 {
 		t.Error("the old address got the message, too")
+	}
+}
+
+// A testBurst awaits as many answers as fit into its channel.
+type testBurst struct{ *testForward }
+
+func (testBurst) AuthorizeEach(func(proto.Message) error) bool { return true }
+func (b testBurst) AwaitsAnswers() bool                        { return len(b.answers) < cap(b.answers) }
+
+func TestAForwardedBurstIsKeptUntilItsLastAnswer(t *testing.T) {
+	p, b := new(peer), testBurst{&testForward{answers: make(chan string, 2)}}
+	number := p.addForwards("system", []node.ForwardedRequest{b})
+	for _, want := range []int{1, 0} {
+		if p.answer("system", &answer{number, []byte("part")}); len(p.forwards) != want {
+			t.Errorf("%d requests are kept after %d answers, want %d", len(p.forwards),
+				len(b.answers), want)
+		}
 	}
 }
