@@ -20,7 +20,7 @@ func (b *burst) OnCommandReply(k int, r request.Reply) {
 		c.recordTerm(r.Term)
 	}
 	c.mu.Lock()
-	if r.Rejected == nil && k == b.finished && b.parts == nil {
+	if r.Rejected == nil && k == b.finished && b.parts == nil && (k > 0 || !b.passesOrdered()) {
 		done := b.calls[k].done
 		b.finishNext(&r)
 		c.mu.Unlock()
@@ -34,6 +34,16 @@ func (b *burst) OnCommandReply(k int, r request.Reply) {
 	if part := b.parts[k]; part != nil {
 		part.first.Answer(c.system, r)
 	}
+}
+
+// passesOrdered reports whether the burst's callbacks would have to wait for an older command.
+func (b *burst) passesOrdered() bool {
+	for o := b.older; o != nil && b.isOrdered; o = o.older {
+		if o.isOrdered && o.state != finished {
+			return true
+		}
+	}
+	return false
 }
 
 // finishNext is [requestList.finish] for the burst's first call without a result.
