@@ -1,6 +1,7 @@
 package link
 
 import (
+	"encoding/binary"
 	"fmt"
 	"strings"
 
@@ -50,8 +51,21 @@ func (c *conn) replyTooLarge(reply proto.Message, size int) *raftpb.Rejected {
 		"system accepts %d: raise its CommandBytesMax", size, c.itemBytesMax())
 }
 
-// forwardedRejected is the first byte of a Rejected as the reply to a forwarded request.
-const forwardedRejected = 4
+// These are the first bytes of two answers to a forwarded request: a Rejected, and replies to the
+// commands of a burst.
+const forwardedRejected, forwardedReplies = 4, 10
+
+// rejectAnswer returns the answer that takes the place of an oversized one. If that is the reply to
+// one command of a burst, only that command is rejected. A large reply always travels alone.
+func rejectAnswer(oversized []byte, rejected *raftpb.Rejected) []byte {
+	encoded, _ := proto.Marshal(rejected) // its text is valid
+	if oversized[0] != forwardedReplies {
+		return append([]byte{forwardedRejected}, encoded...)
+	}
+	position, _ := binary.Uvarint(oversized[1:])
+	data := append(binary.AppendUvarint([]byte{forwardedReplies}, position), 0)
+	return append(binary.AppendUvarint(data, uint64(len(encoded))), encoded...)
+}
 
 // rejectTooLarge handles an item that exceeds the other side's limit. If the item is a reply, it
 // puts a rejection into the frame instead.
@@ -60,8 +74,7 @@ func (c *conn) rejectTooLarge(f *coder, i *item, size int) {
 	case i.reply != nil:
 		c.encode(f, &item{message: i.message, reply: c.replyTooLarge(i.reply, size)})
 	case i.answer != nil:
-		data, _ := proto.MarshalOptions{}.MarshalAppend([]byte{forwardedRejected},
-			c.replyTooLarge(nil, size)) // its text is valid
+		data := rejectAnswer(i.answer.data, c.replyTooLarge(nil, size))
 		c.encode(f, &item{answer: &answer{i.answer.number, data}})
 	case i.message != nil && c.isDialed && i.message.from != "":
 		request, _ := DecodeMessage(i.message.name, i.message.data)
