@@ -6,7 +6,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-func TestAnOversizedAnswerLeavesTheOutcomesOfABurstUnknown(t *testing.T) {
+func TestARejectionOfAWholeBurstKeepsItsOutcome(t *testing.T) {
 	var outcome raftpb.Outcome
 	onAnswer := func(part []byte) {
 		_ = readReplies(part, 1, func(_ int, r *Reply) { outcome = r.Rejected.GetOutcome() })

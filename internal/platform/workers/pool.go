@@ -1,6 +1,8 @@
 package workers
 
 import (
+	"context"
+	"runtime/pprof"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -117,6 +119,8 @@ func (p *Pool) unlockWithSpare() {
 
 // work is the goroutine of a worker.
 func (p *Pool) work() {
+	// A goroutine inherits the profiler's labels, but this one works for all groups.
+	pprof.SetGoroutineLabels(context.Background())
 	wake := make(chan struct{}, 1)
 	for isNeeded := true; isNeeded; _, isNeeded = <-wake {
 		p.mu.Lock()

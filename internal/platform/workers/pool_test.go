@@ -1,8 +1,11 @@
 package workers
 
 import (
+	"context"
 	"runtime"
+	"runtime/pprof"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -132,5 +135,22 @@ func TestAnEndlessBacklogStarvesNoGoroutine(t *testing.T) {
 	isOver.Store(true)
 	if got := count.Load(); got > tasksMax {
 		t.Errorf("got %d tasks before a goroutine that has yielded, want at most %d", got, tasksMax)
+	}
+}
+
+func TestAWorkerDoesNotInheritTheLabelsOfTheProfiler(t *testing.T) {
+	var p Pool
+	stacks := make(chan string)
+	pprof.Do(t.Context(), pprof.Labels("tenant", "first"), func(context.Context) {
+		p.Schedule(func() {
+			var profile strings.Builder
+			_ = pprof.Lookup("goroutine").WriteTo(&profile, 1)
+			stacks <- profile.String()
+		})
+	})
+	for stack := range strings.SplitSeq(<-stacks, "\n\n") {
+		if strings.Contains(stack, "(*Pool).runShift") && strings.Contains(stack, "tenant") {
+			t.Errorf("a worker has the label of the goroutine that started it:\n%s", stack)
+		}
 	}
 }
