@@ -241,7 +241,7 @@ func TestAlertsAndDashboardNameExistingMetrics(t *testing.T) {
 	t.Parallel()
 	p := newPatients(t)
 	check(t, p[0].write(1))
-	rules, err := os.ReadFile("alerts.yaml")
+	rules, err := os.ReadFile("../../deploy/monitoring/alerts.yaml")
 	check(t, err)
 	names := regexp.MustCompile(`raftactor_\w+`).
 		FindAllString(string(rules)+strings.Join(dashboardQueries(t), " "), -1)
@@ -274,7 +274,7 @@ func dashboardQueries(t *testing.T) (queries []string) {
 	var dashboard struct {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}
-	text, err := os.ReadFile("dashboard.json")
+	text, err := os.ReadFile("../../deploy/monitoring/dashboard.json")
 	check(t, errors.Join(err, json.Unmarshal(text, &dashboard)))
 	for _, panel := range dashboard.Panels {
 		for _, target := range panel.Targets {

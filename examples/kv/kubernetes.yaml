@@ -62,7 +62,7 @@ spec:
     metadata:
       labels:
         app: kv
-      # Many setups of Prometheus find pods by these. alerts.yaml and dashboard.json use the metrics.
+      # Many setups of Prometheus find pods by these. deploy/monitoring has alerts and a dashboard.
       annotations:
         prometheus.io/scrape: "true"
         prometheus.io/port: "8080"

@@ -28,7 +28,7 @@ type prometheusServer struct {
 // startPrometheus has it scrape the processes, with the rules of alerts.yaml. These wait for two
 // seconds, and look back for seconds instead of minutes.
 func startPrometheus(t *testing.T, processes []*patient) *prometheusServer {
-	rules, err := os.ReadFile("alerts.yaml")
+	rules, err := os.ReadFile("../../deploy/monitoring/alerts.yaml")
 	check(t, err)
 	rules = regexp.MustCompile(`(?m)^( +for:) \w+$`).ReplaceAll(rules, []byte("$1 2s"))
 	rules = bytes.ReplaceAll(rules, []byte("m])"), []byte("s])"))

@@ -1,5 +1,5 @@
 # Alert rules for a cluster with durable grains, for Prometheus. Use them beside those for the raft
-# groups in examples/kv/alerts.yaml. provider.Status and the admin page name each cause.
+# groups in deploy/monitoring/alerts.yaml. provider.Status and the admin page name each cause.
 #
 #   promtool test rules cluster/example/durable/testdata/alerts.yaml
 groups:

@@ -1,5 +1,5 @@
 # Series for "promtool test rules", and the critical alerts that they cause. The role 3 is the leader's.
-rule_files: [../alerts.yaml]
+rule_files: [../../../deploy/monitoring/alerts.yaml]
 evaluation_interval: 10s
 tests:
   - name: leaders come, stall and go

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/raftactor/internal/suites/proceduretest"
 )
 
 const (
@@ -69,17 +71,19 @@ func TestMembersOfTwoReleasesShareAGroupWithCompression(t *testing.T) {
 	}
 }
 
-// compressAndGoBack gives each member a compressed snapshot before the block of the drill.
+// compressAndGoBack gives each member a compressed snapshot before the script of the drill.
 func compressAndGoBack(d *drill) {
 	d.whileUpgraded("upgrade", func() {
-		d.shell("echo " + compress + " >>env && " +
-			"for h in db1 db2 db3; do scp env $h:/etc/app/; done")
+		d.shell("echo " + compress + " >>env")
+		for _, host := range d.Running() {
+			d.shell("cp env " + proceduretest.Quote(d.Path(host, d.ConfigDir)))
+		}
 		d.Site.Run("restart")
 		for _, host := range d.Running() {
-			at := " --at " + host + ":7001"
+			at := " --at " + host + ":$port"
 			d.shell("set -e; for group in $(raftctl groups list" + at + "); do " +
 				"raftctl snapshot --timeout 1m --group $group" + at + "; done")
-			files, _ := filepath.Glob(d.Path(host, "var/lib/app/data/snapshots/*.snap"))
+			files, _ := filepath.Glob(d.Path(host, d.DataDir, "snapshots/*.snap"))
 			isCompressed := func(file string) bool { return versionOf(file) == compressedVersion }
 			if !slices.ContainsFunc(files, isCompressed) {
 				d.Fatalf("%s has the snapshots %v, want compressed ones", host, files)

@@ -41,14 +41,14 @@ func (d *drill) rollBack(hosts string) {
 // openANewGroup follows the rows of "Safe changes" about groups: for a canary, and for all hosts.
 func openANewGroup(d *drill) {
 	const deletion = "raftctl groups delete --group orders --yes --at db1:7001"
-	d.offer(variantOf(d.block))
+	d.offer(variantOf(d.script))
 	d.Site.Run("upgrade", "hosts=db1", "except=orders")
 	d.expectVariant("orders", "db1")
 	d.expectFailure("backup", "orders")
 	d.shell(deletion + " --force")
 	d.rollBack("hosts=db1")
 
-	d.offer(variantOf(d.block))
+	d.offer(variantOf(d.script))
 	d.Site.Run("upgrade", "except=orders")
 	d.await("the new group", func() error {
 		_, err := call("db2", "/append/orders", "first")
@@ -62,10 +62,10 @@ func openANewGroup(d *drill) {
 // startCanary lets db1 lead with the variant of the drill.
 func (d *drill) startCanary() {
 	d.Helper()
-	d.offer(variantOf(d.block))
+	d.offer(variantOf(d.script))
 	d.Site.Run("upgrade", "hosts=db1")
 	d.await("the canary to lead", func() error { // a transfer may time out on a busy machine
-		_, err := d.Shell("raftctl transfer 1 --group bank --at db1:7001")
+		_, err := d.Shell("raftctl transfer 1 --group bank --at db1:$port")
 		return err
 	})
 }
@@ -113,7 +113,7 @@ func upgradeBesideACanary(d *drill) {
 func discardCanary(d *drill) {
 	d.startFaultyCanary()
 	d.runBackupService("db2")
-	d.expectFailure(d.block, "differ") // the file "app" is not the old program
+	d.expectFailure(d.script, "differs") // the file "app" is not the old program
 	d.offer("app")
 	justRun(d)
 	d.expectVariant("", "db1")
@@ -123,7 +123,7 @@ func discardCanary(d *drill) {
 func correctAFailedGroup(d *drill) {
 	go call("db1", "/append/0", "poison") // it has no result
 	d.awaitStatus("poison")
-	d.offer(variantOf(d.block))
+	d.offer(variantOf(d.script))
 	d.Site.Run("upgrade", "except=bank", "backup=no")
 	d.writeToAll()
 	d.expectEverywhere("poison")

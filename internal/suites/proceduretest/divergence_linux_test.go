@@ -28,13 +28,13 @@ func (d *drill) expectEverywhere(entry string) {
 // keepTheMinority runs a program whose apply function reads the clock. The scripts keep its
 // history. Then two members replay their logs, and the manual's steps save the third one's state.
 func keepTheMinority(d *drill) {
-	for _, block := range []string{"restart", "upgrade"} {
+	for _, script := range []string{"restart", "upgrade"} {
 		entry := d.appendExpiring()
-		d.offer(variantOf(d.block))
-		d.Site.Run(block)
+		d.offer(variantOf(d.script))
+		d.Site.Run(script)
 		d.expectEverywhere(entry)
 		d.offer("app")
-		d.expectWithoutSafeguards(block)
+		d.expectWithoutSafeguards(script)
 	}
 	d.Site.Run("upgrade") // only equal executables compare their states
 
@@ -64,9 +64,9 @@ func keepWithoutVerdict(d *drill) {
 	d.expectEverywhere(entry)
 }
 
-// expectWithoutSafeguards runs a block as for the rollback of a canary.
-func (d *drill) expectWithoutSafeguards(block string) {
-	out := d.Site.Run(block, "hosts=db2", "snapshot=no", "compare=no")
+// expectWithoutSafeguards runs a script as for the rollback of a canary.
+func (d *drill) expectWithoutSafeguards(script string) {
+	out := d.Site.Run(script, "hosts=db2", "snapshot=no", "compare=no")
 	// A backup takes a snapshot at the leader, which may be the canary.
 	for _, step := range []string{"raftctl snapshot", "raftctl backup", "DIVERGED"} {
 		if strings.Contains(out, step) {

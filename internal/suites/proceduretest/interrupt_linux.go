@@ -3,6 +3,7 @@ package proceduretest
 import (
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -10,27 +11,26 @@ import (
 
 // changing matches a command that changes a host, a group or the operator's directory. bash reads
 // the expression, too.
-var changing = regexp.MustCompile(`scp |sed -E?i|mv |rm |mkdir |tar -x|lvextend|-X POST|> ?[a-z]|` +
-	`systemctl (start|stop|restart|enable|disable)|` +
-	`raftctl (certs|backup|snapshot|restore|recover|wal set-aside|grains skip)|` +
-	`raftctl process (drain|remove)`)
+var changing = regexp.MustCompile(`(send(_[a-z]+)?|set_env|create_env|rename_in_env|certify|` +
+	`drain|take_snapshots|remove_process|back_up|record|copy_store|rewrite|mv|rm|mkdir) ["A-Z-]|` +
+	`send_backup$|tar -xf - -C "[$]import|lvextend -|-X POST|>"[$](both|summary)|` +
+	`systemctl (start|stop|restart|enable|disable)|raftctl (snapshot|restore|recover|grains skip)`)
 
-// interruptedCode is the exit code of an interrupted block.
+// interruptedCode is the exit code of an interrupted script.
 const interruptedCode = 130
 
-// stopper is a line that precedes a block. Before each command, it ends the script if it has
-// counted enough changing commands in the line of the interruption.
-const stopper = `trap '((CHANGES < %d)) || exit %d; ` +
-	`if ((LINENO == FIRST_LINE + %d)) && [[ $BASH_COMMAND =~ $CHANGING ]]; then ((++CHANGES)); fi' ` +
-	"DEBUG; FIRST_LINE=$LINENO\n"
+// stopper is a file that bash reads before a script. Before each command of the script itself, it
+// ends the script if it has counted enough changing commands in the line of the interruption.
+const stopper = `unset BASH_ENV; CHANGES=0; trap '((CHANGES < %d)) || exit %d; ` +
+	`if ((LINENO == %d)) && [[ $BASH_COMMAND =~ $CHANGING ]]; then ((++CHANGES)); fi' DEBUG`
 
-// An Interruption is a place at which a block stops, as after Ctrl-C or the loss of a connection.
+// An Interruption is a place at which a script stops, as after Ctrl-C or the loss of a connection.
 type Interruption struct {
-	Block string
-	// Line and Pass count from 1. The block stops when this line has changed something in this
+	Script string
+	// Line and Pass count from 1. The script stops when this line has changed something in this
 	// pass of its loop.
 	Line, Pass int
-	// Variables are further variables of the block, with which it reaches the line.
+	// Variables are further variables of the script, with which it reaches the line.
 	Variables []string
 }
 
@@ -41,37 +41,39 @@ func (i Interruption) String() string { return fmt.Sprintf("line-%d-pass-%d", i.
 // work undone.
 func ChangingLines(script string) (numbers []int) {
 	lines := strings.Split(strings.TrimSpace(script), "\n")
+	isInFunction := false // a call of the function counts instead
 	for k, line := range lines {
+		isInFunction = strings.HasSuffix(line, "() {") || isInFunction && line != "}"
 		isEnd := k == len(lines)-1 && !strings.HasSuffix(line, "done")
-		if changing.MatchString(line) && !isEnd {
+		isCommand := !isInFunction && !strings.HasPrefix(line, "#") && !strings.Contains(line, "=(")
+		if changing.MatchString(line) && isCommand && !isEnd {
 			numbers = append(numbers, k+1)
 		}
 	}
 	return numbers
 }
 
-// Interrupt makes the next [Site.Run] of a block stop, and then run again from its start. The test
+// Interrupt makes the next [Site.Run] of a script stop, and then run again from its start. The test
 // fails if that never happens.
 func (s *Site) Interrupt(i Interruption) {
 	s.interruption = &i
 	s.t.Cleanup(func() {
 		if s.interruption != nil && !s.t.Failed() {
-			s.t.Errorf("the block %q has not run", i.Block)
+			s.t.Errorf("the script %q has not run", i.Script)
 		}
 	})
 }
 
-// runInterrupted runs a block up to the pending interruption.
+// runInterrupted runs a script up to the pending interruption.
 func (s *Site) runInterrupted(variables []string) {
 	s.t.Helper()
 	i := s.interruption
 	s.interruption = nil
-	script, err := block(s.Pages, i.Block)
-	must(s.t, err)
-	out, err := s.Shell(fmt.Sprintf(stopper, i.Pass, interruptedCode, i.Line)+script,
-		append([]string{"CHANGING=" + changing.String()}, variables...)...)
+	file := s.Path("stopper")
+	must(s.t, os.WriteFile(file, fmt.Appendf(nil, stopper, i.Pass, interruptedCode, i.Line), 0o600))
+	out, err := s.try(i.Script, variables, "BASH_ENV="+file, "CHANGING="+changing.String())
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != interruptedCode {
-		s.t.Fatalf("the block %q: got %v, want a stop in line %d\n%s", i.Block, err, i.Line, out)
+		s.t.Fatalf("the script %q: got %v, want a stop in line %d\n%s", i.Script, err, i.Line, out)
 	}
-	s.t.Logf("the block %q has stopped in line %d:\n%s", i.Block, i.Line, out)
+	s.t.Logf("the script %q has stopped in line %d:\n%s", i.Script, i.Line, out)
 }

@@ -16,36 +16,34 @@ import (
 
 var seed = flag.Uint64("seed", 1, "chooses the interruption of a run without -every")
 
-// shortBlocks are those among which a run without -every chooses. They need no further program.
-var shortBlocks = []string{"remove", "replace-all", "move"}
+// shortScripts are those among which a run without -every chooses. They need no further program.
+var shortScripts = []string{"remove", "replace-all", "move"}
 
-// drillsOfBlocks has the procedure for each block that is only a part of one.
-var drillsOfBlocks = map[string]string{
-	"found": "restart", "backup": "restore", "restore-start": "restore",
+// drillsOfScripts has the procedure for each script that is only a part of one.
+var drillsOfScripts = map[string]string{
+	"bootstrap": "restart", "backup": "restore", "restore-start": "restore",
 	"recover-start": "recover", "add-authority": "change-authority",
 }
 
-// fullVariables make a block run the lines that it omits by default.
+// fullVariables make a script run the lines that it omits by default.
 var fullVariables = map[string][]string{
 	"restart": {"backup=yes"},
 	"restore": {"program=../db6/opt/app/app"},
 }
 
-// interruptions returns each place at which one of some blocks can stop.
+// interruptions returns each place at which one of some scripts can stop.
 func interruptions(t *testing.T, names ...string) (all []proceduretest.Interruption) {
-	blocks, err := proceduretest.Blocks(proceduretest.Pages(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	scripts := proceduretest.HostScripts(t)
 	for _, name := range names {
-		lines := strings.Split(blocks[name], "\n")
-		for _, line := range proceduretest.ChangingLines(blocks[name]) {
+		text := scripts[name].Text(t)
+		lines := strings.Split(text, "\n")
+		for _, line := range proceduretest.ChangingLines(text) {
 			i := proceduretest.Interruption{
-				Block: name, Line: line, Pass: 1, Variables: fullVariables[name],
+				Script: name, Line: line, Pass: 1, Variables: fullVariables[name],
 			}
 			all = append(all, i)
 			// The next run repeats the first pass while the host of the second one is down.
-			if strings.Contains(lines[line-1], "disable") && strings.Contains(blocks[name], "pairs") {
+			if strings.Contains(lines[line-1], "disable") && strings.Contains(text, "pairs") {
 				i.Pass = 2
 				all = append(all, i)
 			}
@@ -54,14 +52,14 @@ func interruptions(t *testing.T, names ...string) (all []proceduretest.Interrupt
 	return all
 }
 
-// Each block stops after each command that changes something, and runs again. TestMovingIn does the
-// same for its block.
+// Each script stops after each command that changes something, and runs again. TestMovingIn does
+// the same for its script.
 func TestAnInterruptedScriptRunsAgain(t *testing.T) {
 	names := slices.Concat(slices.Collect(maps.Keys(procedures)),
-		slices.Collect(maps.Keys(drillsOfBlocks)))
+		slices.Collect(maps.Keys(drillsOfScripts)))
 	if !*every {
 		sampletest.SkipUnlessAll(t)
-		names = shortBlocks
+		names = shortScripts
 	}
 	all := interruptions(t, names...)
 	if !*every {
@@ -77,12 +75,12 @@ func TestAnInterruptedScriptRunsAgain(t *testing.T) {
 	}
 }
 
-// testInterruptions runs the drill of a block once for each of its interruptions.
+// testInterruptions runs the drill of a script once for each of its interruptions.
 func testInterruptions(
-	t *testing.T, programs proceduretest.Programs, block string, all []proceduretest.Interruption,
+	t *testing.T, programs proceduretest.Programs, script string, all []proceduretest.Interruption,
 ) {
-	name := block
-	if whole, isPart := drillsOfBlocks[block]; isPart {
+	name := script
+	if whole, isPart := drillsOfScripts[script]; isPart {
 		name = whole
 	}
 	p := procedures[name]
@@ -91,11 +89,11 @@ func testInterruptions(
 		mode = p.modes[0]
 	}
 	for _, i := range all {
-		if i.Block != block {
+		if i.Script != script {
 			continue
 		}
 		t.Run(i.String(), func(t *testing.T) {
-			site, isInside := proceduretest.Enter(t, programs)
+			site, isInside := proceduretest.Enter(t, programs, proceduretest.Usual)
 			if !isInside {
 				return
 			}
@@ -127,14 +125,13 @@ func (d *drill) expectNoLooseEnd() {
 		d.Running()[0] + `:7001 | grep '"voter":true'`)
 	d.must(err)
 	for what, got := range map[string][]string{
-		"Join": hostsIn(join), "env": slices.Compact(hostsIn(string(env))), "voters": hostsIn(members),
+		"Join": hostsIn(join), "env": slices.Compact(hostsIn(string(env))),
+		"voters": hostsIn(members),
 	} {
 		if !slices.Equal(got, d.Running()) {
 			d.Errorf("%s: got %v, want %v", what, got, d.Running())
 		}
 	}
-	for _, host := range d.Running() {
-		d.shell("ssh " + host + " cmp - etc/app/env <env")
-	}
+	d.expectEnvEverywhere()
 	d.expectGone("DRAINED")
 }

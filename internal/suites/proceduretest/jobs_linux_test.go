@@ -9,9 +9,9 @@ import (
 	"example.com/raftactor/internal/suites/proceduretest"
 )
 
-// shipped returns a file of the example for systemd.
+// shipped returns one of the files for systemd.
 func shipped(t *testing.T, name string) string {
-	text, err := os.ReadFile(filepath.Join(proceduretest.Root(t), "examples/kv/systemd", name))
+	text, err := os.ReadFile(filepath.Join(proceduretest.Root(t), "deploy/hosts/systemd", name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func (d *drill) expectRoutine() {
 	d.runBackupService(hosts[len(hosts)-1]) // the newest one
 	out := d.Site.Run("renew")
 	for _, host := range hosts {
-		if !strings.Contains(out, "scp certs/"+host+".crt") {
+		if !strings.Contains(out, "certs/"+host+".crt to "+host) {
 			d.Errorf("the renewal has left out %s", host)
 		}
 	}
@@ -38,16 +38,22 @@ func (d *drill) expectRoutine() {
 // runBackupService runs the service up to its upload, which the tests of examples/kv cover.
 func (d *drill) runBackupService(host string) {
 	d.Helper()
-	script := "set -ae\n"
-	onHost := strings.NewReplacer("%H", host, "/etc/", "etc/", "/var/", "var/")
-	for line := range strings.Lines(onHost.Replace(shipped(d.T, "app-backup.service"))) {
+	commands := "set -e\n"
+	for line := range strings.Lines(shipped(d.T, "app-backup.service")) {
 		switch key, value, _ := strings.Cut(line, "="); key {
-		case "Environment", "ExecStartPre", "ExecStart":
-			script += strings.TrimPrefix(value, "-") // with all hosts up, no step may fail
+		case "Environment":
+			commands += "export "
+			fallthrough
+		case "ExecStartPre", "ExecStart":
+			// With all hosts up, no step may fail.
+			for word := range strings.FieldsSeq(strings.TrimPrefix(value, "-")) {
+				commands += proceduretest.Quote(d.Adapt(word, host)) + " "
+			}
+			commands += "\n"
 		}
 	}
-	d.shell("ssh " + host + " '" + script + "for b in var/lib/app-backups/*; do " +
-		"raftctl verify $b; done'")
+	commands += "for b in var/lib/app-backups/*; do raftctl verify $b; done"
+	d.shell("ssh " + host + " " + proceduretest.Quote(commands))
 }
 
 // catchUpOnABackup starts the service with the program, as the timer does after a missed night.
@@ -55,11 +61,4 @@ func catchUpOnABackup(d *drill) {
 	d.Kill("db1")
 	d.shell("(sleep 1; ssh db1 systemctl start app) &>/dev/null &") // a program that starts slowly
 	d.runBackupService("db1")
-}
-
-func TestTheRenewalJobIsTheScriptOfTheManual(t *testing.T) {
-	blocks, err := proceduretest.Blocks(proceduretest.Pages(t))
-	if got := shipped(t, "app-renew"); err != nil || !strings.HasSuffix(got, blocks["renew"]) {
-		t.Errorf("got\n%s%v, want\n%s", got, err, blocks["renew"])
-	}
 }

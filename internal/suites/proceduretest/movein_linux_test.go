@@ -26,14 +26,18 @@ func TestMovingIn(t *testing.T) {
 	programs := proceduretest.NewPrograms(t)
 	programs.Build(t, "oldkv", "examples/hashicorp", "./oldkv")
 	programs.Build(t, "newkv", "examples/hashicorp", "./newkv")
-	t.Run("undisturbed", func(t *testing.T) {
-		if site, isInside := proceduretest.Enter(t, programs); isInside {
-			moveIn(t, site, programs)
-		}
-	})
+	for name, layout := range map[string]proceduretest.Layout{
+		"undisturbed": proceduretest.Usual, "unusual": proceduretest.Unusual,
+	} {
+		t.Run(name, func(t *testing.T) {
+			if site, isInside := proceduretest.Enter(t, programs, layout); isInside {
+				moveIn(t, site, programs)
+			}
+		})
+	}
 	for _, i := range interruptions(t, "move-in") {
 		t.Run(i.String(), func(t *testing.T) {
-			if site, isInside := proceduretest.Enter(t, programs); isInside {
+			if site, isInside := proceduretest.Enter(t, programs, proceduretest.Usual); isInside {
 				site.Interrupt(i)
 				moveIn(t, site, programs)
 			}
@@ -46,7 +50,7 @@ func moveIn(t *testing.T, site *proceduretest.Site, programs proceduretest.Progr
 	site.Install("newkv")
 	for _, host := range hosts {
 		dir := site.Path(host, "var/lib/old")
-		d.must(os.Mkdir(dir, 0o700))
+		d.must(os.MkdirAll(dir, 0o700))
 		proctest.Start(t, "old "+host,
 			exec.Command(programs.Path("oldkv"), append([]string{dir, host}, hosts...)...))
 	}

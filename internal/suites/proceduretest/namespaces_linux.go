@@ -22,11 +22,11 @@ const siteVariable = "PROCEDURETEST_SITE"
 // Enter returns the site of a test or subtest. If isInside is false, it has instead run the test in
 // a new site, in parallel with other tests, and the caller returns. The site gets the flags of the
 // test binary. Where the system allows no namespaces, the test is skipped, unless CI is set.
-func Enter(t *testing.T, programs Programs) (s *Site, isInside bool) {
+func Enter(t *testing.T, programs Programs, layout Layout) (s *Site, isInside bool) {
 	t.Helper()
 	if os.Getenv(siteVariable) == t.Name() {
 		must(t, setUpNamespaces(t.TempDir()))
-		return newSite(t, programs), true
+		return newSite(t, programs, layout), true
 	}
 	t.Parallel()
 	binary, err := os.Executable()
@@ -93,10 +93,10 @@ func startLoopback() error {
 	return unix.IoctlIfreq(socket, unix.SIOCSIFFLAGS, request)
 }
 
-// Mount gives a machine a volume of some size for /var/lib/app. Call it before the first start.
+// Mount gives a machine a volume of some size for its store. Call it before the first start.
 func (s *Site) Mount(host string, bytes int) {
 	s.t.Helper()
-	dir := s.Path(host, "var/lib/app")
+	dir := s.Path(host, filepath.Dir(s.DataDir))
 	must(s.t, unix.Mount("app", dir, "tmpfs", 0, fmt.Sprint("size=", bytes)))
 	s.t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) }) // so that dir can be removed
 }

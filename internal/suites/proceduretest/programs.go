@@ -41,6 +41,21 @@ func NewPrograms(t *testing.T) Programs {
 	return p
 }
 
+// BusyBox returns a directory with BusyBox's tools, and with bash and curl, which it lacks.
+func BusyBox(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	if out, err := exec.Command("busybox", "--install", "-s", dir).CombinedOutput(); err != nil {
+		t.Fatalf("the test needs busybox, which .ci/steps/programs installs: %v\n%s", err, out)
+	}
+	for _, name := range []string{"bash", "curl"} {
+		if file, err := exec.LookPath(name); err == nil { // a script names a missing tool
+			must(t, os.Symlink(file, filepath.Join(dir, name)))
+		}
+	}
+	return dir
+}
+
 // Path returns the file of a program.
 func (p Programs) Path(name string) string { return filepath.Join(p.dir, name) }
 

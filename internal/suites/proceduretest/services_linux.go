@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -53,14 +54,18 @@ func (s *services) serve(conn net.Conn) {
 	line, _ := bufio.NewReader(conn).ReadString('\n') // a part of a line is no command
 	host, command, _ := strings.Cut(strings.TrimSpace(line), " ")
 	err := fmt.Errorf("the stand-in has no command %q", command)
+	command, isOfService := strings.CutSuffix(command, " "+s.site.Service)
+	if !isOfService {
+		command = ""
+	}
 	switch command {
-	case "start app", "enable --now app":
+	case "start", "enable --now":
 		err = s.start(host)
-	case "stop app", "disable --now app":
+	case "stop", "disable --now":
 		err = s.stop(host)
-	case "is-active app":
+	case "is-active":
 		err = s.checkActive(host)
-	case "restart app":
+	case "restart":
 		if err = s.stop(host); err == nil {
 			err = s.start(host)
 		}
@@ -97,22 +102,26 @@ func (s *services) start(host string) error {
 	return nil
 }
 
-// command returns the process that the block "unit" describes.
+// command returns the process that the shipped unit describes.
 func (s *services) command(host string) (*exec.Cmd, error) {
-	unit, err := block(s.site.Pages, "unit")
+	unit, err := os.ReadFile(filepath.Join(Root(s.site.t), "deploy/hosts/systemd/app.service"))
 	if err != nil {
 		return nil, err
 	}
 	cmd := &exec.Cmd{Dir: s.site.Path(host), Env: []string{}}
-	for line := range strings.Lines(strings.ReplaceAll(unit, "%H", host)) {
-		switch key, value, _ := strings.Cut(strings.TrimSpace(line), "="); key {
+	for line := range strings.Lines(string(unit)) {
+		key, value, _ := strings.Cut(line, "=")
+		words := strings.Fields(value)
+		for k, word := range words {
+			words[k] = s.site.Adapt(word, host)
+		}
+		switch key {
 		case "ExecStart":
-			cmd.Args = strings.Fields(value)
-			cmd.Path = s.site.Path(host, cmd.Args[0])
+			cmd.Path, cmd.Args = s.site.Path(host, words[0]), words
 		case "Environment":
-			cmd.Env = append(cmd.Env, strings.Fields(value)...)
+			cmd.Env = append(cmd.Env, words...)
 		case "EnvironmentFile":
-			text, err := os.ReadFile(s.site.Path(host, value))
+			text, err := os.ReadFile(s.site.Path(host, words[0]))
 			if err != nil {
 				return nil, err
 			}

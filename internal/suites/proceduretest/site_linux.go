@@ -3,7 +3,6 @@ package proceduretest
 import (
 	"context"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,32 +14,39 @@ import (
 // Hosts are the machines of a site on which the service can run.
 var Hosts = []string{"db1", "db2", "db3", "db4", "db5", "db6"}
 
-// Operator is the machine on which the blocks run.
-const Operator = "admin"
+// Operator is the machine on which the scripts run.
+const Operator = "the admin's"
 
-// scriptTimeout ends a step that never would. The timeouts in the pages are for large states.
+// scriptTimeout ends a step that never would. The timeouts in the scripts are for large states.
 const scriptTimeout = 6 * time.Minute
 
 // A Site has the machines on which one test runs its procedures.
 type Site struct {
-	// Pages has the blocks. It begins as the manual.
-	Pages fs.FS
+	Layout
 
 	t        *testing.T
 	dir      string
 	programs Programs
 	services *services
+	// tools is the rest of the scripts' PATH, after the programs.
+	tools string
 	// interruption is nil unless one is pending.
 	interruption *Interruption
 }
 
-func newSite(t *testing.T, programs Programs) *Site {
-	s := &Site{Pages: Pages(t), t: t, dir: t.TempDir(), programs: programs}
+func newSite(t *testing.T, programs Programs, layout Layout) *Site {
+	s := &Site{Layout: layout, t: t, dir: t.TempDir(), programs: programs, tools: os.Getenv("PATH")}
 	must(t, os.Mkdir(s.Path(Operator), 0o700))
 	for _, host := range Hosts {
-		for _, dir := range []string{"etc/app", "opt/app", "var/lib/app", "var/tmp"} {
+		for _, dir := range []string{
+			s.ConfigDir, filepath.Dir(s.Executable), filepath.Dir(s.DataDir), s.TempDir,
+		} {
 			must(t, os.MkdirAll(s.Path(host, dir), 0o700))
 		}
+	}
+	if layout != Usual {
+		s.tools = BusyBox(t)
+		must(t, os.WriteFile(s.Path(Operator, "settings.sh"), []byte(layout.settings()), 0o600))
 	}
 	s.services = startServices(s)
 	return s
@@ -56,48 +62,62 @@ func (s *Site) Path(host string, file ...string) string {
 func (s *Site) Install(program string, variables ...string) {
 	s.t.Helper()
 	for _, host := range Hosts {
-		must(s.t, os.Symlink(s.programs.Path(program), s.Path(host, "opt/app/app")))
+		must(s.t, os.Symlink(s.programs.Path(program), s.Path(host, s.Executable)))
 	}
 	s.services.setVariables(variables)
 }
 
-// Run is [Site.Try], and ends the test if the block fails.
+// Run is [Site.Try], and ends the test if the script fails.
 func (s *Site) Run(name string, variables ...string) string {
 	s.t.Helper()
-	if i := s.interruption; i != nil && i.Block == name {
+	if i := s.interruption; i != nil && i.Script == name {
 		variables = slices.Concat(variables, i.Variables)
 		s.runInterrupted(variables)
 	}
+	began := time.Now()
 	out, err := s.Try(name, variables...)
 	if err != nil {
-		s.t.Fatalf("the block %q has failed: %v\n%s", name, err, out)
+		s.t.Fatalf("the script %q has failed: %v\n%s", name, err, out)
 	}
-	s.t.Logf("the block %q:\n%s", name, out)
+	s.t.Logf("the script %q, in %.1f s:\n%s", name, time.Since(began).Seconds(), out)
 	return out
 }
 
-// Try runs a block of the pages, with variables such as "hosts=db1 db2". The output has each
-// command, after its second.
+// Try runs a script with the example of its help, and with variables such as "hosts=db1 db2", which
+// override the example.
 func (s *Site) Try(name string, variables ...string) (out string, err error) {
-	script, err := block(s.Pages, name)
-	if err != nil {
-		return "", err
-	}
-	return s.Shell("PS4='+ ${SECONDS}s '; set -x\n"+script, variables...)
+	return s.try(name, variables)
 }
 
-// Shell runs a script on the operator's machine, after the block "shell".
-func (s *Site) Shell(script string, variables ...string) (out string, err error) {
-	profile, err := block(s.Pages, "shell")
-	if err != nil {
-		return "", err
+func (s *Site) try(name string, variables []string, env ...string) (out string, err error) {
+	script, exists := HostScripts(s.t)[name]
+	if !exists {
+		return "", fmt.Errorf("there is no script %q", name)
 	}
+	variables = slices.Concat(script.Example(s.t), variables)
+	env = append(env, "PATH="+s.programs.dir+":"+s.tools)
+	if s.Layout == Usual {
+		return s.execute(s.Path(Operator), append(env, variables...), string(script))
+	}
+	variables = append(variables, "workdir="+Operator)
+	return s.execute(s.dir, env, string(script), variables...)
+}
+
+// Shell runs a test's own commands in the operator's directory, with the variables port and
+// service.
+func (s *Site) Shell(commands string) (out string, err error) {
+	return s.execute(s.Path(Operator), []string{
+		"PATH=" + s.programs.dir + ":" + os.Getenv("PATH"), "RAFTACTOR_TLS=certs/admin",
+		"port=" + s.Port, "service=" + s.Service,
+	}, "bash", "-c", commands)
+}
+
+func (s *Site) execute(dir string, env []string, program string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), scriptTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "bash", "-c", profile+script)
-	cmd.Dir, cmd.WaitDelay = s.Path(Operator), time.Second
-	cmd.Env = []string{"PATH=" + s.programs.dir + ":" + os.Getenv("PATH"), "SITE=" + s.dir}
-	cmd.Env = append(cmd.Env, variables...)
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Dir, cmd.WaitDelay = dir, time.Second
+	cmd.Env = append(env, "SITE="+s.dir, "VOLUME="+filepath.Dir(s.DataDir))
 	text, err := cmd.CombinedOutput()
 	if ctx.Err() != nil {
 		err = fmt.Errorf("no end after %v", scriptTimeout)

@@ -2,13 +2,12 @@ package proceduretest_test
 
 import (
 	"os"
-	"regexp"
 	"strings"
 
 	"example.com/raftactor/internal/suites/proceduretest"
 )
 
-// variations run blocks with other variables than their defaults. They need -every.
+// variations run scripts with other variables than their defaults. They need -every.
 var variations = map[string]procedure{
 	"wrong-inputs": {run: giveWrongInputs, isSeamless: true, modes: []string{one}},
 	"in-a-row":     {run: runInARow, modes: []string{one}},
@@ -22,14 +21,14 @@ var variations = map[string]procedure{
 	"correction":   {run: correctAFailedGroup, variant: "corrected", modes: []string{many}},
 }
 
-func (d *drill) expectFailure(block, cause string, variables ...string) {
+func (d *drill) expectFailure(script, cause string, variables ...string) {
 	d.Helper()
-	if out, err := d.Try(block, variables...); err == nil || !strings.Contains(out, cause) {
-		d.Fatalf("%s %q: got %v and\n%s\nwant a failure with %q", block, variables, err, out, cause)
+	if out, err := d.Try(script, variables...); err == nil || !strings.Contains(out, cause) {
+		d.Fatalf("%s %q: got %v and\n%s\nwant a failure with %q", script, variables, err, out, cause)
 	}
 }
 
-// giveWrongInputs wants each block to fail before it changes a host.
+// giveWrongInputs wants each script to fail before it changes a host.
 func giveWrongInputs(d *drill) {
 	files := func() string {
 		out, err := d.Shell("cksum env ../db?/etc/app/*; ls ../db?/opt/app")
@@ -37,7 +36,7 @@ func giveWrongInputs(d *drill) {
 		return out
 	}
 	before := files()
-	d.expectFailure("upgrade", "cannot stat 'app'")
+	d.expectFailure("upgrade", "app is missing")
 	d.expectFailure("replace", "ID 2 is taken", "id=2")
 	d.expectFailure("replace", "db2 is taken", "new=db2", "id=2")
 	d.expectFailure("replace", "env lacks db9", "old=db9")
@@ -50,18 +49,20 @@ func giveWrongInputs(d *drill) {
 	d.expectFailure("remove", "no route", "old=db3", "others=db1 db9")
 	d.expectFailure("add-authority", "of the cluster", "cluster=typo")
 	d.expectFailure("change-authority", "new-certs/db1.crt")
-	d.expectFailure("skip", "set index")
+	d.expectFailure("skip", "index: this variable is required", "index=")
+	d.expectFailure("skip", "no group 'typo'", "group=typo")
+	d.expectFailure("restart", "no route", "hosts=db1 db9")
 	d.expectFailure("recover-start", "must keep its ID", "founders=2=db1 4=db4 5=db5")
-	d.expectFailure("restore", "cannot stat 'monday'")
+	d.expectFailure("restore", "monday is missing")
 	d.Site.Run("backup")
-	d.expectFailure("restore", "cannot stat 'typo'", "program=typo")
+	d.expectFailure("restore", "typo is missing", "program=typo")
 	d.expectFailure("restore", "no route", "hosts=db1 db9")
 	d.expectFailure("restore", "set id", "hosts=db4 db1")
 	for _, mistake := range []string{"mv certs kept", "raftctl certs certs admin"} {
 		d.shell(mistake)
-		for block := range strings.FieldsSeq(
-			"found renew add remove replace replace-all move recover-start") {
-			d.expectFailure(block, "ca.crt")
+		for script := range strings.FieldsSeq(
+			"bootstrap renew add remove replace replace-all move recover-start") {
+			d.expectFailure(script, "ca.crt")
 		}
 	}
 	d.shell("rm -r certs && mv kept certs")
@@ -111,22 +112,20 @@ func restoreOntoNewHosts(d *drill) {
 	for _, host := range d.Running() {
 		d.Lose(host)
 	}
-	for _, block := range []string{"found", "restore", "restore-start"} {
-		d.Site.Run(block, "hosts=db4 db5 db6")
+	for _, script := range []string{"bootstrap", "restore", "restore-start"} {
+		d.Site.Run(script, "hosts=db4 db5 db6")
 	}
 	d.forget(backedUp, len(d.writes()))
 }
 
 // skipAtOnce takes the way for a program that exits when its member fails.
 func skipAtOnce(d *drill) {
-	go call("db1", "/append/0", "poison") // it has no result
-	d.awaitStatus("failed to apply index ")
-	index := regexp.MustCompile(`failed to apply index (\d+)`).FindStringSubmatch(d.status())[1]
+	index := d.poison()
 	for _, host := range d.Running() { // as a run with a wrong index leaves it
 		d.shell("echo RAFTACTOR_SKIP=bank:1 >>../" + host + "/etc/app/env")
 	}
 	out := d.Site.Run("skip", "exits=yes", "index=2 "+index) // an election has the index 2
-	if both := "RAFTACTOR_SKIP=bank:2,bank:" + index + "'"; !strings.Contains(out, both) {
+	if both := "RAFTACTOR_SKIP=bank:2,bank:" + index + " "; !strings.Contains(out, both) {
 		d.Errorf("got\n%s\nwant the setting %s", out, both)
 	}
 	d.expectGone("SKIPPING")

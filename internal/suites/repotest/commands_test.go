@@ -19,6 +19,7 @@ import (
 // that run them.
 var runners = map[string]string{
 	`^(go tool )?raftctl `:                   "TestCommandsInCodeBlocks of internal/raftctl",
+	`^deploy/|^examples/hashicorp/move-in`:   "internal/suites/proceduretest, and kubetest",
 	`^go mod |^export |go run \. |^curl `:    "testService and TestTheStepsOfTheClusterGuide",
 	`\./shop &$`:                             "TestTheStepsOfTheClusterGuide",
 	`^go -C examples/chat run \. -id [123] `: ".ci/steps/readme",

@@ -64,8 +64,8 @@ func TestTheAlertFiresWithoutARecentBackup(t *testing.T) {
 	}
 	needPrograms(t, "promtool")
 	for cases, rules := range map[string]string{
-		alertCases:     blocks(t, "kubernetes.md", "alert")["backup"],
-		hostAlertCases: read(t, example+"/systemd/alerts.yaml"),
+		alertCases:     read(t, deploy+"/kubernetes/alerts.yaml"),
+		hostAlertCases: read(t, deploy+"/hosts/systemd/alerts.yaml"),
 	} {
 		dir := t.TempDir()
 		write(t, dir+"/rules.yaml", rules)

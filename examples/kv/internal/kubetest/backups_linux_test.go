@@ -78,7 +78,8 @@ func (o *operator) runCronJob(name, condition string) string {
 // backUp takes a backup, and returns the variable that names it for the scripts.
 func (o *operator) backUp() string {
 	o.run("schedule")
-	return "backup=" + slices.Max(strings.Fields(o.run("list")))
+	_, names, _ := strings.Cut(o.run("list"), "\n") // the first line is the step
+	return "backup=" + slices.Max(strings.Fields(names))
 }
 
 func (o *operator) keptBackups() []string { return o.names(o.volumeOf("kv-backups") + "/kv/*Z") }

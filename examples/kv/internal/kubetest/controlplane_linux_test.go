@@ -25,7 +25,7 @@ const kubeconfig = `apiVersion: v1
 kind: Config
 clusters: [{name: test, cluster: {server: "` + apiServer + `", insecure-skip-tls-verify: true}}]
 users: [{name: test, user: {token: ` + apiToken + `}}]
-contexts: [{name: test, context: {cluster: test, user: test, namespace: default}}]
+contexts: [{name: test, context: {cluster: test, user: test, namespace: ` + namespaceName + `}}]
 current-context: test
 `
 
@@ -73,8 +73,10 @@ func startControlPlane(t *testing.T, s sandbox) string {
 		--service-account-issuer=kubetest --disable-admission-plugins=TaintNodesByCondition`)
 	eventually(t, "the API server is ready", func() bool {
 		return callAPI("GET", "/readyz", nil, nil) == nil &&
-			callAPI("GET", namespace, nil, nil) == nil
+			callAPI("GET", "/api/v1/namespaces/default", nil, nil) == nil
 	})
+	must(t, callAPI("POST", "/api/v1/namespaces", json.RawMessage(
+		`{"metadata":{"name":"`+namespaceName+`"}}`), nil))
 	const common = "--kubeconfig=kubeconfig --leader-elect=false --secure-port=0"
 	start("kube-scheduler", common)
 	start("kube-controller-manager", common+" --pvclaimbinder-sync-period=1s --controllers="+
@@ -87,8 +89,8 @@ func startControlPlane(t *testing.T, s sandbox) string {
 	return dir + "kubeconfig"
 }
 
-// namespace is the path of the example's namespace.
-const namespace = "/api/v1/namespaces/default"
+// The name and the path of the example's namespace.
+const namespaceName, namespace = "sales", "/api/v1/namespaces/sales"
 
 // callAPI sends an object to the API server, and decodes the reply into result. Both may be nil.
 func callAPI(method, path string, object, result any) error {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -16,6 +17,17 @@ func (o *operator) deploy() {
 	o.setMemoryLimit("400MiB")
 	o.expectSnapshots(0, "snapshot=no", "compare=no")
 	o.expectMemoryLimit("400MiB")
+}
+
+// interruptDeployment ends the script while a pod stops, and rollouts are off.
+func (o *operator) interruptDeployment() {
+	pods := o.members(3)
+	o.setMemoryLimit("404MiB")
+	o.keepQuorum(func() {
+		o.interrupt("deploy", syscall.SIGINT, func() bool { return pods[1].stopping.Err() != nil })
+		o.run("deploy")
+	})
+	o.expectMemoryLimit("404MiB")
 }
 
 // expectSnapshots deploys the manifest, and counts the snapshots that the script takes.
@@ -34,13 +46,10 @@ func (o *operator) deployBesideACrashedPod() {
 	o.kubectl("wait pod/kv-2 --for=condition=Ready=false --timeout=5m")
 	o.setMemoryLimit("402MiB")
 	o.keepQuorum(func() {
-		for name, cause := range map[string]string{
-			"deploy": "member 2 does not answer", "replace": "pods/kv-2",
-		} {
-			written := o.scripts[name]
-			o.scripts[name] = strings.Replace(written, "1m\n", "10s\n", 1) // its first check
-			o.expectFailure(name, cause)
-			o.scripts[name] = written
+		replacement := o.begin("replace", []string{"pods=kv-3"})
+		o.expectFailure("deploy", "member 2 does not answer") // both wait for a minute
+		if out, err := replacement.wait(); err == nil || !strings.Contains(out, "pods/kv-2") {
+			o.t.Errorf("the script replace: got %v, want a failure that names kv-2", err)
 		}
 		o.expectUntouched(pods[0], pods[2])
 		o.run("correct")

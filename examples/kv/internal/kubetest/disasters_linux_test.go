@@ -16,7 +16,8 @@ func (o *operator) rejectRestores() {
 		o.expectUntouched(pods...)
 		o.expectNoJob()
 	}
-	reject("invalid backup", "backup=")
+	reject("is required", "backup=")
+	reject("invalid backup", "backup=*")
 	reject("directory not found", "backup=monday")
 
 	offsite := o.dir + "/offsite/kv/"
@@ -147,7 +148,7 @@ func (o *operator) clean(count int) {
 	o.t.Helper()
 	former := func() (dirs []string) {
 		for _, p := range o.members(count) {
-			dir := p.volumes["data"] + "/kv"
+			dir := p.volumes["data"] + "/" + o.name
 			dirs = slices.Concat(dirs, o.glob(dir+"/old-*"), o.glob(dir+"/aside-*"))
 		}
 		return dirs

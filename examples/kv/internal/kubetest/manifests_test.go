@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,8 +18,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// The directories of the example and of the manual's pages for operators.
-const example, pages = "../..", "../../../../docs/operating"
+// The directories of the example, and of the files for operators.
+const example, deploy = "../..", "../../../../deploy"
 
 func TestManifestsDecodeStrictly(t *testing.T) {
 	jobs, _ := filepath.Glob(example + "/jobs/*.yaml") // the pattern is valid
@@ -131,16 +130,6 @@ func decode(manifest string) (objects []metav1.Object, err error) {
 		objects = append(objects, object)
 	}
 	return objects, nil
-}
-
-// blocks returns the blocks of a page whose fence has a name, as in "```sh KEY=NAME", by name.
-func blocks(t *testing.T, page, key string) map[string]string {
-	named := map[string]string{}
-	fenced := regexp.MustCompile("(?ms)^```\\w+ " + key + "=(\\S+)\n(.*?)^```$")
-	for _, found := range fenced.FindAllStringSubmatch(read(t, filepath.Join(pages, page)), -1) {
-		named[found[1]] = found[2]
-	}
-	return named
 }
 
 func read(t *testing.T, file string) string {

@@ -14,10 +14,10 @@ const (
 	// gateway is the address of the test itself, and of its name server.
 	gateway = "10.0.0.1"
 	// domain follows the name of a pod and its service.
-	domain = ".default.svc.cluster.local."
+	domain = "." + namespaceName + ".svc.cluster.local."
 	// resolverSettings are those that Kubernetes gives a pod.
 	resolverSettings = "nameserver " + gateway + "\noptions ndots:5\n" +
-		"search default.svc.cluster.local svc.cluster.local cluster.local\n"
+		"search " + namespaceName + ".svc.cluster.local svc.cluster.local cluster.local\n"
 )
 
 // A network has a bridge to which the pods are connected, and their name server.

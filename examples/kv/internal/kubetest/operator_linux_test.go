@@ -2,9 +2,11 @@ package kubetest
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -12,24 +14,35 @@ import (
 	"time"
 )
 
-// An operator runs the scripts of the page in a cluster, in a copy of the example.
+// An operator runs the shipped scripts in a cluster, in a copy of deploy and of the example.
 type operator struct {
 	*user
 	kubeconfig string
-	scripts    map[string]string
-	unused     map[string]bool // the names of the scripts that have not succeeded
+	// tools is the PATH of the scripts, after raftctl.
+	tools string
+	// arguments are passed to each script.
+	arguments []string
+	unused    map[string]bool // the names of the scripts that have not succeeded
+}
+
+// scripts returns the files of the scripts for Kubernetes.
+func scripts(t *testing.T) []string {
+	files, _ := filepath.Glob(deploy + "/kubernetes/*") // the pattern is valid
+	files = slices.DeleteFunc(files, func(file string) bool { return filepath.Ext(file) != "" })
+	if len(files) == 0 {
+		t.Fatal("found no scripts")
+	}
+	return files
 }
 
 func newOperator(t *testing.T, s sandbox) *operator {
-	o := &operator{
-		user: newUser(t, s), scripts: blocks(t, "kubernetes.md", "kubernetes"),
-		unused: map[string]bool{},
-	}
+	o := &operator{user: newUser(t, s), tools: os.Getenv("PATH"), unused: map[string]bool{}}
 	o.kubeconfig = startControlPlane(t, s)
 	startKubelet(t, o.node)
-	for name := range o.scripts {
-		o.unused[name] = true
+	for _, file := range scripts(t) {
+		o.unused[filepath.Base(file)] = true
 	}
+	must(t, os.CopyFS(o.path("deploy"), os.DirFS(deploy)))
 	must(t, os.CopyFS(o.path("examples/kv"), os.DirFS(example)))
 	write(t, o.path("rclone.conf"), rcloneConfig)
 	// A run at the scheduled time would disturb a test that happens to run then.
@@ -52,7 +65,7 @@ func (o *operator) edit(file, old, replacement string) (undo func()) {
 	return func() { write(o.t, file, before) }
 }
 
-// run runs a script of the page with some variables, and ends the test if it fails.
+// run runs a script with some variables, and ends the test if it fails.
 func (o *operator) run(name string, variables ...string) string {
 	o.t.Helper()
 	out, err := o.begin(name, variables).wait()
@@ -89,10 +102,10 @@ func (o *operator) interrupt(
 	eventually(o.t, "the script "+name+" is to be interrupted", isDue)
 }
 
-// kubectl runs a command that is not on the page, and returns its output.
+// kubectl runs a command of the test itself, and returns its output.
 func (o *operator) kubectl(args string) string {
 	o.t.Helper()
-	out, err := o.bash(o.t.Context(), "kubectl "+args).CombinedOutput()
+	out, err := o.shell("kubectl -n " + namespaceName + " " + args).CombinedOutput()
 	if err != nil {
 		o.t.Fatalf("kubectl %s: %v\n%s", args, err, out)
 	}
@@ -102,7 +115,7 @@ func (o *operator) kubectl(args string) string {
 // expectNoJob checks that no Job of a script, and no pod of one, is left.
 func (o *operator) expectNoJob() {
 	o.t.Helper()
-	const own = "'job-name in (kv-rescue, kv-offload, kv-backup-first)'"
+	own := fmt.Sprintf("'job-name in (%s-rescue, %[1]s-offload, %[1]s-backup-first)'", o.name)
 	if left := o.kubectl("get job,pod -o name -l " + own); left != "" {
 		o.t.Errorf("got\n%swant no Job and no pod of one", left)
 	}
@@ -118,26 +131,31 @@ func (o *operator) expectUntouched(pods ...*pod) {
 	}
 }
 
-// expectAllUsed checks that each script of the page has succeeded once.
+// expectAllUsed checks that each script has succeeded once.
 func (o *operator) expectAllUsed() {
 	if len(o.unused) > 0 {
 		o.t.Errorf("no test runs the scripts %v", slices.Sorted(maps.Keys(o.unused)))
 	}
 }
 
-// bash returns a command whose kubectl knows only the cluster in the sandbox.
-func (o *operator) bash(ctx context.Context, text string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "bash", "-c", text)
+// shell returns a command line of the test itself.
+func (o *operator) shell(line string) *exec.Cmd {
+	return o.command(o.t.Context(), os.Getenv("PATH"), "bash", "-c", line)
+}
+
+// command returns a command whose kubectl knows only the cluster in the sandbox.
+func (o *operator) command(ctx context.Context, tools, program string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir, cmd.SysProcAttr = o.path(""), &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.Env = []string{
-		"PATH=" + o.dir + "/bin:" + os.Getenv("PATH"), "HOME=" + o.path(""),
+		"PATH=" + o.dir + "/bin:" + tools, "HOME=" + o.path(""),
 		"KUBECONFIG=" + o.kubeconfig,
 	}
 	return cmd
 }
 
-// A script is a running script of the page.
+// A script is a running script.
 type script struct {
 	*exec.Cmd
 	// wait waits for all its processes, and logs and returns their output.
@@ -146,13 +164,11 @@ type script struct {
 
 func (o *operator) begin(name string, variables []string) script {
 	o.t.Helper()
-	if o.scripts[name] == "" {
-		o.t.Fatalf("the page has no script %q", name)
-	}
 	ctx, cancel := context.WithTimeout(o.t.Context(), patience)
 	o.t.Cleanup(cancel)
 	var out strings.Builder
-	cmd, began := o.bash(ctx, o.scripts[name]), time.Now()
+	cmd := o.command(ctx, o.tools, o.path("deploy/kubernetes/"+name), o.arguments...)
+	began := time.Now()
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(cmd.Env, variables...), &out, &out
 	must(o.t, cmd.Start())
 	return script{cmd, func() (string, error) {

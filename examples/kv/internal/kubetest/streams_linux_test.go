@@ -23,8 +23,8 @@ const upgradeReply = "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\
 func serveStreams(t *testing.T, n *node) {
 	routes := http.NewServeMux()
 	for route, serve := range map[string]func(*pod, http.ResponseWriter, *http.Request) error{
-		"/containerLogs/default/{pod}/{container}": serveLog,
-		"/exec/default/{pod}/{container}":          serveCommand,
+		"/containerLogs/{namespace}/{pod}/{container}": serveLog,
+		"/exec/{namespace}/{pod}/{container}":          serveCommand,
 	} {
 		routes.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) {
 			if p := n.pod(r.PathValue("pod")); p == nil {

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// patience ends a step that never would. The timeouts on the page are for large states.
+// patience ends a step that never would. The timeouts in the scripts are for large states.
 const patience = 5 * time.Minute
 
 const (
@@ -28,12 +28,14 @@ var client = &http.Client{Transport: new(http.Transport), Timeout: 30 * time.Sec
 type user struct {
 	t *testing.T
 	*node
+	// name is the name of the StatefulSet.
+	name string
 	// values has what the store has acknowledged.
 	values map[string]string
 }
 
 func newUser(t *testing.T, s sandbox) *user {
-	u := &user{t, newNode(t, s), map[string]string{}}
+	u := &user{t, newNode(t, s), "kv", map[string]string{}}
 	u.serveOffsite()
 	return u
 }
@@ -53,7 +55,7 @@ func (u *user) serveOffsite() {
 func (u *user) members(count int) (pods []*pod) {
 	u.t.Helper()
 	for id := 1; id <= count; id++ {
-		name := fmt.Sprint("kv-", id)
+		name := fmt.Sprint(u.name, "-", id)
 		eventually(u.t, name+" is ready", func() bool { return u.pod(name).serves() })
 		pods = append(pods, u.pod(name))
 	}
@@ -114,7 +116,7 @@ func (u *user) expectVoters(want int) {
 
 func (u *user) expectNoKey(key string) {
 	u.t.Helper()
-	if status, _ := u.request(u.pod("kv-2"), "GET", key, ""); status != http.StatusNotFound {
+	if status, _ := u.request(u.pod(u.name+"-2"), "GET", key, ""); status != http.StatusNotFound {
 		u.t.Errorf("the key %s: got the status %d, want 404", key, status)
 	}
 }
