@@ -54,6 +54,9 @@ func TestEachScriptHasHelpAndRejectsAMistakeBeforeItsFirstStep(t *testing.T) {
 		expect(d.run(script, append(example, "snapshots=no")...), 2, "unknown argument")
 		expect(d.run(script, append(example, "port=http")...), 1, "invalid port")
 		expect(bare.run(script, example...), 1, "ctl is missing")
+		if strings.Contains(script.Text(t), "#   snapshot=no") {
+			expect(d.run(script, append(example, "snapshot=false")...), 2, "want yes or no")
+		}
 		if strings.Contains(script.Text(t), "(required)") {
 			expect(d.run(script), 1, "is required")
 		}
