@@ -170,3 +170,25 @@ func TestOtherEntriesDoNotPostponeTheDeadlineOfHeldCommands(t *testing.T) {
 		t.Error("the commands wait beyond their deadline")
 	}
 }
+
+func TestACrowdWaitsForAtMostOneRoundAndOnlyOnAShortRoute(t *testing.T) {
+	const ms, crowd = time.Millisecond, 2 * callersMax
+	for round, want := range map[time.Duration]time.Duration{ms: ms, 3 * ms: 3 * ms, 10 * ms: 0} {
+		var b batcher
+		p := pipeline{now: time.Hour}
+		for range 2 * sampleRounds { // each round commits one batch, and appends the next
+			p.now, p.commit, p.last = p.now+round, p.last, p.last+crowd
+			b.endTurn(p, 0)
+		}
+		if few := (pipeline{now: p.now, commit: p.last - 1, last: p.last, held: 1}); b.holds(few) {
+			t.Errorf("round of %v: a command waits without a crowd", round)
+		}
+		start := p.now
+		for p.held = 1; b.holds(p); {
+			p.now += ms / 10
+		}
+		if got := p.now - start; got != want {
+			t.Errorf("round of %v: a command waits for %v, want %v", round, got, want)
+		}
+	}
+}
