@@ -49,8 +49,14 @@ func TestAnswersToAnExpiredBurstAreNotUnexpected(t *testing.T) {
 
 // The session cannot keep all these results, so a repeated command may find none.
 func TestAnOversizedResultOfABurstCostsNoOtherResult(t *testing.T) {
-	forEachEntrance(t, nil, func(t *testing.T, g *echoGroup, at int) {
-		const count = 10
+	// The results evict their session, so a command that was repeated would fail. They all fit into
+	// the link's queue, which would drop further ones.
+	const count = 4
+	forEachEntrance(t, func(all []*simtest.Process) {
+		for _, p := range all {
+			p.Options.Limits.SessionBytesMax = 16 << 20
+		}
+	}, func(t *testing.T, g *echoGroup, at int) {
 		echoes := g.burst(t, at, strings.Fields(strings.Repeat("huge a ", count))...)
 		huge := []string{"8388608", "TOO_LARGE"}[at]
 		wantEchoes(t, echoes, strings.TrimSpace(strings.Repeat(huge+" a ", count)))
