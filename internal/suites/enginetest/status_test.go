@@ -3,6 +3,7 @@ package enginetest_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -11,6 +12,7 @@ import (
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -192,6 +194,34 @@ func TestStatusTellsWhatIsOnItsWay(t *testing.T) {
 		if m := memberInfo(f, s, id); m.InflightMessages != 1 || m.InflightBytes < 10 ||
 			m.Lag != 1 {
 			t.Errorf("got %v", m)
+		}
+	}
+}
+
+func TestUnappliedBytesMaxLimitsTheBytesInFlightOnlyInAManagedGroup(t *testing.T) {
+	const commands, commandBytes = 16, 512 << 10
+	for _, isManaged := range []bool{false, true} {
+		f := actortest.NewFixture(t, 1, 2, 3)
+		f.Configure = func(c *config.Config) { c.UnappliedBytesMax = 8 << 20 }
+		if isManaged {
+			persystem.SetManaged(f.System, "g")
+		}
+		f.SpawnFounders()
+		leader := f.Elect()
+		f.Network.Fault = func(e *node.PeerEnvelope) []*node.PeerEnvelope {
+			if e.From != leader {
+				return nil
+			}
+			return []*node.PeerEnvelope{e}
+		}
+		for range commands {
+			f.Propose(leader, strings.Repeat("x", commandBytes))
+		}
+		f.Settle()
+		f.Pass(1)
+		got := memberInfo(f, f.Status(leader), f.Others(leader)[0]).InflightBytes
+		if got == 0 || (got < commands*commandBytes/2) != isManaged {
+			t.Errorf("got %d bytes in flight (managed: %t)", got, isManaged)
 		}
 	}
 }
