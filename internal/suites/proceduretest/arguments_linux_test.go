@@ -53,6 +53,7 @@ func TestEachScriptHasHelpAndRejectsAMistakeBeforeItsFirstStep(t *testing.T) {
 		expect(d.run(script, append(example, "--yes")...), 2, "unknown argument '--yes'")
 		expect(d.run(script, append(example, "snapshots=no")...), 2, "unknown argument")
 		expect(d.run(script, append(example, "port=http")...), 1, "invalid port")
+		expect(d.run(script, append(example, "port=")...), 2, "empty argument 'port='")
 		expect(bare.run(script, example...), 1, "ctl is missing")
 		if strings.Contains(script.Text(t), "#   snapshot=no") {
 			expect(d.run(script, append(example, "snapshot=false")...), 2, "want yes or no")
