@@ -54,11 +54,11 @@ set_env() {
 	mv "$file.new" "$file"
 }
 
-# create_env HOSTS writes a new env, in which the hosts are the founders.
+# create_env HOSTS makes the hosts the founders in env. Other variables stay.
 create_env() {
-	announce "write $workdir/env with the founders $1"
-	printf 'RAFTACTOR_%s\n' "FOUNDERS=$(addresses "$(numbered "$1" 1)")" "JOIN=$(addresses "$1")" \
-		>"$workdir/env"
+	: >>"$workdir/env"
+	set_env RAFTACTOR_JOIN "$1"
+	set_env RAFTACTOR_FOUNDERS "$(numbered "$1" 1)"
 }
 
 # rename_in_env OLD NEW [ID] replaces a host in both lists. A founder keeps its ID by default.
