@@ -58,6 +58,10 @@ func giveWrongInputs(d *drill) {
 	d.expectFailure("restore", "typo is missing", "program=typo")
 	d.expectFailure("restore", "no route", "hosts=db1 db9")
 	d.expectFailure("restore", "set id", "hosts=db4 db1")
+	d.expectFailure("restore", "correct data_dir", "data_dir=/var/lib/typo")
+	d.expectFailure("discard-canary", "correct data_dir", "data_dir=/var/lib/typo",
+		"program="+d.programs.Path("app"))
+	d.expectFailure("bootstrap", "db2 has other founders", "hosts=db2 db1 db3")
 	for _, mistake := range []string{"mv certs kept", "raftctl certs certs admin"} {
 		d.shell(mistake)
 		for script := range strings.FieldsSeq(
@@ -65,6 +69,7 @@ func giveWrongInputs(d *drill) {
 			d.expectFailure(script, "ca.crt")
 		}
 	}
+	d.expectFailure("restore", "db1 does not trust") // a rehearsal that has not set its hosts
 	d.shell("rm -r certs && mv kept certs")
 	if after := files(); after != before {
 		d.Errorf("got the files\n%swant\n%s", after, before)
