@@ -58,6 +58,9 @@ func TestEachScriptHasHelpAndRejectsAMistakeBeforeItsFirstStep(t *testing.T) {
 		if strings.Contains(script.Text(t), "#   snapshot=no") {
 			expect(d.run(script, append(example, "snapshot=false")...), 2, "want yes or no")
 		}
+		if strings.Contains(script.Text(t), "#   plan=only") {
+			expect(d.run(script, append(example, "plan=no")...), 2, "want only")
+		}
 		if strings.Contains(script.Text(t), "(required)") {
 			expect(d.run(script), 1, "is required")
 		}
