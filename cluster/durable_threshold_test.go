@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -68,6 +70,36 @@ func TestAtTheThresholdOnlyTurnsThatNeedMemoryAreRefused(t *testing.T) {
 		mustAccept("bob", "delete")
 		time.Sleep(patience + 5*time.Second)
 		e.call("ann", "add 1")
+	})
+}
+
+// The writes in flight exceed the threshold, but each replaces the one before it.
+func TestBelowTheBudgetABurstOfCallsIsAccepted(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	simulateWith(t, 3, onePartition, func(e *estate) {
+		const draftBytes = 400_000
+		for _, m := range e.machines {
+			e.limitMemory(m, 4*budget)
+		}
+		e.onText("save", func(ctx actor.Context) {
+			Remind(ctx, "publish", time.Hour, wrapperspb.String(strings.Repeat("x", draftBytes)))
+			Tell(ctx, "account", "bob", wrapperspb.String("add 1"))
+		})
+		e.call("ann", "save")
+		count := int(2 * threshold(budget) / draftBytes)
+		var calls sync.WaitGroup
+		var failures atomic.Int64
+		for range count {
+			calls.Go(func() {
+				if _, err := e.running()[0].call("ann", "save"); err != nil {
+					failures.Add(1)
+				}
+			})
+		}
+		if calls.Wait(); failures.Load() > 0 {
+			e.Fatalf("%d of %d calls have failed, want none", failures.Load(), count)
+		}
+		e.awaitAccount("bob", count+1)
 	})
 }
 

@@ -70,20 +70,18 @@ func (t *turn) exceedsBudget(m memory) bool {
 }
 
 // exceedsThreshold reports whether a turn that writes adds memory to a process that is in danger.
-// uncommitted is the size of the writes that this process has yet to commit.
+// uncommitted is the size of the writes that this process has yet to commit. Those may only replace
+// each other, so they count only once the budget is full.
 func (t *turn) exceedsThreshold(m memory, uncommitted int64) bool {
 	growth := t.growthIn(m)
 	added := growth + store.OutcomeBytes(t.response)
 	switch {
-	case m.Hard == 0 || added <= 0:
+	case !m.isFull() || added <= 0:
 		return false
 	case growth <= 0 && !store.IsLarge(t.response):
 		return !t.hasDeleted && m.stored >= m.threshold()
 	}
-	if m.isFull() {
-		uncommitted *= concurrentWriters
-	}
-	return m.stored+uncommitted+int64(added) > m.threshold()-m.reserve()
+	return m.stored+concurrentWriters*uncommitted+int64(added) > m.threshold()-m.reserve()
 }
 
 // checkBudget returns an error if a replica has no space for a turn's writes. A grain with a stored
