@@ -1,6 +1,7 @@
 package raftcluster
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor/internal/harness/sampletest"
@@ -87,20 +89,54 @@ func TestBelowTheBudgetABurstOfCallsIsAccepted(t *testing.T) {
 		})
 		e.call("ann", "save")
 		count := int(2 * threshold(budget) / draftBytes)
-		var calls sync.WaitGroup
-		var failures atomic.Int64
-		for range count {
-			calls.Go(func() {
-				if _, err := e.running()[0].call("ann", "save"); err != nil {
-					failures.Add(1)
-				}
-			})
-		}
-		if calls.Wait(); failures.Load() > 0 {
-			e.Fatalf("%d of %d calls have failed, want none", failures.Load(), count)
-		}
+		e.callAtOnce(count, "ann", "save")
 		e.awaitAccount("bob", count+1)
 	})
+}
+
+func TestAtAFullBudgetABurstOfOverwritesIsAccepted(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	simulateWith(t, 3, onePartition, func(e *estate) {
+		const stateBytes, replyBytes = 400_000, 2000
+		for _, m := range e.machines {
+			e.limitMemory(m, 4*budget)
+		}
+		var document string
+		e.account.set(func(ctx actor.Context) bool {
+			if cluster.GetClusterIdentity(ctx).Identity != "document" {
+				return true
+			}
+			switch ctx.Message().(type) {
+			case *actor.Started:
+				Keep(ctx, &document)
+			case *wrapperspb.StringValue:
+				document = rand.Text() + strings.Repeat("x", stateBytes)
+				ctx.Respond(wrapperspb.String("{}" + strings.Repeat(" ", replyBytes)))
+			}
+			return false
+		})
+		e.call("document", "edit")
+		e.call("ann", fmt.Sprintf("tell bob grow %d; tell cy grow %[1]d", stateBytes))
+		e.machines[0].node.awaitProblem(e.T, "so they cannot grow")
+		e.callAtOnce(int(threshold(budget)/stateBytes), "document", "edit")
+	})
+}
+
+// callAtOnce makes concurrent calls that succeed.
+func (e *estate) callAtOnce(count int, identity, script string) {
+	e.Helper()
+	var calls sync.WaitGroup
+	var failures atomic.Int64
+	for range count {
+		calls.Go(func() {
+			if _, err := e.running()[0].call(identity, script); err != nil {
+				failures.Add(1)
+			}
+		})
+	}
+	if calls.Wait(); failures.Load() > 0 {
+		e.Fatalf("%d of %d calls have failed, want none", failures.Load(), count)
+	}
 }
 
 // A state on disk may grow in a process whose memory is full, whichever process leads.

@@ -132,9 +132,10 @@ func (pl *partitionLeader) hasFullReplica() bool {
 	return false
 }
 
-// publishUncommitted lets the other leaders of this process count this leader's writes.
+// publishUncommitted lets the other leaders of this process count this leader's writes. It leaves
+// out the states, because they cannot grow in a full budget.
 func (pl *partitionLeader) publishUncommitted() {
-	pl.service.slots[pl.partition].uncommittedBytes.Store(int64(pl.pending.Bytes()))
+	pl.service.slots[pl.partition].uncommittedBytes.Store(int64(pl.pending.BytesWithoutStates()))
 }
 
 func (s *Service) uncommittedBytes() (bytes int64) {

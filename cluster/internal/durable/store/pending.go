@@ -16,9 +16,10 @@ const (
 
 // A Batch holds the writes of one command.
 type Batch struct {
-	rows  map[string]string
-	bytes int
-	after []func()
+	rows map[string]string
+	// stateBytes is the part of bytes that the states of grains take.
+	bytes, stateBytes int
+	after             []func()
 }
 
 func (b *Batch) isEmpty() bool { return len(b.rows) == 0 && len(b.after) == 0 }
@@ -79,10 +80,10 @@ func (p *Pending) IsBacklogged() bool { return len(p.batches) > 2 }
 // IsEmpty reports whether no write and no AfterCommit callback waits for a commit.
 func (p *Pending) IsEmpty() bool { return len(p.batches) == 1 && p.last().isEmpty() }
 
-// Bytes returns the size of the writes that are not committed yet.
-func (p *Pending) Bytes() (bytes int) {
+// BytesWithoutStates returns the size of the writes that are not committed yet, apart from states.
+func (p *Pending) BytesWithoutStates() (bytes int) {
 	for _, b := range p.batches {
-		bytes += b.bytes
+		bytes += b.bytes - b.stateBytes
 	}
 	return bytes
 }
@@ -96,11 +97,14 @@ func (p *Pending) put(key, text string) {
 	if b.rows == nil {
 		b.rows = map[string]string{}
 	}
+	added := len(key) + len(text) + rowOverheadBytes
 	if former, ok := b.rows[key]; ok {
-		b.bytes -= len(key) + len(former) + rowOverheadBytes
+		added = len(text) - len(former)
 	}
 	b.rows[key] = text
-	b.bytes += len(key) + len(text) + rowOverheadBytes
+	if b.bytes += added; isStateKey(key) {
+		b.stateBytes += added
+	}
 	p.overdrafts.add(key, p.rows.set(key, value{text: text}).text, -1)
 	p.overdrafts.add(key, text, 1)
 	p.Wake()
