@@ -189,7 +189,7 @@ func TestABurstOfDeletionsStopsAtTheThresholdOfAFollower(t *testing.T) {
 		e.call("sender", script)
 		time.Sleep(4 * time.Second) // for two retries
 		stored := small.node.provider.Status(e.Context()).StoredBytes
-		if stored < ceiling(budget)-budget || stored > threshold(budget) {
+		if stored < ceiling(budget)/2 || stored > threshold(budget) {
 			e.Errorf("got %d bytes, want about %d", stored, threshold(budget))
 		}
 		time.Sleep(2 * time.Minute)
