@@ -25,7 +25,9 @@ func (o *operator) interruptDeployment() {
 	o.setMemoryLimit("404MiB")
 	o.keepQuorum(func() {
 		o.interrupt("deploy", syscall.SIGINT, func() bool { return pods[1].stopping.Err() != nil })
-		o.run("deploy")
+		if strings.Contains(o.run("deploy"), "delete pod/kv-2") {
+			o.t.Error("the second run has not waited for kv-2, which was already stopping")
+		}
 	})
 	o.expectMemoryLimit("404MiB")
 }
