@@ -49,12 +49,11 @@ func TestAnswersToAnExpiredBurstAreNotUnexpected(t *testing.T) {
 
 // The session cannot keep all these results, so a repeated command may find none.
 func TestAnOversizedResultOfABurstCostsNoOtherResult(t *testing.T) {
-	// The results evict their session, so a command that was repeated would fail. They all fit into
-	// the link's queue, which would drop further ones.
 	const count = 4
 	forEachEntrance(t, func(all []*simtest.Process) {
 		for _, p := range all {
 			p.Options.Limits.SessionBytesMax = 16 << 20
+			p.Options.QueueBytesMax = 64 << 20 // a full queue would drop a result
 		}
 	}, func(t *testing.T, g *echoGroup, at int) {
 		echoes := g.burst(t, at, strings.Fields(strings.Repeat("huge a ", count))...)
