@@ -57,6 +57,7 @@ func withQueriedMember(
 ) {
 	bubbletest.Run(t, func(t *testing.T) {
 		system, m := actor.NewActorSystem(), queriedMember{machine: new(echoingCounter)}
+		defer time.Sleep(time.Minute) // Proto.Actor's log of dead letters ends after a pause
 		defer system.Shutdown()
 		var err error
 		m.pid, err = raft.Spawn(system.Root, raft.Config{

@@ -22,6 +22,8 @@ func TestAHeapNearTheLimitGetsOneWarningAndANoteAndRefusesNothing(t *testing.T) 
 		system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 			return slog.New(slog.NewTextHandler(&log, nil))
 		}))
+		// Proto.Actor's log of dead letters ends after a pause.
+		t.Cleanup(func() { time.Sleep(time.Minute) })
 		v := closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp))
 		expectNotes := func(limitBytes int64, want int) {
 			t.Helper()
