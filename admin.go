@@ -153,7 +153,7 @@ func GroupsAt(
 	list, err := group.ListAt(ctx, system, addresses[0])
 	var names []string
 	if err == nil {
-		names = member.WithoutDeleted(ctx, system, o.Dir, addresses[0], list)
+		names = member.WithoutDeleted(system, o.Dir, list)
 	}
 	if err = errors.Join(err, h.Close(ctx)); err != nil {
 		return nil, fmt.Errorf("raftactor: %w", err)

@@ -81,8 +81,7 @@ func marshalState(state any, t reflect.Type) ([]byte, error) {
 //   - It is or embeds a protobuf message.
 //   - Its type is a simple one that cannot contain a time, such as int.
 //   - It was written as JSON without a [Value] or [Messages].
-//   - An old release has encoded it: see "Outside UTC" in
-//     docs/releases/upgrading-from-0.6-or-earlier.md.
+//   - An old release has encoded it: see "Outside UTC" in docs/reference/encoding.md.
 type TimeZones string
 
 const (

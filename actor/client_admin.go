@@ -37,11 +37,6 @@ func (c *Client) Promote(ctx context.Context, id ID) error {
 	return c.internal().Promote(ctx, id)
 }
 
-// PromoteUpTo is like [Client.Promote], but fails if the group already has votersMax voters.
-func (c *Client) PromoteUpTo(ctx context.Context, id ID, votersMax int) error {
-	return c.internal().PromoteUpTo(ctx, id, votersMax)
-}
-
 // Demote makes a voter a learner. It returns [ErrFailedPrecondition] if the running voters would no
 // longer be a quorum.
 func (c *Client) Demote(ctx context.Context, id ID) error {
@@ -64,29 +59,9 @@ func (c *Client) RemoveIncarnation(ctx context.Context, id ID, incarnation uint6
 	return c.internal().RemoveIncarnation(ctx, id, incarnation)
 }
 
-// ForceDemote is like [Client.Demote], but proceeds even if no quorum is left running. The group
-// then stops until enough of its voters are up again.
-func (c *Client) ForceDemote(ctx context.Context, id ID) error {
-	return c.internal().ForceDemote(ctx, id)
-}
-
-// ForceRemoveMember is like [Client.RemoveMember], but proceeds even if no quorum is left running.
-// The group then stops until enough of its voters are up again.
-func (c *Client) ForceRemoveMember(ctx context.Context, id ID) error {
-	return c.internal().ForceRemoveMember(ctx, id)
-}
-
 // TransferLeadership transfers the leadership to a voter, and returns when that voter leads. After
 // [ErrUnknown], the voter may still become the leader. The client does not retry, because another
 // client may have transferred the leadership in the meantime.
 func (c *Client) TransferLeadership(ctx context.Context, target ID) error {
 	return c.internal().TransferLeadership(ctx, target)
-}
-
-// TransferLeadershipFor is [Client.TransferLeadership] with a purpose. It is meant for programs
-// that balance the leaders of many groups.
-func (c *Client) TransferLeadershipFor(
-	ctx context.Context, target ID, purpose TransferLeadership_Purpose,
-) error {
-	return c.internal().TransferLeadershipFor(ctx, target, purpose)
 }

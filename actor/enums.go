@@ -189,25 +189,3 @@ const (
 	MemberInfo_REACHABLE           = raftpb.MemberInfo_REACHABLE
 	MemberInfo_UNREACHABLE         = raftpb.MemberInfo_UNREACHABLE
 )
-
-// These maps convert between the numbers and the names of each enum's values.
-var (
-	Consistency_name               = raftpb.Consistency_name
-	Consistency_value              = raftpb.Consistency_value
-	Code_name                      = raftpb.Code_name
-	Code_value                     = raftpb.Code_value
-	Outcome_name                   = raftpb.Outcome_name
-	Outcome_value                  = raftpb.Outcome_value
-	SubscriptionEnded_Reason_name  = raftpb.SubscriptionEnded_Reason_name
-	SubscriptionEnded_Reason_value = raftpb.SubscriptionEnded_Reason_value
-	ChangeMembers_Change_name      = raftpb.ChangeMembers_Change_name
-	ChangeMembers_Change_value     = raftpb.ChangeMembers_Change_value
-	Status_Role_name               = raftpb.Status_Role_name
-	Status_Role_value              = raftpb.Status_Role_value
-	Problem_Kind_name              = raftpb.Problem_Kind_name
-	Problem_Kind_value             = raftpb.Problem_Kind_value
-	MemberInfo_State_name          = raftpb.MemberInfo_State_name
-	MemberInfo_State_value         = raftpb.MemberInfo_State_value
-	MemberInfo_Contact_name        = raftpb.MemberInfo_Contact_name
-	MemberInfo_Contact_value       = raftpb.MemberInfo_Contact_value
-)

@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/raftpb"
 )
 
 func TestAMemberThatIsNotThereIsNotLive(t *testing.T) {
@@ -59,7 +60,7 @@ func TestNothingIsLeftOfAProbe(t *testing.T) {
 
 // Each kind of problem says how bad it is.
 func TestEveryProblemIsAWarningOrMore(t *testing.T) {
-	for kind, name := range Problem_Kind_name {
+	for kind, name := range raftpb.Problem_Kind_name {
 		e := &UnhealthyError{actor.NewPID("", "m"), []*Problem{{Kind: Problem_Kind(kind), Member: 2, Detail: "why"}}}
 		live, ready := !errors.Is(e, ErrNotLive), !errors.Is(e, ErrNotReady)
 		want := map[string]string{

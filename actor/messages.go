@@ -319,6 +319,3 @@ type Queues = raftpb.Queues
 //   - Failure, with the code STOPPED, describes why a member in another system has failed.
 //   - Tag is the tag of the request.
 type Rejected = raftpb.Rejected
-
-// File_actor_raft_proto is the protobuf descriptor of these messages.
-var File_actor_raft_proto = raftpb.File_actor_raft_proto

@@ -16,8 +16,8 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/proxytest"
 	raftremote "example.com/raftactor/remote"
-	"example.com/raftactor/remote/proxytest"
 )
 
 var slowLinkFor = flag.Duration("slowlink", 3*time.Second, "duration of TestSlowLinks for each library")

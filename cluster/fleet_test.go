@@ -22,9 +22,9 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/simtest"
 	"example.com/raftactor/internal/platform/persystem"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // patience is far above what anything takes on a busy machine.

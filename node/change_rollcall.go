@@ -235,8 +235,8 @@ func (n *Node) isApplying(p *progress, call *RollCall) bool {
 		p.appliedAt > call.since+uint64(n.cfg.ElectionTicks)
 }
 
-// hasNoReports reports whether a peer will never report its progress, like members of releases 0.2
-// and 0.3.
+// hasNoReports reports whether a peer will never report its progress, because its driver or this
+// member's driver reports no fitness.
 func (n *Node) hasNoReports(p *progress) bool {
 	return n.reportedFitness.Condition == 0 || p.hasFitness && p.fitness.Condition == 0
 }

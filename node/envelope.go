@@ -92,12 +92,12 @@ type ResultChecksum struct {
 	// Program identifies the member's program. A different version of the program may return
 	// different results.
 	Program uint32
-	// First and Last are the indexes of the block. As a flag, First is decreased by one if the block
-	// contains a retried command.
+	// First and Last are the indexes of the block. Only blocks with the same bounds are compared:
+	// a member of 0.11 lowers First by one if the block contains a retried command.
 	First, Last Index
 	Checksum    uint32
 	// Comparison, if it is not zero, is sent instead of a block's checksum. First and Last are then
-	// zero, so that an older release ignores the message.
+	// zero.
 	Comparison Comparison
 }
 
@@ -120,12 +120,9 @@ const (
 	// otherwise.
 	SubjectSkipped
 	// SubjectHashRequest has no value. It asks the receiver to hash its state at an index, even if
-	// hashing is expensive. Without an index, it asks the leader to choose an index. Releases up to
-	// 0.5 ignore it.
+	// hashing is expensive. Without an index, it asks the leader to choose an index.
 	SubjectHashRequest
-	// SubjectOutvoted has no value. It reports that the sender was outvoted by a comparison of
-	// results only, not of states. Only release 0.6 sends and handles it.
-	SubjectOutvoted
+	// The number 4 is reserved.
 )
 
 // SnapshotAck is the reply to a chunk.

@@ -1,8 +1,8 @@
 package node_test
 
 import (
+	"example.com/raftactor/internal/harness/nodetest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/node/nodetest"
 )
 
 // An oldCopy is the copy of a stopped member's storage.

@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"slices"
 
+	"example.com/raftactor/internal/harness/nodetest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/node/nodetest"
 )
 
 // attack gives a member a message that it must refuse without any effect.

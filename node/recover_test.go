@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"example.com/raftactor/internal/harness/nodetest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/node/nodetest"
 )
 
 // TestRecoveredGroup: founders 2 and 3 are lost. Member 1 continues alone, with all entries of its

@@ -11,8 +11,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"example.com/raftactor/internal/harness/nodetest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/node/nodetest"
 )
 
 // TestScripts plays the protocol scenarios in testdata, one a file, each of which opens with why it

@@ -3,8 +3,8 @@ package node_test
 import (
 	"testing"
 
+	"example.com/raftactor/internal/harness/nodetest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/node/nodetest"
 )
 
 // ledByOne returns a group of three that has applied one command.

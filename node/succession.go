@@ -8,9 +8,7 @@ package node
 // not reply within a heartbeat interval, a majority is enough. The candidates keep yielding to each
 // other after that, because on a slow route they may not have heard from each other yet.
 
-// roundMin is the lowest round number that this release draws. Older releases draw from the whole
-// range, so their members almost always win the election after a leader has stopped. That is
-// intended, because they may be unable to read this release's snapshots.
+// roundMin is the lowest round number. Members of 0.11 compare their rounds on the same scale.
 const roundMin = 0xFFFF << 48
 
 // drawRound returns the round number for a new pre-vote.

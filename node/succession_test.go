@@ -274,25 +274,3 @@ func TestSuccessionRightAfterTheFounding(t *testing.T) {
 		}
 	}
 }
-
-func TestAnOlderReleaseSucceedsTheLeaderFirst(t *testing.T) {
-	for seed := range uint64(100) {
-		random := newRNG(seed, 1)
-		p := stopped(t, 1, nil, 1, 2, 3)
-		p.step(2, &PeerStopped{Peer: 1})
-		p.step(3, &PeerStopped{Peer: 1})
-		older, round := ID(2+seed%2), random.next()
-		p.nodes[older].election.round = round
-		for _, m := range p.queue {
-			if m, ok := m.(*PreVote); ok && m.From == older {
-				m.Round = round
-			}
-		}
-		for len(p.queue) > 0 {
-			p.deliverAny(&random)
-		}
-		if got := p.leaders(); !slices.Equal(got, []ID{older}) {
-			t.Fatalf("seed %d: got the leaders %v, want %d", seed, got, older)
-		}
-	}
-}

@@ -3,8 +3,8 @@ package node_test
 import (
 	"testing"
 
+	"example.com/raftactor/internal/harness/nodetest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/node/nodetest"
 )
 
 // recoverAs makes a member the only one of another group.

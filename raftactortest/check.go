@@ -35,9 +35,7 @@ var strict = codec.Settings{IsStrict: true}
 //     results.
 //   - A command changes a snapshot that is being written, or has a different effect during that
 //     time.
-//   - A result contains a nil protobuf message that its caller would receive as an empty one. With
-//     Strict, this includes a result that is itself nil, because releases up to 0.4 deliver it as
-//     an empty message.
+//   - A result contains a nil protobuf message that its caller would receive as an empty one.
 //   - The command of a [raftactor.Alarmer] does not end its alarm.
 //
 // All copies apply a command at the same moment and in one process. Check therefore misses an apply
@@ -245,14 +243,9 @@ func (r *run[S, C, R]) checkNil(result *R, own raftactor.Codec, encoded []byte) 
 	}
 	path, isFilled := codec.FilledMessage(result, decoded)
 	isMarked := r.options.Codec == nil && codec.IsZero(result)
-	switch {
-	case isFilled && !isMarked:
+	if isFilled && !isMarked {
 		return fmt.Errorf("result%s is a nil message, and the caller gets an empty one: leave it "+
 			"out, or return an error", path)
-	case isFilled && r.options.Strict:
-		return errors.New("the result is a nil message, and the caller gets an empty one if it " +
-			"or a member runs release 0.4 or earlier: return an error, or wrap the message in " +
-			"another")
 	}
 	return nil
 }

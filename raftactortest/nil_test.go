@@ -50,7 +50,6 @@ func TestCheckReportsANilMessageThatArrivesAsAnEmptyOne(t *testing.T) {
 		want string
 	}{
 		"nil":                   {checkResult(none, missing), ""},
-		"nil, with Strict":      {checkResult(strict, missing), "release 0.4"},
 		"empty, with Strict":    {checkResult(strict, &structpb.Value{}), ""},
 		"nil outside a message": {checkResult(strict, batch{Rest: []*structpb.Value{nil}}), ""},
 		"in a list":             {checkResult(none, list), "result.Values[1] is a nil message"},

@@ -2746,9 +2746,6 @@ type Status struct {
 	// This member leads because an operator has chosen it (see TransferLeadership.PLACE). Neither
 	// priorities nor the balancer move its leadership.
 	Placed bool `protobuf:"varint,70,opt,name=placed,proto3" json:"placed,omitempty"`
-	// A member of the group runs release 0.4 or an earlier one, so the order of one sender's commands
-	// is not guaranteed yet. The old member itself does not set this field.
-	Unordered bool `protobuf:"varint,71,opt,name=unordered,proto3" json:"unordered,omitempty"`
 	// The snapshots that this member is sending or receiving.
 	Transfers []*SnapshotTransfer `protobuf:"bytes,72,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	// The release of raftactor that this member runs. Unset up to release 0.4.
@@ -3043,13 +3040,6 @@ func (x *Status) GetUnfitReason() string {
 func (x *Status) GetPlaced() bool {
 	if x != nil {
 		return x.Placed
-	}
-	return false
-}
-
-func (x *Status) GetUnordered() bool {
-	if x != nil {
-		return x.Unordered
 	}
 	return false
 }
@@ -4301,7 +4291,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xd4\r\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xc7\r\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -4343,8 +4333,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\bgroup_id\x18\x1f \x01(\x06R\agroupId\x12\x1f\n" +
 	"\bpriority\x18< \x01(\x11H\x01R\bpriority\x88\x01\x01\x12!\n" +
 	"\funfit_reason\x18= \x01(\tR\vunfitReason\x12\x16\n" +
-	"\x06placed\x18F \x01(\bR\x06placed\x12\x1c\n" +
-	"\tunordered\x18G \x01(\bR\tunordered\x12<\n" +
+	"\x06placed\x18F \x01(\bR\x06placed\x12<\n" +
 	"\ttransfers\x18H \x03(\v2\x1e.raftactor.v1.SnapshotTransferR\ttransfers\x12\x18\n" +
 	"\arelease\x18I \x01(\tR\arelease\x12\x14\n" +
 	"\x05notes\x18J \x03(\tR\x05notes\x12%\n" +
@@ -4361,7 +4350,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"\x06LEADER\x10\x03B\x13\n" +
 	"\x11_required_versionB\v\n" +
-	"\t_priority\"7\n" +
+	"\t_priorityJ\x04\bG\x10HR\tunordered\"7\n" +
 	"\aLatency\x12\x15\n" +
 	"\x06p50_us\x18\x01 \x01(\x03R\x05p50Us\x12\x15\n" +
 	"\x06p99_us\x18\x02 \x01(\x03R\x05p99Us\"~\n" +

@@ -21,7 +21,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/harness/proctest"
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 // pageAddress is the variable with the address of the page. With it, this program is a member.

@@ -17,7 +17,7 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 // TestMain runs the program in the processes that the tests start.

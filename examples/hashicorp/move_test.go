@@ -15,7 +15,7 @@ import (
 	hashicorp "github.com/hashicorp/raft"
 
 	"example.com/raftactor"
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 var quiet = actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {

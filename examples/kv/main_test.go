@@ -24,7 +24,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"example.com/raftactor"
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 // runVariable makes the test binary run the program instead of the tests.

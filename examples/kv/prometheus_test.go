@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 // A prometheusServer is a real one, on loopback.

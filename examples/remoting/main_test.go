@@ -16,8 +16,8 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/remote/proxytest"
 	"example.com/raftactor/remote/remoting"
 )
 

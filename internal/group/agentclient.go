@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
@@ -24,16 +25,15 @@ func ListAt(
 	for after := ""; ; after = all.Names[len(all.Names)-1] {
 		part, err := askRepeatedly[*raftpb.GroupList](ctx, system, address,
 			&raftpb.ListGroups{After: after})
+		if err == nil && len(part.Groups) != len(part.Names) {
+			err = errors.New("its list lacks the groups' IDs: " + raftstatus.UpgradeRemedy)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("listing the groups at %s: %w", address, err)
 		}
 		all.Names, all.Draining = append(all.Names, part.Names...), part.Draining
 		all.Groups = append(all.Groups, part.Groups...)
 		all.ExpectsPartitions = part.ExpectsPartitions
-		for len(all.Groups) < len(all.Names) { // an older release sends only names
-			all.Groups = append(all.Groups, &raftpb.ListedGroup{})
-		}
-		all.Groups = all.Groups[:len(all.Names)]
 		if !part.More || len(part.Names) == 0 {
 			return all, nil
 		}

@@ -13,8 +13,7 @@ import (
 	"example.com/raftactor/internal/platform/descriptors"
 )
 
-// A FailureFile is the path of a file that implements [hooks.FailureNotes]. It needs no sync:
-// without it, the member tries the command again.
+// A FailureFile is the path of a file that implements [hooks.FailureNotes].
 type FailureFile string
 
 // FailureFileOf returns the file of a group. Its name contains a hash, because a file system may

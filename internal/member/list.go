@@ -10,7 +10,6 @@ import (
 
 	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/engine/registry"
-	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/host/tombstone"
 	"example.com/raftactor/internal/platform/parallel"
@@ -84,22 +83,15 @@ func (a *agent) describe(ctx context.Context, name string) *raftpb.ListedGroup {
 	return listed
 }
 
-// WithoutDeleted returns the names in list, which came from address. It omits the groups for which
-// this system or the store in dir contains a tombstone. dir may be "".
-func WithoutDeleted(
-	ctx context.Context, system *actor.ActorSystem, dir, address string, list *raftpb.GroupList,
-) (names []string) {
+// WithoutDeleted returns the names in list. It omits the groups for which this system or the store
+// in dir contains a tombstone. dir may be "".
+func WithoutDeleted(system *actor.ActorSystem, dir string, list *raftpb.GroupList) []string {
+	var names []string
 	for k, name := range list.Names {
 		tombstones, id := host.Tombstones(system, name), list.Groups[k].GroupId
 		if dir != "" {
 			stored, _ := tombstone.Read(dir, name) // a damaged file is reported when a member starts
 			tombstones = append(tombstones, stored...)
-		}
-		if id == 0 && len(tombstones) > 0 { // an older release lists no group ids
-			g := group.Connect(system, group.Config{Name: name, Contacts: []string{address}})
-			status, _ := g.Brief().Status(ctx)
-			g.Disconnect()
-			id = status.GetGroupId()
 		}
 		if id == 0 || !isDeleted(tombstones, id, 0) {
 			names = append(names, name)

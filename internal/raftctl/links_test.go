@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
 )
@@ -88,9 +89,9 @@ func TestADistantVoterIsNamedAndCostsOneSpare(t *testing.T) {
 		g.propose()
 		g.expect(exitOK, "may lose 1 more member. The round trip from the leader to member 5",
 			"status", "--group", "g")
-		client := raft.NewClient(g.processes[0].System, g.values[0].PID())
-		defer client.Close()
-		err := client.TransferLeadershipFor(withDeadline(t), 5, raft.TransferLeadership_YIELD)
+		c := client.New(g.processes[0].System, g.values[0].PID())
+		defer c.Close()
+		err := c.TransferLeadershipFor(withDeadline(t), 5, raft.TransferLeadership_YIELD)
 		if !errors.Is(err, raft.ErrFailedPrecondition) ||
 			!strings.Contains(err.Error(), "too late") {
 			t.Errorf("got %v, want the rejection of a voter whose replies are too late", err)

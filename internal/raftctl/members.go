@@ -72,11 +72,11 @@ func (c *removeCommand) Run(out *printer) error {
 		}
 		client, release := p.client(c.Group, at)
 		defer release()
-		if c.Force {
-			return client.ForceRemoveMember(client.ctx, raft.ID(c.ID))
-		}
 		members := p.connectTo(c.Group, at)
 		defer members.Disconnect()
+		if c.Force {
+			return members.Client().ForceRemoveMember(client.ctx, raft.ID(c.ID))
+		}
 		// The warning below needs the statuses. Fetch them during the removal: afterwards, the member at
 		// --at may have stopped, and beforehand, a silent member would delay the removal.
 		var g *verdict.Group

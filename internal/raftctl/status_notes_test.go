@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
 )
 
@@ -13,7 +14,7 @@ func groupWithNote(name, address, note string) surveyed {
 	s := &raft.Status{
 		Group: name, Id: 1, GroupId: 7, Role: raft.Status_LEADER, Leader: 1, Address: address,
 		Members: []*raft.MemberInfo{{Id: 1, Voter: true, Contact: raft.MemberInfo_REACHABLE}},
-		Notes:   []string{note},
+		Notes:   []string{note}, Release: raftstatus.Release,
 	}
 	return surveyed{name: name, Group: verdict.NewGroup(s, map[uint64]*raft.Status{1: s})}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/harness/bubbletest"
 )
@@ -23,7 +24,9 @@ func fakeGroup(at ...string) (*groupClient, map[string]*raft.Status) {
 		members[id-1] = &raft.MemberInfo{
 			Id: id, Address: address, Voter: true, Contact: raft.MemberInfo_REACHABLE,
 		}
-		statuses[address] = &raft.Status{Id: id, Leader: 2, Members: members}
+		statuses[address] = &raft.Status{
+			Id: id, Leader: 2, Members: members, Address: address, Release: raftstatus.Release,
+		}
 	}
 	statuses["db2"].Role = raft.Status_LEADER
 	return &groupClient{
@@ -50,7 +53,8 @@ ID ADDRESS ROLE     VERSION TERM LAST APPLIED SYNC P99 PROBLEMS
 1  db1     follower 0       0    0    0       0s
 2  db2     no reply -       -    -    -       -
 3  db3     follower 7       0    0    0       0s       UPGRADING
-releases of raftactor: 0.3 or earlier (1, 3)
+releases of raftactor: ` + raftstatus.Release + ` (1, 3)
+oldest version that can still start: 0
 member 3: UPGRADING: details
 `
 		got := ""
@@ -111,7 +115,7 @@ func TestStatusWaitsUntilAllAreReady(t *testing.T) {
 func TestEveryAddressCounts(t *testing.T) {
 	bubbletest.Run(t, func(t *testing.T) {
 		client, s := fakeGroup("frozen", "empty", "db1")
-		client.ctx, s["empty"] = t.Context(), &raft.Status{Id: 4}
+		client.ctx, s["empty"] = t.Context(), &raft.Status{Id: 4, Release: raftstatus.Release}
 		if member, _, err := client.first(verdict.CheckBackup); member.GetAddress() != "db1" {
 			t.Errorf("got %v, %v for a backup, want db1", member, err)
 		}

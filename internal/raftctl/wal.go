@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/persist"
 )
 
@@ -34,7 +34,7 @@ func (c *dumpCommand) Run(out *printer) error {
 	isKnown := c.Group == ""
 	found, err := inspect(c.Dir, func(dir string) (*persist.Inspection, error) {
 		return persist.Dump(dir, func(r *persist.RecordInfo) error {
-			if command, ok := raft.DecodeCommand(r.Entry); ok && c.Commands {
+			if command, ok := session.DataOf(r.Entry); ok && c.Commands {
 				r.Detail += " " + readable(command)
 			}
 			if c.Group == "" || r.Member.Group == c.Group {

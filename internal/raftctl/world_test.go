@@ -6,9 +6,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/simtest"
 	"example.com/raftactor/internal/platform/persystem"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // segmentBytes keeps the stores small. Filling a file of the default size takes most of a test.

@@ -22,9 +22,9 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
 	raftremote "example.com/raftactor/remote"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // largeBytes do not fit into a frame of gRPC's default size.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/remote/proxytest"
 )
 
 func liveMiB() int {

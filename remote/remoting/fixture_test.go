@@ -12,8 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/remote"
 
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/remote/proxytest"
 	"example.com/raftactor/remote/remoting"
 )
 

@@ -15,9 +15,9 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/raftctl"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // These tests follow docs/operating/remoting.md, and the advice of raftctl.

@@ -22,9 +22,9 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/historytest"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/remote/certs"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A fleet is a group in three processes, with the history of its calls.

@@ -11,8 +11,8 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	raftremote "example.com/raftactor/remote"
-	"example.com/raftactor/remote/proxytest"
 	"example.com/raftactor/remote/remoting"
 )
 

@@ -15,9 +15,9 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/remote/proxytest"
 	"example.com/raftactor/remote/remoting"
 	"example.com/raftactor/remote/remoting/internal/wire"
 	"example.com/raftactor/remote/transporttest"

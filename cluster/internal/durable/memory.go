@@ -91,7 +91,7 @@ func (m memory) remedy() string {
 		return "most of it is messages that wait, so send fewer until the grains have caught up"
 	case m.outcomes > m.stored/2:
 		return "most of it is replies that stay until their calls time out, so shorten the " +
-			"replies or the timeout, and upgrade processes of release 0.10"
+			"replies or the timeout"
 	}
 	return "raise that limit, add processes, or delete grains"
 }

@@ -12,7 +12,7 @@ import (
 
 	raftcluster "example.com/raftactor/cluster"
 	"example.com/raftactor/internal/harness/proctest"
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 // patience is far above what a recovery takes on a busy machine.

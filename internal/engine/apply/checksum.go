@@ -11,10 +11,7 @@ import (
 // or later.
 //
 // The answer to a retry may come from a snapshot, and so be the result of an earlier program. It is
-// therefore left out of the checksum. Older releases differ in this: 0.5 includes the answer, and
-// 0.6 sends no checksum for a block with a retry. Members compare only blocks with the same bounds,
-// so a block with a retry reports a first index that is too low by one, which makes both releases
-// ignore it.
+// therefore left out of the checksum.
 
 // A blockChecksum is the checksum of the results in the current block. Owned by the applier.
 type blockChecksum struct {
@@ -24,7 +21,6 @@ type blockChecksum struct {
 	// index of the block.
 	first, next, end node.Index
 	sum              uint32
-	hasRetry         bool
 }
 
 // add adds the result of an entry. It returns the checksum at the end of a block, unless the state
@@ -35,19 +31,13 @@ func (b *blockChecksum) add(index node.Index, result []byte, isRetry bool) *node
 		*b = blockChecksum{entries: b.entries, first: index, end: end}
 	}
 	b.next = index + 1
-	if isRetry {
-		b.hasRetry = true
-	} else if len(result) > 0 {
+	if !isRetry && len(result) > 0 {
 		b.sum = crc32.Update(b.sum, castagnoli, result)
 	}
 	if b.next-b.first != b.entries {
 		return nil
 	}
-	block := &node.ResultChecksum{First: b.first, Last: index, Checksum: b.sum}
-	if b.hasRetry {
-		block.First--
-	}
-	return block
+	return &node.ResultChecksum{First: b.first, Last: index, Checksum: b.sum}
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -27,8 +27,7 @@ func TestAChecksumCoversAWholeBlock(t *testing.T) {
 	}
 }
 
-// Release 0.5 has another checksum for such a block, and would report it under the same bounds.
-func TestABlockWithARetryHasOtherBounds(t *testing.T) {
+func TestAChecksumOmitsTheAnswerToARetry(t *testing.T) {
 	b := blockChecksum{entries: 2}
 	var got []string
 	for index := node.Index(3); index <= 6; index++ {
@@ -37,7 +36,7 @@ func TestABlockWithARetryHasOtherBounds(t *testing.T) {
 		}
 	}
 	want := []string{
-		fmt.Sprint(2, 4, crc32.Checksum([]byte{4}, castagnoli)),
+		fmt.Sprint(3, 4, crc32.Checksum([]byte{4}, castagnoli)),
 		fmt.Sprint(5, 6, crc32.Checksum([]byte{5, 6}, castagnoli)),
 	}
 	if !slices.Equal(got, want) {

@@ -4,21 +4,10 @@
 //
 // # Skipping commands
 //
-// An operator can make members skip a command at which the state machine fails (skip.go). The
-// setting names an index, with or without a group.
-//
-// A skip that names its group does not trigger a snapshot. The log still contains the command, so
-// the operator can undo a wrong skip by a restart with a corrected setting.
-//
-// An index without a group is ambiguous, because all groups of a process usually share their
-// options. Only a failure shows which group the operator means. The applier therefore runs a trial:
-// it applies the command, and undoes and skips it if the state machine fails. The member then takes
-// a snapshot, so that a corrected program does not apply the command later.
-//
-// A durable state machine, which stores its state itself, cannot undo a trial. A member with a
-// user-defined state machine therefore records the commands at which it fails (failures.go). If the
-// state machine cannot be replaced by a new one, the member skips a recorded command without a
-// trial.
+// An operator can make members skip a command at which the state machine fails (skip.go). A skip
+// does not trigger a snapshot. The log still contains the command, so the operator can undo a wrong
+// skip by a restart with a corrected setting. A member records the commands at which it has failed
+// (failures.go).
 //
 // # Comparing states
 //

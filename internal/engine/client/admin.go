@@ -45,7 +45,7 @@ func (c *Client) Promote(ctx context.Context, id node.ID) error {
 	return c.change(ctx, request.Change, &node.Promote{ID: id})
 }
 
-// PromoteUpTo implements raft.Client.PromoteUpTo.
+// PromoteUpTo is like Promote, but fails if the group already has votersMax voters.
 func (c *Client) PromoteUpTo(ctx context.Context, id node.ID, votersMax int) error {
 	return c.change(ctx, request.Change, &node.Promote{ID: id, VotersMax: votersMax})
 }
@@ -65,12 +65,7 @@ func (c *Client) RemoveIncarnation(ctx context.Context, id node.ID, incarnation 
 	return c.remove(ctx, &node.RemoveMember{ID: id, Incarnation: node.Incarnation(incarnation)})
 }
 
-// ForceDemote implements raft.Client.ForceDemote.
-func (c *Client) ForceDemote(ctx context.Context, id node.ID) error {
-	return c.change(ctx, request.Change, &node.Demote{ID: id, Force: true})
-}
-
-// ForceRemoveMember implements raft.Client.ForceRemoveMember.
+// ForceRemoveMember is like RemoveMember, but proceeds even if no quorum is left running.
 func (c *Client) ForceRemoveMember(ctx context.Context, id node.ID) error {
 	return c.remove(ctx, &node.RemoveMember{ID: id, Force: true})
 }
@@ -89,7 +84,7 @@ func (c *Client) TransferLeadership(ctx context.Context, target node.ID) error {
 	return c.TransferLeadershipFor(ctx, target, raftpb.TransferLeadership_PLACE)
 }
 
-// TransferLeadershipFor implements raft.Client.TransferLeadershipFor.
+// TransferLeadershipFor is TransferLeadership with a purpose.
 func (c *Client) TransferLeadershipFor(
 	ctx context.Context, target node.ID, purpose raftpb.TransferLeadership_Purpose,
 ) error {

@@ -12,7 +12,7 @@ import (
 
 func TestARemovalSucceedsIfItsRepetitionFindsNoMember(t *testing.T) {
 	forgotten := rejects(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED)
-	forgotten.Rejected.Detail = "node: membership change of member 2: not a member"
+	forgotten.Rejected.Reason = raftpb.Rejected_NOT_A_MEMBER
 	lost := rejects(raftpb.Code_UNREACHABLE, raftpb.Outcome_UNKNOWN)
 	for name, c := range map[string]struct {
 		replies []*request.Reply

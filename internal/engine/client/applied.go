@@ -307,9 +307,6 @@ func (s *appliedStream) stream(
 		case *raftpb.SubscriptionStarted:
 			goesOn = s.onStarted(sub, m)
 		case *raftpb.Applied:
-			if s.withResults && len(m.Result) == 0 { // releases before 0.6 send no results
-				return node.Index(m.Index + 1), nil
-			}
 			goesOn = s.onApplied(sub, m)
 		case nil:
 			goesOn = s.onTimeout(sub)
@@ -344,7 +341,7 @@ func (s *appliedStream) checkSize(end *raftpb.SubscriptionEnded) error {
 // onStarted reports whether a subscription continues the stream.
 func (s *appliedStream) onStarted(sub *appliedSubscription, m *raftpb.SubscriptionStarted) bool {
 	if sub.isStarted || s.next != 0 && uint64(s.next) != m.PreviousIndex+1 ||
-		m.GroupId != nil && !s.acceptGroup(*m.GroupId) {
+		!s.acceptGroup(m.GetGroupId()) {
 		return false
 	}
 	sub.isStarted, s.next, s.failures = true, node.Index(m.PreviousIndex+1), 0

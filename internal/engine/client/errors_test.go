@@ -91,7 +91,7 @@ func TestAMissingFounderDoesNotHideTheReason(t *testing.T) {
 	for _, code := range []raftpb.Code{raftpb.Code_UNREACHABLE, raftpb.Code_STOPPED} {
 		f := actortest.NewFixture(t)
 		waiting := rejects(raftpb.Code_NOT_LEADER, raftpb.Outcome_NOT_APPLIED)
-		waiting.Rejected.Detail = "the group is not founded yet: waiting for the founders 2"
+		waiting.Rejected.Reason = raftpb.Rejected_NOT_FOUNDED
 		f.NewStub(1, func(*request.Request) *request.Reply { return waiting })
 		missing := f.NewStub(2, func(*request.Request) *request.Reply {
 			return rejects(code, raftpb.Outcome_NOT_APPLIED)

@@ -258,7 +258,6 @@ func (c *comparisons) onPeer(from node.ID, m *node.ResultChecksum) {
 		c.demandHashes()
 	case v.Subject == node.SubjectHashRequest:
 		c.hashOnDemand(v.Index)
-	case v.Subject == node.SubjectOutvoted: // ignored; only release 0.6 sends this subject
 	case v.isOtherProgram && !c.IsOutvoted.Load():
 		c.resolve(func(d peerValue) bool { return d.peer == from && d.Subject == v.Subject })
 	case own != nil:

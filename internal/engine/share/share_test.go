@@ -19,6 +19,7 @@ import (
 	"example.com/raftactor/internal/harness/fatetest"
 	"example.com/raftactor/internal/harness/simtest"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/value/paging"
 	raftremote "example.com/raftactor/remote"
 )
 
@@ -423,7 +424,7 @@ func TestTheReadsOfAWorkloadShareRequestsUnderTheKit(t *testing.T) {
 		for name, call := range map[string]func(context.Context, int) error{
 			"Read": f.read, "Get": f.query,
 			"Client.Query": func(ctx context.Context, _ int) error {
-				_, err := local.Query(ctx, nil)
+				_, err := local.Query(ctx, []byte(paging.Tag+"qplus\x001"))
 				return err
 			},
 		} {

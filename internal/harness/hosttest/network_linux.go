@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 // A Network connects some hosts until the end of its test. Call its methods, and those of its

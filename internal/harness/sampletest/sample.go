@@ -5,7 +5,7 @@ import (
 	"iter"
 	"testing"
 
-	"example.com/raftactor/timer/timertest"
+	"example.com/raftactor/internal/harness/timertest"
 )
 
 var all = flag.Bool("all", false, "try every case where tests otherwise try a sample")

@@ -401,7 +401,7 @@ func TestASnapshotArrivesThroughASlowLink(t *testing.T) {
 	}
 }
 
-func TestAnOlderReceiverGetsFewChunksAtATime(t *testing.T) {
+func TestAReceiverThatNamesNoLimitGetsFewChunksAtATime(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	l := newLag(t, 8<<20)
 	var ends []int64

@@ -7,8 +7,8 @@ import (
 	"syscall"
 	"time"
 
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/persist"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // wipe gives a member an empty directory, and kills it during its return.

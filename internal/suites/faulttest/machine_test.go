@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/raftactor/internal/harness/proxytest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A machine is a host with an address, a certificate and a directory. It outlives its processes.

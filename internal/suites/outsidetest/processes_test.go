@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/remote/proxytest"
 )
 
 var version = flag.String("protoactor", "", "the version of protoactor-go; default: the pinned one")

@@ -13,6 +13,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
 	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/harness/sampletest"
 )
@@ -109,9 +110,9 @@ func TestAPlacedLeaderStays(t *testing.T) {
 				time.Sleep(10 * time.Millisecond)
 			}
 		}
-		client := raft.NewClient(s.systems[1], s.members[1][0].PID())
-		defer client.Close()
-		err := client.TransferLeadershipFor(t.Context(), 2, raft.TransferLeadership_BALANCE)
+		c := client.New(s.systems[1], s.members[1][0].PID())
+		defer c.Close()
+		err := c.TransferLeadershipFor(t.Context(), 2, raft.TransferLeadership_BALANCE)
 		if !rafterr.IsPlaced(err) {
 			t.Errorf("got %v, want the rejection of a placed leader", err)
 		}

@@ -15,8 +15,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A journal counts the writes that follow one with a higher token.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -85,22 +84,6 @@ func TestFaultyCommandsStopNoMember(t *testing.T) {
 			}
 		}
 		must(t, v.Err())
-	})
-}
-
-func TestGroupsOfASystem(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		system := newSystem(t)
-		for _, name := range []string{"b", "a"} {
-			members, err := raftactor.OpenLocal(system, name, 2, raftactor.Options{}, apply)
-			must(t, err)
-			for _, v := range members {
-				defer v.Close(context.Background())
-			}
-		}
-		if got, want := raft.Groups(system), []string{"a", "b"}; !slices.Equal(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
 	})
 }
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/simtest"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // simulate runs a test in the simulation. Its systems and addresses come from the functions below.

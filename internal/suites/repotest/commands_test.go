@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // runners has the lines of shell blocks that no step of .ci/run has word for word, with the places

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/harness/proctest"
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 // testService runs the service that counts visits in three processes, with the commands in start.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/harness/proctest"
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 var wine = flag.String("wine", "", "the script that runs programs for Windows; see .ci/windows")

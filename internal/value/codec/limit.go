@@ -18,14 +18,7 @@ var ErrTooLarge = errors.New("the encoding is too large")
 // larger.
 func (s Settings) MarshalCommandWithin(v any, bytesMax int) ([]byte, error) {
 	s.limit = sizeLimit(max(bytesMax, quick.BytesLimit))
-	data, err := s.MarshalCommand(v)
-	// The stamp is one byte of white space after the command (see origin.go). If only that byte
-	// exceeds the limit, omit it where it is optional. Releases up to 0.5 write no stamp for a command
-	// without times, so they accept a command of this size.
-	if len(data)-1 == bytesMax {
-		data = s.StampOf(v).Omit(data)
-	}
-	return data, err
+	return s.MarshalCommand(v)
 }
 
 // A sizeLimit is the size beyond which an encoder gives up.

@@ -53,10 +53,3 @@ func TestACommandOfExactlyItsLimitIsEncoded(t *testing.T) {
 		}
 	}
 }
-
-func TestAStampPushesNoCommandOverItsLimit(t *testing.T) {
-	const want = `{"N":1}`
-	if got, err := (Settings{}).MarshalCommandWithin(&struct{ N int }{1}, len(want)); string(got) != want {
-		t.Errorf("got %q and %v, want %q", got, err, want)
-	}
-}

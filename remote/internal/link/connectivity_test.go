@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 // Each member sends on the connections that its own system dials, so an election needs both.

@@ -13,9 +13,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A testSystem is an actor system with a transport and a listener.

@@ -8,7 +8,7 @@ import (
 
 func TestKeepalivesFollowTheShorterTimeout(t *testing.T) {
 	patient := startSystem(t, func(c *Config) { c.PeerTimeout = time.Hour })
-	for name, timeoutMs := range map[string]uint32{"shorter": 50, "older system": 0} {
+	for name, timeoutMs := range map[string]uint32{"shorter": 50, "unset": 0} {
 		near, far := net.Pipe()
 		defer near.Close()
 		_ = near.SetDeadline(time.Now().Add(time.Minute))

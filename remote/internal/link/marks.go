@@ -1,56 +1,34 @@
 package link
 
-import (
-	"sync"
-	"time"
-)
+import "sync"
 
 // A sender adds marks to its frames, which the receiver echoes. The sender may limit the bytes that
-// no echo has confirmed yet (window.go). Only release 0.4 uses the offset of the light lane and the
-// time of arrival.
+// no echo has confirmed yet (window.go).
 
-// A mark is a position in each lane of a connection. Its times are in nanoseconds, sentAt on the
-// sender's clock, and arrivedAt on the receiver's.
+// A mark is a position in the floods of a connection.
 type mark struct {
-	offsets           [lanes]int64
-	sentAt, arrivedAt int64
+	offset int64
+	sentAt int64 // in nanoseconds, on the sender's clock
 }
 
 func (c *coder) mark(m *mark) {
-	c.size(&m.offsets[lightLane])
-	c.size(&m.offsets[floodLane])
+	var reserved int64 // peers of 0.11 expect the other fields after it
+	c.size(&reserved)
+	c.size(&m.offset)
 	c.size(&m.sentAt)
-	c.size(&m.arrivedAt)
 }
 
 // An echo stores the last mark that the other side has sent. A connection's reader and its writer
 // use it.
 type echo struct {
-	mu sync.Mutex
-	// Guarded by mu.
-
-	start time.Time // the origin of this side's clock; zero before the first mark
-	last  mark
-	isDue bool
-	// shortestTransit is the smallest arrivedAt - sentAt so far. It includes the unknown offset
-	// between the two clocks.
-	shortestTransit int64
+	mu    sync.Mutex
+	last  mark // guarded by mu
+	isDue bool // guarded by mu
 }
 
-// onMark records a mark. A system that is short of CPU reads every mark late, and the sender would
-// then send next to nothing. An overloaded system therefore echoes the marks as if they had arrived
-// promptly.
-func (e *echo) onMark(m mark, isShortOfCPU bool) {
+func (e *echo) onMark(m mark) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.start.IsZero() {
-		e.start, e.shortestTransit = time.Now(), -m.sentAt
-	}
-	m.arrivedAt = int64(time.Since(e.start))
-	e.shortestTransit = min(e.shortestTransit, m.arrivedAt-m.sentAt)
-	if isShortOfCPU {
-		m.arrivedAt = m.sentAt + e.shortestTransit
-	}
 	e.last, e.isDue = m, true
 }
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/remote/proxytest"
 )
 
 type silenceRecorder struct {

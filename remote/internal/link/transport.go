@@ -79,8 +79,6 @@ type Transport struct {
 	running sync.WaitGroup
 	// resolver is the system resolver, except in tests.
 	resolver resolver
-	// laggingTicks is the number of ticks for which this process still counts as short of CPU.
-	laggingTicks atomic.Int64
 	// readers counts the heldReaders of all callers.
 	readers atomic.Int64
 	// spawning is held for reading while a goroutine is started, so that there are none after

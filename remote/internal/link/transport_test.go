@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A commit reaches all members at once, and not with the next heartbeat.

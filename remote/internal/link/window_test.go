@@ -26,20 +26,23 @@ func (r bufferedRoute) flood(w *window, groups ...string) (backlog time.Duration
 	for _, group := range groups {
 		items = append(items, item{answeredGroup: group})
 	}
-	var inflight []mark
+	type transit struct {
+		mark
+		arrivesAt time.Duration
+	}
+	var inflight []transit
 	var free time.Duration
 	arrived := 0
 	for now := time.Duration(0); now < total; now += time.Millisecond {
 		var latest mark
-		for len(inflight) > 0 && inflight[0].arrivedAt <= int64(now.Truncate(r.readEvery)) {
-			latest, inflight, arrived = inflight[0], inflight[1:], arrived+frame
+		for len(inflight) > 0 && inflight[0].arrivesAt <= now.Truncate(r.readEvery) {
+			latest, inflight, arrived = inflight[0].mark, inflight[1:], arrived+frame
 		}
 		w.onEcho(latest)
 		for len(inflight)*frame < inflightBytes && !w.limit(quota{laneBytes: frame}).holdsFloods {
 			m, _ := w.onFrame(items, frame)
 			free = max(free, now) + frame*time.Second/time.Duration(r.bytesPerSecond)
-			m.arrivedAt = int64(free + r.roundTrip)
-			inflight = append(inflight, m)
+			inflight = append(inflight, transit{m, free + r.roundTrip})
 		}
 		if now > total/2 {
 			backlog = max(backlog, free-now)
@@ -147,7 +150,7 @@ func TestOnlyTheEchoOfAnOpenMarkMovesAWindow(t *testing.T) {
 	w := bufferedRoute{}.newWindow()
 	w.confirmed, w.marked, w.sent = markBytes, 2*markBytes, 2*markBytes
 	for _, offset := range []int64{1, 3 * markBytes} {
-		if w.onEcho(mark{offsets: [lanes]int64{floodLane: offset}}); w.confirmed != markBytes {
+		if w.onEcho(mark{offset: offset}); w.confirmed != markBytes {
 			t.Fatalf("echo of %d: got %d confirmed bytes, want %d", offset, w.confirmed, markBytes)
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"go.opentelemetry.io/otel/metric/noop"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
 	raftremote "example.com/raftactor/remote"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A faulty writer and provider of meters calls its function first.

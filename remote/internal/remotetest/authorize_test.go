@@ -11,9 +11,9 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/registry"
 	groups "example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/raftpb"
 	raftremote "example.com/raftactor/remote"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A function that was written before the requests to a whole system cannot name them.

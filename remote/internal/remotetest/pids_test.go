@@ -19,8 +19,8 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	raftremote "example.com/raftactor/remote"
-	"example.com/raftactor/remote/proxytest"
 )
 
 func startRemoting(t *testing.T, s *actor.ActorSystem) *actor.ActorSystem {

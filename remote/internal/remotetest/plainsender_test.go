@@ -22,10 +22,10 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A port starts a Remote and Proto.Actor's remoting in a system.

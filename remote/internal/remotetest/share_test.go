@@ -13,11 +13,11 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
-	"example.com/raftactor/remote/proxytest"
 )
 
 func wantWords(t *testing.T, err error, words ...string) {

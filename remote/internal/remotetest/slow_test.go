@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/remote/proxytest"
 )
 
 var slowFor = flag.Duration("slow", 5*time.Second, "duration of the test with slow links")

@@ -11,10 +11,10 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/simtest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // These helpers run values of package raftactor in this process.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"example.com/raftactor/internal/harness/nodetest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/node/nodetest"
 )
 
 func entries(term node.Term, from, to node.Index) []node.Entry {

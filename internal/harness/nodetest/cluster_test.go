@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/raftactor/internal/harness/nodetest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/node/nodetest"
 )
 
 func ExampleCluster() {
