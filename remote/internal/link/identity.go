@@ -3,6 +3,8 @@ package link
 import (
 	"crypto/x509"
 	"net"
+
+	"example.com/raftactor/internal/engine/raftstatus"
 )
 
 // An Identity is the verified identity of another system, from its certificate. It is empty without
@@ -26,6 +28,8 @@ func (t *Transport) checkPeer(h *hello, id Identity) error {
 		return refuse("%s has versions %d to %d of the protocol, and %s has %d to %d: upgrade "+
 			"one of them",
 			name, h.versionMin, h.versionMax, t.cfg.System, versionMin, versionMax)
+	case !h.acceptsFragments:
+		return refuse("%s runs raftactor 0.3 or earlier: %s", name, raftstatus.UpgradeRemedy)
 	case h.cluster != t.cfg.Cluster:
 		return refuse("%s belongs to cluster %q, and %s to cluster %q: check ClusterID and the "+
 			"certificates",
