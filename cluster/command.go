@@ -23,7 +23,8 @@ type command struct {
 	Change    *copies.Change `json:",omitzero"`
 }
 
-// catalogVersion is the raftactor.Options.Version of the programs that know opCatalog.
+// catalogVersion is the raftactor.Options.Version of the programs that know opCatalog. Stored
+// groups and members of 0.11 require it.
 const catalogVersion = 1
 
 // MinVersion implements [raftactor.VersionedCommand]. Only opCatalog needs the new version, so

@@ -9,9 +9,8 @@ import (
 
 // The partitions are bootstrapped only when all founders have durable kinds. While the first
 // durable kind is being deployed, it therefore stays ordinary, and the older processes serve it.
-// The newer processes keep it out of the catalog, because callers of all releases route their
-// requests by the catalog. The same applies while a rollback has left the partitions without their
-// quorums.
+// The newer processes keep it out of the catalog, because all callers route their requests by the
+// catalog. The same applies while a rollback has left the partitions without their quorums.
 
 // isDurable reports whether the requests for a kind go to the partitions.
 func (p *Provider) isDurable(v *view, kind string) bool {

@@ -103,7 +103,7 @@ func TestGrainsAnswerWhileTheFirstDurableKindIsRolledOutAndBack(t *testing.T) {
 			canary.node.awaitProblem(e.T, "wait for their first start")
 			expectService()
 			if kinds := canary.node.provider.router.current().Catalog.Kinds(); len(kinds) > 0 {
-				e.Errorf("release 0.5 would take the kinds %q for durable", kinds)
+				e.Errorf("a caller would take the kinds %q for durable", kinds)
 			}
 			end(canary)
 			old.install(canary)

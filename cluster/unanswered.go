@@ -33,8 +33,7 @@ func (u *unansweredRequests) add(caller *actor.PID, deadline instant) {
 }
 
 // remove records that a caller's request was answered. It does nothing if the caller is not waiting
-// for this grain. It also compares RequestId, because all callers in a process of release 0.3 share
-// one PID.
+// for this grain.
 func (u *unansweredRequests) remove(caller *actor.PID) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

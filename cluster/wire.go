@@ -20,17 +20,16 @@ const (
 	routerPrefix      = "raftcluster-router-"
 	destinationHeader = "raftcluster-to"
 	// timingMark separates the [timing] that is appended to the sender's ID. That costs far less
-	// than another header. Release 0.3 sends no timing.
+	// than another header.
 	timingMark = "~"
 	// awaitedHeader marks a request for which a handover of durable grains waits: see
-	// [chain.Tracker]. Release 0.8 ignores it.
+	// [chain.Tracker].
 	awaitedHeader = "raftcluster-awaited"
 	// causeHeader, in a rejection, gives the reason why the grain fails to start.
 	causeHeader = "raftcluster-cause"
 	// unaddressedHeader marks the rejection of a message that had no destination.
 	unaddressedHeader = "raftcluster-unaddressed"
-	// zoneHeader, in the rejection of a probe, names the zone of the process. Release 0.5 does not
-	// send it.
+	// zoneHeader, in the rejection of a probe, names the zone of the process.
 	zoneHeader = "raftcluster-zone"
 )
 

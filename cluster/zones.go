@@ -15,7 +15,7 @@ import (
 // a, b, c and a, losing zone a would lose the quorum, and with it all leases. The leader therefore
 // promotes and demotes members until each zone has less than half of the voters.
 //
-// The group's state has no field for the zone of a process, and older releases would reject a new
+// The group's state has no field for the zone of a process, and members of 0.11 would reject a new
 // field. Each process therefore reports its zone in its answers to probes.
 
 const (
@@ -44,7 +44,7 @@ func (r *router) zoneOf(v *view, member uint64) (zone string, isKnown bool) {
 		if p.Applicant.System == r.system.ID {
 			return r.zone, true
 		}
-		for _, site := range v.copies.Sites { // release 0.5 reports its zone only in the catalog
+		for _, site := range v.copies.Sites { // the catalog knows a zone before any probe
 			if site.System == p.Applicant.System {
 				return site.Zone, true
 			}

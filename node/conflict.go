@@ -68,7 +68,7 @@ func (n *Node) contradict(m Message, format string, args ...any) {
 }
 
 // reportContradiction reports the contradiction to the driver and to the leader. The reply rejects
-// index 0, at which all logs match. A leader of an older release ignores the reply as stale.
+// index 0, at which all logs match.
 func (n *Node) reportContradiction(m Message) {
 	n.reportViolation(m, ConflictingEntry, "%s", n.contradiction.detail)
 	send(n, AppendEntriesReply{Header: n.replyTo(m), Commit: n.commit})

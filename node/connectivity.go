@@ -20,7 +20,7 @@ func (n *Node) hasBit(bits uint64, id ID) bool {
 }
 
 // areConnected reports whether neither peer has reported a missing connection to the other. One
-// report is enough to count them as disconnected, because members of older releases send none.
+// report is enough to count them as disconnected, because the other peer may not have reported yet.
 func (n *Node) areConnected(a, b *progress) bool {
 	return !n.lacksConnection(a, b) && !n.lacksConnection(b, a)
 }

@@ -34,8 +34,7 @@ type Fitness struct {
 // A Condition is the state of a member's state machine and disk. Higher values are worse.
 type Condition uint8
 
-// The conditions. Zero counts as fit. A leader sees it for a member that reports no fitness, as in
-// older releases.
+// The conditions. Zero counts as fit. A leader sees it for a member that reports no fitness.
 const (
 	// ConditionFit means that the member leads unless another fit member has a higher priority.
 	ConditionFit Condition = iota + 1

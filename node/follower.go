@@ -62,7 +62,7 @@ func (n *Node) rejectAppend(m *AppendEntries) {
 // round.
 func (n *Node) handleHeartbeat(m *Heartbeat) {
 	n.commit = max(n.commit, m.Commit)
-	if m.Round == 0 { // this heartbeat was queued behind entries, so its Pause may be stale
+	if m.Round == 0 { // this heartbeat was queued behind entries, and only carries Commit
 		return
 	}
 	n.election.elapsed = -int(min(m.Pause, pauseMax))

@@ -11,7 +11,7 @@ type Outvoted struct {
 	// of results.
 	Index Index
 	// ByResults reports that only results were compared. Checksum is then the majority's checksum.
-	// Only release 0.6 gives such a verdict.
+	// Only a memo that release 0.6 has stored contains such a verdict.
 	ByResults bool
 	Checksum  uint32
 }

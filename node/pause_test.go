@@ -273,12 +273,11 @@ func (s *subject) pausesIn(e Event) (pauses []uint64) {
 	return pauses
 }
 
-func TestEveryHeartbeatInAPauseAnnouncesMoreThanItsLength(t *testing.T) {
+func TestARoundInAPauseAnnouncesMoreThanItsLength(t *testing.T) {
 	s := pausedLeader(t)
 	s.proposes("a")
 	s.syncs()
-	pauses := s.pausesIn(&Receive{Message: s.ack(2, s.last())})
-	equal(t, "with a commit index", fmt.Sprint(pauses), "[150]")
+	s.gets(s.ack(2, s.last()))
 	s.gets(s.ack(3, s.last()))
 	equal(t, "with a round", fmt.Sprint(s.pausesIn(&Tick{Elapsed: 100})), "[150 150]")
 }

@@ -22,8 +22,7 @@ type transfer struct {
 	automatic bool
 }
 
-// Flags in the number of a transfer. Members of older releases pass the number on unchanged, and
-// ignore the flags.
+// Flags in the number of a transfer.
 const (
 	// transferPlaces marks a transfer whose target an operator has chosen (TransferPlaces).
 	transferPlaces = 1 << 62

@@ -85,8 +85,8 @@ func (StopChecked_Lack) EnumDescriptor() ([]byte, []int) {
 // healthy group, the checks take one write. Proving that a member hangs takes three election
 // timeouts or more. The reply is StopChecked or Rejected. Followers do not forward the request.
 //
-// CheckStop is a separate message and not a field of ChangeMembers, because an older leader would
-// ignore the field and remove the member. Releases up to 0.4 reject this message with DENIED.
+// CheckStop is a separate message and not a field of ChangeMembers, so that it can never be
+// mistaken for the removal.
 type CheckStop struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Id        uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`

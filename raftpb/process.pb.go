@@ -81,11 +81,9 @@ type GroupList struct {
 	More bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// The system is drained: it does not accept leaderships.
 	Draining bool `protobuf:"varint,3,opt,name=draining,proto3" json:"draining,omitempty"`
-	// One element for each name. Release 0.3 sends none, and omits the groups whose member has
-	// failed.
+	// One element for each name.
 	Groups []*ListedGroup `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
-	// The system has durable kinds, so its cluster has or will have partitions. Unset up to release
-	// 0.5.
+	// The system has durable kinds, so its cluster has or will have partitions.
 	ExpectsPartitions bool `protobuf:"varint,5,opt,name=expects_partitions,json=expectsPartitions,proto3" json:"expects_partitions,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -163,7 +161,7 @@ type ListedGroup struct {
 	GroupId uint64 `protobuf:"fixed64,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	// The reason why a member in the system has failed, or empty.
 	Failure string `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
-	// The same failure in structured form. Unset up to release 0.4.
+	// The same failure in structured form. A raftctl of 0.11 reads it only if failure is set, too.
 	FailureDetails *Failure `protobuf:"bytes,3,opt,name=failure_details,json=failureDetails,proto3" json:"failure_details,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -371,7 +369,7 @@ func (x *DrainProcess) GetTimeoutMs() int64 {
 // ProcessDrained reports that the system leads no group, or has resumed.
 type ProcessDrained struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The reason why the process would fail to start again, if it knows one. Unset up to release 0.5.
+	// The reason why the process would fail to start again, if it knows one.
 	StartObstacle string `protobuf:"bytes,1,opt,name=start_obstacle,json=startObstacle,proto3" json:"start_obstacle,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

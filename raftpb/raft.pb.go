@@ -946,7 +946,7 @@ type Propose struct {
 	// members. A Client sets them. stream identifies the sender: it is the session, or else a random
 	// number. number increases from command to command. If after is not 0, a leader appends the
 	// command only if it has already appended the command with that number, and otherwise replies
-	// OUT_OF_ORDER. Releases up to 0.4 ignore these fields.
+	// OUT_OF_ORDER.
 	Stream uint64 `protobuf:"fixed64,10,opt,name=stream,proto3" json:"stream,omitempty"`
 	Number uint64 `protobuf:"varint,11,opt,name=number,proto3" json:"number,omitempty"`
 	After  uint64 `protobuf:"varint,12,opt,name=after,proto3" json:"after,omitempty"`
@@ -1229,7 +1229,7 @@ type SessionOpened struct {
 	Session uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	Tag     uint64                 `protobuf:"varint,2,opt,name=tag,proto3" json:"tag,omitempty"`
 	// The leader's Config.SessionBytesMax. The group also evicts sessions when their stored results
-	// together exceed this size. 0 up to release 0.4.
+	// together exceed this size.
 	BytesMax      uint64 `protobuf:"varint,3,opt,name=bytes_max,json=bytesMax,proto3" json:"bytes_max,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1569,7 +1569,6 @@ type Subscribe struct {
 	CreditBytes uint64 `protobuf:"varint,4,opt,name=credit_bytes,json=creditBytes,proto3" json:"credit_bytes,omitempty"`
 	// Asks for Applied.result. Only the member of a value with Options.HistoryBytes keeps results. At
 	// a command whose result it lacks, a member ends the subscription with the reason SNAPSHOT.
-	// Releases before 0.6 ignore the field.
 	WithResults   bool `protobuf:"varint,5,opt,name=with_results,json=withResults,proto3" json:"with_results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1714,7 +1713,7 @@ type SubscriptionStarted struct {
 	PreviousIndex uint64 `protobuf:"varint,1,opt,name=previous_index,json=previousIndex,proto3" json:"previous_index,omitempty"`
 	// As in Status. After a restore or a recovery, the group has a different id, and its indices mean
 	// different commands, so read its state again. Zero means that the member does not know the id
-	// yet. Unset in release 0.2.
+	// yet. Always set: without it, a client of 0.11 skips the check of the group.
 	GroupId       *uint64 `protobuf:"fixed64,2,opt,name=group_id,json=groupId,proto3,oneof" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1780,7 +1779,7 @@ type Applied struct {
 	TimeUnixNano int64 `protobuf:"varint,6,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
 	// As in SubscriptionStarted.
 	GroupId uint64 `protobuf:"fixed64,7,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	// The group's version at this index, as in Command.Version. 0 in release 0.2.
+	// The group's version at this index, as in Command.Version.
 	Version uint32 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`
 	// Set only with Subscribe.with_results, and then never empty. It contains Proposed.result,
 	// followed by Proposed.detail. raftactor.Messages.AppliedResult decodes it.
@@ -2015,8 +2014,8 @@ type ChangeMembers struct {
 	// As in Propose.
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
 	// The change is a step in the deletion of the group. The leader's safety check then also counts
-	// voters with full disks or long round trips. Release 0.4 ignores this field, and infers a
-	// deletion if both direct and group_id are set, so that combination still has the same effect.
+	// voters with full disks or long round trips. Set both direct and group_id only in such a step: a
+	// leader of 0.11 infers a deletion from them.
 	DeletesGroup bool `protobuf:"varint,14,opt,name=deletes_group,json=deletesGroup,proto3" json:"deletes_group,omitempty"`
 	// As in Propose.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
@@ -2432,8 +2431,7 @@ type ReadSnapshot struct {
 	Index  uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	Offset int64  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	Tag    uint64 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`
-	// The size of the part, at most 1 MiB. With 0, the member chooses the size. Releases up to 0.4
-	// always choose it.
+	// The size of the part, at most 1 MiB. With 0, the member chooses the size.
 	PartBytes int64 `protobuf:"varint,4,opt,name=part_bytes,json=partBytes,proto3" json:"part_bytes,omitempty"`
 	// Together with part_bytes: the sender no longer needs the bytes before this offset.
 	DoneOffset int64 `protobuf:"varint,5,opt,name=done_offset,json=doneOffset,proto3" json:"done_offset,omitempty"`
@@ -2697,7 +2695,7 @@ type Status struct {
 	// The last index that the state machine has applied.
 	AppliedIndex uint64        `protobuf:"varint,10,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	Members      []*MemberInfo `protobuf:"bytes,11,rep,name=members,proto3" json:"members,omitempty"`
-	// The index of the log entry that contains this membership. 0 up to release 0.3.
+	// The index of the log entry that contains this membership.
 	MembersIndex uint64 `protobuf:"varint,62,opt,name=members_index,json=membersIndex,proto3" json:"members_index,omitempty"`
 	// The incarnation of the member's storage: an ID for one generation of its data. An empty storage
 	// gets a new incarnation.
@@ -2731,15 +2729,15 @@ type Status struct {
 	// The version of this member's state machine, and the version that all voters have reached.
 	Version      uint32 `protobuf:"varint,29,opt,name=version,proto3" json:"version,omitempty"`
 	GroupVersion uint32 `protobuf:"varint,30,opt,name=group_version,json=groupVersion,proto3" json:"group_version,omitempty"`
-	// The highest version that a command has needed. Members of older versions fail. Release 0.2 does
-	// not set it: use group_version instead.
+	// The highest version that a command has needed. Members of older versions fail. Always set:
+	// without it, a peer of 0.11 stops balancing, and hands over to this member first.
 	RequiredVersion *uint32 `protobuf:"varint,50,opt,name=required_version,json=requiredVersion,proto3,oneof" json:"required_version,omitempty"`
 	// The time that a command would get now, as far as this member knows: see Command.Time.
 	TimeUnixNano int64 `protobuf:"varint,51,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
 	// Distinguishes groups of the same name, for example after a recovery. 0: not known yet.
 	GroupId uint64 `protobuf:"fixed64,31,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	// As in Config.Priority: a member with -1 never leads. Releases up to 0.3 do not set it, and have
-	// the priority 0.
+	// As in Config.Priority: a member with -1 never leads. Always set: without it, a peer of 0.11
+	// assumes that this member knows no priorities.
 	Priority *int32 `protobuf:"zigzag32,60,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
 	// Why the member is unfit to lead, as human-readable text. Empty if it is fit.
 	UnfitReason string `protobuf:"bytes,61,opt,name=unfit_reason,json=unfitReason,proto3" json:"unfit_reason,omitempty"`
@@ -2748,15 +2746,15 @@ type Status struct {
 	Placed bool `protobuf:"varint,70,opt,name=placed,proto3" json:"placed,omitempty"`
 	// The snapshots that this member is sending or receiving.
 	Transfers []*SnapshotTransfer `protobuf:"bytes,72,rep,name=transfers,proto3" json:"transfers,omitempty"`
-	// The release of raftactor that this member runs. Unset up to release 0.4.
+	// The release of raftactor that this member runs.
 	Release string `protobuf:"bytes,73,opt,name=release,proto3" json:"release,omitempty"`
 	// Human-readable facts that an operator should know, but that may be intended. Unlike a problem,
-	// a note fails neither Health nor a probe. Unset up to release 0.6.
+	// a note fails neither Health nor a probe.
 	Notes []string `protobuf:"bytes,74,rep,name=notes,proto3" json:"notes,omitempty"`
-	// The IP address and the port that the member's process has bound. Unset up to release 0.6, and
-	// if Proto.Actor's remoting listens.
+	// The IP address and the port that the member's process has bound. Unset if Proto.Actor's
+	// remoting listens.
 	ListenAddress string `protobuf:"bytes,75,opt,name=listen_address,json=listenAddress,proto3" json:"listen_address,omitempty"`
-	// The member keeps its log only in memory. Unset up to release 0.6.
+	// The member keeps its log only in memory.
 	InMemory bool `protobuf:"varint,76,opt,name=in_memory,json=inMemory,proto3" json:"in_memory,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
@@ -3238,7 +3236,7 @@ type Event struct {
 	TimeUnixMs int64  `protobuf:"varint,2,opt,name=time_unix_ms,json=timeUnixMs,proto3" json:"time_unix_ms,omitempty"`
 	Level      string `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`
 	Text       string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
-	// Set if the record reports a change of the member's leader. Unset up to release 0.4.
+	// Set if the record reports a change of the member's leader.
 	LeaderChange  *Event_LeaderChange `protobuf:"bytes,5,opt,name=leader_change,json=leaderChange,proto3" json:"leader_change,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3321,10 +3319,9 @@ type Problem struct {
 	// that other problem. An effect counts for readiness like any problem, but human-readable reports
 	// omit it.
 	Cause Problem_Kind `protobuf:"varint,10,opt,name=cause,proto3,enum=raftactor.v1.Problem_Kind" json:"cause,omitempty"`
-	// The problem would keep the member from starting again. Unset up to release 0.5.
+	// The problem would keep the member from starting again.
 	PreventsStart bool `protobuf:"varint,11,opt,name=prevents_start,json=preventsStart,proto3" json:"prevents_start,omitempty"`
-	// With FOUNDING: this founder has no data, knows of no group, and is ready for an import. Unset
-	// up to release 0.4.
+	// With FOUNDING: this founder has no data, knows of no group, and is ready for an import.
 	AwaitedImport *Problem_AwaitedImport `protobuf:"bytes,4,opt,name=awaited_import,json=awaitedImport,proto3" json:"awaited_import,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3838,9 +3835,9 @@ type Rejected struct {
 	RetryAfterMs int64  `protobuf:"varint,5,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
 	Detail       string `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"`
 	Tag          uint64 `protobuf:"varint,7,opt,name=tag,proto3" json:"tag,omitempty"`
-	// Distinguishes some rejections that have the same code. Unset up to release 0.4.
+	// Distinguishes some rejections that have the same code.
 	Reason Rejected_Reason `protobuf:"varint,8,opt,name=reason,proto3,enum=raftactor.v1.Rejected_Reason" json:"reason,omitempty"`
-	// With STOPPED: why a member in another system has failed. Unset up to release 0.4.
+	// With STOPPED: why a member in another system has failed.
 	Failure       *Failure `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

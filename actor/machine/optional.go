@@ -24,9 +24,6 @@ type StateHasher interface {
 // Other state machines get a command as soon as a quorum has stored it. A durable state machine
 // must not be ahead of its member's log after a crash, so it gets a command only when the member's
 // own disk has stored it, too.
-//
-// Before you add AppliedIndex or ApplyBatch to a running group, finish any upgrade from release
-// 0.5.
 type DurableMachine interface {
 	// AppliedIndex returns the index of the last command in the state, or 0 if there is none.
 	AppliedIndex() node.Index

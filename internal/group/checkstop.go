@@ -11,7 +11,7 @@ import (
 )
 
 // CheckStop asks the leader, given by its status, what the group would lack if member id stopped
-// now. With a leader of release 0.4 or earlier, the error matches [raft.ErrDenied].
+// now.
 func CheckStop(
 	ctx context.Context, system *actor.ActorSystem, leader *raft.Status, id uint64,
 ) (raftpb.StopChecked_Lack, error) {

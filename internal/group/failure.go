@@ -49,7 +49,7 @@ func (g *Group) askAlsoFailed(ctx context.Context, member *actor.PID) (*raft.Sta
 		return status, err
 	}
 	failed, _ := askRepeatedly[*raftpb.FailedMembers](ctx, g.system, g.reachable(member).Address,
-		&raftpb.GetFailedMembers{Group: g.cfg.Name}) // older releases do not support it
+		&raftpb.GetFailedMembers{Group: g.cfg.Name})
 	for _, last := range failed.GetMembers() {
 		if id := IDOf(member); id == 0 || id == last.Id {
 			return last, nil

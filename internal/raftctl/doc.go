@@ -4,8 +4,8 @@
 // statusall.go.
 //
 // A backup of all groups needs a list of its groups, or a lost file would go unnoticed
-// (contents.go). The list is a file beside the backups, and not part of them. An older raftctl thus
-// ignores the list, and each backup stays usable alone.
+// (contents.go). The list is a file beside the backups, and not part of them. Each backup thus
+// stays usable alone.
 //
 // # Where to start
 //

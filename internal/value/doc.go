@@ -43,7 +43,7 @@
 // A client's concurrent calls share requests (package share): queries travel in batches
 // (remote_batch.go), and reads of a small state decode the same bytes (remote_fetch.go). A shared
 // request handles only the common, successful case. In every other case, each caller retries on its
-// own, so rejections, paging and older members need no second implementation.
+// own, so rejections and paging need no second implementation.
 //
 // A member must know a query in order to answer it for a client. A list of queries in Options would
 // have to be repeated for each Open, and would make Options incomparable. Queries are therefore

@@ -15,8 +15,8 @@ import (
 // waiting for replies. The leader then replaces the outcome by an empty one. That still keeps a
 // late attempt from running, and no caller waits for the reply to such an attempt.
 //
-// An acknowledgement is sent once. If it is lost, the leader has changed, or the caller runs
-// release 0.10, the response stays until the deadline, and counts in the memory budget.
+// An acknowledgement is sent once. If it is lost, or the leader has changed, the response stays
+// until the deadline, and counts in the memory budget.
 
 // acknowledgementPause is the longest time that an acknowledgement waits for other writes. If each
 // had its own command, a caller's next call would have to wait for that command.

@@ -2,8 +2,8 @@ package apply
 
 import "example.com/raftactor/internal/engine/request"
 
-// markDetail sets r.DetailBytes, the length of the detail: a suffix of the result that earlier
-// releases do not produce. See SplitResult in [hooks.Machine].
+// markDetail sets r.DetailBytes, the length of the detail: a suffix of the result that members
+// neither store nor compare. See SplitResult in [hooks.Machine].
 func (a *applier) markDetail(r *request.Reply) {
 	if split := a.machine.SplitResult; split != nil {
 		_, detail := split(r.Result)

@@ -12,7 +12,7 @@ import (
 // client estimates the size of the results from the recent ones, and limits the commands that it
 // sends beyond the oldest one without a result.
 type resultWindow struct {
-	// bytesMax is the group's limit, or zero if a member of an older release has not named it.
+	// bytesMax is the group's limit, or zero if no member has named it.
 	bytesMax uint64
 	// meanBytes is the stored size of a recent result, or zero before the first one.
 	meanBytes uint64

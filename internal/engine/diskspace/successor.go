@@ -22,8 +22,7 @@ func (t *Tracker) expectsSuccessor(bytes int64) bool {
 }
 
 // mayBecomeLeader reports whether a voter with fitness f may soon be chosen as the leader's
-// successor. A voter is never chosen if its state machine hangs, or if it runs an older release,
-// which reports no condition.
+// successor. A voter is never chosen if its state machine hangs, or if it reports no condition.
 func (t *Tracker) mayBecomeLeader(f node.Fitness) bool {
 	hangs := f.Condition == node.ConditionStalled && !f.DiskStalled &&
 		int(f.DelayTicks) >= t.member.Config.Ticks(t.member.Config.RequestTimeout)

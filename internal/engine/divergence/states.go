@@ -33,7 +33,7 @@ const (
 	// repeatInterval is the time after which a member resends a value to the peers that have not
 	// answered.
 	repeatInterval = time.Second
-	// stateRepeatsMax limits how often a state hash is resent, because older releases never answer.
+	// stateRepeatsMax limits how often a state hash is resent, because a peer may never answer.
 	stateRepeatsMax = 3
 	// valuesMax limits both the number of local state hashes that a member keeps, and the number of
 	// peers' values that wait for the matching local value.

@@ -12,9 +12,9 @@ import (
 // One fault often causes several problems. For example, a full disk also fails snapshots, and makes
 // the member fall behind. An operator needs only the cause.
 //
-// The status cannot simply drop the effects. Programs and older members look for specific kinds of
-// problems, and an effect may be the reason why the member is not ready. Instead, each effect names
-// its cause in Problem.Cause, and only the reports for operators omit the effects.
+// The status cannot simply drop the effects. Programs look for specific kinds of problems, and an
+// effect may be the reason why the member is not ready. Instead, each effect names its cause in
+// Problem.Cause, and only the reports for operators omit the effects.
 
 // knownEffects lists the possible causes of each kind of problem, the likeliest first. A kind's row
 // comes after the rows of its causes, so two problems never hide each other.

@@ -84,11 +84,10 @@ func (r Ranking) Tally() Tally {
 // mildest fault first, then fit before unfit voters, then the highest priority. Equals are in a
 // random order, so that the groups of a process do not all move to the same other process.
 //
-// All requested transfers use this order. Callers do not sort again: they only omit voters, or
-// change the position of voters that run older releases. A leader that hands over on its own
-// initiative uses the rank in /node/choice.go, so a new preference belongs in both places. The two
-// share no code, because their inputs differ: a status shows faults that the node does not rank,
-// and reduces the node's four conditions to one bit.
+// All requested transfers use this order. Callers do not sort again: they only omit voters. A
+// leader that hands over on its own initiative uses the rank in /node/choice.go, so a new
+// preference belongs in both places. The two share no code, because their inputs differ: a status
+// shows faults that the node does not rank, and reduces the node's four conditions to one bit.
 func (r Ranking) Successors(leader uint64) Ranking {
 	r = slices.DeleteFunc(r.Without(leader), func(m Ranked) bool {
 		return !m.Voter || m.neverLeads()

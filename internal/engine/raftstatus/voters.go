@@ -91,7 +91,7 @@ func isCatchingUp(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status)
 
 // HasLostStorage reports whether a member answers with a different incarnation than the group
 // expects. It compares the incarnations if both are known, and looks at the member's problems only
-// otherwise, because releases 0.2 and 0.3 keep reporting the problem after it has ended.
+// otherwise.
 func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 	if own != nil && m.Incarnation != 0 {
 		return m.Incarnation != own.Incarnation

@@ -11,8 +11,8 @@ import (
 // Without a leader, a member holds an actor's request until its timeout, but returns a client's
 // request early, so that the client can try a different member. A client in the member's own actor
 // system sends a [Request], whose field WaitsForLeader is false. A client in a different system
-// sends a protobuf message, which has no such field. Released clients would not set a new field,
-// and released members would not read it. So the name of the sender marks these messages.
+// sends a protobuf message, which has no such field. The name of the sender marks these messages
+// instead, also for peers of 0.11.
 
 // RemoteClientName is the name from which async.RandomName makes the sender of a client's messages
 // to other actor systems. It is a part of the protocol, and must not change.

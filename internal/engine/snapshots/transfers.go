@@ -193,8 +193,7 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 }
 
 // chooseForm decides whether this member receives an offered snapshot compressed, and returns the
-// resulting size. A member without Config.Compress wants the snapshot uncompressed, so that an
-// older release can still open its store.
+// resulting size. A member without Config.Compress wants the snapshot uncompressed.
 func (s *snapshotTransfers) chooseForm(offer *node.SnapshotChunk) (size int64, isCompressed bool) {
 	if s.Config.Compress && offer.CompressedSize > 0 {
 		return offer.CompressedSize, true

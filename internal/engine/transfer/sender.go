@@ -120,7 +120,7 @@ func (s *Sender) onAck(ctx actor.Context, m *node.SnapshotAck) {
 		s.end(ctx, ErrEnded)
 		return
 	case s.inflightMax == 0:
-		s.inflightMax = min(cmp.Or(int(m.ChunksMax), olderInflightMax), InflightMax)
+		s.inflightMax = min(cmp.Or(int(m.ChunksMax), unnamedInflightMax), InflightMax)
 		s.offers = nil
 		s.clock.onProgress()
 		s.chooseForm(m.WantsCompressed)

@@ -13,7 +13,7 @@ import (
 )
 
 // blockBytes is the size of the blocks in which a stream's writer passes its data on. It is also
-// the size of a part for a client of release 0.4.
+// the size of a part if the request names none.
 const blockBytes = 512 << 10
 
 // ErrStreamed is the error that a stream's writer returns, even after the last part, because no

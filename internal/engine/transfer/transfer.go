@@ -16,9 +16,9 @@ import (
 const (
 	// ChunkBytes limits the size of a chunk.
 	ChunkBytes = stream.PartBytesMax
-	// InflightMax limits the chunks that are not acknowledged. A receiver of release 0.4 or earlier
-	// drops chunks when many wait, so olderInflightMax applies to it instead.
-	InflightMax, olderInflightMax = stream.WindowBytesMax / ChunkBytes, 8
+	// InflightMax limits the chunks that are not acknowledged. unnamedInflightMax applies instead
+	// if a receiver names no limit, because its transport omits ChunksMax.
+	InflightMax, unnamedInflightMax = stream.WindowBytesMax / ChunkBytes, 8
 	// WaitingMax limits the messages that wait for a sender or a receiver whose storage hangs.
 	WaitingMax = 2 * InflightMax
 	// firstWindowBytes is small, because the transfers of many groups may begin on one slow link.
@@ -44,7 +44,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // firstChecksum returns the initial value of the checksum. It differs for compressed and
 // uncompressed data, so that a receiver never stores a form that it has not asked for: a chunk may
-// reach a process that has just restarted with different options, or with an older release.
+// reach a process that has just restarted with different options.
 func firstChecksum(isCompressed bool) uint32 {
 	if isCompressed {
 		return 1

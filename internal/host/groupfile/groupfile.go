@@ -1,15 +1,14 @@
 // Package groupfile names the files that belong to one group.
 //
-// The file is normally named after its group, because older releases look for that name. But that
-// name may be taken: by a file of the program or, where the file system ignores case, by the file
-// of another group, such as "Ann" for "ann". Windows also reserves some names, such as "con". The
-// file then has a [Unique] name instead.
+// The file is normally named after its group, as in existing directories. But that name may be
+// taken: by a file of the program or, where the file system ignores case, by the file of another
+// group, such as "Ann" for "ann". Windows also reserves some names, such as "con". The file then
+// has a [Unique] name instead.
 //
 // The names of groups are ASCII, so no file system normalizes them. They have at most 128 bytes,
 // which leaves room for every suffix.
 //
-// A unique name contains a hash, and older releases do not look for it. Only a file whose plain
-// name is taken gets a unique name, so that a rollback still finds all other files.
+// A unique name contains a hash, and only a file whose plain name is taken gets one.
 package groupfile
 
 import (

@@ -20,9 +20,9 @@ import (
 )
 
 // A store contains one file for each group name with tombstones, in one of two directories. Release
-// 0.3 knows only Subdir. But a program that predates tombstones may keep its own files there, and
-// the names of two groups may differ only in case. So the files that cannot go into Subdir go into
-// FallbackSubdir, under unique names.
+// 0.3 wrote them only to Subdir. But a program that predates tombstones may keep its own files
+// there, and the names of two groups may differ only in case. So the files that cannot go into
+// Subdir go into FallbackSubdir, under unique names.
 const (
 	Subdir         = "deleted"
 	FallbackSubdir = "raftactor-deleted"

@@ -44,7 +44,7 @@ func expectTombstones(t *testing.T, dir, name string, want ...Tombstone) {
 	}
 }
 
-func TestTheLastReleaseFindsNewTombstones(t *testing.T) {
+func TestATombstoneGetsItsPlainNameIfThatIsFree(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"Ann", "bob"} {
 		must(t, Write(dir, name, List{deleted}))

@@ -1,10 +1,8 @@
 // Package grainadmin is the protocol between "raftctl grains" and the partitions of durable grains.
 //
-// raftctl does not link module cluster, and reaches only the ports of members. A command in a
-// partition's log would not work, because a replica of an older release would silently ignore it. A
-// request therefore goes to the actor that serves raftctl in the leader's process, where an older
-// release rejects it. The leader makes a change with the same writes that a grain uses, which all
-// releases apply.
+// raftctl does not link module cluster, and reaches only the ports of members. A request therefore
+// goes to the actor that serves raftctl in the leader's process. The leader makes a change with the
+// same writes that a grain uses, so the log needs no further kind of command.
 //
 // The types travel as JSON, so their JSON names must not change.
 package grainadmin

@@ -36,7 +36,7 @@ func spawnEcho(t *testing.T) *actortest.Fixture {
 	return f
 }
 
-// A member of an older release has no details, and must evict the same sessions.
+// A member that has restored a snapshot has no details, and must evict the same sessions.
 func TestADetailEvictsNoSession(t *testing.T) {
 	f := spawnEcho(t)
 	detail := "|" + string(make([]byte, 200))
@@ -49,7 +49,7 @@ func TestADetailEvictsNoSession(t *testing.T) {
 	}
 }
 
-// A member of an older release would take the detail for a part of the result.
+// The format of snapshots has no room for the detail.
 func TestASnapshotHasNoDetails(t *testing.T) {
 	f := spawnEcho(t)
 	request := actortest.InSession(f.OpenSession(1), 1, 1, "text|detail")

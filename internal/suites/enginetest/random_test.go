@@ -151,7 +151,7 @@ func (r replayable) Fatal(args ...any) {
 func (s *schedule) draw() {
 	some := func(most int) int { return s.Rng.IntN(2) * s.Rng.IntN(most+1) }
 	s.steps = 2000 + s.Rng.IntN(2000)
-	s.Clock.Advance(time.Second) // a clock of zero is that of an older release
+	s.Clock.Advance(time.Second) // a clock of zero counts as unknown
 	s.Lose, s.Repeat, s.Reorder = some(150), some(150), 250
 	s.moods = moods{
 		stop: some(6), partition: some(10), change: some(6),

@@ -214,7 +214,7 @@ func TestAPlainSubscriberDecodesResults(t *testing.T) {
 	})
 }
 
-// Programs dereference the field, because all releases since 0.3 set it.
+// Programs dereference the field.
 func TestAPlainSubscriberGetsZeroForAnUnknownGroupID(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)[0]

@@ -72,8 +72,8 @@ func readable(data []byte) string {
 	return strings.NewReplacer("\t", "", "\r", "").Replace(string(data))
 }
 
-// A member of 22dacac has run with these states, so it must read them during an upgrade.
-func TestOlderMembersReadWhatTheyDidNotFailOn(t *testing.T) {
+// These states were stored as plain JSON from the start, and keep that form.
+func TestAStateWithoutExtendedFormsIsPlainJSON(t *testing.T) {
 	type state struct {
 		Number        json.Number
 		Quoted        json.Number `json:",string"`
@@ -334,7 +334,7 @@ func TestLinkedTablesShareAcrossEntries(t *testing.T) {
 	}
 }
 
-func TestOlderMembersReadLocalTimes(t *testing.T) {
+func TestALocalTimeIsPlainJSON(t *testing.T) {
 	now := time.Now()
 	var old time.Time
 	if must(t, json.Unmarshal(snapshot(t, &now), &old)); !old.Equal(now) {

@@ -122,7 +122,7 @@ func TestMethodsDoNotFollowAllPaths(t *testing.T) {
 	}
 }
 
-func TestOlderMembersReadAFewRepetitions(t *testing.T) {
+func TestAFewRepetitionsArePlainJSON(t *testing.T) {
 	var old []*task
 	if must(t, json.Unmarshal(snapshot(t, new(pipelineOf(6))), &old)); len(old) != 18 {
 		t.Errorf("got %d tasks, want 18", len(old))

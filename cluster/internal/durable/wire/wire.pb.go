@@ -34,8 +34,7 @@ const (
 	Call_YIELDING_PROCESS Call_Origin = 1
 	// It comes from a turn for which a handover waits, directly or through other calls.
 	Call_TURN Call_Origin = 2
-	// It comes from any other turn. The first attempt usually leaves this out, and release 0.8
-	// ignores it.
+	// It comes from any other turn. The first attempt usually leaves this out.
 	Call_OTHER_TURN Call_Origin = 3
 )
 
@@ -149,13 +148,12 @@ type Letter struct {
 	// Set once an attempt to deliver this letter has failed.
 	Failure *Failure `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`
 	// The span of the call, or of the turn that sent the letter, as W3C Trace Context headers. It is
-	// empty outside of a trace. Release 0.4 ignores it.
+	// empty outside of a trace.
 	Trace map[string]string `protobuf:"bytes,6,rep,name=trace,proto3" json:"trace,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The number of watched turns of this letter during which the leader stopped, as in a crash.
-	// Release 0.5 ignores it.
 	LostTurns uint32 `protobuf:"varint,7,opt,name=lost_turns,json=lostTurns,proto3" json:"lost_turns,omitempty"`
 	// The number of turns before this letter that have added to the messages although the memory
-	// budget was full. Release 0.9 ignores it.
+	// budget was full.
 	OverdraftLevel uint32 `protobuf:"varint,8,opt,name=overdraft_level,json=overdraftLevel,proto3" json:"overdraft_level,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -247,8 +245,7 @@ func (x *Letter) GetOverdraftLevel() uint32 {
 	return 0
 }
 
-// Periodic wraps the message in the Letter of a periodic reminder. Release 0.4 lacks this type, so
-// its leaders keep the reminder as a failing one, instead of delivering it once and deleting it.
+// Periodic wraps the message in the Letter of a periodic reminder.
 type Periodic struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Message *anypb.Any             `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
@@ -545,7 +542,7 @@ type Request_Memory struct {
 }
 
 type Request_Skip struct {
-	// Like drop, but a periodic reminder keeps its later ticks. Release 0.5 answers with a failure.
+	// Like drop, but a periodic reminder keeps its later ticks.
 	Skip *Drop `protobuf:"bytes,9,opt,name=skip,proto3,oneof"`
 }
 
@@ -1025,11 +1022,11 @@ type Memory struct {
 	SoftLimit int64 `protobuf:"varint,4,opt,name=soft_limit,json=softLimit,proto3" json:"soft_limit,omitempty"`
 	// The part of stored that waiting messages take.
 	Messages int64 `protobuf:"varint,5,opt,name=messages,proto3" json:"messages,omitempty"`
-	// The process keeps states on disk, and its volume has no space for more. Release 0.9 ignores it.
+	// The process keeps states on disk, and its volume has no space for more.
 	IsVolumeShort bool `protobuf:"varint,6,opt,name=is_volume_short,json=isVolumeShort,proto3" json:"is_volume_short,omitempty"`
 	// The part of stored that the states of grains take.
 	States int64 `protobuf:"varint,7,opt,name=states,proto3" json:"states,omitempty"`
-	// The process keeps states on disk. Release 0.10 neither sets nor reads this and the next field.
+	// The process keeps states on disk.
 	HasStatesOnDisk bool `protobuf:"varint,8,opt,name=has_states_on_disk,json=hasStatesOnDisk,proto3" json:"has_states_on_disk,omitempty"`
 	// The part of stored that the outcomes of calls take.
 	Outcomes      int64 `protobuf:"varint,9,opt,name=outcomes,proto3" json:"outcomes,omitempty"`
@@ -1139,7 +1136,7 @@ type Reply struct {
 	Outcome *Outcome      `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// True if no other attempt of this request can have a different outcome.
 	IsFinal bool `protobuf:"varint,5,opt,name=is_final,json=isFinal,proto3" json:"is_final,omitempty"`
-	// The leader's address, if the leader asks for an acknowledgement. Release 0.10 ignores it.
+	// The leader's address, if the leader asks for an acknowledgement.
 	AcknowledgeTo string `protobuf:"bytes,6,opt,name=acknowledge_to,json=acknowledgeTo,proto3" json:"acknowledge_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -7,8 +7,7 @@ package querybatch
 
 import "encoding/binary"
 
-// tag is the prefix of a batch. A raftactor.Value reads it as a kind of request, which releases up
-// to 0.5 do not know.
+// tag is the prefix of a batch. A raftactor.Value reads it as a kind of request.
 const tag = "\x00value\x00\x01b"
 
 // PartsMax limits the parts of a batch.

@@ -58,7 +58,7 @@ type Clock struct {
 }
 
 // A clockReading pairs a time that a member has reported with the local monotonic time at which the
-// report arrived. time is zero if the member runs an older release, which reports no time.
+// report arrived. time is zero if the member has reported no time.
 type clockReading struct {
 	member   node.ID
 	time, at int64

@@ -5,8 +5,7 @@ import (
 	"fmt"
 )
 
-// RequestBytesMax limits the part that a request may ask for. Clients of release 0.4 and earlier
-// ones get parts of this size.
+// RequestBytesMax limits the part that a request may ask for.
 const RequestBytesMax = 1 << 20
 
 // A Request asks for a part of a stream.
