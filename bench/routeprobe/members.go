@@ -27,7 +27,7 @@ type member struct {
 }
 
 func (m member) options() raftactor.Options {
-	o, _ := raftactor.OptionsFromEnv() // release 0.3 rejects the priority, and runs without it
+	o, _ := raftactor.OptionsFromEnv()
 	o.Dir, o.Insecure, o.Logger = m.Dir, true, hclog.New(&hclog.LoggerOptions{Level: hclog.Warn})
 	o.Limits = raft.Limits{ElectionTimeout: m.ElectionTimeout, RetainEntries: -1}
 	if m.Founders == "" {

@@ -49,8 +49,8 @@ import (
 
 const usage = `Usage: kv [-http ADDRESS]
 
-Without RAFTACTOR_DIR, the store is in memory, and without RAFTACTOR_FOUNDERS or RAFTACTOR_JOIN, it
-has one member. Run "go doc" in examples/kv to see how to start three members.
+Set RAFTACTOR_DIR, or RAFTACTOR_IN_MEMORY=true for a trial. Without RAFTACTOR_FOUNDERS and
+RAFTACTOR_JOIN, the store has one member. Run "go doc" in examples/kv to see how to start three.
 `
 
 func main() {

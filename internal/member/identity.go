@@ -44,6 +44,11 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 	if other := m.host.OtherMember(m.Name(), m.id); other != 0 {
 		return nil, wrongDirError(cfg.Dir, other, m.id)
 	}
+	if cfg.NeedsData {
+		return nil, fmt.Errorf("the member has an address, but no data and no group: set Join "+
+			"(RAFTACTOR_JOIN) to the address of a member, or Founders (RAFTACTOR_FOUNDERS) to "+
+			"\"%d=%s\" if it is to bootstrap a new group alone", m.id, cfg.Address)
+	}
 	// Do not bootstrap if a group answers at the addresses in Join. The group may still exist although
 	// none of its founders has its data.
 	if cfg.Join != "" {

@@ -246,7 +246,7 @@ func TestShutdownReportsTheFailureOfALastTracedCommand(t *testing.T) {
 	simulate(t, func(f *fixture) {
 		otel.SetTracerProvider(sdk.NewTracerProvider(
 			sdk.WithSpanProcessor(slowProcessor{tracetest.NewSpanRecorder()})))
-		p := f.world.Process()
+		p := f.world.Founder()
 		p.Options.Limits.CommandBytesMax = 16
 		v := f.closing(raftactor.Open(p.System, "notes", p.Options, addNote))
 		headers := propagation.MapCarrier{}

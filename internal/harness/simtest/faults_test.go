@@ -42,7 +42,7 @@ func TestACommandWaitsForItsDisk(t *testing.T) {
 		0: 0, 300 * time.Millisecond: 300 * time.Millisecond, Forever: time.Second,
 	} {
 		Run(t, func(t *testing.T, w *World) {
-			p := w.Process()
+			p := w.Founder()
 			v, start := openStamper(t, p), time.Now()
 			p.Disk.SetSyncTime(syncTime)
 			time.AfterFunc(time.Second, p.Disk.Heal)
@@ -56,7 +56,7 @@ func TestACommandWaitsForItsDisk(t *testing.T) {
 
 func TestAFullDiskRefusesCommands(t *testing.T) {
 	Run(t, func(t *testing.T, w *World) {
-		p := w.Process()
+		p := w.Founder()
 		v := openStamper(t, p)
 		p.Disk.Fill(0)
 		var err error
@@ -71,7 +71,7 @@ func TestAFullDiskRefusesCommands(t *testing.T) {
 
 func TestCommandsHaveTheTimeOfAWrongClock(t *testing.T) {
 	Run(t, func(t *testing.T, w *World) {
-		p := w.Process()
+		p := w.Founder()
 		v := openStamper(t, p)
 		p.SetClockError(time.Hour)
 		if got, err := propose(v, ""); err != nil || time.Until(got) != time.Hour {
@@ -82,7 +82,7 @@ func TestCommandsHaveTheTimeOfAWrongClock(t *testing.T) {
 
 func TestAKilledProcessLosesItsPortAndItsDisk(t *testing.T) {
 	Run(t, func(t *testing.T, w *World) {
-		p, other := w.Process(), w.Process()
+		p, other := w.Founder(), w.Process()
 		v := openStamper(t, p)
 		c, err := dial(other, p.Address)
 		must(t, err)

@@ -147,7 +147,7 @@ func (w *World) newDisk(dir string) *Disk {
 }
 
 // Process returns a new process on a host of its own. Its options have its address, a directory and
-// Insecure, so it founds groups alone.
+// Insecure. A member there also needs Join or Founders.
 func (w *World) Process() *Process {
 	w.mu.Lock()
 	w.hostCount++
@@ -157,6 +157,13 @@ func (w *World) Process() *Process {
 	p.Options.Address, p.Options.Dir, p.Options.Insecure = p.Address, w.t.TempDir(), true
 	p.Disk = w.newDisk(p.Options.Dir)
 	p.Restart()
+	return p
+}
+
+// Founder returns a new process that founds groups alone.
+func (w *World) Founder() *Process {
+	p := w.Process()
+	p.Options.Founders = "1=" + p.Address
 	return p
 }
 

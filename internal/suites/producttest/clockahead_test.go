@@ -20,7 +20,7 @@ func TestOnlyAnImportOrAnEarlierBackupEndsATimeThatIsAYearAhead(t *testing.T) {
 				t.Errorf("%s: got CLOCK_SKEW: %t, want %t", when, got, want)
 			}
 		}
-		p := w.Process()
+		p := w.Founder()
 		v := openSum(t, p)[0]
 		restored := func() *simtest.Process {
 			other := w.Process()
@@ -35,7 +35,7 @@ func TestOnlyAnImportOrAnEarlierBackupEndsATimeThatIsAYearAhead(t *testing.T) {
 		expectSkew("from a later backup", reopenSum(t, restored()), true)
 		expectSkew("from an earlier backup", reopenSum(t, earlier), false)
 
-		fresh := w.Process()
+		fresh := w.Founder()
 		fresh.Options.Import = raftactor.NewImport(func(total *int) (raft.Index, error) {
 			err := v.Read(patient(t), func(old *int) { *total = *old })
 			return raft.Index(v.WriteIndex()), err

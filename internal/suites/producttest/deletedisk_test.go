@@ -143,7 +143,7 @@ func TestEachMemberRepeatsADeletionAfterThePortsHaveClosed(t *testing.T) {
 func TestATombstoneThatWaitsForItsDiskHoldsUpNoOtherStore(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
-		members, namesake := openSum(t, p...), openSum(t, w.Process())[0]
+		members, namesake := openSum(t, p...), openSum(t, w.Founder())[0]
 		time.Sleep(time.Second)
 		p[2].Disk.Fill(0) // so the tombstone needs a sync of the store
 		p[2].Disk.SetSyncTime(simtest.Forever)

@@ -49,7 +49,7 @@ func TestDiscardIsLikeTheLossOfADirectory(t *testing.T) {
 
 func TestDiscardLeavesOtherGroupsAlone(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		count := func(total *int, n int) (int, error) { *total += n; return *total, nil }
 		for _, want := range []int{1, 2} {
 			obsolete, err1 := raftactor.Open(p.System, "obsolete", p.Options, count)

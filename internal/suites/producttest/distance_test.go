@@ -98,7 +98,7 @@ func TestTransfersHaveNoFixedAmountForEachRoundTrip(t *testing.T) {
 	for name, transfer := range transferKinds {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				member, far := w.Process(), w.Process()
+				member, far := w.Founder(), w.Process()
 				openSized(t, member, size)
 				far.SetLink(simtest.Link{Delay: roundTrip / 2})
 				ctx, cancel := context.WithCancel(t.Context())
@@ -136,7 +136,7 @@ func TestTransfersSendEachByteOnce(t *testing.T) {
 		for name, transfer := range transferKinds {
 			t.Run(route+"/"+name, func(t *testing.T) {
 				simtest.Run(t, func(t *testing.T, w *simtest.World) {
-					member, far := w.Process(), w.Process()
+					member, far := w.Founder(), w.Process()
 					openSized(t, member, size)
 					far.SetLink(simtest.Link{BytesPerSecond: c.bytesPerSecond})
 					if c.outage > 0 {
@@ -164,7 +164,7 @@ func TestManyReadersShareANarrowLink(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				member, far := w.Process(), w.Process()
+				member, far := w.Founder(), w.Process()
 				openSized(t, member, c.size)
 				v := connectSized(t, far, member)
 				far.SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
@@ -193,7 +193,7 @@ func TestAbandonedReadsBlockNoOtherClient(t *testing.T) {
 	}{"canceled": {false, 200 * time.Millisecond}, "killed": {true, 4 * time.Second}} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				member, far := w.Process(), w.Process()
+				member, far := w.Founder(), w.Process()
 				openSized(t, member, size)
 				hasty, other := connectSized(t, far, member), connectSized(t, w.Process(), member)
 				far.SetLink(simtest.Link{BytesPerSecond: 2 << 20})
@@ -217,7 +217,7 @@ func TestOnlyTheFirstPageOfAReadWaitsForTheApplyFunction(t *testing.T) {
 	const applyTime = time.Second
 	for _, size := range []int{900 << 10, 3 << 20} {
 		simtest.Run(t, func(t *testing.T, w *simtest.World) {
-			member := w.Process()
+			member := w.Founder()
 			v, err := raftactor.Open(member.System, "text", member.Options,
 				func(state *string, size int) (int, error) {
 					if time.Sleep(applyTime); size == 0 {
@@ -359,7 +359,7 @@ func joinSlowly(t *testing.T, p, leader *simtest.Process, v *textValue) (joiner 
 
 func TestAJoiningMemberKeepsItsSnapshotAndTheLaterEntriesInAnOutage(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		leader, far := w.Process(), w.Process()
+		leader, far := w.Founder(), w.Process()
 		leader.Options.Limits.RetainEntries = -1
 		v := openText(t, "text", leader)[0]
 		joiner := joinSlowly(t, far, leader, v)
@@ -380,7 +380,7 @@ func TestAJoiningMemberKeepsItsSnapshotAndTheLaterEntriesInAnOutage(t *testing.T
 // Such a member has neither the group's id nor an incarnation in the list of members.
 func TestADeletionEndsAMemberThatWaitsForItsFirstSnapshot(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		leader, far := w.Process(), w.Process()
+		leader, far := w.Founder(), w.Process()
 		leader.Options.Limits.RetainEntries = -1
 		v := openText(t, "text", leader)[0]
 		joiner := joinSlowly(t, far, leader, v)

@@ -178,7 +178,7 @@ func TestAGroupWhoseMachinesHangIsDeleted(t *testing.T) {
 
 func TestTheNextStartDeletesTheDataOfAHangingGroupThatIsNotOpened(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p, hanging := w.Process(), make(chan struct{})
+		p, hanging := w.Founder(), make(chan struct{})
 		must(t, reopenText(t, "damaged", p)[0].Close(patient(t)))
 		sick, err := raftactor.Open(p.System, "sick", p.Options, func(*int, int) (int, error) {
 			<-hanging

@@ -520,7 +520,7 @@ func TestAProcessWithAStalledDiskLeavesIdleGroupsAlone(t *testing.T) {
 
 func TestALearnerIsNotReadyWhileItsLeaderHangs(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, world *simtest.World) {
-		w := &trio{T: t, processes: []*simtest.Process{world.Process(), world.Process()}}
+		w := &trio{T: t, processes: []*simtest.Process{world.Founder(), world.Process()}}
 		w.values = make([]*sumValue, 2)
 		learner := &w.processes[1].Options // a voter would take over
 		learner.ID, learner.Learner, learner.Join = 2, true, w.processes[0].Address

@@ -70,7 +70,7 @@ func TestTheSnapshotsOfManyGroupsShareANarrowLink(t *testing.T) {
 	sampletest.SkipUnlessAll(t)
 	const groups, stateBytes = 8, 1 << 20
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		old, joining := w.Process(), w.Process()
+		old, joining := w.Founder(), w.Process()
 		old.Options.Limits = raft.Limits{RetainEntries: -1}
 		for k := range groups {
 			v := openText(t, fmt.Sprint("g", k), old)[0]

@@ -191,7 +191,7 @@ type textChange = raftactor.Change[string, string, int]
 
 func TestAClientsStreamKeepsUpBesideOneThatFloodsItsConnection(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p, client := w.Process(), w.Process()
+		p, client := w.Founder(), w.Process()
 		quiet, bulk := openSum(t, p)[0], openText(t, "bulk", p)[0]
 		options := raftactor.Options{Insecure: true}
 		sums := closing(t)(raftactor.Connect(client.System, "sum", p.Address, options, addUp))

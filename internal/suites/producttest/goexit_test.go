@@ -153,7 +153,7 @@ func TestAQueryThatEndsItsGoroutineFails(t *testing.T) {
 
 func TestAClientsQueryThatEndsItsGoroutineFailsNoMember(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		v, client := openSum(t, p)[0], connectSum(t, w, p)
 		_, err := exitingQuery.Get(timeout(t, 5*time.Second), client, 0)
 		if !strings.Contains(fmt.Sprint(err), "runtime.Goexit") {

@@ -12,7 +12,7 @@ import (
 
 func TestAnIdleMemberReportsTheStallOfItsStore(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		metrics := withMetrics(t, p)
 		busy, idle := openText(t, "busy", p)[0], openSum(t, p)[0]
 		add(t, idle, 1)

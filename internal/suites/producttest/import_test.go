@@ -288,7 +288,7 @@ func TestAnImportedGroupTakesNoCommandBeforeAMajorityVotes(t *testing.T) {
 func TestAnImportWithoutAnIndexRunsOnce(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p, calls := w.Process(), new(atomic.Int32)
+		p, calls := w.Founder(), new(atomic.Int32)
 		p.Options.Import = raftactor.NewImport(func(sum *int) (raft.Index, error) {
 			*sum = 1000 * int(calls.Add(1))
 			p.Disk.SetSyncTime(time.Second) // so that the member stops before its first entry
@@ -368,7 +368,7 @@ func TestAnImportIsNeverLeftOutSilently(t *testing.T) {
 		add(t, values[2], 2)
 		expectSums(t, 1002, values...)
 
-		alone := w.Process()
+		alone := w.Founder()
 		v := reopenSum(t, alone)
 		add(t, v, 2)
 		closeSums(t, v)

@@ -81,7 +81,7 @@ func TestAFailedMemberHasMetricsUntilItIsGivenUp(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				p := w.Process()
+				p := w.Founder()
 				metrics := withMetrics(t, p)
 				v := closing(t)(raftactor.Open(p.System, "sum", p.Options, panics))
 				v.Propose(patient(t), 1)
@@ -106,7 +106,7 @@ func TestNoSeriesOfManyGroupsIsLost(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	const groups = 260
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		metrics := withMetrics(t, p, metric.WithCardinalityLimit(1100))
 		for k := range groups {
 			closing(t)(raftactor.Open(p.System, fmt.Sprint("g", k), raftactor.Options{}, addUp))
@@ -123,7 +123,7 @@ func TestNoSeriesOfManyGroupsIsInTwoScopes(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	const scopeSize, limit = 200, 210
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		metrics := withMetrics(t, p, metric.WithCardinalityLimit(limit))
 		open := func(name string, count int) (values []*sumValue) {
 			for k := range count {

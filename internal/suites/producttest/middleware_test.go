@@ -12,7 +12,7 @@ import (
 
 func TestTheRootMiddlewareSeesTheRepliesToClients(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		var replies atomic.Int64
 		p.System.Root.WithSenderMiddleware(func(next actor.SenderFunc) actor.SenderFunc {
 			return func(ctx actor.SenderContext, to *actor.PID, e *actor.MessageEnvelope) {

@@ -78,7 +78,7 @@ func TestANilMessageDiffersFromAnEmptyOneOnEachPathOfAResult(t *testing.T) {
 // A retry is answered from the session, which a restarted member has from its snapshot.
 func TestARetryGetsItsNilResultAfterARestore(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		v, err := raftactor.Open(p.System, "jobs", p.Options, jobOrNil)
 		must(t, err)
 		defer func() { v.Close(context.Background()) }()

@@ -248,7 +248,7 @@ func TestCloseKeepsTheTimeoutOfACommandThatACallerAwaits(t *testing.T) {
 // The member does not await the result of the command that is running when the time is up.
 func TestACloseThatGivesUpKeepsTheResultsSoFar(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p, applied := w.Process(), 0
+		p, applied := w.Founder(), 0
 		v, err := raftactor.Open(p.System, "chores", p.Options, func(done *int, c chore) (int, error) {
 			defer func() { applied++ }()
 			return doChore(done, c)

@@ -18,7 +18,7 @@ func tripled(total *clientTotal, _ bool) (int, error) { return 3 * int(*total), 
 
 func TestAClientGetsItsOwnAnswerForANameThatIsAmbiguousAtTheMember(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		logs := logTo(p)
 		member := openSum(t, p)[0]
 		add(t, member, 1)
@@ -51,7 +51,7 @@ func TestAnAmbiguousNameWorksWithAStateThatExceedsOneReply(t *testing.T) {
 	type clientText string
 	const size = 5 << 20
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		member, err := raftactor.Open(p.System, "text", p.Options,
 			func(text *string, n int) (int, error) { *text = strings.Repeat("x", n); return 0, nil })
 		must(t, err)

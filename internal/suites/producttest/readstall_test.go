@@ -23,7 +23,7 @@ var sleepingSum = raftactor.NewQuery("sleeping", func(total *int, d time.Duratio
 
 func TestAQueryThatHangsIsAProblemUntilItReturns(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		member, client := openSum(t, p)[0], connectSum(t, w, p)
 		add(t, member, 1)
 		time.Sleep(time.Minute)
@@ -41,7 +41,7 @@ func TestAQueryThatHangsIsAProblemUntilItReturns(t *testing.T) {
 
 func TestMoreQueriesThanAMachineCanAnswerAreAProblem(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		member, client := openSum(t, p)[0], connectSum(t, w, p)
 		add(t, member, 1)
 		var callers sync.WaitGroup

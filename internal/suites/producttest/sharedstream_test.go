@@ -47,7 +47,7 @@ func TestTheWatchersOfAClientShareItsLink(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		member, far := w.Process(), w.Process()
+		member, far := w.Founder(), w.Process()
 		member.Options.Dir = "" // the small segments of the simulation would shorten the log
 		own, err := raftactor.Open(member.System, "texts", member.Options, countTexts)
 		must(t, err)

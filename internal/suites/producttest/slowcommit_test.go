@@ -129,7 +129,7 @@ func TestABackupOnASlowLinkIsNotSentAgainAndAgain(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		const stateBytes, bytesPerSecond = 8 << 20, 200 << 10
-		member, client := w.Process(), w.Process()
+		member, client := w.Founder(), w.Process()
 		grow := func(state *string, bytes int) (int, error) {
 			*state = strings.Repeat("x", bytes)
 			return 0, nil

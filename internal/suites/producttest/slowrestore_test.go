@@ -32,7 +32,7 @@ func TestARestoreIsStalledOnlyIfItDoesNotAdvance(t *testing.T) {
 	stalls := map[time.Duration]bool{3 * time.Second: false, time.Minute: true}
 	for pause, wantStall := range stalls {
 		simtest.Run(t, func(t *testing.T, w *simtest.World) {
-			p := w.Process()
+			p := w.Founder()
 			open := func() *raftactor.Member {
 				m, err := raftactor.OpenMachine(p.System, "slow", p.Options,
 					func() raft.Machine { return slowReader{pause} })

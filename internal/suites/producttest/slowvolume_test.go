@@ -41,7 +41,7 @@ func TestTheLogFitsTheManualsVolumeWhileSnapshotsWaitForSlowSyncs(t *testing.T) 
 		snapshotsTime      = groups * stateBytes >> 20 * syncTime
 	)
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		p.Disk.SetSize(volumeBytes)
 		var members []*raftactor.Member
 		for k := range groups {

@@ -43,7 +43,7 @@ func TestOnlyACommandThatMayBeTheFirstHasAStamp(t *testing.T) {
 
 func TestAClientStampsTheFirstCommandOfANewGroupOfTheSameName(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp)) // it keeps the port open
 		old, err := raftactor.Open(p.System, "list", p.Options, appendNumber)
 		must(t, err)

@@ -93,5 +93,5 @@ func founders() []server {
 
 // lone returns a server that bootstraps its groups alone.
 func lone(dir string) server {
-	return newServer(raftactor.Options{Dir: dir, Address: addressOf(1)})
+	return newServer(raftactor.Options{Dir: dir, Address: addressOf(1), Founders: "1=" + addressOf(1)})
 }
