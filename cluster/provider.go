@@ -20,6 +20,7 @@ import (
 	"example.com/raftactor/cluster/internal/durable"
 	"example.com/raftactor/cluster/internal/durable/memlimit"
 	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/platform/protoremote"
 )
 
@@ -229,6 +230,7 @@ func (p *Provider) retryUntilAvailable(open func() error) error {
 }
 
 func (p *Provider) connect() error {
+	persystem.SetManaged(p.cluster.ActorSystem, p.cluster.Config.Name)
 	g, err := raftactor.Connect(p.cluster.ActorSystem, p.cluster.Config.Name,
 		strings.Join(p.options.contacts(), ","), p.options.client(), apply)
 	if err == nil {

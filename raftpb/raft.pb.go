@@ -2756,6 +2756,9 @@ type Status struct {
 	ListenAddress string `protobuf:"bytes,75,opt,name=listen_address,json=listenAddress,proto3" json:"listen_address,omitempty"`
 	// The member keeps its log only in memory.
 	InMemory bool `protobuf:"varint,76,opt,name=in_memory,json=inMemory,proto3" json:"in_memory,omitempty"`
+	// The member's log proves that the group was bootstrapped with an empty state, and not restored,
+	// recovered or imported. A snapshot may have removed that proof before the member started.
+	HasBegunEmpty bool `protobuf:"varint,90,opt,name=has_begun_empty,json=hasBegunEmpty,proto3" json:"has_begun_empty,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
 	// From the end of a turn until its writes are durable.
@@ -3073,6 +3076,13 @@ func (x *Status) GetListenAddress() string {
 func (x *Status) GetInMemory() bool {
 	if x != nil {
 		return x.InMemory
+	}
+	return false
+}
+
+func (x *Status) GetHasBegunEmpty() bool {
+	if x != nil {
+		return x.HasBegunEmpty
 	}
 	return false
 }
@@ -4288,7 +4298,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xc7\r\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xef\r\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -4335,7 +4345,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\arelease\x18I \x01(\tR\arelease\x12\x14\n" +
 	"\x05notes\x18J \x03(\tR\x05notes\x12%\n" +
 	"\x0elisten_address\x18K \x01(\tR\rlistenAddress\x12\x1b\n" +
-	"\tin_memory\x18L \x01(\bR\binMemory\x12@\n" +
+	"\tin_memory\x18L \x01(\bR\binMemory\x12&\n" +
+	"\x0fhas_begun_empty\x18Z \x01(\bR\rhasBegunEmpty\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
 	"\bsnapshot\x18\x1b \x01(\v2\x1b.raftactor.v1.SavedSnapshotR\bsnapshot\x12+\n" +

@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/persist"
@@ -43,9 +44,12 @@ const backupPatience = 1500 * time.Millisecond
 // merely be slow. So Backup tries the members in rounds, and doubles its timeout with each round.
 func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 	for patience := backupPatience; ; patience *= 2 {
-		sources := g.backupSources(ctx, patience > backupPatience)
+		sources, err := g.backupSources(ctx, patience > backupPatience)
+		if err != nil {
+			return err
+		}
 		needsRound := false
-		_, err := TryBackup(sources, func(s BackupSource) error {
+		_, err = TryBackup(sources, func(s BackupSource) error {
 			limited, cancel := context.WithTimeout(ctx, patience)
 			defer cancel()
 			if _, err := g.client.Ready(limited, s.Member); err != nil {
@@ -89,8 +93,11 @@ func (g *Group) watchDisk(
 	watch.Go(func() {
 		for async.Sleep(ctx, backupPatience/3) == nil {
 			status, _ := g.ask(ctx, member) // the request for the snapshot reports any error
-			if status.GetUnsyncedMs() >= patience.Milliseconds() &&
-				slices.ContainsFunc(g.backupSources(ctx, true), BackupSource.isFit) {
+			if status.GetUnsyncedMs() < patience.Milliseconds() {
+				continue
+			}
+			sources, _ := g.backupSources(ctx, true)
+			if slices.ContainsFunc(sources, BackupSource.isFit) {
 				onStall()
 			}
 		}
@@ -103,17 +110,19 @@ func (g *Group) watchDisk(
 
 // backupSources returns the member to which g sends its requests. It also returns the other members
 // if that member has a fault, or if wasLate reports that an earlier round has timed out.
-func (g *Group) backupSources(ctx context.Context, wasLate bool) []BackupSource {
+func (g *Group) backupSources(ctx context.Context, wasLate bool) ([]BackupSource, error) {
 	status, err := g.Status(ctx)
-	if err != nil {
-		return []BackupSource{{g.entries[0], &raft.Status{}}} // the attempt reports the cause
+	if errors.Is(err, rafterr.ErrReplaced) {
+		return nil, err
+	} else if err != nil {
+		return []BackupSource{{g.entries[0], &raft.Status{}}}, nil // the attempt reports the cause
 	}
 	own := BackupSource{g.entries[0], status}
 	if g.routes != nil { // behind a load balancer, the next connection may lead elsewhere
 		own.Member = g.Peer(status, status.Id)
 	}
 	if !wasLate && own.rankingFault() == raftstatus.NoFault {
-		return []BackupSource{own}
+		return []BackupSource{own}, nil
 	}
 	all, _ := g.survey(g.ask).All(ctx, status, nil) // All cannot fail if it gets a status
 	sources := BackupSourcesOf(g.cfg.Name, all)
@@ -123,5 +132,5 @@ func (g *Group) backupSources(ctx context.Context, wasLate bool) []BackupSource 
 			sources[k] = own
 		}
 	}
-	return sources
+	return sources, nil
 }

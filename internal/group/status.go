@@ -94,6 +94,11 @@ func (s Statuses) ask(ctx context.Context, member *actor.PID) (*raft.Status, err
 	g := s.g
 	member = g.reachable(member)
 	status, err := s.request(g.client, ctx, member)
+	if err == nil && g.discover != nil && g.client.IsEmptyReplacement(status) {
+		if _, own := g.client.Discovered(); !g.hasTombstone(ctx, member.Address, own, 0) {
+			return nil, rafterr.ErrReplaced
+		}
+	}
 	if err == nil {
 		g.routes.Record(member.Address, status)
 		if g.discover != nil {

@@ -215,7 +215,7 @@ func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume
 	}
 	s.messages, s.choices = nil, nil
 	_, _, err := s.receive(ctx, pause)
-	if err == nil && s.client.deletion.isDeleted(s.group) {
+	if err == nil && s.client.router.IsDeleted(s.group) {
 		return rafterr.ErrDeleted
 	}
 	return err

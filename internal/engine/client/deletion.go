@@ -17,8 +17,8 @@ import (
 // A deletionInquiry finds out whether the members that a client cannot reach were deleted, so that
 // the client does not wait for them in vain. It is safe for concurrent use.
 type deletionInquiry struct {
-	// deleted is the id of a group that a process has reported as deleted, or zero.
-	deleted atomic.Uint64
+	// answered is the id of the last group about which a process has answered, or zero.
+	answered atomic.Uint64
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -29,9 +29,6 @@ type deletionInquiry struct {
 	sender *actor.PID
 	cancel func()
 }
-
-// isDeleted reports whether the group with this id is known to be deleted.
-func (d *deletionInquiry) isDeleted(id uint64) bool { return id != 0 && d.deleted.Load() == id }
 
 // askForDeletion asks the processes of members whether they have deleted the group with this id.
 func (c *Client) askForDeletion(id uint64, members ...*actor.PID) {
@@ -46,8 +43,9 @@ func (c *Client) askForDeletion(id uint64, members ...*actor.PID) {
 		d.asked = id
 		d.sender, d.cancel = async.Callback(func(reply any, _ *actor.PID) {
 			if m, ok := reply.(*raftpb.Deletion); ok && m.Deleted {
-				d.deleted.Store(id)
+				c.router.SetDeleted(id)
 			}
+			d.answered.Store(id)
 		}).Register(c.system, "deletion")
 	}
 	for _, m := range members {
@@ -92,7 +90,7 @@ func (w *clientWorker) suspectDeletion() { w.inquireUntil = w.clock.Ticks() + su
 func (w *clientWorker) failIfDeleted(now int64) {
 	c := w.client
 	id := c.router.Group()
-	isDeleted := c.deletion.isDeleted(id)
+	isDeleted := c.router.IsDeleted(id)
 	switch {
 	case isDeleted && c.hasSearchedInVain():
 		w.failAll(rafterr.ErrDeleted)
@@ -103,6 +101,24 @@ func (w *clientWorker) failIfDeleted(now int64) {
 	case now < w.inquireUntil:
 		w.inquireAt = now + inquiryTicks
 		c.askForDeletion(id, c.router.Members()...)
+	}
+}
+
+// failIfReplaced fails the requests when only an empty group answers in place of their group. That
+// is intended after a deletion, so the processes first get suspicionTicks to report one.
+func (w *clientWorker) failIfReplaced(now int64) {
+	c := w.client
+	switch id := c.router.Group(); {
+	case c.router.IsDeleted(id) || !c.router.IsReplaced():
+		w.replacedAt = noTime
+	case w.replacedAt == noTime:
+		w.replacedAt = now
+		c.deletion.answered.Store(0)
+		w.suspectDeletion()
+	case c.deletion.answered.Load() != id:
+		w.suspectDeletion()
+	case now >= w.replacedAt+suspicionTicks && c.hasSearchedInVain():
+		w.failAll(rafterr.ErrReplaced)
 	}
 }
 

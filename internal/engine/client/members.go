@@ -22,6 +22,9 @@ func (c *Client) Discovered() (members []*actor.PID, group uint64) {
 // HasFirstLeft is [routing.Table.HasFirstLeft].
 func (c *Client) HasFirstLeft() bool { return c.router.HasFirstLeft() }
 
+// IsEmptyReplacement is [routing.Table.IsEmptyReplacement].
+func (c *Client) IsEmptyReplacement(s *raftpb.Status) bool { return c.router.IsEmptyReplacement(s) }
+
 // Discover makes the client ask for the members, as it does at its first request. It does not wait.
 func (c *Client) Discover() { c.router.Discover() }
 

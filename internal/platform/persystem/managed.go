@@ -10,7 +10,7 @@ import (
 var managed = NewSlot[sync.Map](nil)
 
 // SetManaged records that the library itself adds and removes a system's member of a group. A
-// removal then needs no operator.
+// removal then needs no operator, and the system's clients follow any new group of that name.
 func SetManaged(system *actor.ActorSystem, group string) { managed.Of(system).Store(group, true) }
 
 // IsManaged reports whether [SetManaged] was called for a group.

@@ -27,6 +27,9 @@
 // balancer does not follow the leader while that address works, and uses only the voters that have
 // answered with its group's ID (alias.go).
 //
+// The client follows a new group at the given addresses, unless that group has begun empty in place
+// of a durable one (replacement.go).
+//
 // A stream of applied commands does not use the route, but chooses its own member from the same
 // table (stream.go).
 //
@@ -38,6 +41,8 @@
 //   - An idle client notices a new voter only when it loses the connection to an old one. It loses
 //     a group whose voters all leave processes that keep running, or whose only voter is replaced,
 //     or whose former voters all stop together.
+//   - A client follows an empty replacement if it first hears from members that have lost the proof
+//     of its bootstrap, by a change of members, a snapshot and a restart.
 //   - A given member that was removed and keeps running can name former voters to the client.
 //     Commands still work, but a backup or a check of the health can fail.
 //   - The rare probes of a client behind an alias are silent only in its own link. Proto.Actor's

@@ -118,8 +118,9 @@ func (r *Router) onStatus(asked *actor.PID, s *raftpb.Status) {
 // the client's group, and from its newest term.
 func (r *Router) isCurrent(from *actor.PID, s *raftpb.Status) bool {
 	isThere := func(given *actor.PID) bool { return given.Address == from.Address }
-	if s.GroupId != 0 && (r.isLocal(from) || slices.ContainsFunc(r.given, isThere)) {
-		r.group.Store(s.GroupId)
+	isGiven := slices.ContainsFunc(r.given, isThere)
+	if s.GroupId != 0 && (r.isLocal(from) || isGiven && !r.IsEmptyReplacement(s)) {
+		r.adopt(s)
 	}
 	group := r.Group()
 	if group != r.search.group { // a client that shares the table may have changed it

@@ -22,8 +22,11 @@ type Table struct {
 	given  []*actor.PID
 	// group is the group ID that the given members report, or zero. After a recovery, a discovered
 	// address may belong to a different group, which the ID reveals.
-	group        atomic.Uint64
-	hasFirstLeft atomic.Bool
+	group atomic.Uint64
+	// durable is the last group ID that a member with a disk has reported, and deleted is the last
+	// one that a process has reported as deleted (replacement.go).
+	durable, deleted atomic.Uint64
+	hasFirstLeft     atomic.Bool
 	// isIndirect is true if the client knows the group only by aliases (alias.go).
 	isIndirect atomic.Bool
 
@@ -45,6 +48,8 @@ type row struct {
 	identity            identity
 	report              report
 	askedAt, answeredAt time.Time
+	// isReplacement is true if the last reply came from an empty replacement of the group.
+	isReplacement bool
 	// answered is closed at the next reply. It is nil unless a request is open. openedAt is the
 	// time of the oldest open request.
 	answered chan struct{}
@@ -182,6 +187,7 @@ func (t *Table) recordReply(rowID uint32, s *raftpb.Status) (asked *actor.PID) {
 	}
 	r := t.rows[k]
 	r.report, r.answeredAt = reportOf(s), time.Now()
+	r.isReplacement = s != nil && !t.isLocal(r.member) && t.IsEmptyReplacement(s)
 	if s != nil {
 		t.recordIdentity(r, s)
 	}
