@@ -24,9 +24,7 @@ func TestReleasedRoutesStay(t *testing.T) {
 		messageFacts(t, "status.members[].status", &raft.Status{}),
 		messageFacts(t, "status.members[].leader_view", &raft.MemberInfo{}),
 	)
-	for _, fact := range repotest.LostFacts(t, facts) {
-		t.Errorf("released, but changed or removed: %s", fact)
-	}
+	repotest.ExpectAccepted(t, repotest.Admin, repotest.LostFacts(t, facts))
 }
 
 // jsonFacts returns the path and the type of each value in the JSON of a type.

@@ -1,13 +1,15 @@
-// Command apicheck fails if a module's API is incompatible with that of a release.
+// Command apicheck prints a line for each incompatible change to a module's API since a release.
 //
 //	apicheck RELEASED TODAY
 //
 // Both are directories of the module. The rules are those of apidiff, except that apicheck follows
-// aliases into other packages of the module.
+// aliases into other packages of the module. It fails only if it cannot compare them, because
+// .ci/compatible decides which changes are accepted.
 package main
 
 import (
 	"errors"
+	"fmt"
 	"go/token"
 	"go/types"
 	"log"
@@ -32,9 +34,8 @@ func main() {
 		}
 		modules[i] = module
 	}
-	if found := incompatible(modules[0], modules[1]); len(found) > 0 {
-		log.Fatalf("%s is incompatible with its release:\n%s", modules[1].Path,
-			strings.Join(found, "\n"))
+	for _, change := range incompatible(modules[0], modules[1]) {
+		fmt.Println(change)
 	}
 }
 

@@ -47,3 +47,10 @@ func TestOnlyIncompatibleChangesAreReported(t *testing.T) {
 		}
 	}
 }
+
+func TestARemovedPackageIsOneChange(t *testing.T) {
+	found := incompatible(moduleOf(t, "type T int\nvar V T", ""), &apidiff.Module{Path: "m"})
+	if got, want := strings.Join(found, "\n"), "package m: removed"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -19,23 +19,27 @@ const shortestCall = "shortest call: "
 func TestReleasedCommandsStay(t *testing.T) {
 	facts := []string{fmt.Sprint("exit codes: ", exitOK, exitFailed, exitUsage)}
 	facts = append(facts, commandFacts("raftctl", newParser(&commands{}).Model.Node)...)
-	for _, fact := range repotest.LostFacts(t, facts) {
+	breaks := slices.DeleteFunc(repotest.LostFacts(t, facts), func(fact string) bool {
 		call, isCall := strings.CutPrefix(fact, shortestCall)
-		if strings.Contains(call, " --at=") {
-			call += " --insecure" // each release has needed this or --tls
-		}
-		if !isCall {
-			t.Errorf("released, but changed or removed: %s", fact)
-			continue
-		}
-		// The record lists both of two required flags that exclude each other.
-		for _, either := range []string{"--group=1", "--all"} {
-			call := strings.Replace(call, "--group=1 --all=1", either, 1)
-			if _, err := newParser(&commands{}).Parse(strings.Fields(call)[1:]); err != nil {
-				t.Errorf("released, but rejected: %s: %v", call, err)
-			}
+		return isCall && stillParses(t, call)
+	})
+	repotest.ExpectAccepted(t, repotest.Raftctl, breaks)
+}
+
+// stillParses reports whether raftctl accepts a released call, and otherwise logs the reason.
+func stillParses(t *testing.T, call string) bool {
+	if strings.Contains(call, " --at=") {
+		call += " --insecure" // each release has needed this or --tls
+	}
+	// The record lists both of two required flags that exclude each other.
+	for _, either := range []string{"--group=1", "--all"} {
+		call := strings.Replace(call, "--group=1 --all=1", either, 1)
+		if _, err := newParser(&commands{}).Parse(strings.Fields(call)[1:]); err != nil {
+			t.Logf("%s: %v", call, err)
+			return false
 		}
 	}
+	return true
 }
 
 func commandFacts(path string, command *kong.Node) (facts []string) {

@@ -3,6 +3,7 @@ package repotest
 import (
 	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,42 +15,52 @@ const releasedDir = "testdata/released"
 
 var release = flag.String("release", "", "record a new release with this name; see .ci/release")
 
-// LostFacts returns the facts of earlier releases that are not among today's. A fact is one line
-// about an interface, such as a flag with its type. The calling package has a file of them for each
-// release, in testdata/released. The flag -release adds a file, but never replaces one.
-func LostFacts(t *testing.T, today []string) (lost []string) {
+// LostFacts returns the facts of the last release that are not among today's. A fact is one line
+// about an interface, such as a flag with its type. The calling package has one record of them, in
+// testdata/released. With the flag -release, today's facts replace the record if the test passes.
+func LostFacts(t *testing.T, today []string) []string {
 	t.Helper()
-	if *release != "" {
-		if err := record(*release, today); err != nil {
-			t.Fatal(err)
-		}
+	file, released, err := readRecord(releasedDir)
+	if err != nil {
+		t.Fatal(err)
 	}
-	files, err := filepath.Glob(releasedDir + "/*.txt")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("%s has no release (error: %v)", releasedDir, err)
-	}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
+	t.Cleanup(func() {
+		if *release == "" || t.Failed() {
+			return
 		}
-		for fact := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n") {
-			if !slices.Contains(today, fact) && !slices.Contains(lost, fact) {
-				lost = append(lost, fact)
-			}
+		if err := replaceRecord(file, *release, today); err != nil {
+			t.Error(err)
 		}
-	}
-	return lost
+	})
+	return slices.DeleteFunc(released, func(f string) bool { return slices.Contains(today, f) })
 }
 
-func record(name string, facts []string) error {
-	if err := os.MkdirAll(releasedDir, 0o755); err != nil {
-		return err
+// readRecord returns the only record in a directory.
+func readRecord(dir string) (file string, facts []string, err error) {
+	files, err := filepath.Glob(filepath.Join(dir, "*.txt"))
+	if err != nil {
+		return "", nil, err
 	}
-	file, err := os.OpenFile(releasedDir+"/"+name+".txt", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if len(files) != 1 {
+		return "", nil, fmt.Errorf("%s has the records %q, want exactly one", dir, files)
+	}
+	text, err := os.ReadFile(files[0])
+	if err != nil {
+		return "", nil, err
+	}
+	return files[0], strings.Split(strings.TrimSpace(string(text)), "\n"), nil
+}
+
+// replaceRecord writes the record of a release beside the old file, and then deletes the old file.
+func replaceRecord(old, name string, facts []string) error {
+	path := filepath.Join(filepath.Dir(old), name+".txt")
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return err
 	}
 	_, err = file.WriteString(strings.Join(slices.Sorted(slices.Values(facts)), "\n") + "\n")
-	return errors.Join(err, file.Close())
+	if err := errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+	return os.Remove(old)
 }
