@@ -9,7 +9,5 @@ import (
 )
 
 func TestReleasedMessagesStay(t *testing.T) {
-	for _, fact := range repotest.LostFacts(t, repotest.MessageFacts("raftactor.")) {
-		t.Errorf("released, but changed or removed: %s", fact)
-	}
+	repotest.ExpectReleasedMessages(t, "raftactor.")
 }

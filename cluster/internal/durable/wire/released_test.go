@@ -7,7 +7,5 @@ import (
 )
 
 func TestReleasedMessagesStay(t *testing.T) {
-	for _, fact := range repotest.LostFacts(t, repotest.MessageFacts("raftactor.durable")) {
-		t.Errorf("released, but changed or removed: %s", fact)
-	}
+	repotest.ExpectReleasedMessages(t, "raftactor.durable")
 }
