@@ -22,6 +22,39 @@ import (
 //	add 1; grow 50000; tell ACCOUNT-friend note told; after 3m due note reminded
 func TestTheGoldenStatesOnDiskAreReadWholeWithAndWithoutTheOption(t *testing.T) {
 	t.Parallel()
+	withGoldenAccounts(t, "4a85fb6/ondisk.zip", 1, (*estate).expectGoldenAccounts)
+}
+
+// A founder of 8e8b314 did the same with its states in memory, and its client's acknowledgements
+// were dropped. After each of these calls, it served "add 1; grow 50000" for ACCOUNT-acknowledged,
+// whose acknowledgement arrived.
+func TestTheGoldenAcknowledgedCallsKeepTheirEffectAndNoReply(t *testing.T) {
+	t.Parallel()
+	const archive = "8e8b314/grains.zip"
+	withGoldenAccounts(t, archive, 2, func(e *estate, golden string, accounts []string) {
+		// ACCOUNT has a large state and a large reply, and ACCOUNT-acknowledged only the state.
+		e.expectStoredBelow(int64(3*len(accounts)*goldenNoteBytes + goldenNoteBytes/2))
+		e.expectGoldenAccounts(golden, accounts)
+		for _, identity := range accounts {
+			identity += "-acknowledged"
+			call := e.readCall(filepath.Join(golden, identity+".call"))
+			if reply, err := e.sendAgain(identity, call); err == nil {
+				e.Errorf("%s: got a reply with the balance %d, want none", identity, reply.Balance)
+			}
+			e.expectAccount(identity, 1, strings.Repeat("x", goldenNoteBytes))
+		}
+	})
+}
+
+const goldenNoteBytes = 50_000
+
+// withGoldenAccounts starts a founder from an archive's store and from its backup, each with and
+// without StatesOnDisk. scratchFiles is the number of partitions with large states. expect gets the
+// unpacked archive, and the accounts that the founder has.
+func withGoldenAccounts(
+	t *testing.T, archive string, scratchFiles int,
+	expect func(e *estate, golden string, accounts []string),
+) {
 	for name, c := range map[string]struct{ isBackup, isOnDisk bool }{
 		"store on disk":    {false, true},
 		"store in memory":  {false, false},
@@ -30,7 +63,7 @@ func TestTheGoldenStatesOnDiskAreReadWholeWithAndWithoutTheOption(t *testing.T) 
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulateWith(t, 1, statesOnDisk, func(e *estate) {
-				golden, m := unpackOnDisk(e.T), e.machines[0]
+				golden, m := unpackAccounts(e.T, archive), e.machines[0]
 				e.crash(m)
 				accounts := []string{"snapshot", "log"}
 				m.options.StatesOnDisk = c.isOnDisk
@@ -43,30 +76,39 @@ func TestTheGoldenStatesOnDiskAreReadWholeWithAndWithoutTheOption(t *testing.T) 
 				time.Sleep(time.Minute)
 				e.start(m)
 				time.Sleep(time.Minute)
-				large := strings.Repeat("x", 50_000)
-				for _, identity := range accounts {
-					e.expectAccount(identity, 1, large)
-					e.expectAccount(identity+"-friend", 0, "told")
-				}
-				time.Sleep(3 * time.Minute)
-				for _, identity := range accounts {
-					reply := e.repeatCall(identity, filepath.Join(golden, identity+".call"))
-					if err := reply.check(1, large); err != nil {
-						e.Errorf("the stored reply of %s: %v", identity, err)
-					}
-					e.expectAccount(identity, 1, large, "reminded")
-				}
+				expect(e, golden, accounts)
 				e.awaitHealth()
-				if files := m.scratchFiles(); c.isOnDisk != (len(files) == 1) {
-					e.Errorf("got the scratch files %q, want one only with the option", files)
+				want := 0
+				if c.isOnDisk {
+					want = scratchFiles
+				}
+				if files := m.scratchFiles(); len(files) != want {
+					e.Errorf("got the scratch files %q, want %d", files, want)
 				}
 			})
 		})
 	}
 }
 
-func unpackOnDisk(t *testing.T) (dir string) {
-	archive, err := zip.OpenReader("../persist/testdata/4a85fb6/ondisk.zip")
+// expectGoldenAccounts checks the state, the message, the stored reply and the reminder of each.
+func (e *estate) expectGoldenAccounts(golden string, accounts []string) {
+	large := strings.Repeat("x", goldenNoteBytes)
+	for _, identity := range accounts {
+		e.expectAccount(identity, 1, large)
+		e.expectAccount(identity+"-friend", 0, "told")
+	}
+	time.Sleep(3 * time.Minute)
+	for _, identity := range accounts {
+		reply, err := e.sendAgain(identity, e.readCall(filepath.Join(golden, identity+".call")))
+		if err = cmp.Or(err, reply.check(1, large)); err != nil {
+			e.Errorf("the stored reply of %s: %v", identity, err)
+		}
+		e.expectAccount(identity, 1, large, "reminded")
+	}
+}
+
+func unpackAccounts(t *testing.T, name string) (dir string) {
+	archive, err := zip.OpenReader("../persist/testdata/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,14 +120,18 @@ func unpackOnDisk(t *testing.T) (dir string) {
 	return dir
 }
 
-// repeatCall sends the wire.Call in a file once more, and returns the reply.
-func (e *estate) repeatCall(identity, file string) account {
+func (e *estate) readCall(file string) *wire.Call {
 	e.Helper()
 	call := &wire.Call{}
 	data, err := os.ReadFile(file)
 	if err = cmp.Or(err, proto.Unmarshal(data, call)); err != nil {
 		e.Fatal(err)
 	}
+	return call
+}
+
+// sendAgain sends a call once more, and returns the reply.
+func (e *estate) sendAgain(identity string, call *wire.Call) (account, error) {
 	client := e.client()
 	defer client.stop()
 	client.meddle.Store(new(func(message any, deliver func(any)) {
@@ -97,9 +143,5 @@ func (e *estate) repeatCall(identity, file string) account {
 		}
 		deliver(message)
 	}))
-	reply, err := client.call(identity, "")
-	if err != nil {
-		e.Fatal(err)
-	}
-	return reply
+	return client.call(identity, "")
 }

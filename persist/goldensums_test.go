@@ -33,6 +33,8 @@ a99836d6efcaf25e9ac1bc1ab148a3f4 testdata/4b782e1/stores.zip
 d579d9026ec3d9792010dcf826a725ac testdata/4b782e1/version1.snap
 f185eea2228ed323ea86e015a45394cc testdata/6821dd3/cursors.zip
 0ee8ab8e4ad9e0d3a299ffa91a460a4f testdata/71bd5ad/remoting.zip
+5b2d331d5a3c8d43857fc03f38153e39 testdata/8e8b314/grains.zip
+ea6903ca0282e446ea855267d514866c testdata/8e8b314/workshop.zip
 69e2dc50eedfdb82a5a3dc608c98c41b testdata/bbe0dff/kept.zip
 7c095d5646b71daa50f6fa1a8468a02b testdata/bbe0dff/marked.zip
 77bbd7ce52f53b29503ed4d1995c6f8e testdata/bfb7623/evicted.zip
