@@ -16,7 +16,7 @@ import (
 
 const patience = 2 * time.Minute
 
-// childSettings are those of a process. The main function for earlier releases has the same fields.
+// childSettings are those of a process. The main function for the last release has the same fields.
 type childSettings struct {
 	service.Settings
 	NameServer string

@@ -11,6 +11,9 @@ import (
 	"testing"
 )
 
+// LastRelease is the commit of the only release that runs beside this tree.
+const LastRelease = "8e8b314"
+
 // programsVariable has a directory of programs that are built already. Each site gets it.
 const programsVariable = "PROCEDURETEST_PROGRAMS"
 

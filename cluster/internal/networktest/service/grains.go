@@ -30,11 +30,6 @@ func startGrains(system *actor.ActorSystem, config *remote.Config, s Settings) *
 		clusterOptions.Lease, clusterOptions.Partitions = 8*time.Second, 3
 	}
 	durable := func() actor.Actor { return &grain{isDurable: true} }
-	if s.Program == Edits {
-		durable = func() actor.Actor { return &document{host: s.Index} }
-		clusterOptions.Partitions = 1
-		clusterOptions.Raft.Priority = MemberCount - s.Index // the first running member leads
-	}
 	g := &grains{isMember: s.isMember(), provider: must(raftcluster.New(clusterOptions))}
 	clusterConfig := cluster.Configure("shop", nil, nil, config, cluster.WithKinds(
 		cluster.NewKind(kinds[0], actor.PropsFromProducer(func() actor.Actor { return &grain{} })),

@@ -22,10 +22,6 @@ type Report struct {
 	OldestCall time.Time
 	Goroutines Goroutines
 	Peers      map[string]Peer // by the address of remoting
-	// Only the program Edits sets these fields. Editor is the Index of the member that has run this
-	// process's latest edit, and StoredBytes is the size of this process's replicas.
-	Editor      int
-	StoredBytes int64
 }
 
 // Goroutines counts those of a process, without its calls.
@@ -66,12 +62,6 @@ func (r *reporter) update(address string, change func(*Peer)) {
 	p := r.report.Peers[address]
 	change(&p)
 	r.report.Peers[address] = p
-}
-
-func (r *reporter) set(change func(*Report)) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	change(&r.report)
 }
 
 // count runs a call, and counts its result.

@@ -1,5 +1,6 @@
 // Package service is the program that package networktest runs on each host. It is configured as
-// the guides show, and imports only the public API, so that it also builds with release 0.9.
+// the guides show, and imports only the public API, so that it also builds with the last
+// release.
 package service
 
 import (
@@ -39,7 +40,6 @@ const (
 	Actors Program = "actors" // raft.Spawn over remote/remoting, and raft.Client
 	Value  Program = "value"  // raftactor.Open and Connect
 	Grains Program = "grains" // ordinary and durable grains
-	Edits  Program = "edits"  // the client edits a durable grain that has large replies
 	Pings  Program = "pings"  // only the application's messages
 )
 
@@ -95,8 +95,6 @@ func Run(s Settings) {
 		a = startValue(system, config, s)
 	case Grains:
 		a = startGrains(system, config, s)
-	case Edits:
-		a = &edits{grains: startGrains(system, config, s), reporter: r}
 	case Pings:
 		a = startPings(system, config)
 	}

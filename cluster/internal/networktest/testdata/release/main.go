@@ -1,4 +1,4 @@
-// This is the process of a host that runs an earlier release.
+// This is the process of a host that runs the last release.
 package main
 
 import (

@@ -1,17 +1,17 @@
-// Till is a member for tests of groups with two releases. It builds with release 0.5, too. It takes
-// its options from the environment, and answers each line of its input with one line:
+// Till is a member for tests of groups with two releases, so it must also build with the last
+// release. It takes its options from the environment, and answers each line of its input with one
+// line:
 //
 //	lead    become the leader
-//	sell    have 100 sales acknowledged in a new session, with receipts of 8,000 bytes
 //	crowd   have 50 concurrent callers sell and read at the member, and 50 at a new client
-//	snap    take a snapshot
-//	state   print the number of sales, the sum of their indices, and the number of sessions
+//	count   print the number of sales
 package main
 
 import (
 	"bufio"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"log"
 	"log/slog"
@@ -25,16 +25,15 @@ import (
 	"example.com/raftactor"
 )
 
-type totals struct{ Count, IndexSum uint64 }
+type totals struct{ Count uint64 }
 
-type sale struct {
-	raftactor.Meta
-	ReceiptBytes int
-}
+type sale struct{ ReceiptBytes int }
+
+// MinVersion lets a program with any version sell without raising the group's required version.
+func (sale) MinVersion() uint32 { return 0 }
 
 func (t *totals) apply(s sale) (string, error) {
 	t.Count++
-	t.IndexSum += s.Index
 	return strings.Repeat("x", s.ReceiptBytes), nil
 }
 
@@ -44,13 +43,24 @@ type till struct {
 }
 
 func main() {
+	version := flag.Uint("version", 0, "the value of Options.Version")
+	idle := flag.Int("idle", 0, "the number of further groups, which get no commands")
+	flag.Parse()
 	options, err := raftactor.OptionsFromEnv()
 	if err != nil {
 		log.Fatal(err)
 	}
-	member, err := raftactor.Open(newSystem(), "till", options, (*totals).apply)
+	options.Version = uint32(*version)
+	system := newSystem()
+	member, err := raftactor.Open(system, "till", options, (*totals).apply)
 	if err != nil {
 		log.Fatal(err)
+	}
+	for k := range *idle {
+		_, err := raftactor.Open(system, fmt.Sprint("idle-", k), options, (*totals).apply)
+		if err != nil {
+			log.Fatal(err)
+		}
 	}
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		answer, err := till{member, options}.run(lines.Text())
@@ -77,38 +87,12 @@ func (t till) run(order string) (answer string, err error) {
 	switch order {
 	case "lead":
 		return "", t.TransferLeadership(ctx, t.options.ID)
-	case "sell":
-		return "", t.sell(ctx)
 	case "crowd":
 		return "", t.crowd(ctx)
-	case "snap":
-		return "", t.Snapshot(ctx)
+	case "count":
+		return fmt.Sprint(now.Count), nil
 	}
-	status, err := t.Status(ctx)
-	return fmt.Sprint(now.Count, now.IndexSum, status.GetSessions()), err
-}
-
-// sell begins with a short receipt, so that the client sends the other sales together.
-func (t till) sell(ctx context.Context) error {
-	client, err := raftactor.Connect(newSystem(), "till", t.options.Address,
-		raftactor.Options{Insecure: true}, (*totals).apply)
-	if err != nil {
-		return err
-	}
-	defer client.Close(ctx)
-	if _, err := client.Propose(ctx, sale{}); err != nil {
-		return err
-	}
-	var sales []*raftactor.Proposal[string]
-	for range 99 {
-		sales = append(sales, client.Submit(ctx, sale{ReceiptBytes: 8000}))
-	}
-	for _, s := range sales {
-		if _, err := s.Result(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return "", errors.New("unknown order")
 }
 
 var countPlus = raftactor.NewQuery("countPlus", func(t *totals, n uint64) (uint64, error) {
