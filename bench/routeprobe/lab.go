@@ -65,7 +65,7 @@ func (l *lab) start(host int) (*process, error) {
 		return nil, err
 	}
 	cmd := exec.Command(cmp.Or(l.other, program), "-host")
-	if host == 1 { // release 0.3 has no field for the priority
+	if host == 1 { // it leads, and runs this build
 		cmd = exec.Command(program, "-host")
 		cmd.Env = append(os.Environ(), "RAFTACTOR_PRIORITY=1")
 	}

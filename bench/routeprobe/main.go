@@ -5,8 +5,7 @@
 // packets between the devices, so the kernel's TCP sees delay, loss and a router's queue. Nothing
 // leaves these namespaces, and they end with the program.
 //
-// It is a program of its own, so that it can be built against releases. It uses only the API of
-// release 0.3.
+// It is a program of its own, so that it can be built against the last release.
 package main
 
 import (
