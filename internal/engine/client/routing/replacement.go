@@ -32,8 +32,19 @@ func (t *Table) adopt(s *raftpb.Status) {
 	}
 }
 
-// SetDeleted records that a process has reported the group with this ID as deleted.
-func (t *Table) SetDeleted(id uint64) { t.deleted.Store(id) }
+// SetDeleted records that a process has reported the group with this ID as deleted. If an empty
+// replacement has already answered at a given address, the client follows it at once, because its
+// requests fail if they find no group after a deletion.
+func (t *Table) SetDeleted(id uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range t.rows {
+		if r.isReplacement && t.isGiven(r.member) {
+			t.group.CompareAndSwap(id, r.identity.group)
+		}
+	}
+	t.deleted.Store(id)
+}
 
 // IsDeleted reports whether the group with this ID is known to be deleted.
 func (t *Table) IsDeleted(id uint64) bool { return id != 0 && t.deleted.Load() == id }
