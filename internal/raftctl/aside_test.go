@@ -40,6 +40,8 @@ func TestADirectoryIsRestoredInPlace(t *testing.T) {
 		timed(t, exitOK, "", "wal", "verify", filepath.Join(o.Dir, "aside-1"))
 		timed(t, exitFailed, "only copy", "wal", "clean", o.Dir, "--yes")
 		timed(t, exitOK, "Restored", "restore", "--all", backups, o.Dir)
+		timed(t, exitOK, "aside-2", "wal", "set-aside", o.Dir, "--yes")
+		timed(t, exitOK, "Restored", "restore", "--all", backups, o.Dir)
 		expectList(t, openList(t, o), "kept")
 		timed(t, exitOK, "Deleted", "wal", "clean", o.Dir, "--yes")
 		timed(t, exitOK, "no former files", "wal", "clean", o.Dir, "--yes")
@@ -67,6 +69,7 @@ func TestCleanKeepsAGroupThatAStartHasNotBroughtBack(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
 				o := raftactor.Options{Dir: t.TempDir(), Address: freeAddress(t)}
+				o.Limits.RetainEntries = -1 // a compacted log begins like a restored one
 				v := openList(t, o)
 				propose(t, v, "only here")
 				must(t, v.Close(t.Context()))

@@ -26,9 +26,8 @@
 //     this group.
 //   - A drain or a removal gives no warning of a disk that has filled up, or a route that has
 //     broken, in the last few seconds.
-//   - "wal clean" may delete the only copy of old data without --force. A group that was
-//     bootstrapped anew and has compacted its log looks like a restored group, so the files that
-//     were set aside seem unneeded.
+//   - "wal clean" needs --force after the restore of a backup that is older than an earlier restore
+//     or recovery, because the ID of the group no longer shows its descent.
 //   - If no snapshot fits on a member's disk, a backup comes directly from the state, for one
 //     caller at a time. A caller that has died holds up the next one for a minute.
 //   - A salvage ("recover --into") keeps the entries after the last snapshot in memory. With --all,

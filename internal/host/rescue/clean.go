@@ -30,8 +30,13 @@ func OnlyCopies(dir string, leftovers []string) ([]Survivor, error) {
 	}
 	return slices.DeleteFunc(slices.Clone(former), func(v Survivor) bool {
 		tombstones, _ := tombstone.Read(dir, v.Group) // a damaged file proves nothing
+		// A repeated restore leaves two groups that descend from the same one.
+		isRestoredAgain := func(origin Survivor) bool {
+			return origin.isSucceededBy(v) && slices.ContainsFunc(present, origin.isSucceededBy)
+		}
 		return !HasEntries(v.MemberInfo) || slices.ContainsFunc(tombstones, v.isEndedBy) ||
 			slices.ContainsFunc(present, v.isContinuedBy) ||
+			slices.ContainsFunc(former, isRestoredAgain) ||
 			slices.ContainsFunc(former, v.isSucceededBy) // the successor is checked instead
 	}), nil
 }
@@ -61,13 +66,11 @@ func membersBelow(leftovers []string) (all []Survivor, err error) {
 }
 
 // isContinuedBy reports whether now, a member of the current store, has the data of v's group, as
-// opposed to a new group that merely has the same name. The id of a restored group does not show
-// its descent from v if the backup predates another restore or recovery. But the log of a restored
-// group never contains the first entry, so a log without that entry counts, too.
+// opposed to a new group that merely has the same name. Only the id of the group proves that.
 func (v Survivor) isContinuedBy(now Survivor) bool {
 	id := v.Configuration.Group
 	return now.Group == v.Group && HasEntries(now.MemberInfo) &&
-		(id == 0 || id == now.Configuration.Group || v.isSucceededBy(now) || now.First > 1)
+		(id == 0 || id == now.Configuration.Group || v.isSucceededBy(now))
 }
 
 func (v Survivor) isSucceededBy(other Survivor) bool {
