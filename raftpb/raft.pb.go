@@ -550,8 +550,9 @@ const (
 	// The member has rejected all proposals, or all reads, as OVERLOADED for Config.RequestTimeout.
 	Problem_OVERLOADED Problem_Kind = 18
 	// The state machines of this member and another one have different results or states after the
-	// same commands, or only one of them has skipped a command. If the problem names no other
-	// member, a quorum has a different state, and this member is not ready.
+	// same commands, or only one of them has skipped a command. If the problem names no
+	// member, a quorum has a different state, and this member is not ready. If it names this member,
+	// the replay after a restart has changed results, and the member takes no automatic snapshot.
 	Problem_DIVERGED Problem_Kind = 19
 	// The transport has a problem, for example a certificate that expires soon.
 	Problem_TRANSPORT Problem_Kind = 20
@@ -2321,9 +2322,12 @@ func (x *LeadershipTransferred) GetTag() uint64 {
 // TakeSnapshot makes a member take a snapshot of its state machine. The reply is SnapshotTaken,
 // when a snapshot with all applied commands is durable.
 type TakeSnapshot struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	TimeoutMs     int64                  `protobuf:"varint,1,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
-	Tag           uint64                 `protobuf:"varint,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	TimeoutMs int64                  `protobuf:"varint,1,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	Tag       uint64                 `protobuf:"varint,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	// The snapshot is only wanted for a backup. A member whose replay has changed results then
+	// rejects the request with NO_SPACE. Without this field, the snapshot makes its state permanent.
+	ForBackup     bool `protobuf:"varint,3,opt,name=for_backup,json=forBackup,proto3" json:"for_backup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2370,6 +2374,13 @@ func (x *TakeSnapshot) GetTag() uint64 {
 		return x.Tag
 	}
 	return 0
+}
+
+func (x *TakeSnapshot) GetForBackup() bool {
+	if x != nil {
+		return x.ForBackup
+	}
+	return false
 }
 
 // SnapshotTaken contains the index of the snapshot.
@@ -4262,11 +4273,13 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x05YIELD\x10\x01\x12\v\n" +
 	"\aBALANCE\x10\x02\")\n" +
 	"\x15LeadershipTransferred\x12\x10\n" +
-	"\x03tag\x18\x01 \x01(\x04R\x03tag\"?\n" +
+	"\x03tag\x18\x01 \x01(\x04R\x03tag\"^\n" +
 	"\fTakeSnapshot\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x01 \x01(\x03R\ttimeoutMs\x12\x10\n" +
-	"\x03tag\x18\x02 \x01(\x04R\x03tag\"7\n" +
+	"\x03tag\x18\x02 \x01(\x04R\x03tag\x12\x1d\n" +
+	"\n" +
+	"for_backup\x18\x03 \x01(\bR\tforBackup\"7\n" +
 	"\rSnapshotTaken\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\xbd\x01\n" +
