@@ -207,7 +207,9 @@ type LeadershipTransferred = raftpb.LeadershipTransferred
 // TakeSnapshot makes a member take a snapshot. The reply is [SnapshotTaken] when a snapshot with
 // all applied commands is durable, or [Rejected].
 //
-// It is an alias of [raftpb.TakeSnapshot]. Its fields TimeoutMs and Tag are as in [Propose].
+// It is an alias of [raftpb.TakeSnapshot]. Its fields TimeoutMs and Tag are as in [Propose]. Set
+// ForBackup if you only want to read the snapshot: a member whose replay has changed results then
+// rejects the request with NO_SPACE, instead of making its state permanent.
 type TakeSnapshot = raftpb.TakeSnapshot
 
 // SnapshotTaken is the reply to [TakeSnapshot]. It is an alias of [raftpb.SnapshotTaken]. Index is

@@ -103,6 +103,7 @@ func (l *requestList) beginAttempt(o *clientRequest) (*routing.Route, *request.R
 	if o.wasSent() { // a member may still be using the previous attempt
 		r = &request.Request{
 			Kind: r.Kind, Change: r.Change, AllowStale: r.AllowStale, MinIndex: r.MinIndex,
+			Purpose: r.Purpose,
 		}
 	} else {
 		o.hasGrace = l.grantsGrace(o)

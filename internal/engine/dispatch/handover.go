@@ -43,7 +43,7 @@ func (g *handoverGate) mustDelay(c *request.Request) bool {
 	case *node.TransferLeadership: // the node rejects a transfer to a learner at once
 		return change.Target != g.Config.ID && g.isVoter(change.Target)
 	case *node.RemoveMember:
-		return change.ID == g.Config.ID && !c.IsOfDeletion
+		return change.ID == g.Config.ID && c.Purpose != request.ForDeletion
 	case *node.Demote:
 		return change.ID == g.Config.ID
 	}

@@ -38,7 +38,7 @@ func (r *rollCalls) eventOf(
 	if isDryRun {
 		(*r)[c] = dryRun
 	} else if (*r)[c] == nil {
-		(*r)[c] = &node.RollCall{Change: c.Change, EndsGroup: c.IsOfDeletion}
+		(*r)[c] = &node.RollCall{Change: c.Change, EndsGroup: c.Purpose == request.ForDeletion}
 	}
 	(*r)[c].FullDisks, (*r)[c].Distant = diskSpace.FullMembers(), distantMembers(leader)
 	return (*r)[c]
