@@ -1,8 +1,8 @@
 // Package session makes commands apply at most once (§6.3 of the Raft dissertation).
 //
 // A client opens a session with an entry of the log, and numbers its commands. Each member has a
-// [Table] of the sessions with the results of their newest commands. The table is a function of the
-// log alone: all members recognize the same duplicates, and evict the same sessions.
+// [Table] of the sessions with the results of their newest commands. The sessions are a function of
+// the log alone: all members recognize the same duplicates, and evict the same sessions.
 //
 // The package also contains the encoding of commands in the log.
 //
@@ -28,12 +28,13 @@
 // returns its results late. For these state machines, the size of results counts under neither
 // rule: the table drops it instead ([Table.DropsData]).
 //
+// An idle session loses its results after a day or two, and a backup contains none (oldresults.go).
+// The session itself stays: an eviction by age would break programs that hold an idle session.
+//
 // # Known gaps
 //
-//   - The last results of a client that has ended stay until its session is evicted. No command can
-//     acknowledge its own result, so dropping them all would need a new kind of entry. A member
-//     must not drop them by itself, because their size decides evictions under a leader of 0.5. An
-//     eviction by age would break programs that hold an idle session.
+//   - A snapshot has no room for the age of a session, so the day begins again when a member
+//     restores one. Only an entry of the log advances the time.
 //   - A well-formed table in a snapshot takes the memory of its results, however small the
 //     compressed file is. A limit would refuse the data of some program.
 //   - A member exceeds the limit on results until it has applied the entry that evicts, and for as

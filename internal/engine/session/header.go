@@ -30,21 +30,46 @@ var errHeader = errors.New("raft: reading a snapshot: invalid header, or that of
 
 // ReadHeader returns the table in a snapshot, and a reader of the state machine's data.
 func ReadHeader(snapshot io.ReaderAt, size int64) (*Table, io.Reader, error) {
-	if size < int64(headerBytes) {
-		return nil, nil, errHeader
-	}
-	var header [headerBytes]byte
-	if _, err := io.ReadFull(io.NewSectionReader(snapshot, 0, size), header[:]); err != nil {
-		return nil, nil, fmt.Errorf("raft: reading the header of a snapshot: %w", err)
-	}
-	rest := size - int64(headerBytes)
-	n := binary.BigEndian.Uint64(header[len(headerMagic):])
-	if string(header[:len(headerMagic)]) != headerMagic || n > uint64(rest) {
-		return nil, nil, errHeader
-	}
-	table, err := readTable(io.NewSectionReader(snapshot, int64(headerBytes), int64(n)))
+	encoded, err := findTable(snapshot, size)
 	if err != nil {
 		return nil, nil, err
 	}
-	return table, io.NewSectionReader(snapshot, int64(headerBytes)+int64(n), rest-int64(n)), nil
+	table, err := readTable(encoded)
+	if err != nil {
+		return nil, nil, err
+	}
+	end := int64(headerBytes) + encoded.Size()
+	return table, io.NewSectionReader(snapshot, end, size-end), nil
+}
+
+// ReadEncodedHeader returns the header of a snapshot, as [EncodeHeader] has returned it.
+func ReadEncodedHeader(snapshot io.ReaderAt, size int64) ([]byte, error) {
+	encoded, err := findTable(snapshot, size)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := decodeTable(newTableReader(encoded, false)); err != nil { // see readTable
+		return nil, err
+	}
+	header := make([]byte, int64(headerBytes)+encoded.Size())
+	if _, err := io.ReadFull(io.NewSectionReader(snapshot, 0, size), header); err != nil {
+		return nil, fmt.Errorf("raft: reading the header of a snapshot: %w", err)
+	}
+	return header, nil
+}
+
+// findTable returns the part of a snapshot that contains the table.
+func findTable(snapshot io.ReaderAt, size int64) (*io.SectionReader, error) {
+	if size < int64(headerBytes) {
+		return nil, errHeader
+	}
+	var header [headerBytes]byte
+	if _, err := io.ReadFull(io.NewSectionReader(snapshot, 0, size), header[:]); err != nil {
+		return nil, fmt.Errorf("raft: reading the header of a snapshot: %w", err)
+	}
+	n := binary.BigEndian.Uint64(header[len(headerMagic):])
+	if string(header[:len(headerMagic)]) != headerMagic || n > uint64(size-int64(headerBytes)) {
+		return nil, errHeader
+	}
+	return io.NewSectionReader(snapshot, int64(headerBytes), int64(n)), nil
 }

@@ -25,9 +25,17 @@ type tableReader struct {
 	left int64
 	// keeps is false in the first pass, which only validates the table and discards the results.
 	keeps bool
+	// onData, if it is set, gets the positions of the term and the data of each result with data.
+	onData func(term, data span)
 	// err is the first error.
 	err error
 }
+
+// A span contains the bytes of an encoded table in the range [lo, hi).
+type span struct{ lo, hi int64 }
+
+// offset returns the number of decoded bytes.
+func (r *tableReader) offset() int64 { return r.encoded.Size() - r.left }
 
 func newTableReader(encoded *io.SectionReader, keeps bool) *tableReader {
 	r := &tableReader{encoded: encoded, left: encoded.Size(), keeps: keeps}
@@ -93,7 +101,7 @@ func (r *tableReader) skip(length int64) {
 }
 
 func (r *tableReader) rest() io.Reader {
-	return io.NewSectionReader(r.encoded, r.encoded.Size()-r.left, r.left)
+	return io.NewSectionReader(r.encoded, r.offset(), r.left)
 }
 
 func (r *tableReader) fail(err error) {
