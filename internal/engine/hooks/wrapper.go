@@ -26,20 +26,21 @@ const wrappersMax = 8
 // Hides reports whether a value wraps a T that [As] cannot find. A wrapper is a struct with exactly
 // one field that holds a W. A struct with several such fields combines implementations, and is not
 // expected to forward their optional methods.
-func Hides[T, W any](outer W) bool {
+func Hides[T, W any](outer W) bool { return hidden[T](outer).IsValid() }
+
+// hidden returns the T that a value [Hides], or the zero Value.
+func hidden[T, W any](outer W) reflect.Value {
 	if _, ok := As[T](outer); ok {
-		return false
+		return reflect.Value{}
 	}
 	layer := reflect.ValueOf(outer)
 	for range wrappersMax {
-		if layer = wrappedBy(layer, reflect.TypeFor[W]()); !layer.IsValid() {
-			return false
-		}
-		if layer.Type().AssignableTo(reflect.TypeFor[T]()) {
-			return true
+		layer = wrappedBy(layer, reflect.TypeFor[W]())
+		if !layer.IsValid() || layer.Type().AssignableTo(reflect.TypeFor[T]()) {
+			return layer
 		}
 	}
-	return false
+	return reflect.Value{}
 }
 
 // wrappedBy returns the one value in the fields of a struct that implements an interface, or the

@@ -230,7 +230,7 @@ func TestAWrappedMachineGetsAWarningUnlessItForwardsItsAbilities(t *testing.T) {
 		"forwarded":         {forwardingMachine{storedMachine{}, storedMachine{}}, nil},
 		"hidden": {
 			meteredMachine{storedMachine{}},
-			[][]string{{"producttest.meteredMachine", "applies commands again", "AppliedIndex"}},
+			[][]string{{"producttest.meteredMachine", "cannot restart", "AppliedIndex"}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -246,4 +246,32 @@ func TestAWrappedMachineGetsAWarningUnlessItForwardsItsAbilities(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A privateWrapper keeps its state machine in an unexported field.
+type privateWrapper struct {
+	machineField
+}
+
+type machineField = raft.Machine
+
+func TestAWrapperThatHidesAppliedIndexAppliesNoCommandTwice(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, stored := w.Process(), new(storedCensus)
+		for run := range 2 {
+			p.Restart()
+			m, err := raftactor.OpenMachine(p.System, "g", p.Options,
+				func() raft.Machine { return privateWrapper{stored} })
+			must(t, err)
+			if _, err = m.Client().Propose(patient(t), nil); run == 0 {
+				must(t, err)
+			} else {
+				expectError(t, m.Err(), "privateWrapper, hides the method AppliedIndex")
+			}
+			must(t, m.Close(patient(t)))
+		}
+		if stored.count != 1 {
+			t.Errorf("got %d commands, want 1", stored.count)
+		}
+	})
 }
