@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/engine/registry"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
@@ -105,6 +106,10 @@ func (r *raftActor) disconnect() {
 func (r *raftActor) close() {
 	r.snapshots.Close()
 	if r.Storage != nil {
+		// After any other failure, the node or the applier may have stopped in the middle of a step.
+		if r.Failure == nil || errors.As(r.Failure, new(*rafterr.MachineError)) {
+			r.replay.Save(r.feed.End())
+		}
 		if err := r.Storage.Close(); err != nil {
 			r.Logger.Error("closing the storage", "error", err)
 		}

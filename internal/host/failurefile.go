@@ -24,7 +24,7 @@ func FailureFileOf(dir, group string) FailureFile {
 }
 
 // Load implements [hooks.FailureNotes].
-func (f FailureFile) Load() (failures []hooks.Position, err error) {
+func (f FailureFile) Load() (failures []hooks.Failure, err error) {
 	data, err := descriptors.ReadFile(string(f))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -38,7 +38,7 @@ func (f FailureFile) Load() (failures []hooks.Position, err error) {
 }
 
 // Save implements [hooks.FailureNotes].
-func (f FailureFile) Save(failures []hooks.Position) error {
+func (f FailureFile) Save(failures []hooks.Failure) error {
 	if len(failures) == 0 {
 		return os.Remove(string(f))
 	}

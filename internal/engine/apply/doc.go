@@ -6,8 +6,17 @@
 //
 // An operator can make members skip a command at which the state machine fails (skip.go). A skip
 // does not trigger a snapshot. The log still contains the command, so the operator can undo a wrong
-// skip by a restart with a corrected setting. A member records the commands at which it has failed
-// (failures.go).
+// skip by a restart with a corrected setting.
+//
+// A mistyped index or group would erase an acknowledged command. So a member fails instead of
+// skipping a command that an earlier run has applied. It needs proof for that: the record of a stop
+// (replay.go), or of a failure at a later command (failures.go). A command that hangs or ends the
+// process leaves no record, and stays skippable. The member fails, and does not apply the command,
+// because its peers may have no proof, and skip it.
+//
+// A command may also succeed on one member and fail on the others, or hang only in a replay. No
+// member can tell that from a mistake. The operator then lists the index twice, which release 0.11
+// accepts, too, and all members skip it.
 //
 // # Comparing states
 //

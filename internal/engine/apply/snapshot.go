@@ -40,6 +40,7 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 	}
 	a.recordCapture(time.Since(start))
 	a.recordGap(meta.Index)
+	a.markSnapshot(m.Saved)
 	// A snapshot records only one version of the group. After a restore, older commands would reach
 	// subscribers with the wrong version, so mark them as unavailable, like the compacted ones.
 	a.sessions.Suppressed.DropBefore(max(m.First, a.versionFrom))

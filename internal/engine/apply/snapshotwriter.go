@@ -11,14 +11,25 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
 )
 
+// A Destination receives a snapshot.
+type Destination struct {
+	Writer node.SnapshotWriter
+	// IsCompressed asks for compressed data.
+	IsCompressed bool
+	// IsBackup is true if the data goes to a client instead of the storage. It then contains no
+	// results of sessions.
+	IsBackup bool
+}
+
 // A snapshotWriterActor writes a view of the state machine to the storage, reports SnapshotEnded,
 // and stops.
 type snapshotWriterActor struct {
-	create func(node.SnapshotMeta) (w node.SnapshotWriter, isCompressed bool, err error)
+	create func(node.SnapshotMeta) (Destination, error)
 	member *actor.PID
 	meta   node.SnapshotMeta
 	header []byte
@@ -44,17 +55,24 @@ func (s *snapshotWriterActor) Receive(ctx actor.Context) {
 
 // write writes the snapshot, and records its handle and its sizes in ended.
 func (s *snapshotWriterActor) write(ended *SnapshotEnded) error {
-	writer, isCompressed, err := s.create(s.meta)
+	to, err := s.create(s.meta)
 	if err != nil {
 		_ = s.releaseView()
 		return fmt.Errorf("raft: creating the snapshot at %d: %w", s.meta.Index, err)
 	}
+	writer := to.Writer
 	defer writer.Abort()
+	if to.IsBackup {
+		if s.header, err = session.WithoutResults(s.header); err != nil {
+			_ = s.releaseView()
+			return err
+		}
+	}
 	// The pacer comes after the compression, so the time to compress counts as work.
 	written := &errorRecordingWriter{
 		to: writer, isStopping: s.isStopping, pacer: s.pacer, token: tokenHolder{tokens: s.tokens},
 	}
-	plainBytes, err := written.fill(isCompressed, s.writePlain)
+	plainBytes, err := written.fill(to.IsCompressed, s.writePlain)
 	released := s.releaseView()
 	if written.err != nil {
 		return fmt.Errorf("raft: writing the snapshot at %d: %w", s.meta.Index, written.err)

@@ -86,10 +86,11 @@ type AbandonQueries struct {
 	Reason string
 }
 
-// TakeSnapshot requests a snapshot. First is the first index in the log.
+// TakeSnapshot requests a snapshot.
 type TakeSnapshot struct {
-	Meta  node.SnapshotMeta
-	First node.Index
+	Meta node.SnapshotMeta
+	// First is the first index in the log, and Saved is the index of the log's snapshot.
+	First, Saved node.Index
 }
 
 // DropAnswered drops the requests that have timed out, or whose clients have canceled them. Their

@@ -5,6 +5,7 @@ import (
 	"example.com/raftactor/internal/engine/shared/applyfeed"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/shared/replay"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -17,9 +18,11 @@ type Detector struct {
 }
 
 // New returns the detector of a member.
-func New(m *core.Member, outbox *peers.Outbox, feed *applyfeed.Feed) *Detector {
+func New(
+	m *core.Member, outbox *peers.Outbox, feed *applyfeed.Feed, replayCheck *replay.Check,
+) *Detector {
 	_ = program() // read the executable now, because an upgrade may replace the file
-	d := &Detector{states: comparisons{Member: m, outbox: outbox, feed: feed}}
+	d := &Detector{states: comparisons{Member: m, outbox: outbox, feed: feed, replay: replayCheck}}
 	d.results = resultChecker{Member: m, outbox: outbox, comparisons: &d.states}
 	d.states.onSender = d.results.dropOutdated
 	return d
@@ -66,6 +69,10 @@ func (d *Detector) TicksUntilDue(applied node.Index) int64 {
 func (d *Detector) StateProblem() *raftpb.Problem {
 	return d.states.reported.Find(raftpb.Problem_DIVERGED)
 }
+
+// ReplayProblem returns the problem DIVERGED if this member's replay has changed results, or nil.
+// It is safe for concurrent use.
+func (d *Detector) ReplayProblem() *raftpb.Problem { return d.states.replay.Problem() }
 
 // Notes returns the notes for a status that lists these members. It is safe for concurrent use.
 func (d *Detector) Notes(members []*raftpb.MemberInfo) []string {

@@ -15,6 +15,7 @@
 //   - Requests for an immediate comparison of states: hashrequests.go.
 //   - Different states or skipped commands: states.go, /internal/engine/apply/statehash.go.
 //   - Peers with a different executable, whose states are not compared: otherprograms.go.
+//   - A member whose replay differs from its own last run: /internal/engine/shared/replay.
 //   - An outvoted member: outvoted.go, /node/outvoted.go, /internal/member/belonging.go,
 //     /internal/group/verdict/outvoted.go.
 //

@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor/internal/engine/shared/applyfeed"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/internal/engine/shared/replay"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -49,6 +50,7 @@ type comparisons struct {
 	*core.Member
 	outbox *peers.Outbox
 	feed   *applyfeed.Feed
+	replay *replay.Check
 	// onSender is called for each comparison message from a peer, so that resultChecker notices
 	// when the peer's executable or storage has changed.
 	onSender func(node.ID, *node.ResultChecksum)
@@ -108,6 +110,8 @@ type peerValue struct {
 	// isOtherProgram is true if the peer runs a different executable or version. The peer may then
 	// encode the same state differently, so an unequal hash proves nothing.
 	isOtherProgram bool
+	// unproven contains the entries for whose effect the peer is no witness.
+	unproven replay.Range
 }
 
 func (c *comparisons) hashesState() bool { return c.Machine != nil && c.Machine.Hasher != nil }
@@ -152,6 +156,9 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 		c.feed.Work().Add(&apply.Compare{Subject: node.SubjectState, Index: c.applied})
 	}
 	c.checkReplay()
+	if c.replay.Differs() && hasCaughtUp && c.canHash() && len(now.Configuration.Members) > 1 {
+		c.requestHashes(c.agreedAt + 1) // a majority is not enough: the member needs a witness
+	}
 	c.advanceRequest()
 	if c.Clock >= c.repeatAt {
 		c.repeatAt = c.Clock + c.Ticks(repeatInterval)
@@ -249,6 +256,7 @@ func (c *comparisons) onPeer(from node.ID, m *node.ResultChecksum) {
 	}
 	c.onSender(from, m)
 	v := peerValue{Comparison: m.Comparison, peer: from, incarnation: m.Incarnation}
+	v.unproven = replay.Range{First: m.First, Last: m.Last}
 	v.isOtherProgram = v.Subject == node.SubjectState && m.Program != c.program()
 	if v.Subject == node.SubjectState && c.hashesState() {
 		c.otherPrograms.record(v, c.isMember)
@@ -258,7 +266,7 @@ func (c *comparisons) onPeer(from node.ID, m *node.ResultChecksum) {
 		c.demandHashes()
 	case v.Subject == node.SubjectHashRequest:
 		c.hashOnDemand(v.Index)
-	case v.isOtherProgram && !c.IsOutvoted.Load():
+	case v.isOtherProgram && !c.IsOutvoted.Load() && !c.replay.Differs():
 		c.resolve(func(d peerValue) bool { return d.peer == from && d.Subject == v.Subject })
 	case own != nil:
 		c.compare(own, v)
@@ -281,6 +289,9 @@ func (c *comparisons) compare(own *ownValue, v peerValue) {
 	isSameMatter := func(d peerValue) bool {
 		return d.peer == v.peer && d.Subject == v.Subject &&
 			(d.Subject == node.SubjectState || d.Index == v.Index)
+	}
+	if own.Value == v.Value && v.Subject == node.SubjectState {
+		c.replay.OnEqualState(v.Index, v.unproven)
 	}
 	if own.Value == v.Value {
 		c.resolve(func(d peerValue) bool { return isSameMatter(d) && d.Index <= v.Index })
@@ -371,6 +382,10 @@ func (c *comparisons) send(to node.ID, v node.Comparison) {
 	m := &node.ResultChecksum{
 		Group: c.Node.Configuration().Group, Incarnation: c.Node.Status().Incarnation,
 		Program: c.program(), Comparison: v,
+	}
+	if v.Subject == node.SubjectState {
+		unproven := c.replay.Unproven()
+		m.First, m.Last = unproven.First, unproven.Last
 	}
 	c.outbox.Send(&node.PeerEnvelope{To: to, Checksum: m})
 }

@@ -69,7 +69,8 @@ func StorageOf(storage node.Storage) (s Storage, losses []Loss) {
 		losses = append(losses, NewLoss(storage, "the report that the data is in memory", unwrap))
 	}
 	if log := storage.Log(); Hides[node.MemoLog](log) {
-		losses = append(losses, NewLoss(log, "what the member knows about its peers at a restart",
+		losses = append(losses, NewLoss(log, "what the member knows about its peers at a restart, "+
+			"and the check of its replay",
 			"forward the methods Memo and SetMemo"))
 	}
 	return s, losses

@@ -68,7 +68,7 @@ func (b *backups) readSnapshot(m *raftpb.ReadSnapshot) (reply any) {
 	}
 	index := cmp.Or(node.Index(m.Index), latest.Index)
 	storage := damageReportingStorage{b.Storage, b.Mailbox}
-	meta, size, data, err := b.readers.Read(storage, latest, transfer.PartRequest{
+	meta, size, data, err := b.readers.Read(backupStorage{storage}, latest, transfer.PartRequest{
 		Index: index, Offset: m.Offset, Bytes: m.PartBytes, AcceptsCompressed: m.AcceptsCompressed,
 	})
 	storage.reportIfUndecodable(index, err)

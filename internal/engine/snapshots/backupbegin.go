@@ -38,7 +38,7 @@ type beginRequest struct {
 // begin asks the member for a snapshot. It is safe for concurrent use.
 func (b *backups) begin(m *raftpb.ReadSnapshot, sender *actor.PID) {
 	b.Mailbox.PostUserMessage(&request.Request{
-		Kind: request.Snapshot, Timeout: request.TimeoutMax,
+		Kind: request.Snapshot, Purpose: request.ForBackup, Timeout: request.TimeoutMax,
 		Responder: &beginRequest{backups: b, sender: sender, tag: m.Tag},
 	})
 }
@@ -62,12 +62,6 @@ func (r *beginRequest) OnReply(_ *request.Request, reply request.Reply) {
 		b.RejectSender(r.sender, reject.WithTag(reply.Rejected, r.tag))
 	}
 	r.backups.unfinished.CompareAndSwap(r.index.Load(), 0)
-}
-
-// onBegun records that the node has started a snapshot.
-func (s *ownSnapshots) onBegun(index node.Index) {
-	s.running = index
-	s.serveBeginRequests()
 }
 
 // serveBeginRequests announces the running snapshot to the requests that it covers. If it is too

@@ -13,9 +13,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// backupStreams serves backups while the disk has no space for a snapshot. The state machine then
-// streams its next snapshot to the client instead of the disk. backupStreams serves one client at a
-// time, and is safe for concurrent use.
+// backupStreams serves backups while the member cannot store a snapshot, usually for lack of space.
+// The state machine then streams its next snapshot to the client instead of the disk. backupStreams
+// serves one client at a time, and is safe for concurrent use.
 type backupStreams struct {
 	*core.Member
 

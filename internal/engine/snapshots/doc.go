@@ -17,10 +17,11 @@
 // # Where to start
 //
 //   - Taking a snapshot, and compacting the log: taking.go. The reply: confirmations.go.
+//   - No snapshot after a replay that has changed results: withheld.go.
 //   - The problem SNAPSHOT_FAILED: failures.go, with its causes in stalls.go and damage.go.
 //   - Sending and receiving: transfers.go.
 //   - Backups: backup.go. Backups from a full disk: backupstream.go. Backups that fix a state
-//     before they copy it: backupbegin.go.
+//     before they copy it: backupbegin.go. Leaving out the results of sessions: backupresults.go.
 //
 // # Known gaps
 //

@@ -74,8 +74,8 @@ func TestTheStepsOfTheManualEraseDeletedData(t *testing.T) {
 			t.Helper()
 			var backup bytes.Buffer
 			must(t, values[0].Backup(patient(t), &backup))
-			if got := bytes.Contains(backup.Bytes(), []byte(address)); got != want {
-				t.Errorf("%s: got the address in a backup: %t, want %t", when, got, want)
+			if bytes.Contains(backup.Bytes(), []byte(address)) {
+				t.Errorf("%s: got the address in a backup", when)
 			}
 			for _, one := range p {
 				if got := hasFileWith(t, one.Options.Dir, address); got != want {

@@ -1,6 +1,7 @@
 package catchup
 
 import (
+	"cmp"
 	"math"
 	"sync/atomic"
 	"time"
@@ -37,6 +38,8 @@ type Tracker struct {
 	isAsking bool
 	// leaderCommit is the highest commit index that a leader has reported.
 	leaderCommit node.Index
+	// firstCommit is the first value of leaderCommit above zero.
+	firstCommit node.Index
 	// missing measures how long the member's commit index has lagged behind leaderCommit, for
 	// example because the disk is full.
 	missing core.Backlog
@@ -59,6 +62,15 @@ func (t *Tracker) Target() node.Index { return node.Index(t.target.Load()) }
 
 // LeaderCommit returns the highest commit index that a leader has reported to this member.
 func (t *Tracker) LeaderCommit() node.Index { return t.leaderCommit }
+
+// FirstCommit returns the first commit index that a leader has reported since the member's start,
+// or zero.
+func (t *Tracker) FirstCommit() node.Index { return t.firstCommit }
+
+func (t *Tracker) setLeaderCommit(index node.Index) {
+	t.leaderCommit = max(t.leaderCommit, index)
+	t.firstCommit = cmp.Or(t.firstCommit, index)
+}
 
 // SetDiskFull records that the disk has no space for the entries from the leader of term. Zero
 // means that the disk has space again.
@@ -100,7 +112,7 @@ func (t *Tracker) TicksUntilDue() int64 {
 // OnReadIndex records a read index that the leader has confirmed. The index becomes the target if
 // the member is behind and has no target yet.
 func (t *Tracker) OnReadIndex(index node.Index) {
-	t.leaderCommit = max(t.leaderCommit, index)
+	t.setLeaderCommit(index)
 	if t.isAsking = false; !t.isDone {
 		t.target.CompareAndSwap(0, uint64(index))
 	}
@@ -122,7 +134,7 @@ func (t *Tracker) OnMessage(message node.Message) {
 	h := message.Head()
 	if commit > t.leaderCommit && h.From == t.Node.Leader() && h.Term == t.Node.Term() &&
 		h.Group == t.group {
-		t.leaderCommit = commit
+		t.setLeaderCommit(commit)
 	}
 }
 

@@ -1,0 +1,158 @@
+package replay
+
+import (
+	"math"
+	"sync/atomic"
+
+	"example.com/raftactor/actor/event"
+	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/shared/catchup"
+	"example.com/raftactor/internal/engine/shared/core"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A Check compares a member's replay with the record of its last stop, and records the next stop.
+// The raft actor owns it.
+type Check struct {
+	*core.Member
+	catchUp *catchup.Tracker
+
+	// last is the record of an earlier run that fits the log, or zero.
+	last record
+	// isPending is true until the applier has compared the replay with last.
+	isPending bool
+	// problem is set while the results differ. Any goroutine may read it.
+	problem atomic.Pointer[raftpb.Problem]
+	// startIndex is the log's last index at the member's start.
+	startIndex node.Index
+	// proven is the index up to which the state does not rest on an unchecked replay.
+	proven node.Index
+}
+
+// A Range contains the indices from First to Last.
+type Range struct{ First, Last node.Index }
+
+// New returns the check of a member whose storage has just been opened.
+func New(m *core.Member, catchUp *catchup.Tracker) *Check {
+	log := m.Storage.Log()
+	c := &Check{Member: m, catchUp: catchUp, startIndex: log.LastIndex()}
+	if last := decodeRecord(m.Node.DriverMemo()); last.isOf(log) {
+		c.last = last
+		c.isPending = last.isComparable(log.Snapshot().Index, m.Config.Version, m.Config.Skip)
+	}
+	return c
+}
+
+// Past returns the recorded run, for the applier.
+func (c *Check) Past() apply.PastRun {
+	past := apply.PastRun{Through: c.last.Through, Skips: c.last.skips}
+	if c.isPending {
+		past.Results = new(c.last.Results)
+	}
+	return past
+}
+
+// IsPending reports whether the replay has yet to reach the end of the recorded run.
+func (c *Check) IsPending() bool { return c.isPending }
+
+// Differs reports whether the replay has changed results, and the new state is not accepted yet.
+func (c *Check) Differs() bool { return c.Problem() != nil }
+
+// Problem returns the problem DIVERGED if the replay differs, or nil. It is safe for concurrent
+// use.
+func (c *Check) Problem() *raftpb.Problem { return c.problem.Load() }
+
+// OnReplayed handles the outcome of the applier's comparison.
+func (c *Check) OnReplayed(m apply.Replayed) {
+	c.isPending = false
+	switch m.Outcome {
+	case apply.ReplayEqual:
+		c.proven = max(c.proven, c.last.Through)
+	case apply.ReplayDiffers:
+		c.report()
+	}
+}
+
+// report reports different results. The problem names the member itself, because DIVERGED without a
+// member means that the member is outvoted.
+func (c *Check) report() {
+	snapshot, through := c.last.Results.Snapshot, c.last.Through
+	problem := core.NewProblem(raftpb.Problem_DIVERGED, uint64(c.Config.ID),
+		"the replay has changed the results of the commands %d to %d, so acknowledged data may "+
+			"have changed: the program has changed without a higher Version, is not "+
+			"deterministic, or restores another state; run the former program to get the former "+
+			"state back, or accept this state with raftctl snapshot; until then, or until a "+
+			"peer confirms its state, this member takes no snapshot, and its log grows",
+		snapshot+1, through)
+	c.problem.Store(problem)
+	c.Logger.Error("the replay differs from the last run", "detail", problem.Detail)
+	c.Publish(&event.Diverged{
+		Group: c.Config.Group, Member: c.Config.ID, Peer: c.Config.ID, First: snapshot, Last: through,
+	})
+}
+
+// OnRestored must be called when the state machine has restored the snapshot at index.
+func (c *Check) OnRestored(index node.Index) {
+	c.proven = max(c.proven, index)
+	c.accept(index, "a snapshot from the leader")
+}
+
+// OnSnapshotSaved must be called when the log has a new snapshot of this member's state.
+func (c *Check) OnSnapshotSaved(index node.Index) { c.accept(index, "a requested snapshot") }
+
+// OnEqualState must be called when a peer has the same state at index. unproven is the result of
+// the peer's [Check.Unproven].
+func (c *Check) OnEqualState(index node.Index, unproven Range) {
+	through := c.last.Through
+	isWitness := through < unproven.First || through > unproven.Last
+	if c.Differs() && index >= through && isWitness {
+		c.accept(index, "a peer with the same state")
+		c.Step(&node.DriverMemo{})
+	}
+}
+
+// accept ends the problem, if there is one, because the state at index is now the right one.
+func (c *Check) accept(index node.Index, reason string) {
+	if c.Differs() {
+		c.problem.Store(nil)
+		c.proven = max(c.proven, index)
+		c.Logger.Info("the difference of the replay has ended", "reason", reason)
+	}
+}
+
+// Unproven returns the entries for whose effect this member is no witness.
+func (c *Check) Unproven() Range {
+	firstCommit := c.catchUp.FirstCommit()
+	switch {
+	case c.Differs() || c.IsOutvoted.Load():
+		return Range{1, math.MaxUint64}
+	case firstCommit == 0:
+		return Range{c.proven + 1, math.MaxUint64}
+	}
+	return Range{c.proven + 1, max(c.startIndex, firstCommit)}
+}
+
+// Save stages the record of this run, whose applier has stopped with end. Closing the storage then
+// writes it. An earlier record stays if the replay has differed, or has not reached its end.
+func (c *Check) Save(end *apply.RunEnd) {
+	log := c.Storage.Log()
+	snapshot := log.Snapshot().Index
+	if end == nil || c.isPending || c.Differs() || end.Through < c.last.Through ||
+		end.Through <= snapshot {
+		return
+	}
+	term, err := log.Term(end.Through)
+	if err != nil {
+		return
+	}
+	r := record{skips: skipsIn(c.Config.Skip, snapshot, end.Through)}
+	r.Layout, r.Through, r.Term, r.Version = recordLayout, end.Through, term, c.Config.Version
+	for _, sum := range end.Sums {
+		if sum.Snapshot == snapshot {
+			r.Results = sum
+		}
+	}
+	// Member.Step does nothing after the stop. If the log has failed, the next run is not checked.
+	_, _ = c.Node.Step(&node.DriverMemo{Data: r.encode()})
+}
