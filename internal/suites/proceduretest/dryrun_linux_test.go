@@ -47,6 +47,7 @@ func (d desk) write(file, text string) {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		d.Fatal(err)
 	}
+	_ = os.Remove(file) // a tool is a link, through which the write would replace BusyBox itself
 	if err := os.WriteFile(file, []byte(text), 0o700); err != nil {
 		d.Fatal(err)
 	}
