@@ -91,7 +91,7 @@ groups:
           severity: critical
         annotations:
           summary: The members of the group {{ $labels.group }} have different states or results.
-          description: Restart no member before "raftctl snapshot". "raftctl status" names them.
+          description: Restart no member, and take no snapshot, before you have read "raftctl status".
 
       # The problem outlasts its cause by up to a minute, and a recovery may cause it for a moment.
       - alert: RaftGroupConflict
