@@ -117,6 +117,8 @@ type GroupConflict = event.GroupConflict
 // corrupted. A member stops serving if a quorum runs the same program and agrees on a different
 // state.
 //
+// If Peer equals Member, the member's replay after a restart has changed its own earlier results.
+//
 // It is an alias of [event.Diverged], with these fields:
 //
 //   - Group and Member identify the publishing member.

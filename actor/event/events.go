@@ -116,6 +116,8 @@ type GroupConflict struct {
 // The state machine is not deterministic, the members run different versions of it, or memory is
 // corrupted. A member stops serving if a quorum runs the same program and agrees on a different
 // state.
+//
+// If Peer equals Member, the member's replay after a restart has changed its own earlier results.
 type Diverged struct {
 	Group        string
 	Member, Peer node.ID
