@@ -20,7 +20,8 @@ import (
 // A burst of commands waits in a queue of up to [ClientConfig].InFlightBytesMax. A command that
 // cannot finish in time is not sent, and fails with [ErrOverloaded]. A command that leaves the
 // queue just before its timeout waits up to half a second more for its result. A command without a
-// callback is never rejected for lack of time.
+// callback is never rejected for lack of time, and does not time out while the group applies
+// commands.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(Result, error)) {
 	c.internal().Ask(ctx, command, done)
 }

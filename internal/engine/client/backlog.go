@@ -2,7 +2,9 @@ package client
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +29,8 @@ type backlog struct {
 	// the group (see versionGate). count also includes the calls of ProposeAsync that have not
 	// returned.
 	count, bytes atomic.Int64
+	// unawaited counts the commands without a callback, from push until they have started.
+	unawaited atomic.Int64
 	// isBusy is true until the goroutine has started all commands. It changes only with mu held.
 	isBusy atomic.Bool
 
@@ -38,9 +42,14 @@ type backlog struct {
 type chunk struct {
 	calls []Call
 	begun time.Time
-	// started, unless it is nil, is closed when the chunk's commands have left the backlog. Once it
-	// is set, no more commands are added to the chunk.
+	// isSealed is true if no more commands may be added.
+	isSealed bool
+	// hasCallbacks is false if no command of the chunk has a callback.
+	hasCallbacks bool
+	// started, unless it is nil, is closed when the chunk's commands have left the backlog. waiter is
+	// the context of the goroutine that waits for that.
 	started chan struct{}
+	waiter  context.Context
 }
 
 const chunkCallsMax = 256
@@ -81,24 +90,29 @@ func (b *backlog) push(c Call) {
 	defer b.mu.Unlock()
 	last := b.openChunk()
 	last.calls = append(last.calls, c)
+	last.isSealed = len(last.calls) == chunkCallsMax
+	if c.Asker.hasNoCallback() {
+		b.unawaited.Add(1)
+	} else {
+		last.hasCallbacks = true
+	}
 }
 
 // mark returns a channel that is closed when all commands that are in the backlog now have left it.
-func (b *backlog) mark() <-chan struct{} {
+// If ctx ends first, the channel may stay open.
+func (b *backlog) mark(ctx context.Context) <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	last := b.openChunk()
-	last.started = make(chan struct{})
+	last.started, last.waiter, last.isSealed = make(chan struct{}), ctx, true
 	return last.started
 }
 
-// openChunk returns the last chunk, and appends a new one first if that is full or marked. The
-// caller holds mu.
+// openChunk returns the last chunk, and appends a new one first if that is sealed. The caller holds
+// mu.
 func (b *backlog) openChunk() *chunk {
-	if n := len(b.chunks); n > 0 {
-		if last := b.chunks[n-1]; last.started == nil && len(last.calls) < chunkCallsMax {
-			return last
-		}
+	if n := len(b.chunks); n > 0 && !b.chunks[n-1].isSealed {
+		return b.chunks[n-1]
 	}
 	if !b.isBusy.Swap(true) {
 		go b.run()
@@ -107,34 +121,42 @@ func (b *backlog) openChunk() *chunk {
 	return b.chunks[len(b.chunks)-1]
 }
 
-// nextChunk removes and returns the first chunk. If there is none, it marks the backlog as idle,
-// and returns nil.
-func (b *backlog) nextChunk() (first *chunk) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if len(b.chunks) == 0 {
-		b.chunks = nil
-		b.isBusy.Store(false)
-		return nil
-	}
-	first, b.chunks[0], b.chunks = b.chunks[0], nil, b.chunks[1:]
-	return first
-}
-
 // run starts the commands in their order.
 func (b *backlog) run() {
-	for next := b.nextChunk(); next != nil; {
-		for i := range next.calls {
-			c := &next.calls[i]
-			b.release(c, b.startInTurn(c, next.begun))
-			*c = Call{}
+	var c Call
+	for {
+		since, ok := b.pop(&c)
+		if !ok {
+			return
 		}
-		started := next.started
-		next = b.nextChunk() // before the close, so that mark's caller can see an idle backlog
-		if started != nil {
-			close(started)
+		err := b.startInTurn(&c, since)
+		if c.Asker.hasNoCallback() {
+			b.unawaited.Add(-1)
 		}
+		b.release(&c, err)
 	}
+}
+
+// pop moves the first command to c, and returns roughly when it began to wait. If there is none, it
+// marks the backlog as idle, and returns false.
+func (b *backlog) pop(c *Call) (since time.Time, ok bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for len(b.chunks) > 0 {
+		first := b.chunks[0]
+		if len(first.calls) > 0 {
+			*c, first.calls[0] = first.calls[0], Call{}
+			first.calls, first.isSealed = first.calls[1:], true
+			return first.begun, true
+		}
+		if first.started != nil {
+			defer close(first.started) // last, so that mark's caller can see an idle backlog
+		}
+		b.chunks[0], b.chunks = nil, b.chunks[1:]
+	}
+	b.chunks = nil
+	b.isBusy.Store(false)
+	return time.Time{}, false
 }
 
 // startInTurn starts the backlog's first command. since is roughly when the command began to wait.
@@ -143,11 +165,53 @@ func (b *backlog) startInTurn(c *Call, since time.Time) error {
 		select {
 		case <-c.After:
 		case <-c.Context.Done():
+		}
+		select {
+		case <-c.After: // it counts even if the context has ended, too
+		default:
 			return notApplied(fmt.Errorf("no leader has confirmed the start of a subscription: %w",
 				c.Context.Err()))
 		}
 	}
 	return b.start(*c, time.Since(since))
+}
+
+// removeExpired removes and returns the commands whose context has ended, unless they are unawaited.
+// It also drops the marks that have no waiter any more. The caller must release the commands.
+func (b *backlog) removeExpired(isUnawaited func(Asker) bool) (expired []Call) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	isTimeLeft := false // then the commands of later chunks have time left, too
+	b.chunks = slices.DeleteFunc(b.chunks, func(k *chunk) bool {
+		if k.hasCallbacks && !isTimeLeft {
+			expired, isTimeLeft = k.moveExpired(expired, isUnawaited)
+		}
+		return len(k.calls) == 0 && (k.waiter == nil || k.waiter.Err() != nil)
+	})
+	return expired
+}
+
+// moveExpired is removeExpired for one chunk. It appends to expired, and reports whether an awaited
+// command has time left.
+func (k *chunk) moveExpired(
+	expired []Call, isUnawaited func(Asker) bool,
+) (_ []Call, isTimeLeft bool) {
+	before := len(expired)
+	k.hasCallbacks = false
+	k.calls = slices.DeleteFunc(k.calls, func(c Call) bool {
+		isAwaited := !isUnawaited(c.Asker)
+		if isAwaited && c.Context.Err() != nil {
+			expired = append(expired, c)
+			return true
+		}
+		isTimeLeft = isTimeLeft || isAwaited
+		k.hasCallbacks = k.hasCallbacks || !c.Asker.hasNoCallback()
+		return false
+	})
+	if len(expired) > before {
+		k.calls = slices.Clone(k.calls) // frees the room of the removed commands
+	}
+	return expired, isTimeLeft
 }
 
 var errBacklogFull = overloaded("the waiting commands have reached InFlightBytesMax")

@@ -16,7 +16,7 @@ func TestACommandWithRoomDoesNotOvertakeTheBacklog(t *testing.T) {
 	c.AskFor(nil, Call{Context: context.Background(), Data: []byte("a"), After: opened})
 	c.AskFor(nil, Call{Context: context.Background(), Data: []byte("b")})
 	close(opened)
-	<-c.backlog.mark()
+	<-c.backlog.mark(t.Context())
 	f.Settle()
 	var got []string
 	for _, command := range s.Proposals() {

@@ -102,7 +102,7 @@ func (c *Client) Await(ctx context.Context, timeouts Timeouts) (left int) {
 	// once all commands that are now in the backlog have started.
 	var backlogStarted <-chan struct{}
 	if c.backlog.isBusy.Load() {
-		backlogStarted = c.backlog.mark()
+		backlogStarted = c.backlog.mark(ctx)
 	}
 	for p.pending > 0 && (backlogStarted != nil || p.applied < goal || c.isDraining.Load()) {
 		stalled := time.Since(progressAt)

@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"fmt"
 	"time"
 
+	"example.com/raftactor/internal/engine/tracing"
 	"example.com/raftactor/internal/platform/reenter"
 )
 
@@ -12,11 +14,11 @@ import (
 // this way, so the timeout of Ask is extended in two cases:
 //
 //   - A command without a callback has no caller that could repeat it. It is therefore never
-//     refused, and does not time out while the group applies commands. It is still held back, so
-//     that the commands of other senders find a short backlog. Without pacing, it would be in the
-//     log by now, so a command that was being held back when the last result arrived also survives
-//     an outage. The commands after it survive too, because one slow command looks like an outage.
-//     If its caller's context or a closing client would end a command, it is sent at once, together
+//     refused, and does not time out while the group applies commands, even if it still waits for
+//     room. It is still held back, so that the commands of other senders find a short backlog. A
+//     command that was held back or in the backlog when the last result arrived also survives an
+//     outage, and so do the commands after it, because one slow command looks like an outage. If
+//     its caller's context or a closing client would end a command, it is sent at once, together
 //     with the commands before it.
 //   - A command that is sent shortly before its deadline may succeed, or time out with an unknown
 //     outcome, and no rule can predict which. So with the default timeout, a command that has
@@ -60,12 +62,18 @@ func (a Asker) isGone() bool {
 	return a.instance == noCallback || a.instance != nil && a.instance.Life().Err() != nil
 }
 
+// hasNoCallback reports whether the command comes from Ask, and its actor has passed no callback.
+func (a Asker) hasNoCallback() bool { return a.instance == noCallback }
+
 // isUnawaited reports whether an ordered command is treated as if it had no callback. The command
 // of an actor that has ended counts only during [Client.Await]. Otherwise the group would be busy
 // with abandoned requests long after a peak.
 func (o *clientRequest) isUnawaited() bool {
-	return o.hasNoCallback || o.Asker.instance == noCallback ||
-		o.list.client.awaits.Load() > 0 && o.Asker.isGone()
+	return o.hasNoCallback || o.list.client.isUnawaited(o.Asker)
+}
+
+func (c *Client) isUnawaited(a Asker) bool {
+	return a.hasNoCallback() || c.awaits.Load() > 0 && a.isGone()
 }
 
 // effectiveContext returns the context whose end fails the request, not counting askGrace. That is
@@ -108,10 +116,33 @@ func (o *clientRequest) hasTimedOut() bool {
 	silence := c.since(o.list.advancedAt)
 	switch {
 	case o.mayLeaveLate(): // slow commands are no outage
-		return !o.list.isHolding && silence > max(progressTime, 2*o.list.lastLatency)
+		return !o.list.isHolding && !o.list.hasBacklog &&
+			silence > max(progressTime, 2*o.list.lastLatency)
 	case o.hasGrace:
 		deadline, _ := o.deadline()
 		return !time.Now().Before(deadline) || silence > progressTime
 	}
 	return true
+}
+
+// expireBacklog fails the commands whose time is over while they wait in the backlog behind commands
+// without a callback, which may stay there far beyond their own timeouts. Otherwise the commands
+// reach the head of the backlog in time, and fail there. The caller does not hold the mutex.
+func (w *clientWorker) expireBacklog() {
+	c := w.client
+	if c.backlog.unawaited.Load() == 0 {
+		return
+	}
+	expired := c.backlog.removeExpired(c.isUnawaited)
+	c.mu.Lock()
+	cause := c.commands.refusal()
+	c.mu.Unlock()
+	for i := range expired {
+		call := &expired[i]
+		err := notApplied(fmt.Errorf("%w behind commands without a callback: %w",
+			call.Context.Err(), cause))
+		_, span := tracing.Begin(call.Context, tracing.Propose, c.failures.group, "")
+		span.End(0, err)
+		c.backlog.release(call, err)
+	}
 }

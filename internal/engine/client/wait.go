@@ -139,7 +139,8 @@ func (l *requestList) unawaitedVerdict(o *clientRequest) waitReason {
 	}
 	timeout := o.waited() + time.Until(deadline)
 	// No result has arrived while the command waited, so it can time out, and must reach the log
-	// before it does. Commands that wait for room can time out, too, so a full list sends sooner.
+	// before it does. That also applies to the commands that wait for room, so a full list sends
+	// sooner.
 	if !l.isHolding && (stalled > timeout/2 || stalled > longWait && l.firstWaiting != nil) {
 		return noReason
 	}
