@@ -49,7 +49,8 @@ func (h *handle) Remove(ctx context.Context, id uint64) error {
 
 // Leave removes this member from the group, deletes its data, and closes it. It first waits for the
 // accepted commands, as Close does, and transfers its leadership. It does not wait for reads, so
-// stop accepting requests first.
+// stop accepting requests first. If it has given up commands without a callback, its error matches
+// [raft.ErrUnknown], although the member has left.
 //
 // If you open the member again with Options.Join, it joins as a new member. Without Join it stays
 // removed, and does not bootstrap a second group.
@@ -63,13 +64,15 @@ func (h *handle) Leave(ctx context.Context) error {
 	if h.member == nil {
 		return errors.New("raftactor: leaving: this process has no member: use Close")
 	}
+	failures := h.group.Client().Failures()
+	before := failures.Abandoned()
 	h.group.AwaitCommands(ctx, timeoutsFor(ctx))
 	if err := h.member.Leave(ctx); err != nil {
 		return err
 	}
 	// Log the last failures of commands now, because the process may exit next.
 	h.group.FinishCommands(ctx, timeoutsFor(ctx))
-	return nil
+	return h.givenUp("after leaving", failures.Abandoned()-before)
 }
 
 // Discard closes this member and deletes its data, as if its directory were lost. Other groups in

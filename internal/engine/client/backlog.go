@@ -46,8 +46,8 @@ type chunk struct {
 	isSealed bool
 	// hasCallbacks is false if no command of the chunk has a callback.
 	hasCallbacks bool
-	// started, unless it is nil, is closed when the chunk's commands have left the backlog. waiter is
-	// the context of the goroutine that waits for that.
+	// started, unless it is nil, is closed when the chunk's commands have left the backlog. waiter
+	// is the context of the goroutine that waits for that.
 	started chan struct{}
 	waiter  context.Context
 }
@@ -176,8 +176,9 @@ func (b *backlog) startInTurn(c *Call, since time.Time) error {
 	return b.start(*c, time.Since(since))
 }
 
-// removeExpired removes and returns the commands whose context has ended, unless they are unawaited.
-// It also drops the marks that have no waiter any more. The caller must release the commands.
+// removeExpired removes and returns the commands whose context has ended, unless they are
+// unawaited. It also drops the marks that have no waiter any more. The caller must release the
+// commands.
 func (b *backlog) removeExpired(isUnawaited func(Asker) bool) (expired []Call) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

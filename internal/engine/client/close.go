@@ -61,7 +61,9 @@ func (c *Client) isClosed() bool {
 // Shutdown implements raft.Client.Shutdown.
 func (c *Client) Shutdown(ctx context.Context) error {
 	defer c.Close()
-	if left := c.Drain(ctx, LiftTimeouts); left > 0 {
+	before := c.failures.Abandoned()
+	left := c.Drain(ctx, LiftTimeouts)
+	if left += c.failures.Abandoned() - before; left > 0 {
 		return errors.Join(fmt.Errorf("raft: shutting the client down: %w: %d commands are "+
 			"unfinished", raftpb.ErrUnknown, left), ctx.Err())
 	}

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -33,6 +34,8 @@ type Failures struct {
 	// total counts all failures, and earliest is the error of the first.
 	total    int64
 	earliest error
+	// abandoned counts the failures that [Failures.Abandoned] describes.
+	abandoned int
 }
 
 // Failures returns the collector of the failures that reach no callback.
@@ -44,8 +47,20 @@ func (f *Failures) Report(err error) {
 	if f.total++; f.total == 1 {
 		f.earliest = err
 	}
+	if errors.Is(err, context.DeadlineExceeded) ||
+		errors.Is(err, ErrClosed) && !errors.Is(err, errDraining) {
+		f.abandoned++
+	}
 	f.mu.Unlock()
 	f.Log(err)
+}
+
+// Abandoned returns the number of reported commands that have timed out, or that the end of the
+// client has cut off. Commands that a member or Drain has rejected do not count.
+func (f *Failures) Abandoned() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.abandoned
 }
 
 // Log logs and counts a failure like Report, but Err does not include it.

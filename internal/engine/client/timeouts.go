@@ -125,9 +125,10 @@ func (o *clientRequest) hasTimedOut() bool {
 	return true
 }
 
-// expireBacklog fails the commands whose time is over while they wait in the backlog behind commands
-// without a callback, which may stay there far beyond their own timeouts. Otherwise the commands
-// reach the head of the backlog in time, and fail there. The caller does not hold the mutex.
+// expireBacklog fails the commands whose time is over while they wait in the backlog behind
+// commands without a callback, which may stay there far beyond their own timeouts. Otherwise the
+// commands reach the head of the backlog in time, and fail there. The caller does not hold the
+// mutex.
 func (w *clientWorker) expireBacklog() {
 	c := w.client
 	if c.backlog.unawaited.Load() == 0 {

@@ -2,10 +2,12 @@ package loadtest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 )
 
 // An event disturbs a load.
@@ -63,7 +65,11 @@ var killLeader = event{"kill", 0, func(g *group) error {
 
 var closeSender = event{"close", 0, func(g *group) error {
 	g.senders[0].isClosed.Store(true)
-	return within(10*sec, g.senders[0].value.Close)
+	err := within(10*sec, g.senders[0].value.Close)
+	if errors.Is(err, raft.ErrUnknown) { // the backlog may outlast it
+		return nil
+	}
+	return err
 }}
 
 var senderLeaves = event{"leave", 0, func(g *group) error {

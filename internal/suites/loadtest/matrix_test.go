@@ -16,9 +16,6 @@ import (
 	"example.com/raftactor/internal/harness/simtest"
 )
 
-// inFlightMax is the default of Options.InFlightMax.
-const inFlightMax = 4096
-
 func TestMain(m *testing.M) {
 	otel.SetMeterProvider(noop.NewMeterProvider()) // the default one keeps all actor systems
 	os.Exit(m.Run())
@@ -45,6 +42,7 @@ var sample = []string{
 	"ask-nil,burst=1500,10ms,cut-all=12s",
 	"ask-nil,burst=1500,10ms,close",
 	"ask-nil,burst=500,first=1x8s",
+	"ask-nil,burst=8000,2ms",
 	"ask-both,steady,10ms,rtt=80ms,slow=8s",
 	"message,burst=900,10ms,PendingMax=100",
 }
@@ -94,7 +92,7 @@ func (r row) check(t *testing.T, got, released outcome) {
 	if got.succeeded < r.succeededMin {
 		t.Errorf("got %d successes, want at least %d", got.succeeded, r.succeededMin)
 	}
-	isImport := r.call == askWithoutCallback && r.load.steps == 1 && r.load.commands <= inFlightMax
+	isImport := r.call == askWithoutCallback && r.load.steps == 1
 	if isImport && got.applied != r.load.commands {
 		t.Errorf("got %d applied commands, want all", got.applied)
 	}
@@ -114,18 +112,14 @@ func (r row) check(t *testing.T, got, released outcome) {
 }
 
 // appliedSpread is the difference in applied commands between two runs of the same code. It is zero
-// unless commands time out: the election after a cut takes a random time, and so does the first
-// round trip of a burst beyond InFlightMax.
+// unless commands time out: the election after a cut takes a random time.
 func (r row) appliedSpread(released outcome) int {
 	withCallback := released.succeeded + released.refused + released.unknown
-	switch sent := r.load.commands*r.load.steps - withCallback; {
-	case released.applied == sent:
+	sent := r.load.commands*r.load.steps - withCallback
+	if released.applied == sent || r.load.steps == 1 {
 		return 0
-	case r.load.steps > 1:
-		return sent * int(2*sec/step) / r.load.steps
-	default:
-		return sent / 50
 	}
+	return sent * int(2*sec/step) / r.load.steps
 }
 
 // isWorseThan reports whether a column is over 5 % worse. It ignores two calls or half a second,

@@ -34,7 +34,7 @@ func TestTheGroupsOfAProcessWaitOnlyOnceForAMajority(t *testing.T) {
 		}
 		start := time.Now()
 		for _, v := range values[2] {
-			must(t, v.Close(t.Context()))
+			wantGivenUp(t, v.Close(t.Context()))
 		}
 		if took := time.Since(start); took >= 10*time.Second {
 			t.Errorf("closing has taken %v, want less than two waits of 5 s", took)
@@ -81,7 +81,7 @@ func TestTheValuesOfASystemShareOneWaitWithinADeadline(t *testing.T) {
 				defer cancel()
 				start := time.Now()
 				for _, v := range values[1:] { // the last one would also close the connections
-					must(t, v.Close(ctx))
+					wantGivenUp(t, v.Close(ctx))
 				}
 				if took := time.Since(start); took > 1200*time.Millisecond {
 					t.Errorf("closing has taken %v, want one wait of 1 s", took)
@@ -109,7 +109,7 @@ func TestAWaitInVainDoesNotShortenThatForOtherProcesses(t *testing.T) {
 		lost, returning := w.Processes(1)[0], w.Processes(1)[0]
 		first, second := connect(lost), connect(returning)
 		first.Submit(t.Context(), 1)
-		must(t, first.Close(timeout(t, time.Second)))
+		wantGivenUp(t, first.Close(timeout(t, time.Second)))
 		last := second.Submit(t.Context(), 1)
 		time.AfterFunc(1500*time.Millisecond, returning.Heal)
 		must(t, second.Close(patient(t)))

@@ -67,7 +67,7 @@ func TestWithOrderPerActorASenderGoesOnAfterATimeout(t *testing.T) {
 			t.Errorf("got %v, want %v", err, want)
 		}
 		last := v.Submit(t.Context(), numbered{N: -1, Needs: 2})
-		must(t, v.Close(patient(t)))
+		wantGivenUp(t, v.Close(patient(t)))
 		if _, err := last.Result(); !errors.Is(err, raft.ErrClosed) {
 			t.Errorf("got %v after Close, want ErrClosed", err)
 		}

@@ -261,7 +261,7 @@ func TestACloseThatGivesUpKeepsTheResultsSoFar(t *testing.T) {
 		time.Sleep(time.Second) // all are in flight
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		must(t, v.Close(ctx))
+		wantGivenUp(t, v.Close(ctx))
 		var got outcomes
 		for _, p := range proposals {
 			got.add(p.Result())

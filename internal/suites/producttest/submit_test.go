@@ -186,7 +186,7 @@ func TestSubmitWaitsForRoomAndCloseEndsAllProposals(t *testing.T) {
 		if slices.ContainsFunc(all, hasOutcome) {
 			t.Fatal("a command has its outcome without a majority")
 		}
-		must(t, v.Close(patient(t)))
+		wantGivenUp(t, v.Close(patient(t)))
 		for _, p := range all {
 			if _, err := p.Result(); !errors.Is(err, raft.ErrUnknown) {
 				t.Fatalf("got %v for a command in the log, want ErrUnknown", err)
