@@ -1,6 +1,7 @@
 package raftactortest
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/hooks"
 	"example.com/raftactor/internal/harness/fatetest"
 	"example.com/raftactor/internal/harness/simtest"
@@ -81,7 +83,8 @@ func (p *Process[A]) Stop() {
 	hasFailed := in.failure() != nil
 	p.end(false)
 	p.mustEnd()
-	if in.closeErr != nil && !hasFailed {
+	// A fault of the test may leave commands unfinished, which Close reports with ErrUnknown.
+	if in.closeErr != nil && !hasFailed && !errors.Is(in.closeErr, raft.ErrUnknown) {
 		t.Errorf("raftactortest: stopping %v: %v", p, in.closeErr)
 	}
 }
