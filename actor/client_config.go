@@ -30,7 +30,8 @@ type ClientConfig struct {
 	InFlightMax int
 	// InFlightBytesMax limits the size of the commands in flight, and separately the size of the
 	// other requests. Further ones wait, and a larger request is sent alone. The queued commands of
-	// [Client.Ask] may take as much memory again. The default is 64 MiB.
+	// [Client.Ask] may take as much memory again. The default is 64 MiB, or less in a small
+	// container.
 	InFlightBytesMax int
 	// NoPacing turns off the pacing of [Client.Ask] and [Client.ProposeAsync]. With pacing, the client
 	// does not send a command with a callback if it would miss its deadline. That command fails with

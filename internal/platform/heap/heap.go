@@ -6,7 +6,7 @@
 // # Known gaps
 //
 //   - The limit of a container is known only on Linux. Elsewhere, only GOMEMLIMIT causes a warning.
-//   - The sizes from [Fit] do not follow a container that is resized while it runs.
+//   - The sizes from [Fit] and [FitQueue] do not follow a container that is resized while it runs.
 //   - After the state has shrunk, the note in the status ends only with the next garbage
 //     collection, which may take two minutes.
 package heap
@@ -54,6 +54,13 @@ func ContainerLimit() int64 { return cgroupLimit(os.DirFS("/")) }
 // eighth if the heap may double, because the runtime has no limit within the container's.
 func Fit(bytes int) int { return fit(bytes, firstContainerLimit(), debug.SetMemoryLimit(-1)) }
 
+// FitQueue is like [Fit] for a queue that a flood of commands fills. One flood fills several queues
+// with copies of its commands, and the store's buffers and cache as well. So the result is at most
+// a sixteenth of the container's limit, or half of that if the heap may double.
+func FitQueue(bytes int) int {
+	return fitQueue(bytes, firstContainerLimit(), debug.SetMemoryLimit(-1))
+}
+
 var firstContainerLimit = sync.OnceValue(ContainerLimit)
 
 func fit(bytes int, container, runtime int64) int {
@@ -64,6 +71,13 @@ func fit(bytes int, container, runtime int64) int {
 		return int(container / 8)
 	}
 	return int(container / 4)
+}
+
+func fitQueue(bytes int, container, runtime int64) int {
+	if container < runtime {
+		container /= 2
+	}
+	return int(min(int64(bytes), container/16))
 }
 
 func usageOf(live, container, runtime int64) Usage {
