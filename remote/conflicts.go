@@ -35,16 +35,17 @@ func (r *Remote) checkUsable(system *actor.ActorSystem, want Config) error {
 	return nil
 }
 
-// checkSameSettings returns an error if an additional member or client wants different settings
-// than the connections use. Settings that are empty in want match any value.
-func (c Config) checkSameSettings(want Config) error {
-	var listen error
+// checkFurtherUser returns an error if an additional member or client has asked for a guard that
+// the connections lack. It logs the other settings that the connections ignore. Settings that are
+// empty in want match any value.
+func (r *Remote) checkFurtherUser(system *actor.ActorSystem, want Config) error {
+	c := r.cfg
 	if want.Listen != "" && !isSameListen(want.Listen, c.Listen) {
-		listen = fmt.Errorf("this actor system listens on %q already, but Listen is %q: use one "+
-			"value for all its members", c.Listen, want.Listen)
+		return fmt.Errorf("this actor system listens on %q already, but Listen is %q: use one "+
+			"value for all its members, or omit it", c.Listen, want.Listen)
 	}
 	queueBytesMax := cmp.Or(c.QueueBytesMax, defaultQueueBytesMax)
-	return errors.Join(listen, c.checkCommandBytes(want), c.checkSameTrust(want),
+	return r.checkGuards(system, want, c.checkCommandBytes(want),
 		checkSame("PeerTimeout", cmp.Or(c.PeerTimeout, defaultPeerTimeout), want.PeerTimeout),
 		checkSame("QueueBytesMax", queueBytesMax, want.QueueBytesMax))
 }
@@ -65,20 +66,22 @@ func (c Config) checkCommandBytes(want Config) error {
 	return nil
 }
 
-// tolerate decides whether it is an error that an additional member or client wants different
-// settings than those in use. conflict describes the difference, and may be nil. Early releases
-// ignored the later settings, so a conflict is normally only logged. It is returned if want
-// contains certificate patterns, which those releases did not support, or if a member would run
-// without the TLS checks that it has asked for.
-func (c Config) tolerate(system *actor.ActorSystem, want Config, conflict error) error {
-	hasPatterns := want.TLS != nil && want.TLS.accepted() != new(TLS).accepted()
-	isUnguarded := want.TLS != nil && want.Advertise != "" && !want.TLS.isEnforcedBy(c.TLS)
-	if conflict == nil || hasPatterns || isUnguarded {
-		return conflict
+// checkGuards returns an error if the Remote would admit a peer that want excludes. Otherwise it
+// logs the differences in trust, together with the given differences in other settings.
+//
+// Only the certificate of a member may stand in for a different one. Its process has the member's
+// key anyway, whereas a client would act with the rights of another client.
+func (r *Remote) checkGuards(system *actor.ActorSystem, want Config, differences ...error) error {
+	trust := r.cfg.checkSameTrust(want)
+	if want.TLS != nil && (want.Insecure || !want.TLS.isEnforcedBy(r.cfg.TLS) ||
+		!r.hasMemberTrust && !want.TLS.isSame(r.cfg.TLS)) {
+		return trust
 	}
-	logger := logging.NewQueue(want.Logger, system)
-	defer logger.Flush()
-	logger.Warn("options are ignored: the connections keep their settings", "error", conflict)
+	if ignored := errors.Join(append(differences, trust)...); ignored != nil {
+		logger := logging.NewQueue(want.Logger, system)
+		defer logger.Flush()
+		logger.Warn("options are ignored: the connections keep their settings", "error", ignored)
+	}
 	return nil
 }
 
@@ -142,9 +145,11 @@ func (t *TLS) isSame(other *TLS) bool {
 }
 
 // isEnforcedBy reports whether connections that use the settings in used, which may be nil, check
-// their peers against the same CAs and the same cluster as t would.
+// their peers against the same CAs, cluster and patterns as t would. Patterns that t omits match
+// any.
 func (t *TLS) isEnforcedBy(used *TLS) bool {
-	if used == nil {
+	hasPatterns := t.accepted() != new(TLS).accepted()
+	if used == nil || hasPatterns && t.accepted() != used.accepted() {
 		return false
 	}
 	a, b := t.current(), used.current()

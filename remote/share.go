@@ -64,7 +64,7 @@ func (t transport) Share(system *actor.ActorSystem, want Config) (
 	node.Transport, func(context.Context), error,
 ) {
 	if t.remote != nil {
-		return t, func(context.Context) {}, t.remote.checkUser(system, want, true)
+		return t, func(context.Context) {}, t.remote.checkUser(system, want)
 	}
 	all := sharedRemotes.Of(system)
 	all.mu.Lock()
@@ -74,7 +74,7 @@ func (t transport) Share(system *actor.ActorSystem, want Config) (
 	if *own == nil {
 		err = all.startShared(system, want, other)
 	} else {
-		err = (*own).checkUser(system, want, (*own).isShared)
+		err = (*own).checkUser(system, want)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -89,17 +89,12 @@ func (t transport) Share(system *actor.ActorSystem, want Config) (
 	}, nil
 }
 
-// checkUser returns an error if an additional member or client must not use the Remote. With
-// isLenient, most conflicts between settings are only logged.
-func (r *Remote) checkUser(system *actor.ActorSystem, want Config, isLenient bool) error {
+// checkUser returns an error if an additional member or client must not use the Remote.
+func (r *Remote) checkUser(system *actor.ActorSystem, want Config) error {
 	if err := r.checkUsable(system, want); err != nil {
 		return err
 	}
-	conflict := r.cfg.checkSameSettings(want)
-	if isLenient {
-		return r.cfg.tolerate(system, want, conflict)
-	}
-	return conflict
+	return r.checkFurtherUser(system, want)
 }
 
 // startShared starts a Remote that its last user stops. It inherits the settings of the Remote
@@ -107,9 +102,9 @@ func (r *Remote) checkUser(system *actor.ActorSystem, want Config, isLenient boo
 func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *running) error {
 	cfg := want
 	if other != nil {
-		conflict := other.cfg.checkSameTrust(want)
+		conflict := other.cfg.checkSameTrust(want) // a member never gets the settings of a client
 		if other.hasMemberTrust {
-			conflict = other.cfg.tolerate(system, want, conflict)
+			conflict = other.checkGuards(system, want)
 		}
 		if conflict != nil {
 			return conflict
@@ -126,7 +121,7 @@ func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *r
 		return err
 	}
 	r.isShared = true
-	r.hasMemberTrust = want.Advertise != "" || other != nil && other.hasMemberTrust
+	r.hasMemberTrust = r.hasMemberTrust || other != nil && other.hasMemberTrust
 	return r.listen(system, all)
 }
 

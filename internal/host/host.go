@@ -1,7 +1,6 @@
 package host
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +17,6 @@ import (
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/internal/platform/locks"
-	"example.com/raftactor/internal/platform/logging"
 	"example.com/raftactor/internal/platform/oserror"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
@@ -166,14 +164,13 @@ func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
 		return errors.New("the Remote has no address: set its Listen, and call Start or Attach " +
 			"first")
 	}
-	certificates, unreadable := cfg.TLS.Load()
-	if unreadable != nil && !cfg.IsClient {
-		return unreadable
+	certificates, err := cfg.TLS.Load()
+	if err != nil {
+		return err
 	}
 	sharer := cfg.Remote.Transport().(hooks.Sharer[raftremote.Config])
 	transport, release, err := sharer.Share(system, raftremote.Config{
-		Listen: cfg.Listen, Advertise: cfg.Address, TLS: certificates,
-		Insecure:        cfg.Insecure && unreadable == nil,
+		Listen: cfg.Listen, Advertise: cfg.Address, TLS: certificates, Insecure: cfg.Insecure,
 		CommandBytesMax: cfg.CommandBytesMax, Logger: cfg.Logger,
 		PeerTimeout: cfg.PeerTimeout, QueueBytesMax: cfg.QueueBytesMax,
 	})
@@ -182,12 +179,7 @@ func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
 			err)
 	}
 	if err != nil {
-		return cmp.Or(unreadable, err)
-	}
-	if unreadable != nil { // a client needs no files if the system has connections already
-		logger := logging.NewQueue(cfg.Logger, system)
-		defer logger.Flush()
-		logger.Warn("options are ignored: the connections keep their settings", "error", unreadable)
+		return err
 	}
 	h.Transport, h.TransportHooks = transport, hooks.TransportOf(transport)
 	h.onClose(func(ctx context.Context) error {

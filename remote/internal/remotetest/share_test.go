@@ -91,29 +91,22 @@ func TestAPIDSurvivesItsRemote(t *testing.T) {
 	})
 }
 
-// In the first release, the first Open or Connect of an actor system decided.
-func TestFurtherOptionsForTheConnectionsAreOnlyLogged(t *testing.T) {
+func TestFurtherOptionsThatGuardNothingAreOnlyLogged(t *testing.T) {
 	t.Parallel()
 	type options = raftactor.Options
 	one, two := twoCertificates(t)
-	other, missing := proxytest.FreeAddress(t), filepath.Join(t.TempDir(), "missing")
 	insecure, large := options{Insecure: true}, raft.Limits{CommandBytesMax: 5 << 20}
 	for name, c := range map[string]struct {
 		first, second   options
 		opens, connects bool
 		words           []string
 	}{
-		"TLS":         {insecure, options{TLS: one}, false, true, []string{"Insecure", one}},
 		"Insecure":    {options{TLS: one}, insecure, true, true, []string{"Insecure", one}},
 		"certificate": {options{TLS: one}, options{TLS: two}, true, true, []string{one, two}},
-		"Listen": {
-			insecure, options{Insecure: true, Listen: other}, true, false, []string{other},
+		"size":        {insecure, options{Limits: large}, false, true, nil},
+		"omitted patterns": {
+			options{TLS: one, TLSClients: "app"}, options{TLS: one}, true, true, []string{"app"},
 		},
-		"both": {
-			insecure, options{TLS: one, Insecure: true}, false, true, []string{"choose one"},
-		},
-		"no files": {options{TLS: one}, options{TLS: missing}, false, true, []string{missing}},
-		"size":     {insecure, options{Limits: large}, false, true, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -195,6 +188,7 @@ func TestConflictingOptionsNameBothValues(t *testing.T) {
 		"patterns": {
 			options{TLS: one}, options{TLS: one, TLSClients: "app"}, []string{"[]", "app"},
 		},
+		"Listen": {insecure, options{Insecure: true, Listen: other}, []string{address, other}},
 		"Address": {
 			insecure, options{Insecure: true, Address: other}, []string{address, other},
 		},
