@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"sync"
 	"time"
 
 	"example.com/raftactor/remote/internal/link"
@@ -55,7 +54,7 @@ func (s *running) admit(raw net.Conn) (*admittedConn, error) {
 		return nil, err
 	}
 	s.handshakes.remove(raw)
-	return &admittedConn{c, sync.OnceFunc(func() { s.remotingConns.Add(-1) })}, nil
+	return &admittedConn{c, func() { s.remotingConns.remove(c) }}, nil
 }
 
 // http2Start is the start of a connection of Proto.Actor's remoting.
@@ -75,8 +74,7 @@ func (s *running) countRemoting(c *authenticated) error {
 	if err := s.checkCluster(c.identity); err != nil {
 		return err
 	}
-	if s.remotingConns.Add(1) > int64(s.cfg.ClientConnectionsMax) {
-		s.remotingConns.Add(-1)
+	if !s.remotingConns.add(c, s.cfg.ClientConnectionsMax) {
 		return fmt.Errorf("there are %d connections of Proto.Actor's remoting already, the limit",
 			s.cfg.ClientConnectionsMax)
 	}

@@ -25,8 +25,8 @@
 // members, raft://CLUSTER for a client. A group records the system of each voter, and no other
 // system can speak for that member. [Config].Authorize decides about each request to the members'
 // port; by default, clients can use a group, and only members' systems can administer it. When the
-// certificate files change, new connections use the new certificates. Package certs creates a CA
-// and certificates.
+// certificate files change, new connections use the new certificates, and the clients of a removed
+// CA are disconnected. Package certs creates a CA and certificates.
 //
 // # Events
 //
@@ -113,12 +113,14 @@
 // connection, including the application's, so any client could then impersonate any host.
 //
 // All members and clients of an actor system share its connections, but each call of raftactor.Open
-// or raftactor.Connect brings its own settings. The first call decides. Release 0.2 ignored the
-// settings of later calls, and programs that rely on this must still start. A conflict is therefore
-// only a warning, with two exceptions (conflicts.go). First, it is an error if the later call has
-// patterns for the names in certificates, which 0.2 did not support. Second, a member that asks for
-// TLS never gets connections without TLS, with different CAs or for a different cluster, because
-// peers that its options exclude could then change its state.
+// or raftactor.Connect brings its own settings. The first call decides. A later call fails if it
+// has asked for a guard that the connections lack, such as TLS, other CAs or a narrower Listen,
+// because peers that its options exclude could then read or change its state (conflicts.go). Other
+// differences are only logged.
+//
+// Removing a CA is the way to revoke a certificate, so it ends the open connections of clients
+// (tlspeers.go). The connections between members stay, and the status reports them: otherwise one
+// wrong file of authorities would stop the group.
 //
 // A CA's name constraints limit the names that it may certify. Go checks each name only against the
 // constraints of its own type, and never checks the subject. But a pattern matches the text of any

@@ -50,8 +50,8 @@ type Remote struct {
 	// isShared reports that package raftactor has started this Remote, and that its last user stops
 	// it.
 	isShared bool
-	// hasMemberTrust reports that the Remote is shared, and that its TLS or Insecure setting comes
-	// from the options of a member.
+	// hasMemberTrust reports that the TLS or Insecure setting is a member's: the Remote has a port,
+	// or has inherited the setting from one that has.
 	hasMemberTrust bool
 
 	starting sync.Mutex
@@ -79,8 +79,8 @@ type running struct {
 	remotingEvents *eventstream.Subscription
 	// handshakes are the connections that are not authenticated yet.
 	handshakes handshakes
-	// remotingConns counts the connections of Proto.Actor's remoting.
-	remotingConns atomic.Int64
+	// remotingConns are the incoming connections of Proto.Actor's remoting.
+	remotingConns remotingConns
 	stopped       chan struct{}          // closed by Stop
 	problem       atomic.Pointer[string] // a problem with the certificate
 	reloadProblem atomic.Pointer[string] // a problem with the TLS files
@@ -164,7 +164,9 @@ func New(cfg Config) (*Remote, error) {
 	if cfg.TLS != nil {
 		cfg.TLS.validateReloads(cfg)
 	}
-	return &Remote{cfg: cfg, hasOwnAuthorize: hasOwnAuthorize}, nil
+	return &Remote{
+		cfg: cfg, hasOwnAuthorize: hasOwnAuthorize, hasMemberTrust: cfg.Listen != "",
+	}, nil
 }
 
 // Attach starts the Remote in an actor system whose remoting was configured with its

@@ -29,8 +29,9 @@ type tlsFiles struct {
 const reloadInterval = time.Second
 
 // LoadTLS reads PEM files: this system's certificate with its chain, its private key, and the
-// certificates of the authorities. When the files change, new connections use the new contents, and
-// existing connections stay. If the new contents are invalid, the old contents stay in use.
+// certificates of the authorities. When the files change, new connections use the new contents.
+// Existing connections stay, except those of clients whose peer's authority was removed. If the new
+// contents are invalid, the old contents stay in use.
 func LoadTLS(certificateFile, keyFile, authoritiesFile string) (*TLS, error) {
 	f := &tlsFiles{names: [3]string{certificateFile, keyFile, authoritiesFile}}
 	if err := f.reload(); err != nil {
@@ -131,7 +132,7 @@ func (t *TLS) validateReloads(c Config) {
 }
 
 // watchCertificate reads the TLS files again when they change, and warns before the certificate
-// expires. It also reports connected peers that new authorities would reject.
+// expires. It also handles connected peers that new authorities would reject.
 func (s *running) watchCertificate(current *TLS) {
 	ticker := time.NewTicker(reloadInterval)
 	defer ticker.Stop()

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"net"
 	"slices"
@@ -14,13 +15,12 @@ import (
 	"example.com/raftactor/remote/internal/link"
 )
 
-// namedPeersMax limits the number of peers that a problem report lists, because there may be
-// thousands of clients.
+// namedPeersMax limits the number of peers that a problem report lists.
 const namedPeersMax = 3
 
-// A peerCheck finds the connected peers that reloaded authorities would reject. Their connections
-// stay open, so the fault would otherwise show only at the next handshake, perhaps weeks later.
-// The goroutine of watchCertificate owns it.
+// A peerCheck finds the connected peers that reloaded authorities would reject. The connections
+// of members stay open, so the fault would otherwise show only at the next handshake, perhaps weeks
+// later. The goroutine of watchCertificate owns it.
 type peerCheck struct {
 	loaded *TLS
 	// rejections caches the result for each open connection, so that its chain is verified only
@@ -28,9 +28,20 @@ type peerCheck struct {
 	rejections map[net.Conn]error
 }
 
-// checkPeers sets or clears the problem of connected peers that the authorities would reject.
+// checkPeers closes the connections of clients whose peers the authorities would reject, at either
+// end. For the connections between members, it sets or clears a problem.
 func (s *running) checkPeers(check *peerCheck) {
-	problem := check.problem(s.transport.Connections())
+	causes := map[string]error{}
+	for c, err := range check.rejected(s.connections()) {
+		if c.Address != "" && s.address != "" {
+			causes[fmt.Sprintf("system %q at %s", c.System, c.Address)] = err
+			continue
+		}
+		c.End(err)
+		s.transport.Warn("connection closed: the peer's authority was removed",
+			c.Conn.RemoteAddr().String(), err)
+	}
+	problem := check.describe(causes)
 	if problem == "" {
 		s.peerProblem.Store(nil)
 	} else if before := s.peerProblem.Swap(&problem); before == nil {
@@ -38,20 +49,39 @@ func (s *running) checkPeers(check *peerCheck) {
 	}
 }
 
-// problem describes the rejected peers of the connections, or returns "" if there are none.
-func (p *peerCheck) problem(connections []link.Connection) string {
-	rejections, causes := make(map[net.Conn]error, len(connections)), map[string]error{}
-	for _, c := range connections {
-		err, isKnown := p.rejections[c.Conn]
-		if !isKnown {
-			err = p.verify(c)
-		}
-		rejections[c.Conn] = err
-		if err != nil {
-			causes[peerName(c)] = err
+// connections returns the connections of the link, and those of remoting that have a client's
+// certificate.
+func (s *running) connections() []link.Connection {
+	all := s.transport.Connections()
+	for _, c := range s.remotingConns.all() {
+		if c.identity.System == "" {
+			end := func(error) { c.activity.Close() }
+			all = append(all, link.Connection{Conn: c.Conn, End: end})
 		}
 	}
-	p.rejections = rejections
+	return all
+}
+
+// rejected yields the connections whose peers the authorities would reject, with the reasons.
+func (p *peerCheck) rejected(connections []link.Connection) iter.Seq2[link.Connection, error] {
+	return func(yield func(link.Connection, error) bool) {
+		known := p.rejections
+		p.rejections = make(map[net.Conn]error, len(connections))
+		for _, c := range connections {
+			err, isKnown := known[c.Conn]
+			if !isKnown {
+				err = p.verify(c)
+			}
+			p.rejections[c.Conn] = err
+			if err != nil && !yield(c, err) {
+				return
+			}
+		}
+	}
+}
+
+// describe returns the problem of rejected peers, given by their names, or "" if there are none.
+func (p *peerCheck) describe(causes map[string]error) string {
 	if len(causes) == 0 {
 		return ""
 	}
@@ -87,13 +117,4 @@ func (p *peerCheck) verify(c link.Connection) error {
 		return nil
 	}
 	return err
-}
-
-// peerName names the other end of a connection. The names of members sort before those of clients.
-func peerName(c link.Connection) string {
-	if c.Address != "" {
-		return fmt.Sprintf("system %q at %s", c.System, c.Address)
-	}
-	host, _, _ := net.SplitHostPort(c.Conn.RemoteAddr().String())
-	return "the client at " + host
 }

@@ -6,6 +6,8 @@ import "net"
 type Connection struct {
 	// Conn is the secured connection. The transport owns it: do not read, write or close it.
 	Conn net.Conn
+	// End closes the connection without waiting.
+	End func(reason error)
 	// System and Address identify the other system. Address is empty if it only has clients.
 	System, Address string
 	// IsDialed is true if this system has dialed.
@@ -20,6 +22,7 @@ func (t *Transport) Connections() []Connection {
 	for c := range t.conns {
 		all = append(all, Connection{
 			Conn: c.Conn, System: c.remote.system, Address: c.remote.address, IsDialed: c.isDialed,
+			End: c.close,
 		})
 	}
 	return all

@@ -398,7 +398,7 @@ func sendMutatedFrames(t *testing.T, r *rand.Rand, address string, config *tls.C
 	_, _ = io.Copy(io.Discard, conn) // until the member has handled them
 }
 
-// The authority is replaced without a restart, and open connections stay.
+// The authority is replaced without a restart, and only its clients lose their connections.
 func TestTheAuthorityIsReplaced(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	if !proctest.IsAlone(t) {
@@ -427,7 +427,8 @@ func TestTheAuthorityIsReplaced(t *testing.T) {
 		_, err = conn.Read(make([]byte, 1))
 		return strings.Contains(fmt.Sprint(err), "remote error")
 	})
-	if !works(before) || !works(after) {
-		t.Error("an open connection was lost")
+	eventually(t, "the old client is disconnected", func() bool { return !works(before) })
+	if !works(after) {
+		t.Error("the client of the new authority was disconnected")
 	}
 }
