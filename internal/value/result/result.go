@@ -23,6 +23,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"reflect"
 	"slices"
 	"strings"
 )
@@ -73,7 +74,7 @@ func EncodeError(err error) []byte {
 
 // matchingTexts yields the texts of the targets that errors.Is would match for the given errors,
 // except for imitations of context errors. The targets of a custom Is method are unknown, so for an
-// error with that method, it yields the parts of its text between colons as an approximation.
+// error with that method, it yields the constant parts of its text as an approximation.
 func matchingTexts(all []error) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, err := range all {
@@ -85,18 +86,43 @@ func matchingTexts(all []error) iter.Seq[string] {
 			if _, ok := err.(interface{ Is(error) bool }); !ok {
 				continue
 			}
-			parts := strings.SplitN(fmt.Sprint(err), ": ", partsMax)
-			for length := 1; length < len(parts); length++ {
-				for first := range len(parts) - length + 1 {
-					text := strings.Join(parts[first:first+length], ": ")
-					if !isImitation(errors.New(text)) && !yield(text) {
-						return
-					}
+			for text := range constantParts(err) {
+				if !isImitation(errors.New(text)) && !yield(text) {
+					return
 				}
 			}
 		}
 	}
 }
+
+// constantParts yields the parts between colons that the text of an error shares with the text of
+// its type's zero value. The other parts come from its fields, which may contain a caller's input.
+func constantParts(err error) iter.Seq[string] {
+	parts, constant := strings.SplitN(fmt.Sprint(err), ": ", partsMax), zeroText(err)
+	return func(yield func(string) bool) {
+		for length := 1; length < len(parts); length++ {
+			for first := range len(parts) - length + 1 {
+				text := strings.Join(parts[first:first+length], ": ")
+				if hasPart(constant, text) && !yield(text) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// zeroText returns the text of the zero value of an error's type, or "" if it has none.
+func zeroText(err error) string {
+	defer func() { _ = recover() }() // the method Error may need its fields
+	zero := reflect.Zero(reflect.TypeOf(err))
+	if zero.Kind() == reflect.Pointer {
+		zero = reflect.New(zero.Type().Elem())
+	}
+	return zero.Interface().(error).Error()
+}
+
+// hasPart reports whether a text contains part between colons, or at its start or its end.
+func hasPart(text, part string) bool { return strings.Contains(": "+text+": ", ": "+part+": ") }
 
 // wraps returns 1 for an error that can wrap others, and otherwise 0.
 func wraps(err error) int {
@@ -146,14 +172,19 @@ func Split(whole []byte) (result, detail []byte) {
 }
 
 // Matches implements errors.Is for a decoded error with this text and detail. It reports whether
-// the original error was target, wrapped target, or contains target's text between colons.
+// the original error was target, or wrapped it.
 //
-// A context error makes callers conclude that their own request has timed out or was canceled. It
-// therefore matches by text only if there is no detail, as in a result from release 0.2.
+// An error without a detail has a text without colons, unless it comes from a snapshot, which does
+// not store details. Only then are the parts of the text compared, as the best guess at what the
+// error has wrapped. Otherwise they would match the input of a caller that the error quotes.
 func Matches(text, detail string, target error) bool {
 	wanted := target.Error()
-	isContext := target == context.Canceled || target == context.DeadlineExceeded
-	if (detail == "" || !isContext) && strings.Contains(": "+text+": ", ": "+wanted+": ") {
+	if detail == "" {
+		return hasPart(text, wanted)
+	}
+	// A context error makes callers conclude that their own request has timed out or was canceled,
+	// so an error that merely has the same text does not match.
+	if text == wanted && target != context.Canceled && target != context.DeadlineExceeded {
 		return true
 	}
 	encoded := sum(wanted)

@@ -25,7 +25,7 @@ func matches(err, target error) bool {
 	return Matches(string(data[1:]), string(detail), target)
 }
 
-func TestAnErrorMatchesWhatItWrapsAndItsParts(t *testing.T) {
+func TestAnErrorMatchesOnlyWhatItWraps(t *testing.T) {
 	many := []error{}
 	for i := range 100 {
 		many = append(many, fmt.Errorf("item %d: %w", i, fs.ErrInvalid))
@@ -42,7 +42,11 @@ func TestAnErrorMatchesWhatItWrapsAndItsParts(t *testing.T) {
 		"a method":            {fmt.Errorf("(%w)", heldError{"ann"}), errHeld, true},
 		"a method's text":     {heldError{context.Canceled.Error()}, context.Canceled, false},
 		"another":             {errHeld, fs.ErrExist, false},
-		"between colons":      {fmt.Errorf("a: %v: b", errHeld), errHeld, true},
+		"between colons":      {fmt.Errorf("a: %v: b", errHeld), errHeld, false},
+		"input before a wrap": {fmt.Errorf("%s: %w", errHeld, fs.ErrExist), errHeld, false},
+		"input at the end":    {fmt.Errorf("invalid name: %s", errHeld), errHeld, false},
+		"input in a field":    {heldError{fs.ErrExist.Error()}, fs.ErrExist, false},
+		"a pointer's method":  {&heldError{"ann"}, errHeld, true},
 		"less than a part":    {fmt.Errorf("%v by ann", errHeld), errHeld, false},
 		"a part like that":    {fmt.Errorf("job: %v", context.Canceled), context.Canceled, false},
 		"its own target":      {errCanceled, errCanceled, true},
@@ -72,4 +76,11 @@ func FuzzTheTextOfAnErrorIsUnchanged(f *testing.F) {
 			t.Errorf("got %q and %q", data, detail)
 		}
 	})
+}
+
+func TestAnErrorFromASnapshotMatchesTheParts(t *testing.T) {
+	data, _ := Split(EncodeError(fmt.Errorf("ann: %w", errHeld)))
+	if !Matches(string(data[1:]), "", errHeld) {
+		t.Errorf("got no match of %q for %q", data[1:], errHeld)
+	}
 }
