@@ -1,12 +1,12 @@
 package raftctl
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -31,6 +31,10 @@ const (
 )
 
 const contentsVersion = 1
+
+// contentsBytesMax limits the size of a list that is read. It has room for over 150,000 groups with
+// the longest names.
+const contentsBytesMax = 64 << 20
 
 // contents lists the groups that a directory from backup --all should contain. Without the list, a
 // lost file would go unnoticed, and its group would be bootstrapped again, empty.
@@ -107,12 +111,11 @@ func readContents(dir string) (*contents, error) {
 	if isMissing(name) {
 		return nil, nil
 	}
-	var text bytes.Buffer
-	if err := rescue.CopyUnpacked(&text, name); err != nil {
+	var c contents
+	err := rescue.ReadUnpacked(name, c.decode)
+	if errors.As(err, new(*fs.PathError)) {
 		return nil, fmt.Errorf("reading the list %s: %w", name, err)
 	}
-	var c contents
-	err := json.Unmarshal(text.Bytes(), &c)
 	if c.Version > contentsVersion {
 		return nil, fmt.Errorf("the list %s has version %d: use a newer raftctl", name, c.Version)
 	}
@@ -125,11 +128,32 @@ func readContents(dir string) (*contents, error) {
 	return &c, nil
 }
 
+// decode reads a list. It stops at the first invalid byte, because a damaged file may be huge.
+func (c *contents) decode(in io.Reader) error {
+	limited := &io.LimitedReader{R: in, N: contentsBytesMax}
+	decoder := json.NewDecoder(limited)
+	err := decoder.Decode(c)
+	if err == nil {
+		if _, err = decoder.Token(); err == nil {
+			err = errors.New("data after its end")
+		} else if err == io.EOF {
+			err = nil
+		}
+	}
+	if limited.N == 0 {
+		return fmt.Errorf("it exceeds %d MiB", contentsBytesMax>>20)
+	}
+	return err
+}
+
 func (b listedBackup) isInvalid() bool { return !node.IsGroupName(b.Group) || b.File == "" }
 
 // checksum returns the SHA-256 of a file's content, after decompressing gzip.
 func checksum(name string) (string, error) {
 	sum := sha256.New()
-	err := rescue.CopyUnpacked(sum, name)
+	err := rescue.ReadUnpacked(name, func(in io.Reader) error {
+		_, err := io.Copy(sum, in)
+		return err
+	})
 	return hex.EncodeToString(sum.Sum(nil)), err
 }

@@ -2,6 +2,7 @@ package rescue
 
 import (
 	"bufio"
+	"bytes"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -12,7 +13,8 @@ import (
 	"example.com/raftactor/persist"
 )
 
-const gzipMagic = "\x1f\x8b"
+// These bytes begin a file of gzip, and a backup of any version (see /persist/FORMAT.md).
+const gzipMagic, backupMagic = "\x1f\x8b", "raftsnp\n"
 
 // OpenBackup opens and verifies a backup, which may be a pipe or compressed with gzip. The name "-"
 // is the standard input. These kinds of backup need a temporary copy. OpenBackup creates it in dir
@@ -40,8 +42,9 @@ func OpenBackup(name, dir string) (*persist.Backup, error) {
 	return openCopy(in, file.Name(), dir)
 }
 
-// CopyUnpacked copies the content of a file, and decompresses it if it is in gzip format.
-func CopyUnpacked(to io.Writer, name string) error {
+// ReadUnpacked calls read with the content of a file, which it decompresses if it is in gzip
+// format.
+func ReadUnpacked(name string, read func(io.Reader) error) error {
 	file, err := os.Open(name)
 	if err != nil {
 		return err
@@ -54,8 +57,7 @@ func CopyUnpacked(to io.Writer, name string) error {
 			return err
 		}
 	}
-	_, err = io.Copy(to, plain)
-	return err
+	return read(plain)
 }
 
 func isGzip(in *bufio.Reader) bool {
@@ -69,7 +71,7 @@ func openCopy(in io.Reader, name, dir string) (*persist.Backup, error) {
 		return nil, fmt.Errorf("making a temporary copy of the backup %s: %w", name, err)
 	}
 	defer os.Remove(file.Name()) // the open backup keeps the data
-	_, err = io.Copy(file, in)
+	err = copyBackup(file, in)
 	if err = errors.Join(err, file.Close()); errors.Is(err, io.ErrUnexpectedEOF) {
 		return nil, fmt.Errorf("the backup %s is cut off: %w; use another copy, or an earlier "+
 			"backup", name, err)
@@ -81,4 +83,16 @@ func openCopy(in io.Reader, name, dir string) (*persist.Backup, error) {
 		return nil, errors.New(strings.ReplaceAll(err.Error(), file.Name(), name))
 	}
 	return backup, nil
+}
+
+// copyBackup copies a backup. Any other input may be endless, so it copies only the start, which is
+// enough for persist.OpenBackup to name the kind of the file.
+func copyBackup(to io.Writer, from io.Reader) error {
+	const startBytes = 512
+	var start bytes.Buffer
+	_, err := io.Copy(io.MultiWriter(to, &start), io.LimitReader(from, startBytes))
+	if err == nil && bytes.HasPrefix(start.Bytes(), []byte(backupMagic)) {
+		_, err = io.Copy(to, from)
+	}
+	return err
 }

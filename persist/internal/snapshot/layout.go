@@ -34,6 +34,10 @@ func damaged(offset int64, text string, args ...any) error {
 	return &format.DamageError{Offset: offset, Detail: fmt.Sprintf(text, args...)}
 }
 
+func wrongHeaderChecksum(headerBytes int64) error {
+	return damaged(0, "the checksum of the header, of %d bytes, is wrong", headerBytes)
+}
+
 // A Header begins a file.
 type Header struct {
 	StoreID uint64
@@ -92,7 +96,7 @@ func (h *Header) append(b []byte) []byte {
 func parseHeader(b []byte) (Header, error) {
 	end := len(b) - checksumBytes
 	if format.Checksum(b[:end]) != binary.LittleEndian.Uint32(b[end:]) {
-		return Header{}, damaged(0, "the checksum of the header, of %d bytes, is wrong", len(b))
+		return Header{}, wrongHeaderChecksum(int64(len(b)))
 	}
 	version := binary.LittleEndian.Uint32(b[8:])
 	if version != plainVersion && version != Version {

@@ -10,6 +10,7 @@ import (
 
 	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
+	"example.com/raftactor/persist/internal/format"
 )
 
 // A source is the part of a file's methods that a reader needs.
@@ -56,6 +57,9 @@ func newReader(file source) (*reader, error) {
 	if r.headerBytes < prefixBytes+checksumBytes || r.headerBytes > fileBytes-footerBytes {
 		return nil, damaged(12, "a header of %d bytes in a file of %d", r.headerBytes, fileBytes)
 	}
+	if err := r.verifyLargeHeader(); err != nil {
+		return nil, err
+	}
 	header := make([]byte, r.headerBytes)
 	if err := r.read(header, 0); err != nil {
 		return nil, err
@@ -74,6 +78,30 @@ func newReader(file source) (*reader, error) {
 		return nil, damaged(at, "the footer is wrong: the file is cut off, or its end is corrupted")
 	}
 	return r, nil
+}
+
+// verifyLargeHeader checks the checksum of a header that exceeds a chunk, without loading the
+// header. Its length may be damaged, and may then exceed the memory. A limit on the length would
+// not do, because a header of an unknown version must not count as damaged.
+func (r *reader) verifyLargeHeader() error {
+	if r.headerBytes <= ChunkBytes {
+		return nil
+	}
+	buffer, end, sum := make([]byte, ChunkBytes), r.headerBytes-checksumBytes, uint32(0)
+	for at := int64(0); at < end; at += ChunkBytes {
+		part := buffer[:min(ChunkBytes, end-at)]
+		if err := r.read(part, at); err != nil {
+			return err
+		}
+		sum = format.Extend(sum, part)
+	}
+	if err := r.read(buffer[:checksumBytes], end); err != nil {
+		return err
+	}
+	if sum != binary.LittleEndian.Uint32(buffer) {
+		return wrongHeaderChecksum(r.headerBytes)
+	}
+	return nil
 }
 
 // read fills b from the file.
