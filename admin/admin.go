@@ -29,6 +29,7 @@ const (
 type Options struct {
 	// Authorize reports whether a request may perform an action on a group. The page shows buttons
 	// only for the actions that its own requests may perform. By default, all actions are denied.
+	// Reading the status needs no permission, but its details need [ReadDetails].
 	//
 	// Check a credential, not the client's address: with DNS rebinding, any web site can send
 	// requests from an operator's browser. The handler does not check the Host header.
@@ -48,6 +49,10 @@ const (
 	TransferLeadership Action = "transfer"
 	TakeSnapshot       Action = "snapshot"
 	Backup             Action = "backup" // a backup contains all of the group's data
+	// ReadDetails shows the texts of problems, notes, log records and errors, and the private
+	// tables. They can quote the group's data. A response about several groups needs it for each of
+	// them.
+	ReadDetails Action = "details"
 )
 
 // A Group is a Raft group of which this process runs a member or a client. Every *raftactor.Value
@@ -131,7 +136,7 @@ func (h *handler) routes() map[string]http.HandlerFunc {
 		"DELETE /members":    h.change(ChangeMembers, removeMember),
 		"POST /transfer":     h.change(TransferLeadership, transferLeadership),
 		"POST /snapshot":     h.change(TakeSnapshot, takeSnapshot),
-		"POST /backup":       h.allow(Backup, backup),
+		"POST /backup":       h.allow(Backup, h.backup),
 	}
 }
 
@@ -169,7 +174,8 @@ func (h *handler) find(w http.ResponseWriter, r *http.Request) *watcher {
 	}
 	g := h.groups.find(name)
 	if g == nil {
-		http.Error(w, fmt.Sprintf("admin: no group %q in this process", name), http.StatusNotFound)
+		http.Error(w, fmt.Sprintf("admin: no group %.128q in this process", name),
+			http.StatusNotFound)
 	}
 	return g
 }

@@ -136,7 +136,7 @@ func await(t *testing.T, url string, isWanted func(status) bool) (s status) {
 func TestStatusAndProbes(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		members := openGroup(t, "bank")
-		url := serve(t, admin.Options{}, members[0])
+		url := serve(t, admin.Options{Authorize: anyone}, members[0])
 		s := await(t, url, func(s status) bool { return s.Verdict.Level == "good" })
 		if s.Group != "bank" || len(s.Members) != 3 ||
 			s.Members[s.Leader-1].Status.Role != "LEADER" ||

@@ -3,9 +3,10 @@ package admin
 import (
 	"fmt"
 	"net/http"
+	"slices"
 )
 
-// allowed returns the actions that a request may perform.
+// allowed returns the actions whose buttons a request gets.
 func (h *handler) allowed(r *http.Request, group string) []Action {
 	allowed := []Action{}
 	for _, a := range []Action{ChangeMembers, TransferLeadership, TakeSnapshot, Backup} {
@@ -14,6 +15,18 @@ func (h *handler) allowed(r *http.Request, group string) []Action {
 		}
 	}
 	return allowed
+}
+
+// showsDetails reports whether a request may read the details of a group.
+func (h *handler) showsDetails(r *http.Request, group string) bool {
+	return h.Authorize != nil && h.Authorize(r, group, ReadDetails)
+}
+
+// showsAllDetails reports whether a request may read the details of each group in this process.
+func (h *handler) showsAllDetails(r *http.Request) bool {
+	groups := h.groups.onePerGroup()
+	isHidden := func(g *watcher) bool { return !h.showsDetails(r, g.group.Name()) }
+	return len(groups) > 0 && !slices.ContainsFunc(groups, isHidden)
 }
 
 // allow returns a handler that performs an action if the request is authorized for it.

@@ -14,7 +14,7 @@ import (
 
 // backup sends a backup. After an error in the middle, it aborts the connection, so that the client
 // does not mistake a partial backup for a complete one.
-func backup(w http.ResponseWriter, r *http.Request, g Group) {
+func (h *handler) backup(w http.ResponseWriter, r *http.Request, g Group) {
 	if !r.ProtoAtLeast(1, 1) { // in HTTP/1.0, an abort looks like a normal end
 		http.Error(w, "admin: a backup needs HTTP/1.1 or newer, also from a proxy",
 			http.StatusHTTPVersionNotSupported)
@@ -23,6 +23,8 @@ func backup(w http.ResponseWriter, r *http.Request, g Group) {
 	status, err := g.Status(r.Context())
 	if err == nil {
 		err = verdict.CheckBackup(status)
+	} else if !h.showsDetails(r, g.Name()) {
+		err = redactFailure(Backup, err)
 	}
 	if err != nil {
 		http.Error(w, printable.Text(err.Error()), http.StatusServiceUnavailable)
@@ -45,7 +47,7 @@ func backup(w http.ResponseWriter, r *http.Request, g Group) {
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Unix(1, 0))
 			panic(http.ErrAbortHandler)
 		}
-		fail(w, err)
+		h.fail(w, r, g, Backup, err)
 	}
 }
 

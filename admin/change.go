@@ -19,7 +19,7 @@ func (h *handler) change(
 		ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 		defer cancel()
 		if err := do(ctx, g, r); err != nil {
-			fail(w, err)
+			h.fail(w, r, g, action, err)
 			return
 		}
 		w.WriteHeader(http.StatusNoContent)

@@ -9,8 +9,11 @@ import (
 	"example.com/raftactor/internal/platform/printable"
 )
 
-// fail replies with an error.
-func fail(w http.ResponseWriter, err error) {
+// fail replies with the error of an action on a group.
+func (h *handler) fail(w http.ResponseWriter, r *http.Request, g Group, action Action, err error) {
+	if !h.showsDetails(r, g.Name()) {
+		err = redactFailure(action, err)
+	}
 	text := err.Error()
 	if rejected := (*raft.RejectedError)(nil); errors.As(err, &rejected) {
 		text = cmp.Or(rejected.Detail, text) // the human-readable part

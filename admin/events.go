@@ -32,25 +32,30 @@ func (h *handler) events(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	name, seen := g.group.Name(), cursor{}
-	allowed := h.allowed(r, name)
+	allowed, withDetails := h.allowed(r, name), h.showsDetails(r, name)
 	h.stream(w, r, func(s *stream) bool {
 		if h.groups.find(name) != g { // it was closed, or opened again
 			return false
 		}
-		status := statusEvent{view: g.currentView(), Allowed: allowed, GroupCount: h.groups.count()}
+		status := statusEvent{
+			view: g.currentView().get(withDetails), Allowed: allowed, GroupCount: h.groups.count(),
+		}
 		status.Groups = []groupLink{{name, status.Verdict.Level}}
 		if status.GroupCount > 1 && r.FormValue("groups") != "false" {
 			status.Groups = h.groupLinks(r.Context())
 		}
 		var records []record
 		status.Samples, records = g.since(&seen)
+		for i := 0; i < len(records) && !withDetails; i++ {
+			records[i] = records[i].redacted()
+		}
 		s.send("status", marshal(status))
 		if len(records) > 0 {
 			s.send("log", marshal(records))
 		}
 		tables := []Table{}
 		if status.GroupCount == 1 {
-			tables = h.currentTables(r.Context())
+			tables = h.currentTables(r)
 		}
 		s.sendTables(tables)
 		return true
@@ -59,7 +64,7 @@ func (h *handler) events(w http.ResponseWriter, r *http.Request) {
 
 func (h *handler) groupLinks(ctx context.Context) []groupLink {
 	links := []groupLink{}
-	if o := h.survey.current(ctx); o != nil {
+	if o := h.survey.current(ctx).redacted; o != nil {
 		for _, g := range o.Groups {
 			links = append(links, groupLink{g.Name, g.Verdict.Level})
 		}
@@ -74,13 +79,13 @@ func (h *handler) overviewEvents(w http.ResponseWriter, r *http.Request) {
 	h.stream(w, r, func(s *stream) bool {
 		ctx, cancel := context.WithTimeout(r.Context(), updateInterval)
 		defer cancel()
-		if o := h.survey.current(ctx); o != nil && o != sent {
+		if o := h.currentOverview(ctx, r); o != nil && o != sent {
 			sent = o
 			s.send("groups", marshal(o))
 		} else {
 			s.send("alive", []byte("{}"))
 		}
-		s.sendTables(h.currentTables(r.Context()))
+		s.sendTables(h.currentTables(r))
 		return true
 	})
 }

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"slices"
 	"time"
@@ -53,8 +54,15 @@ func newOverview(now time.Time, groups []summary) *overview {
 	return &overview{now.UnixMilli(), verdict.OfAll(verdicts), groups}
 }
 
+// currentOverview returns the overview that a request may read, or nil if ctx is done first.
+func (h *handler) currentOverview(ctx context.Context, r *http.Request) *overview {
+	o := h.survey.current(ctx)
+	isHidden := func(s summary) bool { return !h.showsDetails(r, s.Name) }
+	return o.get(o.full != nil && !slices.ContainsFunc(o.full.Groups, isHidden))
+}
+
 func (h *handler) overview(w http.ResponseWriter, r *http.Request) {
-	if o := h.survey.current(r.Context()); o != nil {
+	if o := h.currentOverview(r.Context(), r); o != nil {
 		replyJSON(w, o)
 	}
 }

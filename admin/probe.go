@@ -67,7 +67,8 @@ func (h *handler) probe(problem error) http.HandlerFunc {
 			return
 		}
 		if len(p.troubles) > 0 {
-			http.Error(w, printable.Text(p.reasons()), http.StatusServiceUnavailable)
+			reasons := p.reasons(func(group string) bool { return h.showsDetails(r, group) })
+			http.Error(w, printable.Text(reasons), http.StatusServiceUnavailable)
 			return
 		}
 		fmt.Fprintln(w, "ok")
@@ -162,14 +163,21 @@ func (p *probe) hasPeers(ctx context.Context) bool {
 	})
 }
 
-func (p *probe) reasons() string {
-	lines := make([]string, len(p.troubles))
+// reasons returns a line for each trouble. A trouble without a group only names groups.
+func (p *probe) reasons(showsDetails func(group string) bool) string {
+	lines, isRedacted := make([]string, len(p.troubles)), false
 	for i, t := range p.troubles {
 		lines[i] = t.err.Error()
+		if t.group != nil && !showsDetails(t.group.Name()) {
+			lines[i], isRedacted = redactHealth(t.group.Name(), t.err, p.problem), true
+		}
 	}
 	slices.Sort(lines)
 	if more := len(lines) - reasonsMax; more > 0 {
 		lines = append(lines[:reasonsMax], fmt.Sprintf("and %d more", more))
+	}
+	if isRedacted {
+		lines = append(lines, seeDetails)
 	}
 	return strings.Join(lines, "\n")
 }

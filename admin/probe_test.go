@@ -40,7 +40,7 @@ func tenants(
 // ask returns the reply of a handler that is made only now.
 func ask(p *simtest.Process, path string) *httptest.ResponseRecorder {
 	reply := httptest.NewRecorder()
-	admin.SystemHandler(admin.Options{}, p.System).
+	admin.SystemHandler(admin.Options{Authorize: anyone}, p.System).
 		ServeHTTP(reply, httptest.NewRequest("GET", path, nil))
 	return reply
 }

@@ -32,13 +32,13 @@ type survey struct {
 // A surveyRound computes one overview. Its other fields are valid once done is closed.
 type surveyRound struct {
 	done     chan struct{}
-	overview *overview
+	overview redactable[*overview]
 	expires  time.Time
 }
 
-// current returns an overview that has not expired, or nil if ctx is done first. In that case the
-// round continues, and the next call gets its result.
-func (s *survey) current(ctx context.Context) *overview {
+// current returns an overview that has not expired, or nil pointers if ctx is done first. In that
+// case the round continues, and the next call gets its result.
+func (s *survey) current(ctx context.Context) redactable[*overview] {
 	s.mu.Lock()
 	if s.latest == nil || isClosed(s.latest.done) && time.Now().After(s.latest.expires) {
 		s.latest = &surveyRound{done: make(chan struct{})}
@@ -50,27 +50,28 @@ func (s *survey) current(ctx context.Context) *overview {
 	case <-round.done:
 		return round.overview
 	case <-ctx.Done():
-		return nil
+		return redactable[*overview]{}
 	}
 }
 
 func (r *surveyRound) run(groups []*watcher) {
 	defer close(r.done)
-	summaries := make([]summary, len(groups))
+	summaries := make([]redactable[summary], len(groups))
 	var silent group.Silence
 	parallel.Each(len(groups), surveyorsMax, func(i int) {
 		ctx, cancel := context.WithTimeout(context.Background(), surveyTimeout)
 		defer cancel()
 		g := groups[i].group
-		summaries[i] = summarize(g, requestStatuses(ctx, briefly(g), &silent))
+		all := requestStatuses(ctx, briefly(g), &silent)
+		summaries[i] = redactable[summary]{summarize(g, all), summarize(g, all.redacted())}
 	})
-	open := summaries[:0]
+	full, redacted := []summary{}, []summary{} // empty lists in JSON, not null
 	for i, s := range summaries {
 		if !groups[i].isGone() {
-			open = append(open, s)
+			full, redacted = append(full, s.full), append(redacted, s.redacted)
 		}
 	}
 	now := time.Now()
-	r.overview = newOverview(now, open)
-	r.expires = now.Add(max(viewAgeMax, time.Duration(len(open))*agePerGroup))
+	r.overview = redactable[*overview]{newOverview(now, full), newOverview(now, redacted)}
+	r.expires = now.Add(max(viewAgeMax, time.Duration(len(full))*agePerGroup))
 }

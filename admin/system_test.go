@@ -22,7 +22,7 @@ import (
 )
 
 func serveSystem(t *testing.T, system *actor.ActorSystem) string {
-	_, url := startServer(t, admin.SystemHandler(admin.Options{}, system))
+	_, url := startServer(t, admin.SystemHandler(admin.Options{Authorize: anyone}, system))
 	return url + "/"
 }
 

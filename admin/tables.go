@@ -14,6 +14,9 @@ type Table struct {
 	Title   string   `json:"title"`
 	Columns []string `json:"columns"`
 	Rows    []Row    `json:"rows"`
+	// IsPrivate shows the rows only to requests that may [ReadDetails], and their number to others.
+	// Set it if a cell can contain the program's data, or the text of an error.
+	IsPrivate bool `json:"-"`
 }
 
 // A Row is a row of a [Table].
@@ -24,24 +27,30 @@ type Row struct {
 	IsProblem bool `json:"is_problem"`
 }
 
-// currentTables returns a copy of the program's tables. Its lists are empty in JSON, not null.
-func (h *handler) currentTables(ctx context.Context) []Table {
+// currentTables returns a copy of the program's tables, as a request may read them. Its lists are
+// empty in JSON, not null.
+func (h *handler) currentTables(r *http.Request) []Table {
 	tables := []Table{}
 	if h.Tables == nil {
 		return tables
 	}
-	ctx, cancel := context.WithTimeout(ctx, tablesTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), tablesTimeout)
 	defer cancel()
 	for _, t := range h.Tables(ctx) {
+		if t.IsPrivate && !h.showsAllDetails(r) {
+			t = t.redacted()
+		}
 		rows := make([]Row, len(t.Rows))
 		for i, row := range t.Rows {
 			rows[i] = Row{append([]string{}, row.Cells...), row.IsProblem}
 		}
-		tables = append(tables, Table{t.Title, append([]string{}, t.Columns...), rows})
+		tables = append(tables, Table{
+			Title: t.Title, Columns: append([]string{}, t.Columns...), Rows: rows,
+		})
 	}
 	return tables
 }
 
 func (h *handler) tables(w http.ResponseWriter, r *http.Request) {
-	replyJSON(w, h.currentTables(r.Context()))
+	replyJSON(w, h.currentTables(r))
 }

@@ -67,7 +67,7 @@ func encode(m proto.Message) json.RawMessage {
 
 func (h *handler) status(w http.ResponseWriter, r *http.Request) {
 	if g := h.find(w, r); g != nil {
-		replyJSON(w, g.currentView())
+		replyJSON(w, g.currentView().get(h.showsDetails(r, g.group.Name())))
 	}
 }
 

@@ -36,7 +36,7 @@ type watcher struct {
 	// Guarded by mu.
 
 	at      time.Time // when view was computed
-	view    *view
+	view    redactable[*view]
 	members map[uint64]*member
 	leaders []leadership
 	samples []sample
@@ -65,7 +65,7 @@ type member struct {
 func (w *watcher) isGone() bool { return w.followed != nil && w.followed.IsGone() }
 
 // currentView returns a view that is at most a second old.
-func (w *watcher) currentView() *view {
+func (w *watcher) currentView() redactable[*view] {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if time.Since(w.at) < viewAgeMax {
@@ -80,9 +80,10 @@ func (w *watcher) currentView() *view {
 }
 
 // update adds the statuses to the known state, and returns the new view. The caller holds mu.
-func (w *watcher) update(now time.Time, all statuses) *view {
+func (w *watcher) update(now time.Time, all statuses) redactable[*view] {
 	w.addLeaders(all.Own.GetEvents())
 	best, leader, result := all.Best, all.Leader, all.verdict(w.group)
+	redactedResult := all.redacted().verdict(w.group)
 	w.updateMembers(now, best, leader != nil, all.Answers)
 	members := slices.SortedFunc(maps.Values(w.members), func(a, b *member) int {
 		return cmp.Compare(a.id, b.id)
@@ -93,13 +94,18 @@ func (w *watcher) update(now time.Time, all statuses) *view {
 		Members: []memberView{}, Leaders: append([]leadership{}, w.leaders...), Verdict: result,
 		Self: all.self(w.group),
 	}
+	redacted := *v
+	redacted.Verdict = redactedResult
 	for _, m := range members {
-		v.Members = append(v.Members, memberView{
+		shown := memberView{
 			ID: m.id, IsAnswering: m.isAnswering, AnsweredUnixMs: m.answeredMs,
 			LeaderView: encode(m.info), Status: encode(m.status),
-		})
+		}
+		v.Members = append(v.Members, shown)
+		shown.Status = encode(redactStatus(m.status))
+		redacted.Members = append(redacted.Members, shown)
 	}
-	return v
+	return redactable[*view]{v, &redacted}
 }
 
 func isClosed(done <-chan struct{}) bool {

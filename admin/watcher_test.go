@@ -83,7 +83,7 @@ func TestVerdict(t *testing.T) {
 		reports(2, raft.Problem_GROUP_CONFLICT),
 		with(func(a answers) { a[1].GroupId, a[2].GroupId, a[2].Role = 7, 8, raft.Status_LEADER }),
 	} {
-		v := (&watcher{group: named{}}).update(time.Now(), statusesOf(a))
+		v := (&watcher{group: named{}}).update(time.Now(), statusesOf(a)).full
 		got += fmt.Sprintf("%s: %s %s\n", v.Verdict.Level, v.Verdict.Title, v.Verdict.Reason)
 		text, err := json.Marshal(v)
 		rest := strings.ReplaceAll(string(text), `"status":null`, "") // of a silent member
@@ -164,7 +164,7 @@ func TestHistory(t *testing.T) {
 				s.LeaderSinceUnixMs = start.Add(after).UnixMilli() - 5
 			}
 		}
-		return w.update(start.Add(after), statusesOf(answers))
+		return w.update(start.Add(after), statusesOf(answers)).full
 	}
 	update(0, 100, 1)
 	update(2*time.Second, 300, 1)
