@@ -111,8 +111,9 @@ func partitionTables(all []PartitionStatus) (tables []admin.Table) {
 		},
 	}
 	failed := admin.Table{
-		Title:   "Messages that fail",
-		Columns: []string{"ID", "Kind", "Identity", "Type", "Reminder", "Cause"},
+		Title:     "Messages that fail",
+		Columns:   []string{"ID", "Kind", "Identity", "Type", "Reminder", "Cause"},
+		IsPrivate: true,
 	}
 	for k, p := range all {
 		move := ""

@@ -10,7 +10,8 @@ import (
 )
 
 // Tables returns the [Status] as tables for the admin page. Pass the method as
-// [admin.Options.Tables].
+// [admin.Options.Tables]. The problems, the notes and the messages that fail can name grains and
+// quote their errors, so their rows need [admin.ReadDetails].
 func (p *Provider) Tables(ctx context.Context) []admin.Table {
 	status := p.Status(ctx)
 	processes := admin.Table{
@@ -50,7 +51,9 @@ func (p *Provider) Tables(ctx context.Context) []admin.Table {
 		})
 	}
 	if len(status.Notes) > 0 {
-		notes := admin.Table{Title: "Notes on the cluster", Columns: []string{"Note"}}
+		notes := admin.Table{
+			Title: "Notes on the cluster", Columns: []string{"Note"}, IsPrivate: true,
+		}
 		for _, note := range status.Notes {
 			notes.Rows = append(notes.Rows, admin.Row{Cells: []string{note}})
 		}
@@ -59,7 +62,9 @@ func (p *Provider) Tables(ctx context.Context) []admin.Table {
 	if len(status.Problems) == 0 {
 		return tables
 	}
-	problems := admin.Table{Title: "Problems of the cluster", Columns: []string{"Problem"}}
+	problems := admin.Table{
+		Title: "Problems of the cluster", Columns: []string{"Problem"}, IsPrivate: true,
+	}
 	for _, problem := range status.Problems {
 		problems.Rows = append(problems.Rows, admin.Row{Cells: []string{problem}, IsProblem: true})
 	}

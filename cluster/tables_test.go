@@ -21,8 +21,14 @@ func TestTheAdminPageHasProcessesLeasesAndShards(t *testing.T) {
 		t.Fatal(err)
 	}
 	reply := httptest.NewRecorder()
-	admin.Handler(admin.Options{Tables: n.provider.Tables}, group).
-		ServeHTTP(reply, httptest.NewRequest(http.MethodGet, "/tables", nil))
+	o := admin.Options{Tables: n.provider.Tables}
+	request := httptest.NewRequest(http.MethodGet, "/tables", nil)
+	admin.Handler(o, group).ServeHTTP(reply, request)
+	if strings.Contains(reply.Body.String(), "clock") {
+		t.Errorf("got the singleton without a permission: %s", reply.Body)
+	}
+	o.Authorize = func(*http.Request, string, admin.Action) bool { return true }
+	admin.Handler(o, group).ServeHTTP(reply, request)
 	got := strings.Join(strings.Fields(reply.Body.String()), "")
 	for _, want := range []string{
 		`["` + n.ActorSystem.Address() + `","1","k,` + cluster.TopicActorKind + `","held",`,

@@ -186,7 +186,8 @@ func fail(w http.ResponseWriter, err error) {
 func (a *api) probe(problem error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if err := a.kv.Health(r.Context()); errors.Is(err, problem) {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			// The text of err can quote a key, and this port is public.
+			http.Error(w, problem.Error(), http.StatusServiceUnavailable)
 		}
 	}
 }

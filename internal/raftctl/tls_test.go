@@ -2,6 +2,7 @@ package raftctl
 
 import (
 	"fmt"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"strings"
@@ -187,7 +188,9 @@ func TestTheReasonOfAFailureIsShownEverywhere(t *testing.T) {
 			of   *sum
 			path string
 		}{{members[0], "/status"}, {members[2], "/status"}, {members[2], "/livez"}} {
-			handler, reply := admin.Handler(admin.Options{}, page.of), httptest.NewRecorder()
+			anyone := func(*http.Request, string, admin.Action) bool { return true }
+			handler := admin.Handler(admin.Options{Authorize: anyone}, page.of)
+			reply := httptest.NewRecorder()
 			for ctx := withDeadline(t); !strings.Contains(reply.Body.String(), "out of widgets"); {
 				if time.Sleep(10 * time.Millisecond); ctx.Err() != nil {
 					t.Fatalf("%s: got %s, want the reason", page.path, reply.Body)

@@ -3,6 +3,7 @@ package producttest
 import (
 	"bytes"
 	"errors"
+	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -43,7 +44,9 @@ func TestOwnMachinesJoinAndReportTheirFailure(t *testing.T) {
 		<-m.Done()
 		for _, path := range []string{"/livez", "/readyz"} {
 			reply := httptest.NewRecorder()
-			admin.Handler(admin.Options{}, m).ServeHTTP(reply, httptest.NewRequest("GET", path, nil))
+			anyone := func(*http.Request, string, admin.Action) bool { return true }
+			admin.Handler(admin.Options{Authorize: anyone}, m).
+				ServeHTTP(reply, httptest.NewRequest("GET", path, nil))
 			if !strings.Contains(reply.Body.String(), "out of widgets") {
 				t.Errorf("%s has %q, want the reason", path, reply.Body)
 			}
