@@ -94,7 +94,10 @@ func (c *child) perform(ctx context.Context, q Request, r *Reply) (err error) {
 	case leave:
 		err = v.Leave(ctx)
 	case closeValue:
-		err = v.Close(ctx)
+		// The history judges the commands that Close gives up.
+		if err = v.Close(ctx); errors.Is(err, raft.ErrUnknown) {
+			err = nil
+		}
 	case failWrites:
 		err = fillDisk()
 	}
