@@ -15,18 +15,16 @@ import (
 // Do not use encoding/gob. It numbers its types differently in each process, and writes maps in a
 // random order. Members that use it keep serving, but report the problem DIVERGED.
 //
-// With a Codec, members compare their states only if you set Options.DeterministicCodec. The whole
-// state is encoded at once, and the codec must call MarshalJSON and UnmarshalJSON of each [Map]. A
-// member checks only that each snapshot decodes, and that no Map has lost entries.
+// The whole state is encoded at once, and the codec must call MarshalJSON and UnmarshalJSON of each
+// [Map]. Each command and each snapshot is decoded again, and fails if it comes back changed. The
+// tag raftactor:"cache" exempts a field, also from the comparison of the members' states.
 type Codec interface {
 	Marshal(v any) ([]byte, error)
 	Unmarshal(data []byte, v any) error
 }
 
-// stateSettings are the codec's settings for MarshalState and UnmarshalState. They are strict: it
-// is an error if a type's own methods change the data. A Value only logs a warning by default, so
-// that existing programs keep working, but no program relies on that in MarshalState.
-var stateSettings = codec.Settings{Zones: codec.ZonesFixed, IsStrict: true}
+// stateSettings are the codec's settings for MarshalState and UnmarshalState.
+var stateSettings = codec.Settings{Zones: codec.ZonesFixed}
 
 // checkedStates caches the result of codec.Check, an error or nil, for each reflect.Type.
 var checkedStates sync.Map
@@ -35,8 +33,8 @@ var checkedStates sync.Map
 // the snapshots of your own state machine.
 //
 // A protobuf message is encoded as protobuf. Other types are encoded as JSON, with extensions for
-// what plain JSON would lose. Equal states have equal bytes. MarshalState fails for a type that
-// UnmarshalState could not restore.
+// what plain JSON would lose. Equal states have equal bytes. MarshalState fails for a type or a
+// value that UnmarshalState would not restore.
 func MarshalState[S any](state *S) ([]byte, error) {
 	return marshalState(state, reflect.TypeFor[S]())
 }
@@ -65,7 +63,10 @@ func marshalState(state any, t reflect.Type) ([]byte, error) {
 	}
 	defer image.Release()
 	var data bytes.Buffer
-	if _, err := image.WriteTo(&data); err != nil {
+	if _, err = image.WriteTo(&data); err == nil {
+		err = image.VerifyKeys()
+	}
+	if err != nil {
 		return nil, fmt.Errorf("raftactor: %w", err)
 	}
 	return data.Bytes(), nil

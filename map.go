@@ -25,11 +25,13 @@ import (
 //
 // The apply function may change an entry in place, for example through a pointer. While a snapshot
 // is being written, the Map first copies the entry, or has the snapshot encode it. So keep each
-// entry small, and let no two entries share memory that the apply function changes.
+// entry small.
 //
-// Refer to entries by their keys. If the state also holds their pointers in a second place, such as
-// an index, snapshots preserve the sharing, but commands wait for each snapshot. [Open] logs a
-// warning if the state's type allows that.
+// Refer to entries by their keys. If an entry shares a pointer or a map with a second place, such
+// as an index or another entry, snapshots preserve the sharing, but commands wait for each
+// snapshot. [Open] logs a warning if the state's type suggests that. To find such sharing, a
+// snapshot first visits all entries that can contain pointers or maps, and commands wait for that,
+// too. A Map of plain structs avoids both waits.
 //
 // A Map may be anywhere in the state. Watchers track single keys only if the Map is a field of the
 // state, or of a nested struct with no pointer in between.

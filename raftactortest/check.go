@@ -22,20 +22,18 @@ const (
 	alarmsMax = 1000
 )
 
-// strict makes it an error if the methods of a type change a value.
-var strict = codec.Settings{IsStrict: true}
-
 // Check tests an apply function without a group. It applies the commands in order to several copies
 // of the state, with and without snapshots in between. It returns the first reason why members
 // would lose data or disagree:
 //
-//   - The default encoding does not restore a type, or a command cannot be encoded.
+//   - The default encoding does not restore a type, or a command would not arrive unchanged.
 //   - apply panics, or gives the copies different states or results.
 //   - A snapshot fails, or a member that has restored it gets a different state or different
 //     results.
 //   - A command changes a snapshot that is being written, or has a different effect during that
 //     time.
-//   - A result contains a nil protobuf message that its caller would receive as an empty one.
+//   - A caller could not decode a result, or would receive a nil protobuf message in it as an empty
+//     one.
 //   - The command of a [raftactor.Alarmer] does not end its alarm.
 //
 // All copies apply a command at the same moment and in one process. Check therefore misses an apply
@@ -45,8 +43,8 @@ var strict = codec.Settings{IsStrict: true}
 // An error from apply is a result like any other. The commands are one second apart in
 // [raftactor.Meta].Time. Alarms are applied when they are due, including after the last command.
 //
-// Of the options, only Codec, Version and Strict apply. Snapshots are always checked strictly. The
-// time for each command grows with the size of the state.
+// Of the options, only Codec and Version apply. The time for each command grows with the size of
+// the state.
 func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), commands ...C) error {
 	if o.Codec == nil {
 		err := errors.Join(
@@ -136,9 +134,6 @@ func (r *run[S, C, R]) step(command C) (err error) {
 		}
 	}()
 	proposed, err := r.messages().Propose(command)
-	if err == nil && r.options.Strict && r.options.Codec == nil {
-		_, err = strict.MarshalCommand(&command)
-	}
 	if err != nil {
 		return err
 	}
@@ -179,7 +174,7 @@ func (r *run[S, C, R]) applyDuringSnapshot(proposed *raft.Propose) (result strin
 	if r.options.Codec != nil || r.index == 1 {
 		return r.applyTo(r.busy, proposed)
 	}
-	image, err := strict.Capture(r.busy, codec.OriginNew, nil)
+	image, err := codec.Settings{}.Capture(r.busy, codec.OriginNew, nil)
 	if err != nil {
 		return "", fmt.Errorf("the snapshot fails: %w", err)
 	}
@@ -232,14 +227,19 @@ func (r *run[S, C, R]) describe(result R, refusal error) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("encoding the result: %w", err)
 	}
-	return fmt.Sprintf("the result %q", encoded), r.checkNil(&result, own, encoded)
+	return fmt.Sprintf("the result %q", encoded), r.checkResult(&result, own, encoded)
 }
 
-// checkNil returns an error if a caller would get an empty message where the result has a nil one.
-func (r *run[S, C, R]) checkNil(result *R, own raftactor.Codec, encoded []byte) error {
+// checkResult returns an error if a caller could not decode a result, or would get an empty message
+// where the result has a nil one.
+func (r *run[S, C, R]) checkResult(result *R, own raftactor.Codec, encoded []byte) error {
 	decoded := new(R)
-	if own.Unmarshal(encoded, decoded) != nil {
-		return nil // the caller would get this error, not an empty message
+	decode := own.Unmarshal
+	if r.options.Codec == nil {
+		decode = codec.Settings{}.UnmarshalLenient
+	}
+	if err := decode(encoded, decoded); err != nil {
+		return fmt.Errorf("no caller can decode the result, so each gets ErrUnknown: %w", err)
 	}
 	path, isFilled := codec.FilledMessage(result, decoded)
 	isMarked := r.options.Codec == nil && codec.IsZero(result)
@@ -251,7 +251,7 @@ func (r *run[S, C, R]) checkNil(result *R, own raftactor.Codec, encoded []byte) 
 }
 
 // difference returns the path at which a state differs from kept, or "". A custom Codec may omit
-// parts of a state, so only the parts that it restores are compared.
+// caches, so only the parts that it restores are compared.
 func (r *run[S, C, R]) difference(other *S) string {
 	if r.options.Codec == nil {
 		return codec.Diff(r.kept, other)
@@ -271,10 +271,17 @@ func (r *run[S, C, R]) roundTrip(state *S) (*S, error) {
 		if err != nil {
 			return nil, err
 		}
+		original, err := codec.RecordState(state)
+		if err != nil {
+			return nil, err
+		}
 		restored := new(S)
-		return restored, own.Unmarshal(data, restored)
+		if err := own.Unmarshal(data, restored); err != nil {
+			return nil, err
+		}
+		return restored, original.Check(restored)
 	}
-	image, err := strict.Capture(state, codec.OriginNew, nil)
+	image, err := codec.Settings{}.Capture(state, codec.OriginNew, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -292,6 +299,6 @@ func restore[S any](image *codec.Image) (*S, error) {
 		return nil, err
 	}
 	restored := new(S)
-	_, err := strict.Decode(&data, restored, false)
+	_, err := codec.Settings{}.Decode(&data, restored, false)
 	return restored, err
 }

@@ -59,6 +59,11 @@ type password string
 
 func (password) MarshalText() ([]byte, error) { return []byte("***"), nil }
 
+// A level has a name, which it cannot parse.
+type level int
+
+func (level) MarshalText() ([]byte, error) { return []byte("low"), nil }
+
 type jsonCodec struct{}
 
 func (jsonCodec) Marshal(v any) ([]byte, error)      { return json.Marshal(v) }
@@ -97,12 +102,15 @@ func TestCheckNamesEachKindOfFault(t *testing.T) {
 			return true, nil
 		}, 1, 2), "different states at"},
 		"a command that its method changes": {
-			raftactortest.Check(raftactor.Options{Strict: true}, keep, "swordfish"), "does not restore it",
+			raftactortest.Check(none, keep, "swordfish"), "changes the command",
 		},
-		"the same without Strict":    {raftactortest.Check(none, keep, "swordfish"), ""},
+		"a result that cannot be decoded": {
+			raftactortest.Check(none, func(*int, int) (level, error) { return 0, nil }, 1),
+			"no caller can decode",
+		},
 		"an alarm without an effect": {raftactortest.Check(none, applyLease, renew{IsStrict: true}), "has no effect"},
 		"a Codec that loses a field": {
-			raftactortest.Check(raftactor.Options{Codec: jsonCodec{}}, count, 1, 2), "one member has the result",
+			raftactortest.Check(raftactor.Options{Codec: jsonCodec{}}, count, 1, 2), "hidden.count comes back",
 		},
 	} {
 		if (c.err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(c.err), c.want) {

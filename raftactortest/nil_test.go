@@ -41,7 +41,7 @@ func TestCheckReportsANilMessageThatArrivesAsAnEmptyOne(t *testing.T) {
 		Rest  []*structpb.Value
 		State *raft.Status
 	}
-	none, strict := raftactor.Options{}, raftactor.Options{Strict: true}
+	none := raftactor.Options{}
 	var missing *structpb.Value
 	status := &raft.Status{Members: []*raft.MemberInfo{nil}}
 	list := &structpb.ListValue{Values: []*structpb.Value{structpb.NewBoolValue(true), nil}}
@@ -50,8 +50,8 @@ func TestCheckReportsANilMessageThatArrivesAsAnEmptyOne(t *testing.T) {
 		want string
 	}{
 		"nil":                   {checkResult(none, missing), ""},
-		"empty, with Strict":    {checkResult(strict, &structpb.Value{}), ""},
-		"nil outside a message": {checkResult(strict, batch{Rest: []*structpb.Value{nil}}), ""},
+		"empty":                 {checkResult(none, &structpb.Value{}), ""},
+		"nil outside a message": {checkResult(none, batch{Rest: []*structpb.Value{nil}}), ""},
 		"in a list":             {checkResult(none, list), "result.Values[1] is a nil message"},
 		"in a list in a struct": {checkResult(none, batch{State: status}), "result.State.Members[0]"},
 		"in a map": {
@@ -63,7 +63,7 @@ func TestCheckReportsANilMessageThatArrivesAsAnEmptyOne(t *testing.T) {
 			checkResult(raftactor.Options{Codec: protoCodec{}}, missing), "result is a nil message",
 		},
 		"a Codec that keeps it": {
-			checkResult(raftactor.Options{Codec: jsonCodec{}, Strict: true}, missing), "",
+			checkResult(raftactor.Options{Codec: jsonCodec{}}, missing), "",
 		},
 	} {
 		if (c.err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(c.err), c.want) {

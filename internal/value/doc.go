@@ -91,8 +91,9 @@
 //   - Queries and their watchers: query.go, machine_query.go, state/watcher.go.
 //   - Clients with a lower version than their group: replica.go.
 //   - Nil results: result.go, /internal/engine/session/nildetail.go.
-//   - Types with their own methods: codec/own.go, codec/edit.go, codec/order.go, codec/check.go.
-//   - Shared values in snapshots: codec/shared.go.
+//   - Types with their own methods: codec/own.go, codec/roundtrip.go, codec/dropped.go,
+//     codec/order.go, codec/check.go.
+//   - Shared values in snapshots: codec/shared.go, codec/alias.go.
 //   - Shared values in hashes: codec/summary.go.
 //   - Changes of a Map during a snapshot: ordered/view.go, codec/frozen.go, codec/escrow.go.
 //   - A client's batches of queries: remote_batch.go, machine_batch.go.
@@ -114,6 +115,8 @@
 //     instead of commands.
 //   - A client's Watch may start from the state of a member that is later found to have diverged.
 //     The client keeps applying commands to that wrong state.
+//   - If two entries of a Map share a pointer that the state's type does not suggest, a change
+//     through one key does not wake the watchers that have read only the other key.
 //   - The answers of a client's batch of queries travel in one reply, so a slow query delays the
 //     others in its batch.
 package value

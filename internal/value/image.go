@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"sync"
 
 	"example.com/raftactor/internal/value/codec"
 )
@@ -21,29 +22,43 @@ type image interface {
 
 // An ownImage is a state that the application's Codec has encoded.
 type ownImage struct {
-	codec     Codec
-	stateType reflect.Type
-	data      []byte
-	// entries is the number of entries in all Maps of the state.
-	entries int
+	data []byte
+	// verify decodes data at its first call, and compares the result with the captured state.
+	verify func() error
 }
 
+// captureOwn encodes a state with the application's Codec. The state must not change meanwhile.
+func captureOwn(own Codec, state any) (image, error) {
+	data, err := own.Marshal(state)
+	if err != nil {
+		return nil, err
+	}
+	original, err := codec.RecordState(state)
+	if err != nil {
+		return nil, err
+	}
+	stateType := reflect.TypeOf(state).Elem()
+	return &ownImage{data, sync.OnceValue(func() (err error) {
+		defer recoverAs(&err, "the Codec")
+		restored := reflect.New(stateType).Interface()
+		if err := own.Unmarshal(data, restored); err != nil {
+			return fmt.Errorf("the Codec cannot read the state that it has written: %w", err)
+		}
+		if err := original.Check(restored); err != nil {
+			return fmt.Errorf("the Codec does not restore the state: %w", err)
+		}
+		return nil
+	})}, nil
+}
+
+// WriteTo verifies the image first, so that no client gets a changed state either.
 func (m *ownImage) WriteTo(w io.Writer) (int64, error) {
+	if err := m.verify(); err != nil {
+		return 0, err
+	}
 	return bytes.NewReader(m.data).WriteTo(w)
 }
 
-// Verify checks only that the data decodes, and that no Map has lost entries. It does not compare
-// the states, because a Codec may omit data that the application recomputes.
-func (m *ownImage) Verify(io.Writer) error {
-	restored := reflect.New(m.stateType).Interface()
-	if err := m.codec.Unmarshal(m.data, restored); err != nil {
-		return fmt.Errorf("the Codec cannot read the state that it has written: %w", err)
-	}
-	if n := codec.CountEntries(restored); n < m.entries {
-		return fmt.Errorf("the Codec restores %d of the %d entries in the state's Maps: have it "+
-			"call their MarshalJSON and UnmarshalJSON", n, m.entries)
-	}
-	return nil
-}
+func (m *ownImage) Verify(io.Writer) error { return m.verify() }
 
-func (m *ownImage) Release() { m.data = nil }
+func (m *ownImage) Release() { m.data, m.verify = nil, nil }

@@ -19,13 +19,9 @@ func (m *Machine) capture() (captured image, err error) {
 	failure := m.state.Freeze(func(s any, attach func(codec.Collection)) {
 		if m.encoding.own == nil {
 			captured, err = m.encoding.settings.Capture(s, m.loadOrigin(), attach)
-			return
+		} else {
+			captured, err = captureOwn(m.encoding.own, s)
 		}
-		own := &ownImage{
-			codec: m.encoding.own, stateType: m.stateType, entries: codec.CountEntries(s),
-		}
-		own.data, err = own.codec.Marshal(s)
-		captured = own
 	})
 	if err = cmp.Or(failure, err); err != nil {
 		return nil, err
@@ -35,6 +31,11 @@ func (m *Machine) capture() (captured image, err error) {
 
 // Snapshot implements [raft.Machine].
 func (m *Machine) Snapshot() (raft.View, error) {
+	if m.dropped != nil {
+		return nil, fmt.Errorf("the last snapshot stays, because a new one would lose data that this "+
+			"program has not restored: run a program that declares the field, and to get rid of "+
+			"its data, clear it with a command: %w", m.dropped)
+	}
 	captured, err := m.capture()
 	return verifiedView{captured}, err
 }
@@ -60,12 +61,12 @@ func (v verifiedView) WriteTo(w io.Writer) (int64, error) {
 	return v.image.WriteTo(w)
 }
 
-func (m *Machine) decodeSnapshot(r io.Reader, into any) (codec.Origin, error) {
-	origin, err := m.encoding.decodeState(r, into, stored)
+func (m *Machine) decodeSnapshot(r io.Reader, into any) (decodedState, error) {
+	decoded, err := m.encoding.decodeSnapshot(r, into)
 	if errors.Is(err, codec.ErrUnknownField) {
 		err = fmt.Errorf("%w: %w", hooks.ErrOtherProgram, err)
 	}
-	return origin, err
+	return decoded, err
 }
 
 // Restore implements [raft.Machine]. If the member already serves local reads, they continue on the
@@ -75,19 +76,20 @@ func (m *Machine) decodeSnapshot(r io.Reader, into any) (codec.Origin, error) {
 func (m *Machine) Restore(r io.Reader) error {
 	restored := m.cfg.Program.NewState()
 	if m.localIndex.Load() != 0 {
-		origin, err := m.decodeSnapshot(r, restored)
+		decoded, err := m.decodeSnapshot(r, restored)
 		if err == nil {
-			m.replace(restored, origin, m.restoring)
+			m.replace(restored, decoded.origin, m.restoring)
+			m.dropped = decoded.dropped
 		}
 		return err
 	}
 	m.shared.drop()
 	m.isHalfRestored = true
 	return m.state.Refill(restored, func() error {
-		origin, err := m.decodeSnapshot(r, restored)
+		decoded, err := m.decodeSnapshot(r, restored)
 		if err == nil {
-			m.origin.Store(uint32(origin))
-			m.lastCommand, m.isHalfRestored = 0, false
+			m.origin.Store(uint32(decoded.origin))
+			m.lastCommand, m.isHalfRestored, m.dropped = 0, false, decoded.dropped
 			m.isFilled.Store(true)
 			m.ring.Skip(m.restoring)
 		}
@@ -95,23 +97,39 @@ func (m *Machine) Restore(r io.Reader) error {
 	})
 }
 
-// HashState implements [raft.StateHasher]. With the application's own Codec, a state may contain
-// unencoded parts that legitimately differ between members. HashState then hashes only the encoded
-// state, and only if the Codec is deterministic.
+// HashState implements [raft.StateHasher].
 func (m *Machine) HashState() (sum func() (uint64, error)) {
 	sum = func() (uint64, error) { return 0, errors.ErrUnsupported }
-	switch {
-	case m.encoding.own == nil:
-		_ = m.state.Freeze(func(s any, attach func(codec.Collection)) {
+	_ = m.state.Freeze(func(s any, attach func(codec.Collection)) {
+		if m.encoding.own == nil {
 			sum = codec.Hash(s, attach)
-		})
-	case m.cfg.IsDeterministic:
-		_ = m.state.Freeze(func(s any, _ func(codec.Collection)) {
-			data, err := m.encoding.own.Marshal(s)
-			sum = func() (uint64, error) {
-				return crc64.Checksum(data, crc64.MakeTable(crc64.ECMA)), err
-			}
-		})
-	}
+		} else {
+			sum = m.hashOwn(s)
+		}
+	})
 	return sum
+}
+
+// hashOwn starts hashing a state that the application's Codec encodes. Equal states may have
+// different bytes, so hashOwn uses the state's fingerprint, unless the Codec is known to be
+// deterministic. If the Codec changes the state, healthy members may differ, depending on what they
+// have restored. There is then no hash, and the snapshots fail.
+func (m *Machine) hashOwn(state any) (sum func() (uint64, error)) {
+	data, errData := m.encoding.own.Marshal(state)
+	if m.cfg.IsDeterministic || errData != nil {
+		return func() (uint64, error) {
+			return crc64.Checksum(data, crc64.MakeTable(crc64.ECMA)), errData
+		}
+	}
+	original, errOriginal := codec.Fingerprint(state)
+	return func() (uint64, error) {
+		decoded := m.cfg.Program.NewState()
+		if err := cmp.Or(errOriginal, m.encoding.own.Unmarshal(data, decoded)); err != nil {
+			return 0, err
+		}
+		if restored, err := codec.Fingerprint(decoded); err != nil || restored != original {
+			return 0, cmp.Or(err, errors.ErrUnsupported)
+		}
+		return original, nil
+	}
 }

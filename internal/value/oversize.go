@@ -15,7 +15,7 @@ func (e *Encoding) encodeWithin(
 	v any, usualBytesMax int, receiverLimit func() int,
 ) ([]byte, error) {
 	if e.own != nil {
-		return e.own.Marshal(v)
+		return e.encodeOwnCommand(v)
 	}
 	data, err := e.settings.MarshalCommandWithin(v, usualBytesMax)
 	if !errors.Is(err, codec.ErrTooLarge) {

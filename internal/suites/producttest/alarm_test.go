@@ -100,13 +100,10 @@ func TestAnAlarmWithoutAnEffectIsRepeatedSlowly(t *testing.T) {
 	})
 }
 
-func TestAnAlarmOfAnotherTypeIsReported(t *testing.T) {
+func TestAnAlarmOfAnotherTypeIsAnError(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		apply := func(*kitchen, *kitchenCommand) (int, error) { return 0, nil }
-		var log warningLog
-		openValue(t, raftactor.Options{Logger: log.logger()}, apply)
-		log.await(t, "the method Alarm")
-		_, err := raftactor.Open(newSystem(t), "kitchen", raftactor.Options{Strict: true}, apply)
+		_, err := raftactor.Open(newSystem(t), "kitchen", raftactor.Options{}, apply)
 		expectError(t, err, "the method Alarm")
 	})
 }

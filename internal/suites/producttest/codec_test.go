@@ -60,29 +60,13 @@ func (gobCodec) Unmarshal(data []byte, v any) error {
 	return gob.NewDecoder(bytes.NewReader(data)).Decode(v)
 }
 
-func TestTypesMayEditThemselvesUnlessTheProgramIsStrict(t *testing.T) {
+func TestTypesMayNotEditThemselves(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		var log warningLog
-		o := raftactor.Options{Dir: t.TempDir(), Logger: log.logger()}
-		v := openValue(t, o, applyRenew)
-		propose(t, v, renew{Price: 19.99 * 1.19})
-		must(t, v.Read(t.Context(), func(r *renewals) {
-			if r.total != 23.79 {
-				t.Errorf("got %v, want 23.79", r.total)
-			}
-		}))
-		must(t, restarted(t, v, o, applyRenew).Read(t.Context(), func(r *renewals) {
-			if r.Schema != 1 || len(r.Starts) != 1 {
-				t.Errorf("got %+v", r)
-			}
-		}))
-		log.await(t, "renewals.Schema")
-
-		strict := openValue(t, raftactor.Options{Strict: true}, applyRenew)
-		_, err := strict.Propose(t.Context(), renew{Price: 19.99 * 1.19})
+		v := openValue(t, raftactor.Options{}, applyRenew)
+		_, err := v.Propose(t.Context(), renew{Price: 19.99 * 1.19})
 		expectError(t, err, "renew.Price")
-		propose(t, strict, renew{Price: 20})
-		expectError(t, strict.Snapshot(t.Context()), "renewals.Schema")
+		propose(t, v, renew{Price: 20})
+		expectError(t, v.Snapshot(t.Context()), "renewals.total")
 	})
 }
 

@@ -45,6 +45,7 @@ func TestOnlyLocalReadsKeepTheOldStateWhileASnapshotIsRestored(t *testing.T) {
 				open := func(k int, c restoreCodec) *raftactor.Value[largeTotal, int, int] {
 					o := p[k].Options
 					o.Codec, o.Limits = c, raft.Limits{RetainEntries: -1}
+					o.DeterministicCodec = true // so that no hash decodes a state
 					v, err := raftactor.Open(p[k].System, "sum", o, addToLarge)
 					must(t, err)
 					t.Cleanup(func() { v.Close(context.Background()) })

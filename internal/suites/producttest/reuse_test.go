@@ -55,7 +55,7 @@ func TestNoCommandOrResultHasAPartOfAnother(t *testing.T) {
 // A selfAware has a pointer to the place where it was decoded.
 type selfAware struct {
 	name string
-	self *selfAware
+	self *selfAware `raftactor:"cache"`
 }
 
 func (s selfAware) MarshalText() ([]byte, error) { return []byte(s.name), nil }

@@ -16,7 +16,7 @@ import (
 	"example.com/raftactor/internal/harness/proctest"
 )
 
-// renewals has a hidden field, and sets the number of its schema when it is restored.
+// renewals loses a hidden field, and sets the number of its schema when it is restored.
 type renewals struct {
 	Schema int
 	Starts []time.Time
@@ -42,6 +42,7 @@ type renew struct {
 
 // applyRenew returns the hours in UTC at which the subscriptions end, six months later.
 func applyRenew(r *renewals, c renew) (hours string, _ error) {
+	r.Schema = 1
 	r.Starts, r.total = append(r.Starts, c.Start), r.total+float64(c.Price)
 	for _, start := range r.Starts {
 		hours += fmt.Sprint(start.AddDate(0, 6, 0).UTC().Hour())
@@ -86,7 +87,7 @@ func TestCommandsKeepTheirZonesOutsideUTC(t *testing.T) {
 	if !proctest.IsAlone(t, "TZ=Europe/Berlin") {
 		return
 	}
-	command := renew{time.Date(2026, 1, 15, 9, 0, 0, 0, time.Local), 1}
+	command := renew{time.Date(2026, 1, 15, 9, 0, 0, 0, time.Local), 0}
 	released, _ := json.Marshal(command) // as both releases write it
 	for name, c := range map[string]struct {
 		isOld bool

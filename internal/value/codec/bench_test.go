@@ -78,6 +78,40 @@ func BenchmarkPaths(b *testing.B) {
 	}
 }
 
+// BenchmarkOwnMethods has the cost of the checks for types with their own methods, and for a Map of
+// pointers. Each state has 10,000 entries.
+func BenchmarkOwnMethods(b *testing.B) {
+	command := struct {
+		Key    string
+		Amount amount
+	}{"users/4711", amount{500}}
+	data, err := marshalCommand(&command)
+	must(b, err)
+	run(b, "command/encode", 0, func() error { return ignoring(marshalCommand(&command)) })
+	data, err = marshalCommand(&aliased{"https://example.com"})
+	must(b, err)
+	run(b, "command/leader", 0, func() error { return UnmarshalProposed(data, new(aliased)) })
+
+	var amounts table[int, amount]
+	var sets table[int, set]
+	var pointers table[int, *put]
+	for i := range 10_000 {
+		amounts.set(i, amount{i})
+		sets.set(i, setOf(fmt.Sprint(i)))
+		pointers.set(i, &put{"users/4711", strings.Repeat("v", 64), 7})
+	}
+	for name, state := range map[string]any{"flat": &amounts, "sets": &sets, "pointers": &pointers} {
+		run(b, name+"/snapshot", 0, func() error { return ignoring(write(plainSettings, state, OriginNew)) })
+		run(b, name+"/pause", 0, func() error {
+			m, err := capture(state, nil)
+			if err == nil {
+				m.Release()
+			}
+			return err
+		})
+	}
+}
+
 // BenchmarkState has 1,000,000 keys in 118 MB.
 func BenchmarkState(b *testing.B) {
 	type item struct {

@@ -13,28 +13,65 @@ import (
 // and decoding. role, such as "state" or "command", describes the type in the error. The role
 // "state" allows more types, because snapshots restore more than plain JSON does.
 func Check(t reflect.Type, role string) error {
-	if err := CheckDefault(t, role); err != nil {
-		return fmt.Errorf("%w, or set Options.Codec", err)
+	err := CheckDefault(t, role)
+	if err == nil {
+		err = findCertainLoss(t).error(t, role)
+	}
+	if err != nil {
+		return fmt.Errorf("%w, or set an Options.Codec that restores it", err)
 	}
 	return nil
 }
 
 // CheckDefault is Check for a caller that cannot choose a different codec, so its error does not
-// suggest one.
+// suggest one. It matches [Settings].SkipsLossChecks, and omits the losses of findCertainLoss.
 func CheckDefault(t reflect.Type, role string) error {
 	if planOf(t).asMessage() != nil {
 		return nil
 	}
 	finder := lossFinder{isState: role == "state", seen: map[reflect.Type]bool{}}
-	if l := finder.find(t, t.String()); l != nil {
-		return fmt.Errorf("the %s type %v: JSON does not restore %s, which %s: %s",
-			role, t, l.path, l.reason, l.remedy)
-	}
-	return nil
+	return finder.find(t, t.String()).error(t, role)
 }
 
 // A loss is a part of a type that the encoding does not restore.
 type loss struct{ path, reason, remedy string }
+
+// error returns nil if l is nil.
+func (l *loss) error(t reflect.Type, role string) error {
+	if l == nil {
+		return nil
+	}
+	return fmt.Errorf("the %s type %v: JSON does not restore %s, which %s: %s",
+		role, t, l.path, l.reason, l.remedy)
+}
+
+const orTag = ", or tag it `raftactor:\"cache\"` if the program recomputes it"
+
+// findCertainLoss returns a field that is lost although its struct has an encoding, or nil. The
+// struct either embeds a message and is the whole value, or has only an unmarshal method, for which
+// the encoder writes no data.
+func findCertainLoss(t reflect.Type) (found *loss) {
+	root := planOf(t)
+	root.anyPart(func(p *plan) bool {
+		isWrapper := p == root.asMessage() && p.message != nil
+		if !isWrapper && (!p.unmarshals() || p.marshals() || len(p.fields) > 0) {
+			return false
+		}
+		for _, m := range p.anatomy().members {
+			isKept := slices.ContainsFunc(p.parts, func(f field) bool { return f.goName == m.name })
+			if isKept || planOf(pointedAt(m.plan.t)).anatomy().nature == natureNone {
+				continue
+			}
+			found = &loss{p.name + "." + m.name, "no method encodes", "declare MarshalJSON" + orTag}
+			if isWrapper {
+				found.reason, found.remedy = "JSON cannot store", "remove it"+orTag
+			}
+			return true
+		}
+		return false
+	})
+	return found
+}
 
 // A lossFinder looks for the first loss of a type.
 type lossFinder struct {
@@ -105,11 +142,11 @@ func (l lossFinder) findInFields(t reflect.Type, path string) *loss {
 	for f := range t.Fields() {
 		var found *loss
 		switch field := path + "." + f.Name; {
-		case isLeftOut(f) && isVoid(f):
+		case isLeftOut(f) && (isVoid(f) || isCache(f)):
 		case isHidden(f):
-			found = &loss{field, "is not exported", "export it" + orMethods}
+			found = &loss{field, "is not exported", "export it" + orMethods + orTag}
 		case isLeftOut(f):
-			found = &loss{field, `has the tag json:"-"`, "remove the tag" + orMethods}
+			found = &loss{field, `has the tag json:"-"`, "remove the tag" + orMethods + orTag}
 		default:
 			found = l.find(f.Type, field)
 		}
@@ -183,7 +220,7 @@ func declares(t reflect.Type, find func(reflect.Type) (reflect.Method, bool)) bo
 func duplicateName(t reflect.Type, names map[string]bool) string {
 	for i := range t.NumField() {
 		f := t.Field(i)
-		if isLeftOut(f) && isVoid(f) {
+		if isLeftOut(f) && (isVoid(f) || isCache(f)) {
 			continue
 		}
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")

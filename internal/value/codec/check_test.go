@@ -37,6 +37,11 @@ type (
 func (signed[T]) MarshalJSON() ([]byte, error) { return nil, nil }
 func (*signed[T]) UnmarshalJSON([]byte) error  { return nil }
 
+// A parsed can only be decoded.
+type parsed struct{ n int }
+
+func (p *parsed) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &p.n) }
+
 func TestEachRefusalNamesARemedy(t *testing.T) {
 	type point struct{ X, Y int }
 	type twice struct {
@@ -46,7 +51,13 @@ func TestEachRefusalNamesARemedy(t *testing.T) {
 	type skipped struct {
 		N int `json:"-"`
 	}
+	type handler struct {
+		wrapperspb.StringValue
+		Handle func()
+	}
 	for want, err := range map[string]error{
+		"handler.Handle, which JSON cannot store: remove it":       checkType[*handler]("state"),
+		"parsed.n, which no method encodes: declare":               checkType[[]parsed]("command"),
 		"codec.Scope, which embeds itself: give that field a name": checkType[Scope]("state"),
 		"codec.Loop, which embeds itself: give":                    checkType[Loop]("state"),
 		"[].n, which is not exported: export it":                   checkType[table[int, struct{ n int }]]("state"),
@@ -127,13 +138,8 @@ func TestWarnings(t *testing.T) {
 		ByID table[int, *put]
 		Heap []*put
 	}
-	type handler struct {
-		wrapperspb.StringValue
-		Handle func()
-	}
 	for want, got := range map[string][]string{
 		"[].Password can marshal but not": warningsOf[map[int]struct{ Password secret }]("result"),
-		"loses its field Handle":          warningsOf[*handler]("state"),
 		"ByID has pointers that other":    warningsOf[indexed]("state"),
 		"[] has pointers that other": warningsOf[struct {
 			ByOwner map[int]table[int, []*put]

@@ -42,10 +42,14 @@ func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
 		return true
 	}
 	seen[t] = true
-	if p.isOwn && layoutOf(t).hasReferences || !p.isOpen {
+	if p.isOwn && layoutOf(t).hasReferences || !p.isOpen || hasCache(t) {
 		return isFlat(t)
 	}
 	return !slices.ContainsFunc(p.children(), func(p *plan) bool { return !isPlain(p.t, seen) })
+}
+
+func hasCache(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct && slices.ContainsFunc(slices.Collect(t.Fields()), isCache)
 }
 
 // isFlat reports whether a type consists only of scalars, like an ID or an amount of money, so that

@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"fmt"
 	"io"
 	"reflect"
 )
@@ -29,17 +30,19 @@ type Settings struct {
 	// OnLocalTime is called for each time that is put into time.Local because the program has not
 	// set Zones.
 	OnLocalTime func()
-	// IsStrict makes it an error if a type's own marshal or unmarshal methods change a value. In a
-	// command, only types without an unmarshal method are checked. In a state, the error occurs only
-	// if the value cannot be stored field by field instead.
-	IsStrict bool
-	// OnEdit is called for each value in a state that its type's methods change, if IsStrict is false
-	// and the change is therefore accepted.
-	OnEdit func(error)
+	// OnDrop, if not nil, is called for each value in a state of which UnmarshalJSON drops a part.
+	// Decoding then continues. Without OnDrop, a value with fewer parts is an error.
+	OnDrop func(error)
+	// SkipsLossChecks limits the checks of a state to the exported fields and the own encodings of
+	// its values. Unexported fields, the types in interfaces, and aliases that labels do not keep
+	// are then lost without an error, and the state may be as deep as a decoder allows.
+	SkipsLossChecks bool
 	// KeepsUnknownFields keeps the unknown fields of the messages in a state, as protobuf does.
 	KeepsUnknownFields bool
 
-	limit sizeLimit
+	// trustsMethods turns off the search for parts that an UnmarshalJSON drops.
+	trustsMethods bool
+	limit         sizeLimit
 	// These fields serve [KeptFields], and may be nil. While decoding, finds collects the fields that
 	// the data contains and the struct lacks, and gaps collects the fields that the data lacks. While
 	// encoding, kept writes the unknown fields back.
@@ -51,7 +54,7 @@ type Settings struct {
 // MarshalCommand encodes a command. An older program accepts an unknown field only if it is zero,
 // but some values, such as a pointer to 0, only look like zero in JSON. Unlike Default.Marshal,
 // MarshalCommand marks these values with white space, so that the older program rejects the
-// command.
+// command. It fails if the command would arrive changed.
 func (s Settings) MarshalCommand(v any) ([]byte, error) { return s.marshal(nil, v, modeCommand) }
 
 // UnmarshalCommand is Default.Unmarshal for a command in the log. o records whether the group is
@@ -65,7 +68,7 @@ func (s Settings) UnmarshalCommand(data []byte, v any, o Origin) error {
 
 // UnmarshalProposed decodes a command that is not in the log yet. It is stricter than
 // Default.Unmarshal, which must accept all stored commands. For example, it rejects an unknown
-// field whose value is {}, and the codec's extensions of JSON.
+// field whose value is {}, a field that an UnmarshalJSON drops, and the codec's extensions of JSON.
 func UnmarshalProposed(data []byte, v any) error { return unmarshal(data, v, proposedRules) }
 
 // UnmarshalLenient decodes a result or an answer for a client. It skips unknown fields.
@@ -86,15 +89,16 @@ func (s Settings) Decode(r io.Reader, state any, lenient bool) (Origin, error) {
 	d := newDecoder(nil, p.name, s.withZones(stateRules, OriginOld))
 	defer d.release()
 	d.setReader(r)
-	d.linked, d.origin = linkedIn(p), OriginOld
+	d.origin = OriginOld
 	d.rules.keepsUnknown, d.finds, d.gaps = s.KeepsUnknownFields, s.finds, s.gaps
 	switch {
 	case lenient:
 		d.rules.rejects = 0
-	case s.IsStrict:
-		d.rules.onDrop = func(err error) error { return err }
-	case s.OnEdit != nil:
-		d.rules.onDrop = func(err error) error { s.OnEdit(err); return nil }
+	case s.trustsMethods:
+	case s.OnDrop != nil:
+		d.rules.onDrop = func(err error) error { s.OnDrop(err); return nil }
+	default:
+		d.rules.rejectsFewerValues = true
 	}
 	err = d.rootValue(p, v)
 	return d.origin, err
@@ -119,9 +123,15 @@ func (s Settings) marshal(prefix []byte, value any, m mode) ([]byte, error) {
 func (s Settings) marshalByPlan(prefix []byte, p *plan, v reflect.Value, m mode) ([]byte, error) {
 	e := newEncoder(m, p.name)
 	defer e.release()
-	e.isStrict, e.limit, e.unmeasured = s.IsStrict, s.limit, typedValue{p, v}
+	e.limit, e.unmeasured = s.limit, typedValue{p, v}
 	if err := e.whole(p, v); err != nil {
 		return nil, e.wrap("encoding", err)
+	}
+	if m == modeCommand && p.mayChange() {
+		decode := func(into any) error { return Default{}.Unmarshal(e.buf, into) }
+		if err := checkCommand(p, v, decode); err != nil {
+			return nil, fmt.Errorf("the encoding changes the command: %w", err)
+		}
 	}
 	if m == modeCommand {
 		e.write(s.stampOf(p))

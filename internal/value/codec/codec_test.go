@@ -187,10 +187,12 @@ func TestClientsSkipUnknownFieldsOfMessages(t *testing.T) {
 	must(t, unmarshalLenient(data, new(*wrapperspb.StringValue)))
 }
 
-func TestAStrictProgramRejectsCommandsThatWouldChange(t *testing.T) {
+func TestCommandsThatWouldChangeAreRejected(t *testing.T) {
 	for path, command := range map[string]any{
 		".Password":  &struct{ Password secret }{"swordfish"},
-		"[1]":        &[]*phase{nil, new(phase)},
+		"].Base":     &[]derived{{Base: &Base{}}},
+		"folded":     new(folded("B")),
+		".Tags":      &struct{ Tags *[]string }{new([]string)},
 		`["a"].Mean`: &map[string]struct{ Mean float64 }{"a": {math.NaN()}},
 		`["id\xff"]`: &map[string]int{"id\xff": 1},
 		".Until":     &struct{ Until time.Time }{time.UnixMilli(1 << 50)},
@@ -198,7 +200,7 @@ func TestAStrictProgramRejectsCommandsThatWouldChange(t *testing.T) {
 		".Document":  &struct{ Document json.RawMessage }{[]byte("{")},
 	} {
 		_, err := marshalCommand(command)
-		wantError(t, err, path+": ")
+		wantError(t, err, path)
 	}
 }
 
@@ -210,7 +212,6 @@ func TestCommandsKeepTheirBytes(t *testing.T) {
 			[]byte(`"\ufffd"`), []byte(`{"a": "<"}`), nil,
 		},
 		`"0.1"`:          big.NewFloat(0.1),
-		`"b"`:            new(folded("B")),
 		`{"Names":null}`: &catalog{},
 		``:               new(*wrapperspb.StringValue),
 	} {

@@ -110,22 +110,4 @@ func isCollection(t reflect.Type) bool {
 	return hasSlot(inner) && inner.NumField() == 1 && !inner.Field(0).Anonymous
 }
 
-// hasCollection reports whether a value of a type may contain a Collection.
-func hasCollection(t reflect.Type, seen map[reflect.Type]bool) bool {
-	if seen[t] || hasSlot(t) {
-		return !seen[t]
-	}
-	switch seen[t] = true; t.Kind() {
-	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
-		return hasCollection(t.Elem(), seen)
-	case reflect.Struct:
-		for f := range t.Fields() {
-			if hasCollection(f.Type, seen) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 func slotOf(v reflect.Value) slot { return v.Addr().Interface().(slot) }

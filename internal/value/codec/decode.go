@@ -36,13 +36,18 @@ type rules struct {
 	// onDrop, if not nil, is called when an UnmarshalJSON has dropped data. Decoding fails if it
 	// returns an error.
 	onDrop func(error) error
+	// rejectsFewerValues makes it an error if an UnmarshalJSON keeps fewer values than it has got.
+	rejectsFewerValues bool
 }
 
 var (
-	proposedRules = rules{depthMax: commandDepthMax, rejects: hasValue | hasSet | hasEmptyObject}
-	storedRules   = rules{depthMax: commandDepthMax, isExtended: true, rejects: hasValue}
-	lenientRules  = rules{depthMax: stateDepthMax, isExtended: true, hasExactNames: true}
-	stateRules    = rules{
+	proposedRules = rules{
+		depthMax: commandDepthMax, rejects: hasValue | hasSet | hasEmptyObject,
+		onDrop: func(err error) error { return err },
+	}
+	storedRules  = rules{depthMax: commandDepthMax, isExtended: true, rejects: hasValue}
+	lenientRules = rules{depthMax: stateDepthMax, isExtended: true, hasExactNames: true}
+	stateRules   = rules{
 		depthMax: stateDepthMax, isExtended: true, isState: true, rejects: hasValue | hasSet,
 		hasExactNames: true,
 	}
@@ -64,8 +69,7 @@ type decoder struct {
 
 	origin    Origin // read from the start of a state
 	labelled  labelledValues
-	linked    linked
-	isInEntry bool // decoding an entry of a copy-on-write collection
+	isInEntry bool // decoding an entry of a collection
 	// scratch, if not nil, provides the memory for decoded strings and byte slices. The caller
 	// reuses it once it has dropped the decoded value.
 	scratch []byte

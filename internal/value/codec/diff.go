@@ -12,6 +12,8 @@ import (
 	"time"
 )
 
+const quantityPackage = "k8s.io/apimachinery/pkg/api/resource"
+
 var errDiffers = errors.New("the value has changed")
 
 // Diff returns the path of a difference between two states, or "" if they are the same. It compares
@@ -44,9 +46,9 @@ type differ struct {
 	// trustsGraphs makes the differ compare the encodings of a recursive type with marshal and
 	// unmarshal methods (see hasOwnGraph), as it does for a type with unexported fields.
 	trustsGraphs bool
-	// allowsEdits accepts deliberate changes by a type's marshal or unmarshal method, such as a
-	// default or rounding. The first value must then be the original, and the second its decoded copy.
-	allowsEdits bool
+	// isPedantic also compares two things that are no part of a value: the Format of a Kubernetes
+	// quantity, and whether an own encoding writes an empty part as null.
+	isPedantic bool
 	// isInOpaque is true while the differ is inside a value that it compares through the type's
 	// marshal method: see opaque.
 	isInOpaque bool
@@ -80,16 +82,6 @@ func (d *differ) child(s step, p *plan, a, b reflect.Value) error {
 }
 
 func (d *differ) value(p *plan, a, b reflect.Value) error {
-	depth, allowsEdit := len(d.steps), d.isInOpaque && d.allowsEdits
-	err := d.compare(p, a, b)
-	if err != nil && allowsEdit && isEdited(p, a, b) {
-		d.steps = d.steps[:depth]
-		return nil
-	}
-	return err
-}
-
-func (d *differ) compare(p *plan, a, b reflect.Value) error {
 	switch {
 	case p.form == formCollection:
 		return d.collections(p, slotOf(a).filled(), slotOf(b).filled())
@@ -126,16 +118,9 @@ func (d *differ) isSameLeaf(p *plan, a, b reflect.Value) bool {
 }
 
 // opaque compares two values that only their type's marshal and unmarshal methods can restore. It
-// ignores their unexported fields, which may be caches, and compares their encodings and exported
-// fields.
+// compares their encodings and exported fields, and leaves their unexported fields to the
+// fingerprint.
 func (d *differ) opaque(p *plan, a, b reflect.Value) error {
-	edit := editOf(p, a, b)
-	if edit == editChange && d.isInOpaque && b.IsZero() {
-		edit = editLoss // the enclosing value's method has omitted it
-	}
-	if d.allowsEdits && edit == editChange {
-		return nil
-	}
 	wasLoose, wasInOpaque := d.isLoose, d.isInOpaque
 	d.isLoose, d.isInOpaque = true, true
 	compare := d.parts
@@ -146,7 +131,25 @@ func (d *differ) opaque(p *plan, a, b reflect.Value) error {
 		return err
 	}
 	d.isLoose, d.isInOpaque = wasLoose, wasInOpaque
-	return differsUnless(edit == editNone || d.allowsEdits && edit < editLoss)
+	return differsUnless(d.hasSameContent(p, a, b))
+}
+
+// hasSameContent reports whether a type's marshal method writes the same for two values. The order
+// counts only if the method keeps one.
+func (d *differ) hasSameContent(p *plan, a, b reflect.Value) bool {
+	x, errX := appendOwn(nil, p, a, false)
+	y, errY := appendOwn(nil, p, b, false)
+	switch {
+	case (errX == nil) != (errY == nil):
+		return false
+	case bytes.Equal(x, y):
+		return true
+	case sumOfContent(x) == sumOfContent(y):
+		return !p.keepsOrder(a, x)
+	case !d.isPedantic && sumOfContent(withoutEmptyParts(x)) == sumOfContent(withoutEmptyParts(y)):
+		return true
+	}
+	return !isSameEncoding(p, a, a) // the encoding is not repeatable
 }
 
 func isSameEncoding(p *plan, a, b reflect.Value) bool {
@@ -176,6 +179,9 @@ func (d *differ) structure(p *plan, a, b reflect.Value) error {
 func (d *differ) parts(p *plan, a, b reflect.Value) error {
 	for i := range p.parts {
 		f := &p.parts[i]
+		if f.isCache || !d.isPedantic && f.goName == "Format" && p.t.PkgPath() == quantityPackage {
+			continue
+		}
 		err := d.child(step{name: f.goName}, f.plan, find(a, f.index), find(b, f.index))
 		if err != nil {
 			return err

@@ -98,27 +98,27 @@ func write(s Settings, state any, o Origin) (*bytes.Buffer, error) {
 	return &data, err
 }
 
-func TestASnapshotWarnsOfAnEditAndFailsOnALoss(t *testing.T) {
-	for edit, isAccepted := range map[string]bool{
-		"sets a default": true, "sets a hidden default": true, "adds a key": true, "sorts": true,
-		"folds": true, "rounds": true, "hides a name": false, "omits a price": false,
-		"replaces a name by a default": false, "sorts what it hides": true,
-		"forgets a name": false, "forgets a hidden field": false, "forgets an item": false,
+func TestASnapshotFailsOnAnEditAndOnALoss(t *testing.T) {
+	for _, edit := range []string{
+		"sets a default", "sets a hidden default", "adds a key", "sorts", "folds", "rounds",
+		"hides a name", "omits a price", "replaces a name by a default", "sorts what it hides",
+		"forgets a name", "forgets a hidden field", "forgets an item",
 	} {
 		for _, state := range []any{new(shelfThat(edit)), new(tableOf(map[int]shelf{1: shelfThat(edit)}))} {
-			var warning error
-			data, err := write(Settings{OnEdit: func(err error) { warning = err }}, state, OriginNew)
-			if (err == nil) != isAccepted || (warning != nil) != isAccepted {
-				t.Errorf("a %T that %s: got the error %v and the warning %v", state, edit, err, warning)
-			}
-			if _, err := write(Settings{IsStrict: true}, state, OriginNew); err == nil {
-				t.Errorf("a %T that %s: a strict program gets a snapshot", state, edit)
-			}
-			if again := zeroLike(state); err == nil {
-				if must(t, decode(data, again, false)); hashOf(t, again) != hashOf(t, state) {
-					t.Errorf("a %T that %s: a restored member would report a difference", state, edit)
-				}
-			}
+			_, err := write(Settings{}, state, OriginNew)
+			wantError(t, err, "codec.shelf does not restore it")
+		}
+	}
+}
+
+// An older snapshot may contain a value that the methods change when they restore it.
+func TestAnEditOfARestoredValueKeepsItsHash(t *testing.T) {
+	for _, edit := range []string{"sets a default", "sets a hidden default", "adds a key", "folds"} {
+		state, again := shelfThat(edit), new(shelf)
+		data, err := state.MarshalJSON()
+		must(t, errors.Join(err, decode(bytes.NewReader(data), again, false)))
+		if hashOf(t, again) != hashOf(t, &state) {
+			t.Errorf("a shelf that %s: a restored member would report a difference", edit)
 		}
 	}
 }
@@ -137,17 +137,15 @@ type money float64
 
 func (m money) MarshalJSON() ([]byte, error) { return fmt.Appendf(nil, "%.2f", float64(m)), nil }
 
-func TestTheMethodsOfACommandDecideWhatArrives(t *testing.T) {
-	command := struct {
-		Amount money
-		Card   secret
-	}{23.7881, "4711"}
-	data, err := Settings{}.MarshalCommand(&command)
-	if must(t, err); readable(data) != `{"Amount":23.79,"Card":"***"}` {
+func TestACommandMayRoundOnlyWhatIsRound(t *testing.T) {
+	command := struct{ Amount money }{23.7}
+	data, err := marshalCommand(&command)
+	if must(t, err); readable(data) != `{"Amount":23.70}` {
 		t.Errorf("got %s", data)
 	}
-	_, err = Settings{IsStrict: true}.MarshalCommand(&command)
-	wantError(t, err, ".Amount")
+	command.Amount = 23.7881
+	_, err = marshalCommand(&command)
+	wantError(t, err, ".Amount comes back changed")
 }
 
 // A roster keeps the order of its names, and has a Go map.
@@ -220,12 +218,12 @@ func TestARollbackReportsWhatAMethodDrops(t *testing.T) {
 		var got aliased
 		var warning error
 		data := snapshot(t, &newer)
-		_, err := Settings{OnEdit: func(err error) { warning = err }}.Decode(bytes.NewReader(data), &got, false)
+		_, err := Settings{OnDrop: func(err error) { warning = err }}.Decode(bytes.NewReader(data), &got, false)
 		if must(t, err); got.URL != "a" || (warning != nil) != isDropped {
 			t.Errorf("%+v: got %+v and the warning %v", newer, got, warning)
 		}
 		if err := decode(bytes.NewReader(data), &got, false); errors.Is(err, ErrUnknownField) != isDropped {
-			t.Errorf("%+v: a strict program gets %v", newer, err)
+			t.Errorf("%+v: without OnDrop, got %v", newer, err)
 		}
 	}
 }
@@ -316,30 +314,8 @@ func (l *ledger) UnmarshalJSON(data []byte) error {
 
 func TestALossThatLooksLikeAnEditFailsTheSnapshot(t *testing.T) {
 	for _, state := range []*ledger{{Items: []ledgerItem{{Owner: "ann"}}}, {Limit: amount{5}}} {
-		if _, err := write(Settings{OnEdit: func(error) {}}, state, OriginNew); err == nil {
+		if _, err := write(Settings{}, state, OriginNew); err == nil {
 			t.Errorf("the snapshot of %+v has succeeded", state)
 		}
-	}
-}
-
-// A countedKey counts its encodings.
-type countedKey struct {
-	calls *int
-	id    int
-}
-
-func (k countedKey) MarshalText() ([]byte, error) {
-	*k.calls++
-	return fmt.Append(nil, k.id), nil
-}
-
-func TestCountingEntriesSortsNoKeysByTheirEncoding(t *testing.T) {
-	var calls int
-	state := &struct {
-		Keys  map[countedKey]int
-		Table table[int, int]
-	}{map[countedKey]int{{&calls, 1}: 1, {&calls, 2}: 2}, tableOf(map[int]int{1: 1})}
-	if CountEntries(state); calls > len(state.Keys) {
-		t.Errorf("got %d calls of MarshalText for %d keys", calls, len(state.Keys))
 	}
 }

@@ -35,7 +35,11 @@ const (
 // chunkBytes is the size of the pieces in which a stream is written and read.
 const chunkBytes = 64 << 10
 
-var errInvalidUTF8 = errors.New("the string is not valid UTF-8: use []byte")
+var (
+	errInvalidUTF8  = errors.New("the string is not valid UTF-8: use []byte")
+	errPointerToNil = errors.New("a pointer to a value that is encoded as null would arrive as a " +
+		"nil pointer: use a nil pointer, or point to an empty value")
+)
 
 // An encoder appends values to its buffer.
 type encoder struct {
@@ -95,7 +99,7 @@ func newEncoder(m mode, root string) *encoder {
 // sibling returns a new encoder with the same mode and checks as e.
 func (e *encoder) sibling() *encoder {
 	other := newEncoder(e.mode, "")
-	other.readBack, other.reach = e.readBack, e.reach
+	other.readBack, other.reach, other.depthMax = e.readBack, e.reach, e.depthMax
 	return other
 }
 
@@ -197,6 +201,9 @@ func (e *encoder) structure(p *plan, v reflect.Value) error {
 	case reflect.Struct:
 		if p.form == formMessage {
 			return e.message(p, v)
+		}
+		if e.byFields != nil && !p.isOwn && e.byFields[p.t] {
+			return e.rescue(p, v)
 		}
 		return e.object(p.fields, v)
 	case reflect.Array:
@@ -310,6 +317,9 @@ func (e *encoder) pointer(p *plan, v reflect.Value) (err error) {
 		err = e.child(step{index: -1}, p.elem, v.Elem())
 	} else {
 		err = e.value(p.elem, v.Elem())
+	}
+	if err == nil && e.mode == modeCommand && e.buf[start] == 'n' {
+		return errPointerToNil
 	}
 	if err != nil || e.mode != modeState || e.flushed != flushed {
 		return err

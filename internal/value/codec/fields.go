@@ -25,6 +25,8 @@ type field struct {
 	isQuoted   bool
 	// hasTwin is set if the struct has another field whose name differs only in case: its twin.
 	hasTwin bool
+	// isCache is set if the program has exempted the field from all checks.
+	isCache bool
 }
 
 // exactMark is white space that follows a field's name if a second field's name differs only in
@@ -48,7 +50,7 @@ func (made planner) planFields(p *plan) {
 		if isKept && f.Tag.Get("json") != "-" && isEncodable(f.Type, map[reflect.Type]bool{}) {
 			p.parts = append(p.parts, field{
 				name: f.Name, goName: f.Name, quoted: `"` + f.Name + `"`, index: f.Index,
-				plan: made.plan(f.Type),
+				plan: made.plan(f.Type), isCache: isCache(f),
 			})
 		}
 	}

@@ -19,6 +19,7 @@ type frozen struct {
 	plan     *plan
 	mode     mode
 	readBack readBack
+	depthMax int
 	path     string
 	isField  bool
 	name     string // unique in the state; prefixes the labels of shared values
@@ -37,7 +38,7 @@ func (e *encoder) freeze(p *plan, c Collection, name string, found func(Collecti
 	}
 	f := &frozen{
 		plan: p, mode: e.mode, readBack: e.readBack, path: e.path(), isField: e.isAtField(),
-		name: name,
+		name: name, depthMax: e.depthMax,
 	}
 	var save func(key, value reflect.Value)
 	if !canClone(p.elem.t) {
@@ -153,7 +154,7 @@ type entryCodec struct {
 
 func (f *frozen) newEntryCodec(name string) *entryCodec {
 	e := newEncoder(f.mode, f.path)
-	e.readBack, e.isInMap = f.readBack, true
+	e.readBack, e.depthMax, e.isInMap = f.readBack, f.depthMax, true
 	if f.mode == modeState && mayShare(f.plan.elem, map[*plan]bool{}, false) {
 		e.labels = newLabels(name + entrySeparator)
 	}

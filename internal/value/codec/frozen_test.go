@@ -56,7 +56,7 @@ type lockedSet struct {
 	mu  sync.RWMutex
 	has map[int]bool
 	// encoding, if not nil, is called with the lock.
-	encoding func()
+	encoding func() `raftactor:"cache"`
 }
 
 func (s *lockedSet) change() {
@@ -94,12 +94,17 @@ func (t *tally) MarshalJSON() ([]byte, error) { return json.Marshal(t.count()) }
 func (t *tally) UnmarshalJSON(data []byte) error {
 	var n int
 	err := json.Unmarshal(data, &n)
-	t.counts.Store(0, n)
+	if n > 0 {
+		t.counts.Store(0, n)
+	}
 	return err
 }
 
 // A visited has a statistic that its methods leave out.
-type visited struct{ count, visits int }
+type visited struct {
+	count  int
+	visits int `raftactor:"cache"`
+}
 
 func (v *visited) change()                         { v.count++; v.visits++ }
 func (v *visited) MarshalJSON() ([]byte, error)    { return json.Marshal(v.count) }

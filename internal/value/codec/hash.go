@@ -26,14 +26,32 @@ func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli)
 // The hash is the same in all processes of one program. It ignores the zones of times, whether an
 // empty map or slice is nil, and whether a pointer is shared.
 func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
+	p, v, err := rootOf(state)
+	if err != nil {
+		return func() (uint64, error) { return 0, err }
+	}
+	sum = startHash(p, v, found)
+	if canFreeze(p, v) {
+		return sum
+	}
+	hash, err := sum() // before a command can take an entry
+	return func() (uint64, error) { return hash, err }
+}
+
+func startHash(p *plan, v reflect.Value, found func(Collection)) (sum func() (uint64, error)) {
 	var all []*frozen
 	isFrozen := map[Collection]bool{}
-	d, err := hashOutside(state, true, func(e *encoder, p *plan, c Collection) {
+	d, e := new(digest), newEncoder(modeHash, p.t.String())
+	defer e.release()
+	e.linked, e.depthMax = linkedIn(p), writtenDepthMax
+	e.postpone = func(p *plan, c Collection) error {
 		if !isFrozen[c] {
 			isFrozen[c], all = true, append(all, e.freeze(p, c, "", found))
 		}
 		e.write("{...}")
-	})
+		return nil
+	}
+	err := e.wrap("encoding", errors.Join(e.whole(p, v), e.flushTo(d)))
 	return func() (uint64, error) {
 		for _, f := range all {
 			if err == nil {
@@ -43,42 +61,4 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 		}
 		return d.sum(), err
 	}
-}
-
-// CountEntries returns the number of entries in the collections of a state. It may count a shared
-// collection only once. If the state cannot be encoded, it counts the entries before the error.
-func CountEntries(state any) (count int) {
-	if hasCollection(reflect.TypeOf(state), map[reflect.Type]bool{}) {
-		_, _ = hashOutside(state, false, func(_ *encoder, _ *plan, c Collection) {
-			for range c.Entries {
-				count++
-			}
-		})
-	}
-	return count
-}
-
-// hashOutside hashes the part of a state outside its collections, and passes each collection to
-// found. If hashesLinked is true, the collections for which copy-on-write is unsafe (see linked.go)
-// are hashed at once instead.
-func hashOutside(
-	state any, hashesLinked bool, found func(*encoder, *plan, Collection),
-) (*digest, error) {
-	d := new(digest)
-	p, v, err := rootOf(state)
-	if err != nil {
-		return d, err
-	}
-	e := newEncoder(modeHash, p.t.String())
-	defer e.release()
-	if hashesLinked {
-		e.linked = linkedIn(p)
-	} else {
-		e.reach = toMethods
-	}
-	e.postpone = func(p *plan, c Collection) error {
-		found(e, p, c)
-		return nil
-	}
-	return d, e.wrap("encoding", errors.Join(e.whole(p, v), e.flushTo(d)))
 }

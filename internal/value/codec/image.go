@@ -17,6 +17,7 @@ type Image struct {
 	plan     *plan
 	settings Settings
 	origin   Origin
+	sharing  sharing
 	pieces   []piece
 	// hasOwnBytes is set if a type's marshal method has encoded a part of the state. The encoder has
 	// already verified each of those parts.
@@ -43,14 +44,19 @@ func (f writerFunc) Write(data []byte) (int, error) {
 
 // Capture returns an image of a state. o is the origin of its group. The state must not change
 // during the call. Capture takes copy-on-write views of the collections for which that is safe (see
-// linked.go), and encodes everything else at once. found, if not nil, is called with each
-// collection before its view is taken.
+// linked.go and alias.go), and encodes everything else at once. found, if not nil, is called with
+// each collection before its view is taken.
 func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, error) {
 	p, v, err := rootOf(state)
 	if err != nil {
 		return nil, err
 	}
 	m := &Image{plan: p, settings: s, origin: o}
+	if s.SkipsLossChecks {
+		m.sharing.linked = linkedIn(p)
+	} else if m.sharing, err = findSharing(p, v); err != nil {
+		return nil, err
+	}
 	capture := func(e *encoder) error { return m.capture(e, v, found) }
 	labels, first := newLabels(""), m.newEncoder()
 	defer first.release()
@@ -73,7 +79,12 @@ func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, 
 // newEncoder returns an encoder for the whole state.
 func (m *Image) newEncoder() *encoder {
 	e := newEncoder(modeState, m.plan.t.String())
-	e.readBack = readBack{m.settings.IsStrict, m.settings.OnEdit, m.settings.KeepsUnknownFields}
+	e.readBack = readBack{
+		m.settings.KeepsUnknownFields, m.settings.SkipsLossChecks, m.sharing.byFields,
+	}
+	if !e.skipsLosses {
+		e.depthMax = writtenDepthMax
+	}
 	if e.kept = m.settings.kept; e.kept != nil {
 		e.kept.beginPass()
 		e.flushBytes = math.MaxInt // the keptWriter needs whole structs in the buffer
@@ -86,7 +97,7 @@ func (m *Image) newEncoder() *encoder {
 
 // capture encodes a state into the image's pieces.
 func (m *Image) capture(e *encoder, state reflect.Value, found func(Collection)) error {
-	e.linked = linkedIn(m.plan)
+	e.linked = m.sharing.linked
 	e.sink = writerFunc(func(data []byte) error {
 		m.pieces = append(m.pieces, piece{data: bytes.Clone(data)})
 		return nil
@@ -174,6 +185,19 @@ func (m *Image) Verify(progress io.Writer) error {
 	return nil
 }
 
+// VerifyKeys is Verify for a state in which two keys of a map may have one encoding, such as two
+// times. The encoder cannot notice that loss. For other states, VerifyKeys does nothing.
+func (m *Image) VerifyKeys() error {
+	if !m.plan.mayMergeKeys() {
+		return nil
+	}
+	return m.Verify(io.Discard)
+}
+
+func (p *plan) hasUnusualKeys() bool {
+	return p.anyPart(func(p *plan) bool { return p.kind == reflect.Map && !p.key.isLosslessKey() })
+}
+
 // outside returns the state's encoding, with {} in place of each frozen collection.
 func (m *Image) outside() io.Reader {
 	readers := make([]io.Reader, len(m.pieces))
@@ -191,7 +215,9 @@ func (m *Image) outside() io.Reader {
 // without their white space.
 func (m *Image) verifyOutside() error {
 	again := reflect.New(m.plan.t)
-	_, err := Settings{Zones: ZonesFixed}.Decode(m.outside(), again.Interface(), false)
+	// The encoder has already compared what each UnmarshalJSON restores.
+	settings := Settings{Zones: ZonesFixed, trustsMethods: true}
+	_, err := settings.Decode(m.outside(), again.Interface(), false)
 	if err != nil || m.hasOwnBytes {
 		return err
 	}

@@ -296,7 +296,7 @@ func TestSharedPointersAndMapsStayShared(t *testing.T) {
 	must(t, decode(bytes.NewReader(snapshot(t, &s)), &client, true))
 }
 
-func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
+func TestTablesAndMapsReadEachOthersLabels(t *testing.T) {
 	type queue struct{ Head, Tail *link }
 	queueOf := func(length int) queue {
 		head := listOf(length)
@@ -316,8 +316,8 @@ func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
 
 	var owner table[int, queue]
 	must(t, decode(bytes.NewReader(snapshot(t, &map[int]queue{1: got, 2: got})), &owner, false))
-	if all := owner.held.all; all[0].value.Head == all[1].value.Head {
-		t.Error("two entries share a pointer")
+	if all := owner.held.all; all[0].value.Head != all[1].value.Head {
+		t.Error("two entries no longer share a pointer")
 	}
 }
 
@@ -348,7 +348,7 @@ func TestOlderMembersReadLocalTimes(t *testing.T) {
 func TestDeepValuesNeedNoDeepStack(t *testing.T) {
 	sampletest.SkipUnlessAll(t)
 	defer debug.SetMaxStack(debug.SetMaxStack(16 << 20))
-	list := listOf(30_000)
+	list := listOf(writtenDepthMax)
 	if path := Diff(restored(t, list), Clone(list)); path != "" {
 		t.Errorf("the clone differs at %s", path)
 	}

@@ -70,7 +70,7 @@ func TestLosslessEntriesPassTheCheckThatTheySkip(t *testing.T) {
 			continue
 		}
 		checked++
-		c := (&frozen{plan: p, mode: modeState}).newEntryCodec("")
+		c := (&frozen{plan: p, mode: modeState, depthMax: writtenDepthMax}).newEntryCodec("")
 		must(t, c.encode(e.key, e.value))
 		if err := c.check(e.key, e.value); err != nil {
 			t.Fatalf("round %d: %#v: %#v: %v", round, e.key, e.value, err)

@@ -175,7 +175,7 @@ func (e *encoder) entry(p *plan, k keyText, key, value reflect.Value) (err error
 func (e *encoder) keyText(p *plan, key reflect.Value) (keyText, error) {
 	text, err := e.plainKey(p, key)
 	if err == nil && p.isOwn && p.form != formTime && e.readsBack(p) {
-		err = checkKey(p, key, text)
+		err = e.checkKey(p, key, text)
 	}
 	if err == nil && p.isOwn && p.form != formTime && e.mode == modeState && hasLocalTimes(p, key) {
 		err = errZone // the zone needs a note, which a plain JSON name cannot carry
@@ -236,14 +236,14 @@ func marshalText(v reflect.Value) (text []byte, err error) {
 }
 
 // checkKey returns an error if text does not decode to key.
-func checkKey(p *plan, key reflect.Value, text string) error {
+func (r readBack) checkKey(p *plan, key reflect.Value, text string) error {
 	d := newDecoder(nil, "", stateRules)
 	defer d.release()
 	again := reflect.New(p.t).Elem()
 	if err := d.setKey(p, again, []byte(text)); err != nil {
 		return notRestored(p, err)
 	}
-	return differ{}.check(p, key, again)
+	return r.compare(p, key, again, r.differ())
 }
 
 // entries decodes an object into a map or a collection.
@@ -274,7 +274,7 @@ func (d *decoder) entries(p *plan, v reflect.Value) error {
 // insert decodes an entry into the temporaries key and value, and adds it to v.
 func (d *decoder) insert(p *plan, v, key, value reflect.Value) error {
 	decode := d.entry
-	if p.form == formCollection && d.linked[p.t] == notLinked {
+	if p.form == formCollection {
 		decode = d.ownedEntry
 	}
 	if err := decode(p, key, value); err != nil {
@@ -288,15 +288,15 @@ func (d *decoder) insert(p *plan, v, key, value reflect.Value) error {
 	return nil
 }
 
-// ownedEntry decodes an entry of a copy-on-write collection. It does not restore the sharing of
-// pointers between the entry and the rest of the state.
+// ownedEntry decodes an entry of a collection, and then forgets the labels that only this entry has
+// used.
 func (d *decoder) ownedEntry(p *plan, key, value reflect.Value) error {
-	shared, wasInEntry := d.labelled.shared, d.isInEntry
-	d.labelled.shared, d.isInEntry = nil, true
-	err := d.entry(p, key, value)
-	if d.labelled.shared, d.isInEntry = shared, wasInEntry; !wasInEntry {
-		d.labelled.inEntry = nil
+	if d.isInEntry || d.labelled.inEntry != nil { // the labels belong to an enclosing entry
+		return d.entry(p, key, value)
 	}
+	d.isInEntry = true
+	err := d.entry(p, key, value)
+	d.isInEntry, d.labelled.inEntry = false, nil
 	return err
 }
 

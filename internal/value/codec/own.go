@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/big"
 	"reflect"
@@ -16,10 +17,10 @@ import (
 
 // readBack configures how an encoder verifies the output of a type's own methods.
 type readBack struct {
-	isStrict bool
-	onEdit   func(error)
-	// keepsUnknown is Settings.KeepsUnknownFields.
-	keepsUnknown bool
+	// keepsUnknown is Settings.KeepsUnknownFields, and skipsLosses is Settings.SkipsLossChecks.
+	keepsUnknown, skipsLosses bool
+	// byFields is sharing.byFields.
+	byFields map[reflect.Type]bool
 }
 
 // ownRepeatsMax limits the bytes that a marshal method may spend on repeating shared values, in
@@ -35,9 +36,10 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 	canDescend := p.isOpen && (!p.hasOwnGraph() || e.reach == toAllFields)
 	switch {
 	case canDescend && e.mode == modeHash && p.form != formBigFloat,
-		canDescend && e.isExtended() && e.isInRescue && p.isRecursive:
+		canDescend && e.isExtended() && e.isInRescue && p.isRecursive,
+		e.byFields[p.t] && e.mode == modeState:
 		return e.rescue(p, v)
-	case !e.callsMarshaler(p) && (e.reach != 0 || !e.isExtended() && !e.readsBack(p)):
+	case !e.callsMarshaler(p) && (e.reach != 0 || !e.isExtended()):
 		return e.structure(p, v)
 	case e.reach != 0:
 		return nil
@@ -54,12 +56,16 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 		e.buf, err = e.limit.appendOwn(e.buf, p, v, e.isInMap)
 	}
 	if err == nil && e.readsBack(p) {
-		err = checkOwn(p, v, e.buf[start:], differ{isLoose: e.mode == modeCommand})
+		err = e.checkOwn(p, v, e.buf[start:], e.differ())
 		switch {
-		case err == nil || e.mode != modeState:
-		case !p.isOpen || p.hasOwnGraph() && hasCycle(p, v):
-			return e.tolerate(p, v, start, err)
-		case checkOwn(p, v, e.buf[start:], differ{isLoose: true}) == nil:
+		case err == nil:
+		case !p.isOpen || errors.Is(err, errInnerPointer):
+			return err
+		case p.hasOwnGraph() && hasCycle(p, v): // only the methods can encode it
+			if err = e.checkOwn(p, v, e.buf[start:], e.verifier()); err != nil {
+				return err
+			}
+		case e.checkOwn(p, v, e.buf[start:], e.looseDiffer()) == nil:
 			return e.rescueInNote(p, v, start)
 		}
 	}
@@ -86,24 +92,16 @@ func (e *encoder) finishOwn(p *plan, v reflect.Value, start int) {
 	}
 }
 
-// tolerate decides whether to accept a value that its type's marshal and unmarshal methods do not
-// restore exactly. It is called if the codec cannot store the value's fields instead. A loss of
-// data is an error. A deliberate change, such as rounding, is an error only if the encoder is
-// strict. e.buf[start:] is the value's encoding, and change describes the difference.
-func (e *encoder) tolerate(p *plan, v reflect.Value, start int, change error) error {
-	if err := checkOwn(p, v, e.buf[start:], e.verifier()); err != nil {
-		return err
-	}
-	isEdit := !p.isOpen || checkOwn(p, v, e.buf[start:], differ{isLoose: true}) != nil
-	if isEdit && e.onEdit != nil {
-		e.onEdit(change)
-	}
-	e.finishOwn(p, v, start)
-	return nil
+func (r readBack) differ() differ { return differ{isPedantic: r.skipsLosses} }
+
+func (r readBack) looseDiffer() differ {
+	return differ{isLoose: true, isPedantic: r.skipsLosses}
 }
 
-// verifier returns a differ that compares an original with its restored copy.
-func (r readBack) verifier() differ { return differ{trustsGraphs: true, allowsEdits: !r.isStrict} }
+// verifier returns a differ for values that may contain graphs which only their methods can encode.
+func (r readBack) verifier() differ {
+	return differ{trustsGraphs: true, isPedantic: r.skipsLosses}
+}
 
 // hasOwnGraph reports whether a type may manage its own pointer graph: it is recursive, and has
 // methods to marshal and unmarshal itself. These methods may omit pointers to parents and restore
@@ -134,12 +132,8 @@ func (p *plan) marshalers(isInMap bool) (useJSON, useText bool) {
 }
 
 // readsBack reports whether the encoder verifies the output of a type's marshal method by decoding
-// it. In a state, it does so for all but a few trusted types. In a command, it does so only if
-// Settings.IsStrict is set and the type has no unmarshal method.
-func (e *encoder) readsBack(p *plan) bool {
-	return e.mode == modeState && !isTrusted(p.t) ||
-		e.mode == modeCommand && e.isStrict && !p.unmarshals()
-}
+// it. It does so in a state, for all but a few trusted types. A command is decoded as a whole.
+func (e *encoder) readsBack(p *plan) bool { return e.mode == modeState && !isTrusted(p.t) }
 
 // isTrusted reports whether the methods of a type are known to restore it.
 func isTrusted(t reflect.Type) bool {
@@ -221,12 +215,23 @@ func hasInvalidString(v reflect.Value) (isFound bool) {
 }
 
 // checkOwn returns an error if data does not decode to v.
-func checkOwn(p *plan, v reflect.Value, data []byte, d differ) error {
+func (r readBack) checkOwn(p *plan, v reflect.Value, data []byte, d differ) error {
 	again := reflect.New(p.t).Elem()
 	if err := decodeJSON(data, p, again, stateRules); err != nil {
 		return notRestored(p, err)
 	}
-	return d.check(p, v, again)
+	return r.compare(p, v, again, d)
+}
+
+// compare returns an error if a value's own methods have not restored it.
+func (r readBack) compare(p *plan, original, restored reflect.Value, d differ) error {
+	if err := d.check(p, original, restored); err != nil || r.skipsLosses || !p.mayChange() {
+		return err
+	}
+	if err := checkRestored(p, original, restored); err != nil {
+		return fmt.Errorf("the encoding of %v does not restore it: %w", p.t, err)
+	}
+	return nil
 }
 
 // check returns an error with the path if two values differ.
@@ -240,12 +245,12 @@ func (d differ) check(p *plan, before, after reflect.Value) error {
 
 func notRestored(p *plan, err error) error {
 	return fmt.Errorf("the encoding of %v does not restore it: give it a pair of methods that "+
-		"does, or none: %w", p.t, err)
+		"does, or none, and set defaults in the apply function: %w", p.t, err)
 }
 
 // sumOfOwn hashes data, the output of a type's marshal method. The unmarshal method may set
-// defaults, which only a member that has restored a snapshot has. So that all members agree,
-// sumOfOwn hashes the value as a snapshot would restore it.
+// defaults, which only a member that has restored an older snapshot has. So that all members
+// agree, sumOfOwn hashes the value as a snapshot would restore it.
 func sumOfOwn(p *plan, data []byte) uint64 {
 	if (!p.isOpen || p.hasOwnGraph()) && p.unmarshals() && !isTrusted(p.t) {
 		data = restoredEncoding(p, data)
@@ -344,10 +349,14 @@ func (d *decoder) unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
 		v.SetBytes(bytes.Clone(data))
 		return nil
 	}
-	err := guarded(func() error {
-		return v.Addr().Interface().(json.Unmarshaler).UnmarshalJSON(bytes.Clone(data))
-	})
-	if err == nil && d.rules.onDrop != nil && (data[0] == '{' || data[0] == '[') {
+	err := callUnmarshalJSON(v, data)
+	switch {
+	case err != nil || !isContainer(data):
+	case d.rules.onDrop != nil:
+		if part, ok := findDropped(ownMethods{p}, data, p, v); ok {
+			err = d.rules.onDrop(d.dropError(p, part))
+		}
+	case d.rules.rejectsFewerValues:
 		err = d.checkKept(p, v, data)
 	}
 	if err == nil && p.hasTimes {
@@ -356,8 +365,14 @@ func (d *decoder) unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
 	return err
 }
 
-// checkKept checks whether a type's UnmarshalJSON has dropped a part of data, which a newer program
-// may have written.
+func callUnmarshalJSON(v reflect.Value, data []byte) error {
+	return guarded(func() error {
+		return v.Addr().Interface().(json.Unmarshaler).UnmarshalJSON(bytes.Clone(data))
+	})
+}
+
+// checkKept returns an error if a type's UnmarshalJSON has kept fewer values than data contains,
+// which a newer program may have written.
 func (d *decoder) checkKept(p *plan, v reflect.Value, data []byte) error {
 	again, err := appendOwn(nil, p, v, false)
 	if err != nil || bytes.Equal(again, data) {
@@ -369,8 +384,11 @@ func (d *decoder) checkKept(p *plan, v reflect.Value, data []byte) error {
 		}
 		return nil
 	}
-	return d.rules.onDrop(fmt.Errorf("%w: UnmarshalJSON of %v drops a part of %s", ErrUnknownField,
-		p.t, d.path()))
+	return d.dropError(p, "a part")
+}
+
+func (d *decoder) dropError(p *plan, part string) error {
+	return fmt.Errorf("%w: UnmarshalJSON of %v drops %s of %s", ErrUnknownField, p.t, part, d.path())
 }
 
 func (d *decoder) unmarshalText(p *plan, v reflect.Value, text []byte) error {

@@ -63,7 +63,14 @@ type plan struct {
 	writesTimes func() bool
 	// nestsItself caches the result of the function nestsItself for t.
 	nestsItself func() bool
-	ordering    atomic.Uint32
+	// anatomy caches the result of newAnatomy.
+	anatomy func() *anatomy
+	// These cache the results of mayHoldReferences, mayOwnRegion, allowsAliases, hasUnprovenParts,
+	// hasUnusualKeys and findInnerTargets.
+	holdsReferences, holdsOwners, mayAlias, mayChange, mayMergeKeys func() bool
+	innerTargets                                                    func() []reflect.Type
+
+	ordering atomic.Uint32
 }
 
 // methods records the methods of a pointer to a type.
@@ -107,6 +114,11 @@ func (made planner) plan(t reflect.Type) *plan {
 	p.layout, p.isFlatMessage = sync.OnceValue(p.wholeLayout), sync.OnceValue(p.hasNoInnerMessages)
 	p.writesTimes = sync.OnceValue(func() bool { return p.encodesTimes(map[*plan]bool{}) })
 	p.nestsItself = sync.OnceValue(func() bool { return nestsItself(t) })
+	p.anatomy, p.innerTargets = sync.OnceValue(p.newAnatomy), sync.OnceValue(p.findInnerTargets)
+	p.holdsReferences = sync.OnceValue(p.mayHoldReferences)
+	p.holdsOwners, p.mayAlias = sync.OnceValue(p.mayOwnRegion), sync.OnceValue(p.allowsAliases)
+	p.mayChange = sync.OnceValue(p.hasUnprovenParts)
+	p.mayMergeKeys = sync.OnceValue(p.hasUnusualKeys)
 	p.isOwn = p.marshals() || p.unmarshals()
 	p.isBare = isScalar(p.kind) && p.form == formKind && !p.isOwn
 	p.isOpen = isOpen(t, map[reflect.Type]bool{})
@@ -242,10 +254,11 @@ func isOpen(t reflect.Type, seen map[reflect.Type]bool) bool {
 		return true
 	} else if form == formKind && t.Kind() == reflect.Struct {
 		for f := range t.Fields() {
-			if isLeftOut(f) && !isVoid(f) {
+			if !isDispensable(t, f) && (isLeftOut(f) || !isEncodable(f.Type, seen)) {
 				return false
 			}
 		}
+		return true
 	}
 	for _, inner := range within(t) {
 		if inner.Size() > 0 && !isEncodable(inner, seen) {
@@ -253,6 +266,13 @@ func isOpen(t reflect.Type, seen map[reflect.Type]bool) bool {
 		}
 	}
 	return !isForeign(t.Kind())
+}
+
+// isDispensable reports whether a struct can be restored without a field. If the struct has its own
+// methods, they may store a field that is tagged as a cache.
+func isDispensable(t reflect.Type, f reflect.StructField) bool {
+	return f.Type.Size() == 0 ||
+		isLeftOut(f) && (isVoid(f) || isCache(f) && !methodsOf(t).unmarshals())
 }
 
 // isEncodable reports whether a type can be restored, with or without its own methods.

@@ -173,16 +173,13 @@ func mayShare(p *plan, seen map[*plan]bool, isRepeated bool) bool {
 
 // labelledValues contains the labelled values that a decoder has read, by their labels.
 type labelledValues struct {
-	// shared contains the first value with each label, which replaces every later value with that
-	// label. It starts empty for each entry of a copy-on-write collection. The entry thus shares no
-	// values with the rest of the state, even if it did when the collection was a Go map.
-	shared map[string]reflect.Value
-	// inState and inEntry contain all values that a reference may name. inEntry is for the labels of
-	// the current entry of a collection, and inState for all other labels.
+	// Both maps contain the first value with each label, which replaces every later value with that
+	// label. inEntry is for the labels of the current entry of a collection, and inState for all
+	// other labels.
 	inState, inEntry map[string]reflect.Value
 }
 
-// scopeOf returns the map in which references look a label up.
+// scopeOf returns the map that contains a label.
 func (l *labelledValues) scopeOf(label string) *map[string]reflect.Value {
 	if strings.Contains(label, entrySeparator) {
 		return &l.inEntry
@@ -204,20 +201,18 @@ func (d *decoder) share(p *plan, v reflect.Value) error {
 		return err
 	}
 	label := string(text)
-	if first, ok := d.labelled.shared[label]; ok && first.Type() == p.t {
+	scope := d.labelled.scopeOf(label)
+	if first, ok := (*scope)[label]; ok && first.Type() == p.t {
 		v.Set(first)
 		return nil
 	}
 	if p.kind == reflect.Slice { // an append at one place must not affect the others
 		v.SetCap(v.Len())
 	}
-	first := addressable(v)
-	for _, m := range []*map[string]reflect.Value{&d.labelled.shared, d.labelled.scopeOf(label)} {
-		if *m == nil {
-			*m = map[string]reflect.Value{}
-		}
-		(*m)[label] = first
+	if *scope == nil {
+		*scope = map[string]reflect.Value{}
 	}
+	(*scope)[label] = addressable(v)
 	return nil
 }
 

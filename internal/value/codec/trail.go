@@ -9,8 +9,13 @@ import (
 
 // These constants limit how deeply a value may be nested.
 const (
-	commandDepthMax = 10_000 // the limit of encoding/json, which older members use
-	stateDepthMax   = 2_000_000
+	commandDepthMax = 10_000    // the limit of encoding/json, which older members use
+	stateDepthMax   = 2_000_000 // for decoding, because stored snapshots may be that deep
+	// writtenDepthMax is the limit for encoding a state, which takes about 5 KB for each level.
+	writtenDepthMax = 20_000
+	// segmentDepthMax is the depth at which a walk over unexported fields postpones a reference. A
+	// long list that its own methods encode thus needs no deep stack.
+	segmentDepthMax = 1000
 	stackDepthMax   = 4096 // the levels on the stack of one goroutine
 )
 

@@ -72,7 +72,7 @@ func setOf(all ...string) set {
 type catalog struct {
 	Names []string
 	mu    sync.Mutex
-	cache map[string]int
+	cache map[string]int `raftactor:"cache"`
 }
 
 func (c *catalog) UnmarshalJSON(data []byte) error {
@@ -153,9 +153,9 @@ type derived struct {
 	Ratio float32 `json:"ratio,string"`
 }
 
-// The functions of a strict program with fixed zones.
+// The functions of a program with fixed zones.
 var (
-	plainSettings    = Settings{Zones: ZonesFixed, IsStrict: true}
+	plainSettings    = Settings{Zones: ZonesFixed}
 	marshalCommand   = plainSettings.MarshalCommand
 	unmarshalLenient = plainSettings.UnmarshalLenient
 )

@@ -3,7 +3,6 @@ package codec
 import (
 	"fmt"
 	"reflect"
-	"slices"
 )
 
 // Warnings returns the risks of a type that Check accepts. role is "state", "command" or "result".
@@ -69,12 +68,6 @@ func describeParts(root *plan, role string, riskOf func(*plan) string) (warnings
 
 func riskOf(p *plan, role string, isWholeMessage bool) string {
 	if isWholeMessage {
-		for f := range p.t.Fields() {
-			isKept := slices.ContainsFunc(p.parts, func(k field) bool { return k.name == f.Name })
-			if p.message != nil && !isKept && f.Name != "_" && f.Type.PkgPath() != "sync" {
-				return fmt.Sprintf("loses its field %s, which JSON does not restore", f.Name)
-			}
-		}
 		return ""
 	}
 	switch isState := role == "state"; {
@@ -85,14 +78,8 @@ func riskOf(p *plan, role string, isWholeMessage bool) string {
 		reaches(p.elem.t, isCollection):
 		return "has values with a Map beside a type with hidden fields, so a command that takes " +
 			"one during a snapshot waits until that whole value is encoded: keep large Maps apart"
-	case !p.marshals() || p.unmarshals():
-		return ""
-	case isState:
-		return "can marshal but not unmarshal itself: older programs cannot read a snapshot in " +
-			"which that loses the value"
-	case role == "command":
-		return "can marshal but not unmarshal itself: apply gets what that writes, and " +
-			"Options.Strict rejects a command that it changes"
+	case role == "result" && p.marshals() && !p.unmarshals():
+		return "can marshal but not unmarshal itself: the caller may get an error or another value"
 	}
-	return "can marshal but not unmarshal itself: the caller may get an error or another value"
+	return ""
 }

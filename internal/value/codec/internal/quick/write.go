@@ -219,7 +219,9 @@ func (w *writer) reference(l *Layout, p unsafe.Pointer, marks bool) (ok bool) {
 	case kindMap:
 		ok = w.entries(l, l.valueAt(p))
 	default:
+		start := len(w.buf)
 		ok = w.value(l.elem, *(*unsafe.Pointer)(p), marks)
+		ok = ok && !(w.isCommand && w.buf[start] == 'n') // the pointer would arrive as nil
 	}
 	if marks && w.nonZeros == nonZeros {
 		w.writeByte(Mark)

@@ -1,0 +1,107 @@
+package codec
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+)
+
+// valueCounts counts the nonzero scalars in a JSON document, for each field name.
+type valueCounts map[string]int
+
+func countValues(document any) valueCounts {
+	counts := valueCounts{}
+	counts.add("", document)
+	return counts
+}
+
+func (c valueCounts) add(name string, document any) {
+	switch document := document.(type) {
+	case map[string]any:
+		for name, value := range document {
+			c.add(name, value)
+		}
+	case []any:
+		for _, value := range document {
+			c.add(name, value)
+		}
+	default:
+		if !isZeroDocument(document) {
+			c[name]++
+		}
+	}
+}
+
+func (c valueCounts) total() (sum int) {
+	for _, count := range c {
+		sum += count
+	}
+	return sum
+}
+
+// hasFewerValues reports whether the JSON after contains fewer nonzero values than the JSON before,
+// regardless of their positions.
+func hasFewerValues(after, before []byte) bool {
+	var x, y any
+	return json.Unmarshal(before, &x) == nil && json.Unmarshal(after, &y) == nil &&
+		countValues(y).total() < countValues(x).total()
+}
+
+// droppedName returns a field name that has fewer nonzero values in the JSON document after than in
+// the document before, or "". Of several names, it returns the first in sorted order.
+func droppedName(before, after []byte) string {
+	var x, y any
+	if json.Unmarshal(before, &x) != nil || json.Unmarshal(after, &y) != nil {
+		return ""
+	}
+	had, has := countValues(x), countValues(y)
+	for _, name := range slices.Sorted(maps.Keys(had)) {
+		if has[name] < had[name] {
+			return name
+		}
+	}
+	return ""
+}
+
+// withoutEmptyParts returns a JSON document in which empty arrays and objects are null, and objects
+// have no fields that are null.
+func withoutEmptyParts(data []byte) []byte {
+	var document any
+	d := json.NewDecoder(bytes.NewReader(data))
+	if d.UseNumber(); d.Decode(&document) != nil {
+		return data
+	}
+	pruned, _ := json.Marshal(prune(document))
+	return pruned
+}
+
+func prune(document any) any {
+	switch document := document.(type) {
+	case map[string]any:
+		for name, value := range document {
+			if document[name] = prune(value); document[name] == nil {
+				delete(document, name)
+			}
+		}
+		if len(document) == 0 {
+			return nil
+		}
+	case []any:
+		for i, value := range document {
+			document[i] = prune(value)
+		}
+		if len(document) == 0 {
+			return nil
+		}
+	}
+	return document
+}
+
+// zeroTime is the text of Go's zero time.
+const zeroTime = "0001-01-01T00:00:00Z"
+
+func isZeroDocument(document any) bool {
+	return document == nil || document == zeroTime || reflect.ValueOf(document).IsZero()
+}

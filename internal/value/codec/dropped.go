@@ -1,0 +1,223 @@
+package codec
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
+)
+
+// encoding/json skips the fields that it does not know, so an UnmarshalJSON or a Codec may drop a
+// part of the data that a newer program has written. A field that is missing when the decoded value
+// is encoded again is only a suspect: the method may have moved it to a different field. The proof
+// is that the method decodes the same value if the field has a name that no program knows.
+
+const (
+	// suspectsMax limits the further decodings. Beyond it, the number of values decides.
+	suspectsMax = 32
+	// outlineDepthMax limits the levels of JSON in which fields are told apart.
+	outlineDepthMax = 100
+)
+
+// A Transcoder decodes and encodes a value. v is a pointer.
+type Transcoder interface {
+	Marshal(v any) ([]byte, error)
+	Unmarshal(data []byte, v any) error
+}
+
+// CheckDropped returns an error that matches [ErrUnknownField] if c has dropped a part of data when
+// it has decoded that data into the value behind a pointer. It can check only JSON.
+func CheckDropped(c Transcoder, data []byte, decoded any) error {
+	if !isContainer(data) || checkJSON(data) != nil {
+		return nil
+	}
+	t := reflect.TypeOf(decoded).Elem()
+	if part, ok := findDropped(c, data, planOf(t), reflect.ValueOf(decoded).Elem()); ok {
+		return fmt.Errorf("%w: the Codec drops %s of %v", ErrUnknownField, part, t)
+	}
+	return nil
+}
+
+func isContainer(data []byte) bool {
+	data = bytes.TrimLeft(data, " \t\r\n")
+	return len(data) > 0 && (data[0] == '{' || data[0] == '[')
+}
+
+// ownMethods is the Transcoder of a type with UnmarshalJSON.
+type ownMethods struct{ plan *plan }
+
+func (m ownMethods) Marshal(v any) ([]byte, error) {
+	return appendOwn(nil, m.plan, reflect.ValueOf(v).Elem(), false)
+}
+
+func (m ownMethods) Unmarshal(data []byte, v any) error {
+	return callUnmarshalJSON(reflect.ValueOf(v).Elem(), data)
+}
+
+// findDropped describes a part of data that is missing in v, the value that c has decoded from it.
+func findDropped(c Transcoder, data []byte, p *plan, v reflect.Value) (part string, isFound bool) {
+	var again []byte
+	err := guarded(func() (err error) {
+		again, err = c.Marshal(v.Addr().Interface())
+		return err
+	})
+	if err != nil || bytes.Equal(again, data) {
+		return "", false
+	}
+	before, errBefore := outlineOf(data)
+	after, errAfter := outlineOf(again)
+	if errBefore != nil || errAfter != nil {
+		return "", false
+	}
+	suspects := before.missingIn(after)
+	if len(suspects) == 0 {
+		return "", false
+	}
+	want, _ := decodedPrint(c, data, p)
+	for _, suspect := range suspects[:min(len(suspects), suspectsMax)] {
+		if suspect.isElement {
+			return "an element", true
+		}
+		got, err := decodedPrint(c, suspect.renamedIn(data), p)
+		if err == nil && got == want || suspect.hasTwin {
+			return fmt.Sprintf("the field %.80q", suspect.name), true
+		}
+	}
+	return "a part", len(suspects) > suspectsMax && hasFewerValues(again, data)
+}
+
+// decodedPrint returns two hashes of the value that c decodes from data. The second one covers the
+// fields that a fingerprint leaves out.
+func decodedPrint(c Transcoder, data []byte, p *plan) (sums [2]uint64, err error) {
+	err = guarded(func() error {
+		v := reflect.New(p.t)
+		if err := c.Unmarshal(data, v.Interface()); err != nil {
+			return err
+		}
+		again, err := c.Marshal(v.Interface())
+		if err == nil {
+			err = checkJSON(again)
+		}
+		if err == nil {
+			sums = [2]uint64{fingerprint(p, v.Elem()), sumOfContent(literal.AppendCompact(nil, again))}
+		}
+		return err
+	})
+	return sums, err
+}
+
+// An outline contains the paths of a JSON document, by their hashes. All elements of
+// an array have the same path.
+type outline map[uint64]*outlinePath
+
+// An outlinePath describes all values with one path.
+type outlinePath struct {
+	name      string
+	isElement bool
+	// hasTwin is set if the object has a second field whose name differs only in case. encoding/json
+	// decodes both into one field.
+	hasTwin bool
+	// starts contains the offset of the name, or of the element, for each value that is not zero.
+	starts []int
+	// count counts all values, and plainCount those that are not zero even without a mark.
+	count, plainCount int
+}
+
+func outlineOf(data []byte) (outline, error) {
+	d := newDecoder(data, "", stateRules)
+	defer d.release()
+	o := outline{}
+	_, err := o.value(d, 0, 0)
+	return o, err
+}
+
+// value adds the paths within the next value, and reports whether it looks different from zero.
+func (o outline) value(d *decoder, path uint64, depth int) (isSet bool, err error) {
+	start, next := d.next, d.peek()
+	if next != '{' && next != '[' || depth == outlineDepthMax {
+		found, err := d.skip()
+		return found&hasValue != 0 && !isZeroText(d.buf[start:d.next]), err
+	}
+	d.next++
+	end, byFoldedName := next+'}'-'{', map[string]*outlinePath{}
+	for isFirst := true; ; isFirst = false {
+		if more, err := d.more(end, isFirst); !more {
+			return isSet, err
+		}
+		d.peek()
+		start, name := d.next, ""
+		if end == '}' {
+			text, err := d.string()
+			if name = string(text); err != nil || d.expect(':') != nil {
+				return false, errDiffers
+			}
+		}
+		inner := placed(path, sumOfString(name)+uint64(end))
+		at := o[inner]
+		if at == nil {
+			at = &outlinePath{name: name, isElement: end == ']'}
+			o[inner] = at
+		}
+		if twin := byFoldedName[strings.ToLower(name)]; twin != nil && twin != at {
+			twin.hasTwin, at.hasTwin = true, true
+		}
+		byFoldedName[strings.ToLower(name)] = at
+		isInnerSet, err := o.value(d, inner, depth+1)
+		if err != nil {
+			return false, err
+		}
+		isSet = at.add(d, start, isInnerSet) || at.isElement || isSet
+	}
+}
+
+// add records the value that the decoder has just consumed, and reports whether it is not zero.
+func (p *outlinePath) add(d *decoder, start int, looksSet bool) (isSet bool) {
+	isSet = (looksSet || d.follows(mark)) && !d.followsAll(zeroMark)
+	if p.count++; isSet {
+		p.starts = append(p.starts, start)
+	}
+	if isSet && looksSet {
+		p.plainCount++
+	}
+	return isSet
+}
+
+// isZeroText reports whether a JSON string is how a zero time, decimal or UUID encodes itself.
+func isZeroText(text []byte) bool {
+	text = bytes.Trim(text, " \t\r\n\"")
+	return string(text) == zeroTime || string(text) == "0" ||
+		string(text) == "00000000-0000-0000-0000-000000000000"
+}
+
+// missingIn returns the paths that have fewer values in after, in the order of the document.
+func (o outline) missingIn(after outline) []*outlinePath {
+	missing := maps.Clone(o)
+	maps.DeleteFunc(missing, func(path uint64, p *outlinePath) bool {
+		kept := after[path]
+		switch {
+		case len(p.starts) == 0:
+			return true
+		case kept == nil: // the array as a whole may have moved
+			return p.isElement
+		case p.isElement:
+			return kept.count >= len(p.starts)
+		}
+		return kept.count >= len(p.starts) && kept.plainCount >= p.plainCount
+	})
+	return slices.SortedFunc(maps.Values(missing), func(a, b *outlinePath) int {
+		return a.starts[0] - b.starts[0]
+	})
+}
+
+// renamedIn returns a copy of data in which the field has a name that no program knows.
+func (p *outlinePath) renamedIn(data []byte) (renamed []byte) {
+	copied := 0
+	for _, start := range p.starts {
+		renamed, copied = append(append(renamed, data[copied:start+1]...), `\u0000`...), start+1
+	}
+	return append(renamed, data[copied:]...)
+}
