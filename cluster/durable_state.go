@@ -14,7 +14,9 @@ import (
 // stateCodec encodes like raftactor.MarshalState, but keeps the unknown fields of protobuf
 // messages. A raftactor.Value must reject unknown fields, because its members would apply commands
 // differently. Grains do not have that problem, because their calls are never replayed.
-var stateCodec = codec.Settings{Zones: codec.ZonesFixed, IsStrict: true, KeepsUnknownFields: true}
+var stateCodec = codec.Settings{
+	Zones: codec.ZonesFixed, KeepsUnknownFields: true, SkipsLossChecks: true,
+}
 
 // checkedStates caches the result of the type check, an error or nil, for each reflect.Type.
 var checkedStates sync.Map
