@@ -33,7 +33,6 @@ func (r *raftActor) handleControl(message any) {
 		r.divergence.OnResults(m)
 	case *apply.Started:
 		r.Machine = m.Machine
-		r.HasOwnCodec.Store(r.Machine.HasOwnCodec)
 		if r.Machine.Notes != nil {
 			r.MachineNotes.Store(&r.Machine.Notes)
 		}

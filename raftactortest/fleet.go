@@ -67,8 +67,7 @@ type Fleet[A any] struct {
 //
 //   - Two members with the same Options.Version have different results or states, or one member has
 //     a different result after a restart. To compare the states, Run heals all network partitions
-//     at the end. Without DeterministicCodec for a custom Codec, or without HashState for a custom
-//     state machine, it compares only the results.
+//     at the end. Without HashState for a custom state machine, it compares only the results.
 //   - A program returns an error, or the test ends while a process runs with a failed member. A
 //     test that expects a member to fail must stop its process afterwards.
 //   - The test is blocked for 15 minutes of fake time, outside time.Sleep and Advance, and no
