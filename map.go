@@ -30,8 +30,8 @@ import (
 // Refer to entries by their keys. If an entry shares a pointer or a map with a second place, such
 // as an index or another entry, snapshots preserve the sharing, but commands wait for each
 // snapshot. [Open] logs a warning if the state's type suggests that. To find such sharing, a
-// snapshot first visits all entries that can contain pointers or maps, and commands wait for that,
-// too. A Map of plain structs avoids both waits.
+// snapshot first visits the entries that commands have used since the last one, if they can contain
+// pointers or maps. Commands wait for that, too.
 //
 // A Map may be anywhere in the state. Watchers track single keys only if the Map is a field of the
 // state, or of a nested struct with no pointer in between.

@@ -27,28 +27,41 @@ var errInnerPointer = errors.New("a restored state would have a separate copy: s
 
 // findSharing returns how a snapshot can keep all aliases of a state, or an error with the paths of
 // an alias that it cannot keep. It looks at the value only if the type allows such aliases.
-func findSharing(p *plan, v reflect.Value) (sharing, error) {
+//
+// found is as in [Settings.Capture]. If it is not nil, the caller has exclusive access, and the
+// next scan may skip the entries that no command has touched since this one. Only a command that
+// gets an entry can share its references, unless a cache, which no scan visits, contains them.
+func findSharing(p *plan, v reflect.Value, found func(Collection)) (sharing, error) {
 	if !p.mayAlias() {
 		return sharing{linked: linkedIn(p)}, nil
 	}
 	f := aliasFinder{aliasScan: newAliasScan(true), root: typedValue{p, v}}
 	defer f.release()
+	f.skipsUntouched = found != nil && !p.anyPart(func(p *plan) bool { return hasCache(p.t) })
 	err := f.mergeRegions()
 	if err == nil {
 		err = f.checkInnerPointers()
 	}
+	if err == nil && !f.linksEntries(p) && len(f.byFields) == 0 {
+		for _, tracker := range f.trackers {
+			found(tracker)
+			tracker.ResetTouched()
+		}
+	}
 	return f.sharing, err
 }
 
+// linksEntries reports whether a scan has linked a collection that the type p alone does not link.
+func (s sharing) linksEntries(p *plan) bool { return len(s.linked) > len(linkedIn(p)) }
+
 // canFreeze reports whether the entries of a state's copy-on-write collections share no reference
 // with a different region. Otherwise a command that takes an entry would split that reference.
-func canFreeze(p *plan, v reflect.Value) bool {
+func canFreeze(p *plan, v reflect.Value, found func(Collection)) bool {
 	if !p.mayAlias() || !p.mayShareEntries() {
 		return true
 	}
-	f := aliasFinder{aliasScan: newAliasScan(true), root: typedValue{p, v}}
-	defer f.release()
-	return f.mergeRegions() == nil && len(f.linked) == len(linkedIn(p))
+	s, err := findSharing(p, v, found)
+	return err == nil && !s.linksEntries(p)
 }
 
 // allowsAliases reports whether the type of a state allows an alias that labels alone do not keep.

@@ -53,6 +53,12 @@ type aliasScan struct {
 	// postponed contains the references that were met below segmentDepthMax.
 	postponed []postponedReference
 
+	// skipsUntouched is true if the scan may omit the entries that shared nothing at the last scan,
+	// and that no writer has touched since. trackers lists the collections of the current pass that
+	// can omit them.
+	skipsUntouched bool
+	trackers       []touchTracker
+
 	// onReference, if not nil, is called for each occurrence of a reference. first is the region of
 	// the first occurrence.
 	onReference func(p *plan, target location, first region, isRepeated bool) error
@@ -89,7 +95,7 @@ func (s *aliasScan) release() {
 func (s *aliasScan) run(p *plan, v reflect.Value, r region) error {
 	s.start(p.name, stateDepthMax)
 	s.pass++
-	s.region, s.entryCount, s.owners, s.postponed = r, 0, nil, nil
+	s.region, s.entryCount, s.owners, s.postponed, s.trackers = r, 0, nil, nil, nil
 	if r < 0 {
 		s.owners = []typedValue{{p, v}}
 	}
@@ -272,7 +278,11 @@ func (s *aliasScan) collection(p *plan, c Collection) (err error) {
 	}
 	outer := s.region
 	isFrozen := outer == 0 && s.linked[p.t] == notLinked
-	c.Entries(func(key, value reflect.Value) bool {
+	entries := c.Entries
+	if tracker, ok := c.(touchTracker); ok && isFrozen && s.skipsUntouched {
+		entries, s.trackers = tracker.Touched, append(s.trackers, tracker)
+	}
+	entries(func(key, value reflect.Value) bool {
 		if isFrozen {
 			s.entryCount++
 			s.region = s.entryCount

@@ -34,6 +34,16 @@ type Collection interface {
 	Copy() Collection
 }
 
+// A touchTracker is a Collection that knows which of its values a writer has got or set.
+type touchTracker interface {
+	Collection
+	// Touched is Entries, but may omit the entries that no writer has touched since the last call
+	// of ResetTouched.
+	Touched(yield func(key, value reflect.Value) bool)
+	// ResetTouched marks all entries as untouched. It needs exclusive access.
+	ResetTouched()
+}
+
 // A Slot holds a Collection. The codec treats a struct whose only field is an embedded Slot as that
 // Collection, and ignores the struct's methods. Slot has no exported fields or methods, because the
 // embedding struct would inherit them.

@@ -31,7 +31,7 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 		return func() (uint64, error) { return 0, err }
 	}
 	sum = startHash(p, v, found)
-	if canFreeze(p, v) {
+	if canFreeze(p, v, found) {
 		return sum
 	}
 	hash, err := sum() // before a command can take an entry

@@ -54,7 +54,7 @@ func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, 
 	m := &Image{plan: p, settings: s, origin: o}
 	if s.SkipsLossChecks {
 		m.sharing.linked = linkedIn(p)
-	} else if m.sharing, err = findSharing(p, v); err != nil {
+	} else if m.sharing, err = findSharing(p, v, found); err != nil {
 		return nil, err
 	}
 	capture := func(e *encoder) error { return m.capture(e, v, found) }

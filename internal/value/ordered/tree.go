@@ -25,6 +25,10 @@ type Tree[K cmp.Ordered, V any] struct {
 	// watched contains the key ranges that readers depend on, so that a write can notify them.
 	watched spans[K]
 
+	// touched contains the keys whose values a writer has got or set (touched.go). If it is nil,
+	// that may be any key.
+	touched map[K]struct{}
+
 	// views lists the frozen copies that have not been released, or is nil. The slice is replaced, and
 	// never modified. owned contains the keys whose values a writer may change in place, because no
 	// view reads their memory any more.
@@ -66,6 +70,7 @@ func (t *Tree[K, V]) Set(key K, value V) {
 		t.hasReferences = codec.HasReferences[V]()
 	}
 	t.items.Set(key, value)
+	t.touch(key)
 	if t.isShared() {
 		t.owned[key] = struct{}{}
 	} else {
@@ -144,6 +149,7 @@ func (t *Tree[K, V]) lend(key K, value V) V {
 	if _, isOwned := t.owned[key]; !isOwned {
 		value = t.takeFromViews(key, value)
 	}
+	t.touch(key)
 	t.watched.notify(key)
 	return value
 }
@@ -185,16 +191,21 @@ func (t *Tree[K, V]) Observe() { t.recordRead(everything[K]()) }
 
 // Entries implements [codec.Collection].
 func (t *Tree[K, V]) Entries(yield func(key, value reflect.Value) bool) {
+	t.items.Ascend(nil, reflected[K, V](yield))
+}
+
+// reflected returns a function that passes its arguments to yield, as addressable values.
+func reflected[K cmp.Ordered, V any](yield func(key, value reflect.Value) bool) func(K, V) bool {
 	var entry struct {
 		Key   K
 		Value V
 	}
 	fields := reflect.ValueOf(&entry).Elem()
 	key, value := fields.Field(0), fields.Field(1)
-	t.items.Ascend(nil, func(k K, found V) bool {
+	return func(k K, found V) bool {
 		entry.Key, entry.Value = k, found
 		return yield(key, value)
-	})
+	}
 }
 
 // Insert implements [codec.Collection].
