@@ -78,7 +78,8 @@ func Example_remoting() {
 	r := remote.NewRemote(system, remote.Configure(host, port, options...))
 	check(conns.Attach(system)) // before remoting starts
 	r.Start()
-	sum, err := raftactor.Open(system, "sum", raftactor.Options{Remote: conns}, add)
+	sum, err := raftactor.Open(system, "sum",
+		raftactor.Options{Remote: conns, Founders: "1=" + address, InMemory: true}, add)
 	check(err)
 
 	ctx := context.Background()

@@ -23,10 +23,11 @@ func freeAddress() string {
 	return listener.Addr().String()
 }
 
-// Each actor system stands for a process. Outside a test, set TLS instead of Insecure.
+// Each actor system stands for a process. Outside a test, set TLS instead of Insecure, and Dir
+// instead of InMemory.
 func ExampleConnect() {
 	ctx, address := context.Background(), freeAddress()
-	options := raftactor.Options{Address: address, Insecure: true}
+	options := raftactor.Options{Founders: "1=" + address, Insecure: true, InMemory: true}
 	member, err := raftactor.Open(newSystem(), "bank", options, apply)
 	if err != nil {
 		panic(err)
@@ -95,7 +96,9 @@ func ExampleDrain() {
 	systems := []*actor.ActorSystem{newSystem(), newSystem(), newSystem()}
 	var members []*raftactor.Value[bank, transfer, int]
 	for k, system := range systems {
-		options := raftactor.Options{ID: uint64(k + 1), Founders: founders, Insecure: true}
+		options := raftactor.Options{
+			ID: uint64(k + 1), Founders: founders, Insecure: true, InMemory: true,
+		}
 		v, err := raftactor.Open(system, "bank", options, apply)
 		if err != nil {
 			panic(err)

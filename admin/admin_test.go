@@ -173,7 +173,7 @@ func TestWithoutMember(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		address := w.Address()
 		member, err := raftactor.Open(w.System(), "bank",
-			raftactor.Options{Founders: "1=" + address, Insecure: true}, add)
+			raftactor.Options{Founders: "1=" + address, Insecure: true, InMemory: true}, add)
 		if err != nil {
 			t.Fatal(err)
 		}

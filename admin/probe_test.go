@@ -275,7 +275,8 @@ func TestAnEmptiedFounderDoesNotMakeItsGroupNew(t *testing.T) {
 				p := w.Processes(3)
 				var old []*counter
 				for _, q := range p {
-					q.Options.Dir = "" // a member that is closed loses its data
+					// A member that is closed loses its data.
+					q.Options.Dir, q.Options.InMemory = "", true
 					open(t, q.System, "good", q.Options)
 					old = append(old, openWith(t, q, "old", func() {
 						time.Sleep(time.Second) // all members learn of the commit

@@ -189,7 +189,7 @@ func threeProcesses(t *testing.T) (
 	systems [3]*actor.ActorSystem, options [3]raftactor.Options, banks [3]*counter,
 ) {
 	for k, p := range simtest.Of(t).Processes(3) {
-		p.Options.Dir = "" // a member that is closed loses its data
+		p.Options.Dir, p.Options.InMemory = "", true // a member that is closed loses its data
 		systems[k], options[k] = p.System, p.Options
 		banks[k] = open(t, systems[k], "bank", options[k])
 	}

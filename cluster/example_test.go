@@ -50,7 +50,7 @@ func Example() {
 			ctx.Respond(wrapperspb.String("hello, " + name.Value))
 		}
 	}))
-	c, _ := startMember(raftcluster.Options{}, greeter)
+	c, _ := startMember(raftcluster.Options{Raft: raftactor.Options{InMemory: true}}, greeter)
 	defer c.Shutdown(true)
 	reply, err := c.Request("door", "greeter", wrapperspb.String("Ann"))
 	if err != nil {

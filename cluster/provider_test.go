@@ -301,7 +301,7 @@ func TestTheGroupCanShareThePortOfRemoting(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = shared.Stop(context.Background()) })
 	other := joiner(t, o)
-	o.Raft = raftactor.Options{Founders: o.Raft.Founders, Remote: shared}
+	o.Raft = raftactor.Options{Founders: o.Raft.Founders, Remote: shared, InMemory: true}
 	kind := newKind(nil)
 	n := configure(t, o, cluster.WithKinds(kind), func(c *cluster.Config) {
 		_, port, _ := net.SplitHostPort(address)

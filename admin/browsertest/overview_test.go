@@ -29,7 +29,7 @@ func runShards(address, count string) error {
 		return err
 	}
 	// Three such processes and a browser share one machine, which may be busy.
-	o.Dir, o.Limits.ElectionTimeout = "", 8*time.Second
+	o.Dir, o.InMemory, o.Limits.ElectionTimeout = "", true, 8*time.Second
 	o.Limits.HeartbeatInterval = o.Limits.ElectionTimeout / 10
 	quiet := actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(slog.DiscardHandler)

@@ -129,7 +129,7 @@ func TestFlagErrors(t *testing.T) {
 		`argument "now"`:         {"now"},
 		"member 4 is not one of": {"-id", "4", "-founders", "1=localhost:7001"},
 		"needs an Address":       {"-join", "localhost:7001", "-insecure"},
-		"correct a copied ID":    {"-id", "1", "-founders", taken, "-insecure"},
+		"correct a copied ID":    {"-id", "1", "-founders", taken, "-insecure", "-in-memory"},
 	} {
 		c := exec.Command(os.Args[0], args...)
 		c.Env = append(os.Environ(), "CHAT_PROCESS=1")

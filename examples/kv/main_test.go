@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// The flags alone give a store in memory, so the usage has to lead to the variables.
+// The flags alone start no store, so the usage has to lead to the variables.
 func TestUsageNamesTheVariables(t *testing.T) {
 	command := exec.Command(os.Args[0], "-h")
 	command.Env = []string{runVariable + "=1"}

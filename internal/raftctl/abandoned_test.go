@@ -25,10 +25,10 @@ func countRecords(t *testing.T, text string) *atomic.Int64 {
 // log of its own former group. The other voter is lost.
 func joinAfterRunningAlone(t *testing.T) raftactor.Options {
 	warnings := countRecords(t, "the data of a former member")
-	first := openList(t, raftactor.Options{Address: freeAddress(t), Dir: t.TempDir()})
+	first := foundList(t, raftactor.Options{Address: freeAddress(t), Dir: t.TempDir()})
 	propose(t, first, "shared")
 	o := raftactor.Options{Address: freeAddress(t), Dir: t.TempDir()}
-	alone := openList(t, o)
+	alone := foundList(t, o)
 	propose(t, alone, strings.Split("a long time alone", "")...)
 	must(t, alone.Snapshot(t.Context()))
 	must(t, alone.Close(t.Context()))

@@ -64,6 +64,7 @@ func startTenantHosts(
 
 func (h *tenantHost) start(names ...string) {
 	h.system = newSystem()
+	h.options.InMemory = h.options.Dir == "" && h.options.Store == nil
 	h.values = map[string]*raftactor.Value[int, int, int]{}
 	for _, name := range names {
 		v, err := raftactor.Open(h.system, name, h.options,
@@ -280,7 +281,8 @@ func TestABackupThatLeavesOutAGroupFails(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		at, system := freeAddress(t), newSystem()
 		open := func(name string) *raftactor.Value[int, int, int] {
-			v, err := raftactor.Open(system, name, raftactor.Options{Address: at, Insecure: true},
+			v, err := raftactor.Open(system, name,
+				raftactor.Options{Founders: "1=" + at, Insecure: true, InMemory: true},
 				func(_ *int, n int) (int, error) { return 1 / n, nil })
 			must(t, err)
 			t.Cleanup(func() { v.Close(context.Background()) })

@@ -27,7 +27,7 @@ func namesIn(t *testing.T, dir string) (names []string) {
 func TestADirectoryIsRestoredInPlace(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		o := raftactor.Options{Dir: t.TempDir(), Address: freeAddress(t)}
-		v, backups := openList(t, o), filepath.Join(t.TempDir(), "monday")
+		v, backups := foundList(t, o), filepath.Join(t.TempDir(), "monday")
 		propose(t, v, "kept")
 		timed(t, exitOK, "", "backup", "--all", backups, "--at", o.Address, "--insecure")
 		propose(t, v, "mistake")
@@ -70,12 +70,13 @@ func TestCleanKeepsAGroupThatAStartHasNotBroughtBack(t *testing.T) {
 			simulate(t, func(t *testing.T) {
 				o := raftactor.Options{Dir: t.TempDir(), Address: freeAddress(t)}
 				o.Limits.RetainEntries = -1 // a compacted log begins like a restored one
-				v := openList(t, o)
+				v := foundList(t, o)
 				propose(t, v, "only here")
 				must(t, v.Close(t.Context()))
 				timed(t, exitOK, "aside-1", "wal", "set-aside", o.Dir, "--yes")
+				o.Founders = "1=" + o.Address
 				if founders > 1 {
-					o.Founders = "1=" + o.Address + ",2=" + freeAddress(t) + ",3=" + freeAddress(t)
+					o.Founders += ",2=" + freeAddress(t) + ",3=" + freeAddress(t)
 				}
 				if v = openList(t, o); founders == 1 {
 					propose(t, v, "new")
@@ -93,8 +94,8 @@ func TestCleanKeepsAGroupThatAStartHasNotBroughtBack(t *testing.T) {
 func TestCleanFollowsSeveralRecoveries(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		o := raftactor.Options{Dir: t.TempDir(), Address: freeAddress(t)}
-		for range 2 {
-			v := openList(t, o)
+		for _, open := range []func(*testing.T, raftactor.Options) *list{foundList, openList} {
+			v := open(t, o)
 			propose(t, v, "a")
 			must(t, v.Close(t.Context()))
 			mustCtl(t, "recover", "--all", o.Dir, "--yes", "--force")
@@ -175,7 +176,7 @@ func TestCleanDeletesOnlyFormerFilesThatNoMemberAwaits(t *testing.T) {
 func TestOnlyASuccessfulBackupDisplacesAnOlderOne(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		o, dir := raftactor.Options{Address: freeAddress(t)}, filepath.Join(t.TempDir(), "all")
-		propose(t, openList(t, o), "a")
+		propose(t, foundList(t, o), "a")
 		backUp := func(code int, at string) (name string) {
 			time.Sleep(time.Minute)
 			name = time.Now().UTC().Format(backupTimeLayout)

@@ -42,7 +42,7 @@ func TestABackupOnAFullVolumeNamesTheRemedyAndDeletesNothing(t *testing.T) {
 			}
 			for _, backups := range []int{2, 3} { // the second group replaces the first
 				o.Address = freeAddress(t)
-				propose(t, openList(t, o), strings.Repeat("x", int(page)))
+				propose(t, foundList(t, o), strings.Repeat("x", int(page)))
 				for range backups {
 					timed(t, exitOK, "", backUp("--all", dir, "--keep=7")...)
 				}

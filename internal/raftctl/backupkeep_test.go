@@ -14,7 +14,7 @@ func TestTheLastBackupOfAReplacedGroupStays(t *testing.T) {
 		var want []string
 		for _, report := range []string{"", `last backup of the former group "list"`} {
 			o := raftactor.Options{Address: freeAddress(t)}
-			propose(t, openList(t, o), "a")
+			propose(t, foundList(t, o), "a")
 			var name string
 			for range 3 {
 				time.Sleep(time.Minute)

@@ -84,7 +84,7 @@ func TestVerifyFindsDamageInCompressedFiles(t *testing.T) {
 func TestABackupIsCompressedIfItsMemberHasTheOption(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		o := raftactor.Options{Address: freeAddress(t), Compress: true}
-		propose(t, openList(t, o), compressedItems...)
+		propose(t, foundList(t, o), compressedItems...)
 		all := filepath.Join(t.TempDir(), "all")
 		expectOutput(t, exitOK, "", "backup", "--all", all, "--at", o.Address, "--insecure")
 		expectCompressed(t, filepath.Join(all, "list.backup"))
@@ -96,7 +96,7 @@ func TestCommandsReportWhetherAFileIsCompressed(t *testing.T) {
 	for _, compress := range []bool{false, true} {
 		simulateAs(t, fmt.Sprint(compress), func(t *testing.T) {
 			o := raftactor.Options{Dir: t.TempDir(), Address: freeAddress(t), Compress: compress}
-			v := openList(t, o)
+			v := foundList(t, o)
 			propose(t, v, compressedItems...)
 			must(t, v.Snapshot(t.Context()))
 			all := filepath.Join(t.TempDir(), "all")

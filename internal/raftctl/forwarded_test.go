@@ -59,6 +59,7 @@ func openTwins(t *testing.T) (production, staging twinCluster, advertised []stri
 			system := newSystem()
 			for _, group := range groups {
 				o := raftactor.Options{Address: address, Founders: founders, Insecure: true}
+				o.InMemory = true
 				v, err := raftactor.Open(system, group, o, add)
 				must(t, err)
 				t.Cleanup(func() { _ = v.Close(context.Background()) })
@@ -296,7 +297,7 @@ func TestTheStatusOfAllGroupsHasANoteForAProcessThatIsDown(t *testing.T) {
 
 // openAlone opens a group whose only member is in this process.
 func (h *tenantHost) openAlone(name string) {
-	o := raftactor.Options{Address: h.options.Address, Insecure: true}
+	o := raftactor.Options{Founders: "1=" + h.options.Address, Insecure: true, InMemory: true}
 	v, err := raftactor.Open(h.system, name, o, func(*int, int) (int, error) { return 0, nil })
 	must(h.t, err)
 	h.values[name] = v

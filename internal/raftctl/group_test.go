@@ -26,7 +26,7 @@ func TestRunningGroup(t *testing.T) {
 		var members []*raftactor.Value[int, int, int]
 		for id := uint64(1); id <= 3; id++ {
 			v, err := raftactor.Open(newSystem(), "sum",
-				raftactor.Options{ID: id, Founders: founders, Insecure: true},
+				raftactor.Options{ID: id, Founders: founders, Insecure: true, InMemory: true},
 				func(sum *int, n int) (int, error) { *sum += n; return *sum, nil })
 			must(t, err)
 			defer v.Close(context.Background())
@@ -200,7 +200,7 @@ func TestTimeoutEndsAStalledBackup(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		address, until := freeAddress(t), make(chan struct{})
 		v, err := raftactor.Open(newSystem(), "g",
-			raftactor.Options{Address: address, Insecure: true},
+			raftactor.Options{Founders: "1=" + address, Insecure: true, InMemory: true},
 			func(s *stuck, n int) (int, error) { s.until = until; return n, nil })
 		must(t, err)
 		defer v.Close(context.Background())

@@ -216,7 +216,7 @@ func TestARemovalThatFailsForOneGroupStillWarnsOfAnother(t *testing.T) {
 		g := startSickGroup(t, simtest.Of(t).Processes(3))
 		first := g.processes[0]
 		alone := first.Options
-		alone.Founders = ""
+		alone.Founders = "1=" + first.Address
 		v, err := raftactor.Open(first.System, "alone", alone,
 			func(*int, int) (int, error) { return 0, nil })
 		must(t, err)

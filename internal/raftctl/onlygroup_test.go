@@ -13,6 +13,7 @@ import (
 func TestCommandsThatChangeNothingInferTheOnlyGroup(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		system, o := newSystem(), raftactor.Options{Address: freeAddress(t), Insecure: true}
+		o.Founders, o.InMemory = "1="+o.Address, true
 		open := func(name string) {
 			v, err := raftactor.Open(system, name, o, add)
 			must(t, err)
@@ -56,7 +57,7 @@ func TestStatusWaitsForTheOnlyGroup(t *testing.T) {
 			code <- got
 		}()
 		time.Sleep(3 * time.Second)
-		openList(t, o)
+		foundList(t, o)
 		if got := <-code; got != exitOK {
 			t.Errorf("got code %d, want %d", got, exitOK)
 		}

@@ -37,11 +37,18 @@ func withDeadline(t *testing.T) context.Context {
 // openList starts a member of a replicated list in an actor system of its own.
 func openList(t *testing.T, o raftactor.Options) *list {
 	t.Helper()
-	o.Insecure = true
+	o.Insecure, o.InMemory = true, o.Dir == "" && o.Store == nil
 	v, err := raftactor.Open(newSystem(), "list", o, add)
 	must(t, err)
 	t.Cleanup(func() { _ = v.Close(context.Background()) })
 	return v
+}
+
+// foundList is openList for a member that bootstraps a group alone at its Address.
+func foundList(t *testing.T, o raftactor.Options) *list {
+	t.Helper()
+	o.Founders = "1=" + o.Address
+	return openList(t, o)
 }
 
 // propose adds items to a list.
@@ -305,7 +312,7 @@ func TestJoinedSurvivorJoinsTheRecoveredGroup(t *testing.T) {
 		second := raftactor.Options{
 			Join: first.Address, Address: freeAddress(t), Dir: t.TempDir(), Learner: true,
 		}
-		founder, joined := openList(t, first), openList(t, second)
+		founder, joined := foundList(t, first), openList(t, second)
 		propose(t, founder, "a")
 		expectList(t, joined, "a")
 		must(t, errors.Join(joined.Close(t.Context()), founder.Close(t.Context())))

@@ -42,7 +42,7 @@ func backUp(t *testing.T, dir, group string) string {
 func TestRestore(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		dir := t.TempDir()
-		founder := openList(t,
+		founder := foundList(t,
 			raftactor.Options{Dir: filepath.Join(dir, "old"), Address: freeAddress(t)})
 		propose(t, founder, "a", "b")
 		must(t, founder.Snapshot(t.Context()))
@@ -115,7 +115,7 @@ func TestRestoreErrors(t *testing.T) {
 func TestRestoreAndRecoverKeepTheVersion(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		file, dir, backup := filepath.Join(t.TempDir(), "backup"), t.TempDir(), &bytes.Buffer{}
-		v := openList(t, raftactor.Options{Address: freeAddress(t), Version: 3})
+		v := foundList(t, raftactor.Options{Address: freeAddress(t), Version: 3})
 		propose(t, v, "a")
 		must(t, v.Backup(withDeadline(t), backup))
 		must(t, os.WriteFile(file, backup.Bytes(), 0o600))

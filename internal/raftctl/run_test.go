@@ -342,7 +342,7 @@ func TestVersionShowsTheRelease(t *testing.T) {
 func TestMembersAreListedAtTheAddressInTheVariable(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		o := raftactor.Options{Address: freeAddress(t)}
-		propose(t, openList(t, o), "a")
+		propose(t, foundList(t, o), "a")
 		list := []string{"members", "list", "--group", "list", "--insecure"}
 		timed(t, exitUsage, "missing flags: --at", list...)
 		t.Setenv("RAFTCTL_AT", freeAddress(t)+","+o.Address)

@@ -88,7 +88,7 @@ func TestSalvageOfThreeDamagedLogs(t *testing.T) {
 func TestSalvageNeedsNoEndFile(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		dir, into := t.TempDir(), t.TempDir()
-		lone := openList(t, raftactor.Options{Dir: dir, Address: freeAddress(t)})
+		lone := foundList(t, raftactor.Options{Dir: dir, Address: freeAddress(t)})
 		propose(t, lone, "kept")
 		must(t, lone.Close(t.Context()))
 		must(t, os.Remove(filepath.Join(dir, "0000000000000000.end")))
@@ -103,7 +103,7 @@ func TestSalvageNeedsNoEndFile(t *testing.T) {
 func TestSalvageContinuesASnapshot(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		file, dir, into := filepath.Join(t.TempDir(), "backup"), t.TempDir(), t.TempDir()
-		v, backup := openList(t, raftactor.Options{Address: freeAddress(t)}), &bytes.Buffer{}
+		v, backup := foundList(t, raftactor.Options{Address: freeAddress(t)}), &bytes.Buffer{}
 		propose(t, v, "first")
 		must(t, v.Backup(withDeadline(t), backup))
 		must(t, os.WriteFile(file, backup.Bytes(), 0o600))

@@ -308,7 +308,7 @@ func TestABackupOfAllGroupsAvoidsALeaderWhoseDiskHangs(t *testing.T) {
 // hangStoreOf has the write of another group hang in a process, until the end of the test.
 func hangStoreOf(t *testing.T, p *simtest.Process) {
 	o := p.Options
-	o.Founders, o.ID = "", 0
+	o.Founders, o.ID = "1="+p.Address, 1
 	busy, err := raftactor.Open(p.System, "busy", o, func(*int, int) (int, error) { return 0, nil })
 	must(t, err)
 	t.Cleanup(func() { p.Disk.Heal(); busy.Close(context.Background()) })

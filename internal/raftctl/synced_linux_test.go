@@ -27,7 +27,7 @@ var syncedChanges = map[string]struct {
 }{
 	"join": {
 		func(t *testing.T, dir string) {
-			first := openList(t, raftactor.Options{Address: freeAddress(t)})
+			first := foundList(t, raftactor.Options{Address: freeAddress(t)})
 			propose(t, first, "a")
 			openList(t, raftactor.Options{
 				Address: freeAddress(t), Join: first.PID().Address, Dir: dir,
@@ -37,7 +37,7 @@ var syncedChanges = map[string]struct {
 	},
 	"first-use": {
 		func(t *testing.T, dir string) {
-			openList(t, raftactor.Options{Address: freeAddress(t), Dir: dir})
+			foundList(t, raftactor.Options{Address: freeAddress(t), Dir: dir})
 		},
 		"write /LOCK, fsync /LOCK",
 	},
@@ -78,7 +78,7 @@ var syncedChanges = map[string]struct {
 	},
 	"backups-in-turn": {
 		func(t *testing.T, dir string) {
-			v := openList(t, raftactor.Options{Address: freeAddress(t)})
+			v := foundList(t, raftactor.Options{Address: freeAddress(t)})
 			propose(t, v, "a")
 			args := []string{
 				"backup", "--all", "--keep=1", "--insecure", "--at", v.PID().Address, dir + "/new",

@@ -19,7 +19,7 @@ func backUpTwice(t *testing.T, names ...string) (dirs [2]string) {
 	at, system := freeAddress(t), newSystem()
 	var lists []*list
 	for _, name := range names {
-		o := raftactor.Options{Address: at, Founders: "1=" + at, Insecure: true}
+		o := raftactor.Options{Address: at, Founders: "1=" + at, Insecure: true, InMemory: true}
 		lists = append(lists, listCalled(t, system, name, o))
 	}
 	for run := range dirs {

@@ -76,7 +76,8 @@ func TestAValueOpensBesideBusyRemotingIfItsLinkHasStartedFirst(t *testing.T) {
 	defer conns.Stop(context.Background())
 	startRemoting(t, system, "", remoting.Prepare).whileBusy(func() {
 		add := func(sum *int, n int) (int, error) { return *sum + n, nil }
-		v, err := raftactor.Open(system, "sum", raftactor.Options{Remote: conns}, add)
+		o := raftactor.Options{Remote: conns, Founders: "1=" + conns.Address(), InMemory: true}
+		v, err := raftactor.Open(system, "sum", o, add)
 		check(t, err)
 		_, err = v.Propose(patient(t), 1)
 		check(t, err)

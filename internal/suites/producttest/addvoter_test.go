@@ -3,6 +3,7 @@ package producttest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ func TestAddVoterNamesAProcessWithAGroupOfItsOwn(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
 				v, loner := openSum(t, w.Processes(1)...)[0], w.Process()
 				loner.Options.ID = id
+				loner.Options.Founders = fmt.Sprint(max(id, 1), "=", loner.Address)
 				add(t, openSumIn(t, loner, addUp), 0)
 				err := v.AddVoter(timeout(t, 3*time.Second), 2, loner.Address)
 				if !errors.Is(err, context.DeadlineExceeded) ||

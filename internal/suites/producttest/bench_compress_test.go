@@ -129,7 +129,9 @@ func benchmarkCompression(b *testing.B, open openLarge) {
 	defer cancel()
 	var members [2]largeMember
 	for k := range members {
-		members[k] = open(b, largeOptions(b, k == 1))
+		o := largeOptions(b, k == 1)
+		o.Founders = "1=" + o.Address
+		members[k] = open(b, o)
 		defer members[k].handle.Close(ctx)
 		mustWork(b, members[k].fill(ctx))
 	}

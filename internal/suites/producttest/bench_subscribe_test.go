@@ -84,7 +84,8 @@ func benchmarkSubscribeOfAClient(b *testing.B, history, megabytes int) {
 			b.Fatal(err)
 		}
 	}
-	o := raftactor.Options{Address: freeAddress(b), Insecure: true, HistoryBytes: history}
+	o := reachable(b)
+	o.HistoryBytes = history
 	member, err := raftactor.Open(newSystem(b), "ballast", o, addBallast)
 	check(member, err)
 	defer member.Close(b.Context())

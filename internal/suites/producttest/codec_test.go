@@ -98,7 +98,7 @@ func TestTasksThatPointToTheirDependenciesStopNoGroup(t *testing.T) {
 			return (*all)[len(*all)-1], nil
 		}
 		o := reachable(t)
-		o.Dir = t.TempDir()
+		o.Dir, o.InMemory = t.TempDir(), false
 		v := openValue(t, o, add)
 		_, err := v.Propose(t.Context(), 90)
 		expectError(t, err, "the result cannot be encoded")

@@ -57,7 +57,7 @@ func TestAMemberThatIsStillJoiningDeletesItsGroup(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		first := newSites(t, 1, "a", "b")[0]
 		second := &site{t, newSystem(t), raftactor.Options{
-			Address: freeAddress(t), Join: first.options.Address, Insecure: true,
+			Address: freeAddress(t), Join: first.options.Address, Insecure: true, InMemory: true,
 		}, map[string]*sumValue{}}
 		second.open("a")
 		must(t, second.values["a"].Delete(patient(t)))

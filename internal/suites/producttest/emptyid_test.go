@@ -21,7 +21,7 @@ func newJoinedFleet(t *testing.T) *fleet {
 		o := &f.options[k]
 		o.ID, o.Founders, o.Join = 0, "", f.options[0].Address
 	}
-	f.options[0].Join = ""
+	f.options[0].Founders, f.options[0].Join = "1="+f.options[0].Address, ""
 	return f
 }
 

@@ -17,13 +17,25 @@ import (
 	"example.com/raftactor/internal/harness/simtest"
 )
 
+// isSame compares the exported fields of two options. OptionsFromEnv also sets an unexported one.
+func isSame(a, b raftactor.Options) bool {
+	x, y := reflect.ValueOf(a), reflect.ValueOf(b)
+	for k := range x.NumField() {
+		if x.Type().Field(k).IsExported() && !x.Field(k).Equal(y.Field(k)) {
+			return false
+		}
+	}
+	return true
+}
+
 // The environment configures a member. A misspelt variable is an error.
 func TestOptionsFromEnv(t *testing.T) {
 	t.Setenv("RAFTACTOR_ID", "2")
 	t.Setenv("RAFTACTOR_FOUNDERS", "1=db1:7001,2=db2:7001")
 	t.Setenv("RAFTACTOR_INSECURE", "true")
 	got, err := raftactor.OptionsFromEnv()
-	if want := (raftactor.Options{ID: 2, Founders: "1=db1:7001,2=db2:7001", Insecure: true}); got != want || err != nil {
+	want := raftactor.Options{ID: 2, Founders: "1=db1:7001,2=db2:7001", Insecure: true}
+	if !isSame(got, want) || err != nil {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 	t.Setenv("RAFTACTOR_ID", "two")
@@ -43,7 +55,7 @@ func TestEachLimitHasAVariable(t *testing.T) {
 		name := strings.Join(words.FindAllString(limits.Type().Field(k).Name, -1), "_")
 		t.Setenv("RAFTACTOR_"+strings.ToUpper(name), fmt.Sprint(field))
 	}
-	if got, err := raftactor.OptionsFromEnv(); got != want || err != nil {
+	if got, err := raftactor.OptionsFromEnv(); !isSame(got, want) || err != nil {
 		t.Errorf("got %+v, %v, want %+v", got.Limits, err, want.Limits)
 	}
 }
@@ -54,7 +66,7 @@ func TestLimitsInVariablesHaveUnits(t *testing.T) {
 	t.Setenv("RAFTACTOR_SNAPSHOT_ENTRIES", "unlimited")
 	want := raftactor.Options{PeerTimeout: 1500 * time.Millisecond, QueueBytesMax: 32 << 20}
 	want.Limits.SnapshotEntries = raft.Unlimited
-	if got, err := raftactor.OptionsFromEnv(); got != want || err != nil {
+	if got, err := raftactor.OptionsFromEnv(); !isSame(got, want) || err != nil {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 }
@@ -84,7 +96,7 @@ func TestTheWordsOfACommentAreNoPatterns(t *testing.T) {
 	t.Setenv("RAFTACTOR_TLS_MEMBERS", `"db-*" # but not web-*`)
 	t.Setenv("RAFTACTOR_TLS_CLIENTS", "# formerly *\nshop\t#and admin\nurn:app#1")
 	want := raftactor.Options{TLSMembers: "db-*", TLSClients: "shop\nurn:app#1"}
-	if got, err := raftactor.OptionsFromEnv(); got != want || err != nil {
+	if got, err := raftactor.OptionsFromEnv(); !isSame(got, want) || err != nil {
 		t.Errorf("got %q and %q, %v, want %q and %q", got.TLSMembers, got.TLSClients, err,
 			want.TLSMembers, want.TLSClients)
 	}
@@ -180,8 +192,8 @@ func TestVariablesLimitTheCommandsInFlight(t *testing.T) {
 	limited, err := raftactor.OptionsFromEnv()
 	must(t, err)
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p, o := w.Process(), limited
-		o.Address, o.Dir = p.Address, p.Options.Dir
+		p, o := w.Founder(), limited
+		o.Founders, o.Dir = p.Options.Founders, p.Options.Dir
 		member := closing(t)(raftactor.Open(p.System, "sum", o, addUp))
 		client := closing(t)(raftactor.Connect(w.System(), "sum", p.Address, limited, addUp))
 		add(t, client, 1)

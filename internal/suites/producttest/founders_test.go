@@ -25,7 +25,8 @@ func TestFounders(t *testing.T) {
 		founders := fmt.Sprintf("1=%s, 2=%s, 3=%s", addresses[0], addresses[1], addresses[2])
 		var values []*bankValue
 		for id := uint64(1); id <= 3; id++ {
-			v := open(t, newSystem(t), raftactor.Options{ID: id, Founders: founders, Insecure: true})
+			v := open(t, newSystem(t),
+				raftactor.Options{ID: id, Founders: founders, Insecure: true, InMemory: true})
 			values = append(values, v)
 			defer v.Close(context.Background())
 		}
@@ -85,7 +86,8 @@ func TestLostDirectory(t *testing.T) {
 		founders := fmt.Sprintf("1=%s,2=%s,3=%s", addresses[0], addresses[1], addresses[2])
 		var members []*bankValue
 		for id := uint64(1); id <= 3; id++ {
-			v := open(t, newSystem(t), raftactor.Options{ID: id, Founders: founders, Insecure: true})
+			v := open(t, newSystem(t),
+				raftactor.Options{ID: id, Founders: founders, Insecure: true, InMemory: true})
 			defer func() { v.Close(context.Background()) }()
 			members = append(members, v)
 		}
@@ -172,7 +174,8 @@ func TestCopiedID(t *testing.T) {
 		founders := fmt.Sprintf("1=%s,2=%s,3=%s", addresses[0], addresses[1], addresses[2])
 		var members []*bankValue
 		for id := uint64(1); id <= 3; id++ {
-			v := open(t, newSystem(t), raftactor.Options{ID: id, Founders: founders, Insecure: true})
+			v := open(t, newSystem(t),
+				raftactor.Options{ID: id, Founders: founders, Insecure: true, InMemory: true})
 			defer v.Close(context.Background())
 			members = append(members, v)
 		}
@@ -183,7 +186,9 @@ func TestCopiedID(t *testing.T) {
 			t.Error(err)
 		}
 		for id := uint64(1); id <= 2; id++ { // one of them leads
-			impostor := open(t, newSystem(t), raftactor.Options{ID: id, Founders: founders, Listen: addresses[2], Insecure: true})
+			impostor := open(t, newSystem(t), raftactor.Options{
+				ID: id, Founders: founders, Listen: addresses[2], Insecure: true, InMemory: true,
+			})
 			for range 20 {
 				if _, err := members[id%2].Propose(ctx, transfer{"ann", "bob", 1}); err != nil {
 					t.Fatal(err)

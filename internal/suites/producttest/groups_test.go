@@ -251,7 +251,7 @@ func TestAFounderThatHasLeftHasNoDataAndFoundsNoSecondGroup(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		first := newSites(t, 1, "a", "b")[0]
 		second := &site{t, newSystem(t), raftactor.Options{
-			Address: freeAddress(t), Join: first.options.Address, Insecure: true,
+			Address: freeAddress(t), Join: first.options.Address, Insecure: true, InMemory: true,
 		}, map[string]*sumValue{}}
 		second.open("a")
 		eventually(t, "the second member votes", func() bool {

@@ -119,7 +119,7 @@ func TestAHealedProcessNamesWhatKeepsItFromFoundingAGroup(t *testing.T) {
 		expectProblemWith(t, healed, raft.Problem_REPAIRED, advice)
 
 		must(t, os.RemoveAll(filepath.Join(dir, "old-1")))
-		p[0].Options.Founders, p[0].Options.Address = "", p[0].Address
+		p[0].Options.Founders = "1=" + p[0].Address
 		waiting := openSumsAt(t, "new", p[0])[0]
 		expectProblemWith(t, waiting, raft.Problem_AWAITING_VOTE, advice)
 		closeSums(t, waiting)
@@ -181,7 +181,7 @@ func TestHealingTouchesNothingWithoutAMajority(t *testing.T) {
 		},
 		"another group is alone": func(t *testing.T, p []*simtest.Process, _ []*sumValue) string {
 			o := p[2].Options
-			o.ID, o.Founders = 0, ""
+			o.ID, o.Founders = 1, "1="+p[2].Address
 			lone := closing(t)(raftactor.Open(p[2].System, "lone", o, addUp))
 			add(t, lone, 1)
 			closeSums(t, lone)
@@ -233,7 +233,7 @@ func TestHealingTrustsNoNamesake(t *testing.T) {
 		p, values := healingSums(t, w)
 		closeSums(t, values...)
 		damageFile(t, p[2].Options.Dir, "snapshots/*.snap", func(b []byte) []byte { return b[:40] })
-		p[0].Options.Dir, p[0].Options.Founders = t.TempDir(), ""
+		p[0].Options.Dir, p[0].Options.Founders = t.TempDir(), "1="+p[0].Address
 		add(t, reopenSum(t, p[0]), 1)
 		p[2].Restart()
 		_, err := raftactor.Open(p[2].System, "sum", p[2].Options, addUp)

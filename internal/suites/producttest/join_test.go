@@ -20,7 +20,7 @@ import (
 // startMember opens a member in an actor system of its own, until the end of the test.
 func startMember(t *testing.T, o raftactor.Options) *bankValue {
 	t.Helper()
-	o.Insecure = o.TLS == ""
+	o.Insecure, o.InMemory = o.TLS == "", o.Dir == ""
 	v := open(t, newSystem(t), o)
 	t.Cleanup(func() { v.Close(context.Background()) })
 	return v
@@ -68,7 +68,7 @@ func awaitProblem(t *testing.T, v *bankValue, text string) {
 func TestMembersJoinAtTheSameTime(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		address := freeAddress(t)
-		startMember(t, raftactor.Options{Address: address})
+		startMember(t, raftactor.Options{Founders: "1=" + address})
 		joined := make([]*bankValue, 4)
 		var all sync.WaitGroup
 		for i := range joined {
@@ -90,6 +90,8 @@ func TestJoinedMembersMove(t *testing.T) {
 			first := raftactor.Options{Address: freeAddress(t), Dir: dir + "/first"}
 			if move > 0 { // as the guide advises; the other member is down
 				first.ID, first.Join = 1, freeAddress(t)
+			} else {
+				first.Founders = "1=" + first.Address
 			}
 			members := []*bankValue{startMember(t, first)}
 			for i := range 3 {
@@ -130,12 +132,12 @@ func TestLastFounderLosesItsDirectory(t *testing.T) {
 func TestMistakesOfNewMembers(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		address := freeAddress(t)
-		awaitVoters(t, startMember(t, raftactor.Options{Address: address, Version: 1}))
+		awaitVoters(t, startMember(t, raftactor.Options{Founders: "1=" + address, Version: 1}))
 		for want, o := range map[string]raftactor.Options{
 			"ID 1 belongs to the member at " + address: {ID: 1, Version: 1},
 			"the group has reached version 1":          {},
 		} {
-			o.Join, o.Address, o.Insecure = address, freeAddress(t), true
+			o.Join, o.Address, o.Insecure, o.InMemory = address, freeAddress(t), true, true
 			if _, err := raftactor.Open(newSystem(t), "bank", o, apply); !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("got %v, want %q", err, want)
 			}
@@ -163,7 +165,7 @@ func TestNoSystemTakesThePlaceOfALearner(t *testing.T) {
 		for _, name := range []string{"a", "b", "c"} {
 			must(t, authority.WriteFiles(dir, name, "raft://x/"+name, "127.0.0.1"))
 		}
-		leader := startMember(t, raftactor.Options{Address: address, TLS: dir + "/a"})
+		leader := startMember(t, raftactor.Options{Founders: "1=" + address, TLS: dir + "/a"})
 		o := raftactor.Options{Join: address, Address: freeAddress(t), Learner: true, TLS: dir + "/b"}
 		learner := startMember(t, o)
 		eventually(t, "the learner has the entry with its system", func() bool {
@@ -187,13 +189,14 @@ func TestRequestsStayInTheirGroup(t *testing.T) {
 		address := freeAddress(t)
 		founders := fmt.Sprintf("1=%s,2=%s", address, freeAddress(t))
 		other := raftactor.Options{Address: freeAddress(t), Dir: t.TempDir()}
+		other.Founders = "1=" + other.Address
 		stranger := startMember(t, other)
 		first := startMember(t, raftactor.Options{ID: 1, Founders: founders})
 		second := startMember(t, raftactor.Options{ID: 2, Founders: founders})
 		awaitVoters(t, second, first)
 		awaitVoters(t, stranger)
 		must(t, errors.Join(first.Close(t.Context()), stranger.Close(t.Context())))
-		other.Address = address
+		other.Address, other.Founders = address, ""
 		stranger = startMember(t, other)
 		awaitProblem(t, second, "no leader")
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
@@ -214,7 +217,8 @@ func TestJoin(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		address := freeAddress(t)
-		first := open(t, newSystem(t), raftactor.Options{Founders: "1=" + address, Insecure: true})
+		first := open(t, newSystem(t),
+			raftactor.Options{Founders: "1=" + address, Insecure: true, InMemory: true})
 		defer first.Close(context.Background())
 		if _, err := first.Propose(ctx, transfer{"ann", "bob", 10}); err != nil {
 			t.Fatal(err)
@@ -251,7 +255,8 @@ func TestJoin(t *testing.T) {
 func TestJoinedMemberStartsFirst(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		address, dir := freeAddress(t), t.TempDir()
-		first := open(t, newSystem(t), raftactor.Options{Founders: "1=" + address, Insecure: true})
+		first := open(t, newSystem(t),
+			raftactor.Options{Founders: "1=" + address, Insecure: true, InMemory: true})
 		for _, isDown := range []bool{false, true} {
 			joined := open(t, newSystem(t), raftactor.Options{
 				ID: 7, Join: address, Address: freeAddress(t), Insecure: true, Dir: dir,

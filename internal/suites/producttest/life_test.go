@@ -209,7 +209,9 @@ func TestAWrongDirectoryFoundsNoEmptyGroup(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return raftactor.Options{ID: id, Dir: dir, Address: address, TLS: root + "/" + cluster}
+			return raftactor.Options{
+				ID: id, Dir: dir, Founders: fmt.Sprint(id, "=", address), TLS: root + "/" + cluster,
+			}
 		}
 		for _, dir := range []string{root + "/data", root + "/odd "} {
 			v := closing(t)(raftactor.Open(newSystem(t), "sum", options(1, dir, "prod"), addUp))

@@ -158,7 +158,7 @@ func TestPointersIntoAMapStayShared(t *testing.T) {
 			return j.Runs, nil
 		})
 		o := reachable(t)
-		o.Dir = t.TempDir()
+		o.Dir, o.InMemory = t.TempDir(), false
 		v := openValue(t, o, run)
 		propose(t, v, struct{}{})
 		v = restarted(t, v, o, run)

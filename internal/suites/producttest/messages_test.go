@@ -61,7 +61,7 @@ func TestThePIDGetsTheAddressOfALaterPort(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		system := newSystem(t)
 		v := closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp))
-		o := raftactor.Options{Address: freeAddress(t), Insecure: true}
+		o := reachable(t)
 		closing(t)(raftactor.Open(system, "other", o, addUp))
 		pid := v.PID()
 		reply, err := system.Root.PoisonFuture(pid).Result()

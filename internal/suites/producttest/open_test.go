@@ -33,7 +33,8 @@ func TestOpenLocalAndConnect(t *testing.T) {
 			defer v.Close(context.Background())
 		}
 		address := freeAddress(t)
-		member := open(t, newSystem(t), raftactor.Options{Founders: "1=" + address, Insecure: true})
+		member := open(t, newSystem(t),
+			raftactor.Options{Founders: "1=" + address, Insecure: true, InMemory: true})
 		defer member.Close(context.Background())
 		client, err := raftactor.Connect(newSystem(t), "bank", address, raftactor.Options{Insecure: true}, apply)
 		if err != nil {
@@ -79,6 +80,7 @@ func TestOpenErrors(t *testing.T) {
 		"not a directory":                 {Dir: "/dev/null/data"},
 		"cannot assign requested address": {Founders: "1=192.0.2.1:7001", Insecure: true},
 	} {
+		o.InMemory = o.Dir == ""
 		if _, err := raftactor.Open(system, "bank", o, apply); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
@@ -163,6 +165,7 @@ func TestOwnStoreRemoteAndTLS(t *testing.T) {
 	founders := fmt.Sprintf("1=%s,2=%s", addresses[0], addresses[1])
 	first := open(t, newSystem(t), raftactor.Options{
 		ID: 1, Founders: founders, TLS: filepath.Join(dir, "db1"), Codec: gobCodec{},
+		InMemory: true,
 	})
 	defer first.Close(context.Background())
 

@@ -52,10 +52,10 @@ func forMemberAndClient(t *testing.T, test func(*testing.T, *actor.ActorSystem, 
 	})
 	t.Run("client", func(t *testing.T) {
 		simulate(t, func(t *testing.T) {
-			system, address := newSystem(t), freeAddress(t)
-			o := raftactor.Options{Address: address, Insecure: true}
+			system, o := newSystem(t), reachable(t)
+			address := o.Address
 			closing(t)(raftactor.Open(newSystem(t), "sum", o, addUp))
-			o.Address = ""
+			o = raftactor.Options{Insecure: true}
 			test(t, system, closing(t)(raftactor.Connect(system, "sum", address, o, addUp)))
 		})
 	})

@@ -26,7 +26,8 @@ func TestEachMemberAndClientReportsThatFullDisksStopItsGroup(t *testing.T) {
 				for _, p := range processes[1:] {
 					p.Options.Priority = raftactor.NeverLeads
 					if len(full) == 1 { // any other voter would take over
-						processes[0].Options.Founders, p.Options.Founders = "", ""
+						processes[0].Options.Founders = "1=" + processes[0].Address
+						p.Options.Founders = ""
 						p.Options.Learner, p.Options.Join = true, processes[0].Address
 					}
 				}

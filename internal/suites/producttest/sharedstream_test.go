@@ -48,7 +48,8 @@ func TestTheWatchersOfAClientShareItsLink(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		member, far := w.Founder(), w.Process()
-		member.Options.Dir = "" // the small segments of the simulation would shorten the log
+		// The small segments of the simulation would shorten the log.
+		member.Options.Dir, member.Options.InMemory = "", true
 		own, err := raftactor.Open(member.System, "texts", member.Options, countTexts)
 		must(t, err)
 		defer own.Close(context.Background())

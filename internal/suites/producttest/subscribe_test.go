@@ -258,6 +258,7 @@ func TestTheSubscriberOfAClientSurvivesItsMember(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		a, b, c := freeAddress(t), freeAddress(t), freeAddress(t)
 		o := raftactor.Options{Founders: "1=" + a + ",2=" + b + ",3=" + c, Insecure: true}
+		o.InMemory = true
 		var members []*sumValue
 		for o.ID = 1; o.ID <= 3; o.ID++ {
 			members = append(members, closing(t)(raftactor.Open(newSystem(t), "sum", o, addUp)))

@@ -32,7 +32,8 @@ func forHistories(t *testing.T, sizes []int, test func(*testing.T, *simtest.Worl
 			t.Run(fmt.Sprintf("%s/history=%d", place, size), func(t *testing.T) {
 				simtest.Run(t, func(t *testing.T, w *simtest.World) {
 					p := processesWithHistory(w, size)
-					p[0].Options.Dir = "" // the small segments of the simulation would shorten the log
+					// The small segments of the simulation would shorten the log.
+					p[0].Options.Dir, p[0].Options.InMemory = "", true
 					v := openSum(t, p...)[0]
 					if place == "client" {
 						v = connectSum(t, w, p...)

@@ -243,7 +243,7 @@ func TestAClientThatMayNotAskForTheStatusFetchesTheStateOnce(t *testing.T) {
 		})
 		must(t, err)
 		defer connections.Stop(context.Background())
-		o := raftactor.Options{Remote: connections}
+		o := raftactor.Options{Remote: connections, Founders: "1=" + p.Address, InMemory: true}
 		add(t, closing(t)(raftactor.Open(p.System, "sum", o, addUp)), 1)
 		o = raftactor.Options{Insecure: true}
 		v := closing(t)(raftactor.Connect(system, "sum", p.Address, o, addUp))

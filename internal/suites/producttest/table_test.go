@@ -82,8 +82,10 @@ func connectValue[S, C, R any](
 	return v
 }
 
-func reachable(t *testing.T) raftactor.Options {
-	return raftactor.Options{Address: freeAddress(t), Insecure: true}
+// reachable returns the options of a lone founder in memory that has an address.
+func reachable(t testing.TB) raftactor.Options {
+	at := freeAddress(t)
+	return raftactor.Options{Address: at, Founders: "1=" + at, Insecure: true, InMemory: true}
 }
 
 // withMemberAndClient runs a test on a table of each kind.

@@ -102,7 +102,7 @@ func TestCommandsKeepTheirZonesOutsideUTC(t *testing.T) {
 			simulate(t, func(t *testing.T) {
 				var log warningLog
 				o := reachable(t)
-				o.Dir, o.TimeZones, o.Logger = t.TempDir(), c.zones, log.logger()
+				o.Dir, o.InMemory, o.TimeZones, o.Logger = t.TempDir(), false, c.zones, log.logger()
 				system := newSystem(t)
 				v, err := raftactor.Open(system, "value", o, applyRenew)
 				must(t, err)

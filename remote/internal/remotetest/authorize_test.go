@@ -82,7 +82,7 @@ func TestADenialOfTheStatusCoversTheFoundersAndAFailure(t *testing.T) {
 	check(t, err)
 	t.Cleanup(func() { check(t, r.Stop(patient(t))) })
 	openSum(t, own, "g", raftactor.Options{Remote: r})
-	secret, err := raftactor.Open(own, "secret", raftactor.Options{Remote: r},
+	secret, err := raftactor.Open(own, "secret", alone(raftactor.Options{Remote: r}),
 		func(*int, int) (int, error) { panic("poison") })
 	check(t, err)
 	connectSum(t, other, r.Address(), raftactor.Options{Insecure: true})

@@ -253,7 +253,7 @@ func TestALargeStateIsReadAtEachPort(t *testing.T) {
 			*state = strings.Repeat("x", size)
 			return size, nil
 		}
-		v, err := raftactor.Open(s, "g", raftactor.Options{Remote: r}, setSize)
+		v, err := raftactor.Open(s, "g", alone(raftactor.Options{Remote: r}), setSize)
 		check(t, err)
 		defer v.Close(patient(t))
 		_, err = v.Propose(patient(t), size)

@@ -25,7 +25,7 @@ import (
 // commands of these sizes. The member reaches it through the proxy.
 func subscribePlainly(t *testing.T, subscribers int, sizes ...int) (*proxytest.Proxy, chan any) {
 	o := raftactor.Options{Limits: raft.Limits{CommandBytesMax: 8 << 20}}
-	v, err := raftactor.Open(startRemoting(t, newSystem()), "g", o,
+	v, err := raftactor.Open(startRemoting(t, newSystem()), "g", alone(o),
 		func(*int, string) (int, error) { return 0, nil })
 	check(t, err)
 	t.Cleanup(func() { v.Close(context.Background()) })
@@ -108,7 +108,7 @@ func TestARestartedPlainSubscriberDoesNotGetTheEndOfItsPredecessor(t *testing.T)
 	check(t, conns.Attach(home))
 	shared.Start()
 	defer shared.Shutdown(false)
-	v, err := raftactor.Open(home, "g", raftactor.Options{Remote: conns},
+	v, err := raftactor.Open(home, "g", alone(raftactor.Options{Remote: conns}),
 		func(*int, string) (int, error) { return 0, nil })
 	check(t, err)
 	defer v.Close(context.Background())

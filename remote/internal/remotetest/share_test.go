@@ -68,7 +68,7 @@ func TestValuesUseTheRemoteOfTheApplication(t *testing.T) {
 		if r.Address() == "" {
 			t.Error("Close has stopped the application's Remote")
 		}
-		_, err = raftactor.Open(w.System(), "g", raftactor.Options{Remote: r}, addTo)
+		_, err = raftactor.Open(w.System(), "g", alone(raftactor.Options{Remote: r}), addTo)
 		wantWords(t, err, "belongs to actor system", s.ID)
 		_, err = raftactor.Connect(w.System(), "g", o.Address, raftactor.Options{Remote: r}, addTo)
 		wantWords(t, err, "belongs to actor system", s.ID)
@@ -168,14 +168,15 @@ func TestAMemberGetsNoConnectionsThatAdmitMoreThanItsTLS(t *testing.T) {
 			s, address := newSystem(), proxytest.FreeAddress(t)
 			c.first.Address, c.second.Address = address, address
 			first := openSum(t, s, "g", c.first)
-			_, err := raftactor.Open(s, "h", c.second, addTo)
+			_, err := raftactor.Open(s, "h", alone(c.second), addTo)
 			wantWords(t, err, "another actor system", cmp.Or(c.second.TLS, c.second.TLSCert))
-			_, err = raftactor.OpenMachine(s, "h", c.second, func() raft.Machine { return nil })
+			_, err = raftactor.OpenMachine(s, "h", alone(c.second),
+				func() raft.Machine { return nil })
 			wantWords(t, err, "another actor system")
 
 			connectSum(t, s, address, options{}) // it keeps the settings of the first member
 			check(t, first.Close(patient(t)))
-			_, err = raftactor.Open(s, "h", c.second, addTo)
+			_, err = raftactor.Open(s, "h", alone(c.second), addTo)
 			wantWords(t, err, "another actor system")
 		})
 	}
@@ -207,7 +208,7 @@ func TestConflictingOptionsNameBothValues(t *testing.T) {
 			c.first.Address = address
 			first := openSum(t, s, "g", c.first)
 			c.second.Address = cmp.Or(c.second.Address, address)
-			_, err := raftactor.Open(s, "h", c.second, addTo)
+			_, err := raftactor.Open(s, "h", alone(c.second), addTo)
 			wantWords(t, err, c.words...)
 			increment(t, first)
 			check(t, first.Close(patient(t)))
@@ -226,7 +227,7 @@ func TestAMemberNeverGetsTheSettingsOfAClient(t *testing.T) {
 		wantWords(t, err, one+"x")
 		connectSum(t, s, far.Address, raftactor.Options{Insecure: true})
 		secure := raftactor.Options{Address: w.Address(), TLS: one}
-		_, err = raftactor.Open(s, "h", secure, addTo)
+		_, err = raftactor.Open(s, "h", alone(secure), addTo)
 		wantWords(t, err, "Insecure", one)
 	})
 }

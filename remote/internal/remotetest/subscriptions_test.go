@@ -85,7 +85,8 @@ func TestTooLargeACommandEndsASubscription(t *testing.T) {
 	t.Parallel()
 	o, s := ownPort(t), newSystem()
 	o.Limits.CommandBytesMax = 5 << 20
-	v, err := raftactor.Open(newSystem(), "g", o, func(*int, string) (int, error) { return 0, nil })
+	v, err := raftactor.Open(newSystem(), "g", alone(o),
+		func(*int, string) (int, error) { return 0, nil })
 	check(t, err)
 	defer v.Close(patient(t))
 	for _, size := range []int{1, 4 << 20, 1} {
@@ -116,7 +117,7 @@ func TestABacklogLargerThanTheQueueArrives(t *testing.T) {
 		raftremote.Config{Listen: "127.0.0.1:0", Insecure: true, QueueBytesMax: 256 << 10})
 	check(t, err)
 	defer r.Stop(patient(t))
-	v, err := raftactor.Open(far, "g", raftactor.Options{Remote: r},
+	v, err := raftactor.Open(far, "g", alone(raftactor.Options{Remote: r}),
 		func(*int, string) (int, error) { return 0, nil })
 	check(t, err)
 	defer v.Close(patient(t))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,9 +51,23 @@ func twoCertificates(t *testing.T) (one, two string) {
 	return filepath.Join(dir, "one"), filepath.Join(dir, "two")
 }
 
+// alone completes options, so that they start an empty member. Without Founders it is the only one,
+// and without Dir it is in memory.
+func alone(o raftactor.Options) raftactor.Options {
+	address := o.Address
+	if o.Remote != nil {
+		address = o.Remote.Address()
+	}
+	if o.Founders == "" && address != "" {
+		o.Founders = "1=" + address
+	}
+	o.InMemory = o.Dir == ""
+	return o
+}
+
 func openSum(t *testing.T, s *actor.ActorSystem, name string, o raftactor.Options) *sum {
 	t.Helper()
-	if o.Founders == "" { // a single founder waits for one election timeout
+	if o = alone(o); !strings.Contains(o.Founders, ",") { // it waits for one election timeout
 		o.Limits.ElectionTimeout = 200 * time.Millisecond
 		o.Limits.HeartbeatInterval = 20 * time.Millisecond
 		o.Limits.TickInterval = 10 * time.Millisecond
