@@ -371,8 +371,10 @@ func sendMutatedFrames(t *testing.T, r *rand.Rand, address string, config *tls.C
 	defer conn.Close()
 	check(t, conn.SetDeadline(time.Now().Add(patience)))
 	const versionsAndKind, process, frameBytesMax = "\x02\x02\x03", "12345678", "\x80\x80\x80\x04"
+	const timeoutAndFragments = "\x00\x01"
 	_, err = io.WriteString(conn, "RAFTLINK"+section("\x01"+section(
-		versionsAndKind+text("c")+text("")+text("")+text(address)+process+frameBytesMax)))
+		versionsAndKind+text("c")+text("")+text("")+text(address)+process+frameBytesMax+
+			timeoutAndFragments)))
 	check(t, err)
 	var reply [5]byte
 	if _, err := io.ReadFull(conn, reply[:]); err != nil || reply[4] != 1 {
