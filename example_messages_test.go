@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"os"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -71,6 +72,10 @@ func ExampleMessages_Command() {
 func Example_remoting() {
 	system, address := newSystem(), freeAddress()
 	host, port := "127.0.0.1", int(netip.MustParseAddrPort(address).Port())
+	founders := "1=" + address
+	dir, err := os.MkdirTemp("", "sum")
+	check(err)
+	defer os.RemoveAll(dir)
 
 	conns, err := raftremote.New(raftremote.Config{Listen: address, Insecure: true}) // or TLS
 	check(err)
@@ -79,7 +84,7 @@ func Example_remoting() {
 	check(conns.Attach(system)) // before remoting starts
 	r.Start()
 	sum, err := raftactor.Open(system, "sum",
-		raftactor.Options{Remote: conns, Founders: "1=" + address, InMemory: true}, add)
+		raftactor.Options{Remote: conns, Founders: founders, Dir: dir}, add)
 	check(err)
 
 	ctx := context.Background()
