@@ -66,7 +66,8 @@ func newTakeover(t *testing.T) *takeover {
 	}
 	for k := range o.values {
 		v, err := raftactor.Open(newSystem(t), "journal", raftactor.Options{
-			ID: uint64(k + 1), Founders: founders, Listen: listen[k], Insecure: true, InMemory: true,
+			ID: uint64(k + 1), Founders: founders, Listen: listen[k], Insecure: true,
+			InMemory: true,
 		}, applyWrite)
 		if err != nil {
 			t.Fatal(err)
