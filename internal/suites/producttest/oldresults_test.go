@@ -24,7 +24,7 @@ func TestABackupContainsNoResults(t *testing.T) {
 	}
 	for _, isCompressed := range []bool{false, true} {
 		simtest.Run(t, func(t *testing.T, w *simtest.World) {
-			p := w.Process()
+			p := w.Founder()
 			p.Options.Compress = isCompressed
 			v, err := raftactor.Open(p.System, "text", p.Options, set)
 			must(t, err)

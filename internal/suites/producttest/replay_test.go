@@ -221,7 +221,7 @@ func TestTheResultsOfACodecAreComparedOnlyIfItIsDeterministic(t *testing.T) {
 
 func TestTheReplayOfAnOwnStateMachineIsCompared(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := &tallyProgram{Process: w.Process()}
+		p := &tallyProgram{Process: w.Founder()}
 		for _, c := range []struct {
 			start   int
 			differs bool
@@ -311,7 +311,7 @@ func TestOnlyAWitnessConfirmsADifferentReplay(t *testing.T) {
 func TestManyGroupsRecordTheirStops(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Process()
+		p := w.Founder()
 		for round, apply := range []sumFunc{addUp, addLess} {
 			p.Restart()
 			var values []*sumValue

@@ -20,23 +20,20 @@ func TestWrappedErrorsMatchOnEachPathOfAResult(t *testing.T) {
 		}
 		all = append(all, connectValue(t, f.options[0].Join, 0, refuse))
 		for i, v := range all {
-			for named, want := range map[error]bool{
-				errNegative: true, errors.New("raft: locked"): true,
-				errors.New("raft: not applied"): true,
-				raft.ErrNotApplied:              false, raft.ErrUnknown: false, raft.ErrClosed: false,
-				raft.ErrOverloaded: false, context.DeadlineExceeded: false,
+			for _, named := range []error{
+				errNegative, errors.New("raft: locked"), raft.ErrNotApplied, raft.ErrUnknown,
+				raft.ErrClosed, raft.ErrOverloaded, context.DeadlineExceeded,
 			} {
 				_, err := v.Propose(t.Context(), named.Error())
-				if !errors.Is(err, errFunds) || errors.Is(err, named) != want ||
+				if !errors.Is(err, errFunds) || errors.Is(err, named) ||
 					err.Error() != "insufficient funds of ann: "+named.Error() {
-					t.Errorf("value %d: %q must match what it wraps, and its part: %v", i, err, want)
+					t.Errorf("value %d: %q must match what it wraps, and not what it quotes", i, err)
 				}
 			}
 		}
 	})
 }
 
-// A client of 22dacac shows all of Data as the text.
 func TestTheDataOfAnErrorHasOnlyItsText(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		system := newSystem(t)
@@ -61,7 +58,7 @@ func TestCommandErrorsMatchWrappedErrors(t *testing.T) {
 	})
 }
 
-// A result from a restored snapshot, or from a member of 22dacac, has only its text.
+// A result from a restored snapshot has only its text.
 func TestTheTextOfAnErrorMatchesNoErrorOfRaft(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		for _, target := range []error{raft.ErrNotApplied, raft.ErrCompacted, raft.ErrFenced} {

@@ -257,7 +257,7 @@ type machineField = raft.Machine
 
 func TestAWrapperThatHidesAppliedIndexAppliesNoCommandTwice(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p, stored := w.Process(), new(storedCensus)
+		p, stored := w.Founder(), new(storedCensus)
 		for run := range 2 {
 			p.Restart()
 			m, err := raftactor.OpenMachine(p.System, "g", p.Options,
