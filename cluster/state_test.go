@@ -166,7 +166,7 @@ func TestAShardLeavesALeaseOnlyByItsEndOrARelease(t *testing.T) {
 		}
 		before := s.clone()
 		s.do(c)
-		// 065d517 places all kinds after each command, and its members must get the same state.
+		// Stored commands must keep their effect, which was to place all kinds after each command.
 		again := s.clone()
 		if again.place(); !maps.EqualFunc(again.Shards, s.Shards, slices.Equal) {
 			t.Fatalf("step %d: %+v has left shards to place", step, c)

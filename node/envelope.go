@@ -96,9 +96,10 @@ type ResultChecksum struct {
 	// a member of 0.11 lowers First by one if the block contains a retried command.
 	First, Last Index
 	Checksum    uint32
-	// Comparison, if it is not zero, is sent instead of a block's checksum. With the hash of a state,
-	// First and Last then bound the entries that the sender has replayed without proof that their
-	// results are the original ones. Otherwise, and from a member of 0.11, they are zero.
+	// Comparison, if it is not zero, is sent instead of a block's checksum. With the hash of a
+	// state, First, Last and Checksum then name the entries whose original results the sender has
+	// seen: those after Last, and Checksum entries before First. Otherwise, and from a member of
+	// 0.11, they are zero.
 	Comparison Comparison
 }
 

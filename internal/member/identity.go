@@ -41,7 +41,9 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 	case stored.HasData():
 		return cfg.Founders, nil
 	}
-	if other := m.host.OtherMember(m.Name(), m.id); other != 0 {
+	if other := m.host.OtherMember(m.Name(), m.id); other != 0 && cfg.NeedsData {
+		return nil, fmt.Errorf("%w, or set Join or Founders", wrongDirError(cfg.Dir, other, m.id))
+	} else if other != 0 {
 		return nil, wrongDirError(cfg.Dir, other, m.id)
 	}
 	if cfg.NeedsData {

@@ -110,8 +110,8 @@ type peerValue struct {
 	// isOtherProgram is true if the peer runs a different executable or version. The peer may then
 	// encode the same state differently, so an unequal hash proves nothing.
 	isOtherProgram bool
-	// unproven contains the entries for whose effect the peer is no witness.
-	unproven replay.Range
+	// testimony names the entries for whose effect the peer is a witness.
+	testimony replay.Testimony
 }
 
 func (c *comparisons) hashesState() bool { return c.Machine != nil && c.Machine.Hasher != nil }
@@ -256,7 +256,7 @@ func (c *comparisons) onPeer(from node.ID, m *node.ResultChecksum) {
 	}
 	c.onSender(from, m)
 	v := peerValue{Comparison: m.Comparison, peer: from, incarnation: m.Incarnation}
-	v.unproven = replay.Range{First: m.First, Last: m.Last}
+	v.testimony = replay.Testimony{First: m.First, Last: m.Last, ProvenCount: m.Checksum}
 	v.isOtherProgram = v.Subject == node.SubjectState && m.Program != c.program()
 	if v.Subject == node.SubjectState && c.hashesState() {
 		c.otherPrograms.record(v, c.isMember)
@@ -291,7 +291,7 @@ func (c *comparisons) compare(own *ownValue, v peerValue) {
 			(d.Subject == node.SubjectState || d.Index == v.Index)
 	}
 	if own.Value == v.Value && v.Subject == node.SubjectState {
-		c.replay.OnEqualState(v.Index, v.unproven)
+		c.replay.OnEqualState(v.Index, v.testimony)
 	}
 	if own.Value == v.Value {
 		c.resolve(func(d peerValue) bool { return isSameMatter(d) && d.Index <= v.Index })
@@ -384,8 +384,8 @@ func (c *comparisons) send(to node.ID, v node.Comparison) {
 		Program: c.program(), Comparison: v,
 	}
 	if v.Subject == node.SubjectState {
-		unproven := c.replay.Unproven()
-		m.First, m.Last = unproven.First, unproven.Last
+		t := c.replay.Testimony()
+		m.First, m.Last, m.Checksum = t.First, t.Last, t.ProvenCount
 	}
 	c.outbox.Send(&node.PeerEnvelope{To: to, Checksum: m})
 }

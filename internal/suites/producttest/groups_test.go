@@ -323,7 +323,6 @@ func TestStoredGroupsNeedsOneDurableStore(t *testing.T) {
 	})
 }
 
-// A process of 22dacac has no agent either.
 func TestAProcessWithoutAnAgentIsNamedAsSuch(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newSites(t, 1, "a")[0]

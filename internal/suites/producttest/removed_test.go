@@ -228,7 +228,7 @@ func TestAClientLearnsOfADeletion(t *testing.T) {
 				t.Errorf("%s: got the end %v, want ErrDeleted", name, f.err())
 			}
 		}
-		for _, f := range own { // programs of 065d517 expect ErrClosed
+		for _, f := range own {
 			if err := f.err(); !errors.Is(err, raftactor.ErrDeleted) || !errors.Is(err, raft.ErrClosed) {
 				t.Errorf("a member's Watch: got the end %v, want ErrDeleted and ErrClosed", err)
 			}

@@ -332,3 +332,51 @@ func TestManyGroupsRecordTheirStops(t *testing.T) {
 		}
 	})
 }
+
+func TestARestartMakesNoWitnessOfAnUncheckedReplay(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	for _, takesSnapshot := range []bool{false, true} {
+		withReplayers(t, 3, func(t *testing.T, all []*replayer) {
+			all[0].addHundreds(1)
+			all[2].expect(100, false)
+			all[2].Kill()
+			all[2].stop()
+			all[0].addHundreds(9)
+			all[1].expect(1000, false)
+			all[0].stop()
+			all[1].stop()
+			for _, r := range all {
+				r.start(addLess)
+			}
+			all[2].expect(990, false)
+			if takesSnapshot {
+				must(t, all[2].v.Snapshot(patient(t)))
+			}
+			for range 2 {
+				all[2].restart(addLess)
+				all[2].expect(990, false)
+				all[0].expect(990, true)
+				all[1].expect(990, true)
+			}
+		})
+	}
+}
+
+func TestAPeerIsAWitnessThroughRestartsWithEqualReplays(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	withReplayers(t, 3, func(t *testing.T, all []*replayer) {
+		all[0].addHundreds(1)
+		time.Sleep(time.Second)
+		all[0].addHundreds(9)
+		for _, changed := range []sumFunc{addUp, addUp, addAndDouble} {
+			time.Sleep(time.Second)
+			for _, r := range all {
+				r.stop()
+			}
+			all[0].start(changed)
+			all[1].start(addUp)
+			all[2].start(addUp)
+			all[0].expect(1000, false)
+		}
+	})
+}

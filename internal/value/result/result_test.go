@@ -62,7 +62,7 @@ func TestAnErrorMatchesOnlyWhatItWraps(t *testing.T) {
 	}
 }
 
-// Clients of 22dacac get the result without its detail, and members of 22dacac compare its checksum.
+// Snapshots and checksums contain the result without its detail.
 func FuzzTheTextOfAnErrorIsUnchanged(f *testing.F) {
 	for _, text := range []string{"", "a: b", "\x00", "12345678\x01\x00"} {
 		f.Add(text)

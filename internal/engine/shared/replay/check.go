@@ -26,12 +26,21 @@ type Check struct {
 	problem atomic.Pointer[raftpb.Problem]
 	// startIndex is the log's last index at the member's start.
 	startIndex node.Index
-	// proven is the index up to which the state does not rest on an unchecked replay.
-	proven node.Index
+	// The results of the entries after provenAfter, up to provenThrough, are known to be the
+	// original ones, although the member has replayed them.
+	provenAfter, provenThrough node.Index
 }
 
-// A Range contains the indices from First to Last.
-type Range struct{ First, Last node.Index }
+// A Testimony names the entries for whose effect a member is a witness: those after Last, which it
+// has applied when they were new, and the ProvenCount entries before First.
+type Testimony struct {
+	First, Last node.Index
+	ProvenCount uint32
+}
+
+func (t Testimony) covers(index node.Index) bool {
+	return index > t.Last || index < t.First && t.First-index <= node.Index(t.ProvenCount)
+}
 
 // New returns the check of a member whose storage has just been opened.
 func New(m *core.Member, catchUp *catchup.Tracker) *Check {
@@ -68,7 +77,7 @@ func (c *Check) OnReplayed(m apply.Replayed) {
 	c.isPending = false
 	switch m.Outcome {
 	case apply.ReplayEqual:
-		c.proven = max(c.proven, c.last.Through)
+		c.provenAfter, c.provenThrough = c.last.ProvenAfter, c.last.Through
 	case apply.ReplayDiffers:
 		c.report()
 	}
@@ -92,21 +101,16 @@ func (c *Check) report() {
 	})
 }
 
-// OnRestored must be called when the state machine has restored the snapshot at index.
-func (c *Check) OnRestored(index node.Index) {
-	c.proven = max(c.proven, index)
-	c.accept(index, "a snapshot from the leader")
-}
+// OnRestored must be called when the state machine has restored a snapshot.
+func (c *Check) OnRestored() { c.end("a snapshot from the leader") }
 
 // OnSnapshotSaved must be called when the log has a new snapshot of this member's state.
 func (c *Check) OnSnapshotSaved(index node.Index) { c.accept(index, "a requested snapshot") }
 
-// OnEqualState must be called when a peer has the same state at index. unproven is the result of
-// the peer's [Check.Unproven].
-func (c *Check) OnEqualState(index node.Index, unproven Range) {
-	through := c.last.Through
-	isWitness := through < unproven.First || through > unproven.Last
-	if c.Differs() && index >= through && isWitness {
+// OnEqualState must be called when a peer has the same state at index. peer is the result of its
+// [Check.Testimony].
+func (c *Check) OnEqualState(index node.Index, peer Testimony) {
+	if c.Differs() && index >= c.last.Through && peer.covers(c.last.Through) {
 		c.accept(index, "a peer with the same state")
 		c.Step(&node.DriverMemo{})
 	}
@@ -115,22 +119,32 @@ func (c *Check) OnEqualState(index node.Index, unproven Range) {
 // accept ends the problem, if there is one, because the state at index is now the right one.
 func (c *Check) accept(index node.Index, reason string) {
 	if c.Differs() {
-		c.problem.Store(nil)
-		c.proven = max(c.proven, index)
+		c.provenAfter, c.provenThrough = 0, index
+		c.end(reason)
+	}
+}
+
+func (c *Check) end(reason string) {
+	if c.problem.Swap(nil) != nil {
 		c.Logger.Info("the difference of the replay has ended", "reason", reason)
 	}
 }
 
-// Unproven returns the entries for whose effect this member is no witness.
-func (c *Check) Unproven() Range {
-	firstCommit := c.catchUp.FirstCommit()
-	switch {
-	case c.Differs() || c.IsOutvoted.Load():
-		return Range{1, math.MaxUint64}
-	case firstCommit == 0:
-		return Range{c.proven + 1, math.MaxUint64}
+// Testimony returns the entries for whose effect this member is a witness.
+func (c *Check) Testimony() Testimony {
+	if c.Differs() || c.IsOutvoted.Load() {
+		return Testimony{Last: math.MaxUint64}
 	}
-	return Range{c.proven + 1, max(c.startIndex, firstCommit)}
+	count := min(c.provenThrough-c.provenAfter, math.MaxUint32)
+	return Testimony{First: c.provenThrough + 1, Last: c.lastReplayed(), ProvenCount: uint32(count)}
+}
+
+// lastReplayed returns the last entry that may have been committed before the member's start.
+func (c *Check) lastReplayed() node.Index {
+	if firstCommit := c.catchUp.FirstCommit(); firstCommit != 0 {
+		return max(c.startIndex, firstCommit)
+	}
+	return math.MaxUint64
 }
 
 // Save stages the record of this run, whose applier has stopped with end. Closing the storage then
@@ -148,6 +162,9 @@ func (c *Check) Save(end *apply.RunEnd) {
 	}
 	r := record{skips: skipsIn(c.Config.Skip, snapshot, end.Through)}
 	r.Layout, r.Through, r.Term, r.Version = recordLayout, end.Through, term, c.Config.Version
+	if r.ProvenAfter = c.provenAfter; c.provenThrough < min(end.Through, c.lastReplayed()) {
+		r.ProvenAfter = min(end.Through, c.lastReplayed())
+	}
 	for _, sum := range end.Sums {
 		if sum.Snapshot == snapshot {
 			r.Results = sum

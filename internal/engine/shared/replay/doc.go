@@ -16,10 +16,11 @@
 // # Witnesses
 //
 // A peer that has crashed or is new has no record, and replays the log with the changed program
-// unnoticed. It must not confirm a state. With the hash of its state, each member therefore sends
-// the range of entries that it has applied without proof: those that were committed before its
-// start, and that neither a restored snapshot nor a matching record covers. A peer is a witness if
-// the last recorded command lies outside of that range.
+// unnoticed. It must not confirm a state. Neither may its own record or snapshot of that replay,
+// after another restart. With the hash of its state, each member therefore sends the entries for
+// which it is a witness: those that were committed after its start, and those for which its last
+// run was a witness, if the replay has matched that run. A peer confirms a state only if it is a
+// witness of the last recorded command.
 //
 // # The record
 //
@@ -34,7 +35,6 @@
 // # Known gaps
 //
 //   - The problem of a member that cannot hash its state ends only with a snapshot or a restart.
-//   - A peer without a record becomes a witness when it restarts once more, with a record or a
-//     snapshot of its own replay, even if that replay was wrong.
+//   - A member of release 0.11 counts as a witness of all entries.
 //   - A backup by a client or a raftctl of release 0.11 counts as an operator's snapshot.
 package replay

@@ -24,6 +24,8 @@ type recordHeader struct {
 	// Through and Term identify the entry up to which the run has applied the commands.
 	Through node.Index
 	Term    node.Term
+	// ProvenAfter is the index after which the run was a witness: see [Testimony].
+	ProvenAfter node.Index
 	// Version is the version of the program.
 	Version uint32
 	// Results is zero if the run has no checksum.
