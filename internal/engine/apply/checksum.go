@@ -21,15 +21,14 @@ type blockChecksum struct {
 	// index of the block.
 	first, next, end node.Index
 	sum              uint32
-	// earlier is the total of the blocks before the current one.
-	earlier uint64
 }
 
 // add adds the result of an entry. It returns the checksum at the end of a block, unless the state
 // machine restored a snapshot within the block.
 func (b *blockChecksum) add(index node.Index, result []byte, isRetry bool) *node.ResultChecksum {
 	if index != b.next || index > b.end {
-		*b = blockChecksum{entries: b.entries, first: index, end: b.endOf(index), earlier: b.total()}
+		end := (index + b.entries - 1) / b.entries * b.entries
+		*b = blockChecksum{entries: b.entries, first: index, end: end}
 	}
 	b.next = index + 1
 	if !isRetry && len(result) > 0 {
@@ -39,22 +38,6 @@ func (b *blockChecksum) add(index node.Index, result []byte, isRetry bool) *node
 		return nil
 	}
 	return &node.ResultChecksum{First: b.first, Last: index, Checksum: b.sum}
-}
-
-// resumeAfter continues with the entry after index, when the results up to index are unknown. seed
-// is the sum that the block had at index, or any number.
-func (b *blockChecksum) resumeAfter(index node.Index, seed uint32) {
-	*b = blockChecksum{
-		entries: b.entries, first: index + 1, next: index + 1, end: b.endOf(index), sum: seed,
-	}
-}
-
-// total combines the checksums of all blocks so far. A block without results does not change it.
-func (b *blockChecksum) total() uint64 { return b.earlier + uint64(b.sum)*uint64(2*b.end+1) }
-
-// endOf returns the last index of the block that contains index.
-func (b *blockChecksum) endOf(index node.Index) node.Index {
-	return (index + b.entries - 1) / b.entries * b.entries
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -1,25 +1,21 @@
 package apply
 
 import (
+	"hash/crc32"
 	"slices"
 
 	"example.com/raftactor/node"
 )
 
 // A restarted member applies the commands after its snapshot again, and must get the results that
-// it had before. The checksum for that comparison comes from the blocks of checksum.go, so it costs
-// nothing for each command. A snapshot usually lies within a block, and a replay lacks the earlier
-// results of that block. The applier therefore marks the block's sum at each snapshot, and the
-// replay resumes from that sum.
+// it had before. The checksum for that comparison is a sum with one term for each result, so the
+// checksum since any snapshot is a difference of two sums.
 
 // A ResultSum is a checksum of the results after a snapshot.
 type ResultSum struct {
 	// Snapshot is the index of the snapshot, or zero for the beginning of the log.
 	Snapshot node.Index
-	// BlockEntries is the length of a block, and Seed is the sum of the block at the snapshot.
-	BlockEntries node.Index
-	Seed         uint32
-	Total        uint64
+	Total    uint64
 }
 
 // A PastRun describes the commands that an earlier run of the member has applied.
@@ -43,7 +39,7 @@ type RunEnd struct {
 	// Through is as in [PastRun].
 	Through node.Index
 	// Sums has an element for each snapshot from which the next run may start, unless the results
-	// since that snapshot are unknown or cannot be compared.
+	// since that snapshot are unknown.
 	Sums []ResultSum
 }
 
@@ -58,8 +54,7 @@ func (Replayed) IgnoreDeadLetterLogging() {}
 type ReplayOutcome uint8
 
 const (
-	// ReplayUncompared means that the state machine has not applied the same commands again, or
-	// that their results cannot be compared.
+	// ReplayUncompared means that the state machine has not applied the same commands again.
 	ReplayUncompared ReplayOutcome = iota
 	// ReplayEqual means that the results are the same.
 	ReplayEqual
@@ -67,44 +62,43 @@ const (
 	ReplayDiffers
 )
 
-// A snapshotMark is the state of the checksum at a snapshot.
-type snapshotMark struct {
-	index   node.Index
-	seed    uint32
-	earlier uint64
-}
-
-// startComparison prepares the comparison of the replay, once the state machine exists.
+// startComparison prepares the comparison of the replay.
 func (a *applier) startComparison() {
-	a.marks = []snapshotMark{{}}
-	if a.Past.Results == nil {
-		return
-	}
-	a.compareAt = a.Past.Through
-	if a.machine.HasVaryingResults || a.Past.Results.BlockEntries != a.results.entries {
-		a.endComparison(ReplayUncompared)
+	a.marks = []ResultSum{{}}
+	if a.Past.Results != nil {
+		a.compareAt = a.Past.Through
 	}
 }
 
 // addResult adds the result of an entry to the checksums.
 func (a *applier) addResult(index node.Index, s *step) {
 	if s.kind == stepResultLost { // a block with a gap has no checksum
-		a.results.resumeAfter(index, 0)
 		a.marks = nil
 		a.endComparison(ReplayUncompared)
 		return
 	}
-	if block := a.results.add(index, s.reply.PlainResult(), s.kind == stepDuplicate); block != nil {
+	result, isRetry := s.reply.PlainResult(), s.kind == stepDuplicate
+	if block := a.results.add(index, result, isRetry); block != nil {
 		a.ctx.Send(a.Member, block)
+	}
+	if !isRetry && len(result) > 0 {
+		a.resultsTotal += uint64(a.sumResult(result)) * uint64(2*index+1)
 	}
 	if index != a.compareAt {
 		return
 	}
-	if a.results.total() == a.Past.Results.Total {
+	if a.resultsTotal == a.Past.Results.Total {
 		a.endComparison(ReplayEqual)
 	} else {
 		a.endComparison(ReplayDiffers)
 	}
+}
+
+func (a *applier) sumResult(result []byte) uint32 {
+	if a.machine.SumResult != nil {
+		return a.machine.SumResult(result)
+	}
+	return crc32.Checksum(result, castagnoli)
 }
 
 func (a *applier) endComparison(outcome ReplayOutcome) {
@@ -114,36 +108,26 @@ func (a *applier) endComparison(outcome ReplayOutcome) {
 	}
 }
 
-// resumeResults continues the checksums after a restored snapshot.
+// resumeResults begins the checksum anew after a restored snapshot.
 func (a *applier) resumeResults(snapshot node.Index) {
-	var seed uint32
-	if past := a.Past.Results; past != nil && past.Snapshot == snapshot {
-		seed = past.Seed
-	} else {
+	if past := a.Past.Results; past == nil || past.Snapshot != snapshot {
 		a.endComparison(ReplayUncompared)
 	}
-	a.results.resumeAfter(snapshot, seed)
-	a.marks = []snapshotMark{{index: snapshot, seed: seed}}
+	a.resultsTotal, a.marks = 0, []ResultSum{{Snapshot: snapshot}}
 }
 
 // markSnapshot records the checksum at a new snapshot. That snapshot may fail, so the mark of the
 // log's snapshot, which is at the index saved, stays.
 func (a *applier) markSnapshot(saved node.Index) {
-	a.marks = slices.DeleteFunc(a.marks, func(m snapshotMark) bool { return m.index != saved })
-	a.marks = append(a.marks, snapshotMark{a.applied, a.results.sum, a.results.earlier})
+	a.marks = slices.DeleteFunc(a.marks, func(m ResultSum) bool { return m.Snapshot != saved })
+	a.marks = append(a.marks, ResultSum{a.applied, a.resultsTotal})
 }
 
 // runEnd describes the commands so far. After a failure, lastCommand is not applied.
 func (a *applier) runEnd() *RunEnd {
 	end := &RunEnd{Through: min(a.lastCommand, a.applied)}
-	if a.machine == nil || a.machine.HasVaryingResults {
-		return end
-	}
 	for _, m := range a.marks {
-		end.Sums = append(end.Sums, ResultSum{
-			Snapshot: m.index, BlockEntries: a.results.entries, Seed: m.seed,
-			Total: a.results.total() - m.earlier,
-		})
+		end.Sums = append(end.Sums, ResultSum{m.Snapshot, a.resultsTotal - m.Total})
 	}
 	return end
 }

@@ -13,7 +13,6 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
-	"example.com/raftactor/internal/platform/persystem"
 )
 
 type sumFunc = func(*int, int) (int, error)
@@ -33,9 +32,6 @@ type replayer struct {
 	v *sumValue
 }
 
-// replayBlockEntries is so low that replays begin and end within different blocks of checksums.
-const replayBlockEntries = 8
-
 // withReplayers starts a group with addUp.
 func withReplayers(t *testing.T, count int, test func(*testing.T, []*replayer)) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
@@ -53,7 +49,6 @@ func withReplayers(t *testing.T, count int, test func(*testing.T, []*replayer)) 
 func (r *replayer) start(apply sumFunc) {
 	r.t.Helper()
 	r.Restart()
-	persystem.EdgesOf(r.System).ChecksumEntries = replayBlockEntries
 	var err error
 	r.v, err = raftactor.Open(r.System, "sum", r.Options, apply)
 	must(r.t, err)
@@ -93,7 +88,7 @@ func isOfReplay(p *raft.Problem) bool {
 
 func TestAReplayIsComparedFromAnySnapshot(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	for before := range replayBlockEntries + 1 {
+	for before := range 3 {
 		withReplayers(t, 1, func(t *testing.T, all []*replayer) {
 			r, after := all[0], 1+2*before
 			if r.addHundreds(before); before > 0 {

@@ -18,6 +18,7 @@
 package result
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -49,8 +50,9 @@ func EncodeValue(value []byte) []byte {
 	return append(append(make([]byte, 0, 1+len(value)), KindValue), value...)
 }
 
-// EncodeError returns the result for an error, which may be a nil pointer.
-func EncodeError(err error) []byte {
+// EncodeError returns the result for an error, which may be a nil pointer. input is the encoded
+// command or query, whose texts the error may quote.
+func EncodeError(err error, input []byte) []byte {
 	whole := fmt.Append([]byte{KindError}, err)
 	text := string(whole[1:])
 	all := appendTree(nil, err)
@@ -62,7 +64,7 @@ func EncodeError(err error) []byte {
 	// innermost errors most often.
 	slices.SortStableFunc(all, func(a, b error) int { return wraps(a) - wraps(b) })
 	var sums []string
-	for text := range matchingTexts(all) {
+	for text := range matchingTexts(all, input) {
 		if s := sum(text); !slices.Contains(sums, s) {
 			if sums = append(sums, s); len(sums) == sumsMax {
 				break
@@ -74,8 +76,8 @@ func EncodeError(err error) []byte {
 
 // matchingTexts yields the texts of the targets that errors.Is would match for the given errors,
 // except for imitations of context errors. The targets of a custom Is method are unknown, so for an
-// error with that method, it yields the constant parts of its text as an approximation.
-func matchingTexts(all []error) iter.Seq[string] {
+// error with that method, it yields the unquoted parts of its text as an approximation.
+func matchingTexts(all []error, input []byte) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, err := range all {
 			if !isImitation(err) && !yield(fmt.Sprint(err)) {
@@ -86,7 +88,7 @@ func matchingTexts(all []error) iter.Seq[string] {
 			if _, ok := err.(interface{ Is(error) bool }); !ok {
 				continue
 			}
-			for text := range constantParts(err) {
+			for text := range unquotedParts(err, input) {
 				if !isImitation(errors.New(text)) && !yield(text) {
 					return
 				}
@@ -95,15 +97,19 @@ func matchingTexts(all []error) iter.Seq[string] {
 	}
 }
 
-// constantParts yields the parts between colons that the text of an error shares with the text of
-// its type's zero value. The other parts come from its fields, which may contain a caller's input.
-func constantParts(err error) iter.Seq[string] {
-	parts, constant := strings.SplitN(fmt.Sprint(err), ": ", partsMax), zeroText(err)
+// unquotedParts yields the parts between colons of an error's text, except those that may come from
+// input. A part has another source if the text has it more often than input, or if the zero value
+// of the error's type has it, too.
+func unquotedParts(err error, input []byte) iter.Seq[string] {
+	whole, constant := fmt.Sprint(err), zeroText(err)
+	parts := strings.SplitN(whole, ": ", partsMax)
 	return func(yield func(string) bool) {
 		for length := 1; length < len(parts); length++ {
 			for first := range len(parts) - length + 1 {
 				text := strings.Join(parts[first:first+length], ": ")
-				if hasPart(constant, text) && !yield(text) {
+				isUnquoted := hasPart(constant, text) ||
+					strings.Count(whole, text) > bytes.Count(input, []byte(text))
+				if isUnquoted && !yield(text) {
 					return
 				}
 			}

@@ -20,8 +20,17 @@ type heldError struct{ owner string }
 func (e heldError) Error() string      { return errHeld.Error() + ": " + e.owner }
 func (heldError) Is(target error) bool { return target == errHeld }
 
+// A codedError matches any error whose text is its code.
+type codedError struct{ code, key string }
+
+func (e codedError) Error() string        { return e.code + ": " + e.key }
+func (e codedError) Is(target error) bool { return target.Error() == e.code }
+
+// command is the input of all errors.
+var command = []byte(`{"Name":"file already exists"}`)
+
 func matches(err, target error) bool {
-	data, detail := Split(EncodeError(err))
+	data, detail := Split(EncodeError(err, command))
 	return Matches(string(data[1:]), string(detail), target)
 }
 
@@ -47,6 +56,9 @@ func TestAnErrorMatchesOnlyWhatItWraps(t *testing.T) {
 		"input at the end":    {fmt.Errorf("invalid name: %s", errHeld), errHeld, false},
 		"input in a field":    {heldError{fs.ErrExist.Error()}, fs.ErrExist, false},
 		"a pointer's method":  {&heldError{"ann"}, errHeld, true},
+		"a code in a field":   {codedError{errHeld.Error(), "ann"}, errHeld, true},
+		"input beside a code": {codedError{"a", fs.ErrExist.Error()}, fs.ErrExist, false},
+		"input like its code": {codedError{fs.ErrExist.Error(), fs.ErrExist.Error()}, fs.ErrExist, true},
 		"less than a part":    {fmt.Errorf("%v by ann", errHeld), errHeld, false},
 		"a part like that":    {fmt.Errorf("job: %v", context.Canceled), context.Canceled, false},
 		"its own target":      {errCanceled, errCanceled, true},
@@ -69,7 +81,7 @@ func FuzzTheTextOfAnErrorIsUnchanged(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		want := append([]byte{KindError}, text...)
-		if got, _ := Split(EncodeError(errors.New(text))); !bytes.Equal(got, want) {
+		if got, _ := Split(EncodeError(errors.New(text), nil)); !bytes.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 		if data, detail := Split([]byte(text)); string(data)+string(detail) != text || len(detail) > 255 {
@@ -79,7 +91,7 @@ func FuzzTheTextOfAnErrorIsUnchanged(f *testing.F) {
 }
 
 func TestAnErrorFromASnapshotMatchesTheParts(t *testing.T) {
-	data, _ := Split(EncodeError(fmt.Errorf("ann: %w", errHeld)))
+	data, _ := Split(EncodeError(fmt.Errorf("ann: %w", errHeld), nil))
 	if !Matches(string(data[1:]), "", errHeld) {
 		t.Errorf("got no match of %q for %q", data[1:], errHeld)
 	}

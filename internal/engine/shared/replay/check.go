@@ -167,7 +167,7 @@ func (c *Check) Save(end *apply.RunEnd) {
 	}
 	for _, sum := range end.Sums {
 		if sum.Snapshot == snapshot {
-			r.Results = sum
+			r.HasResults, r.Results = true, sum
 		}
 	}
 	// Member.Step does nothing after the stop. If the log has failed, the next run is not checked.

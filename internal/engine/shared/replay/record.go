@@ -28,8 +28,9 @@ type recordHeader struct {
 	ProvenAfter node.Index
 	// Version is the version of the program.
 	Version uint32
-	// Results is zero if the run has no checksum.
-	Results apply.ResultSum
+	// HasResults is false if the run has no checksum.
+	HasResults bool
+	Results    apply.ResultSum
 }
 
 func (r *record) encode() []byte {
@@ -61,7 +62,7 @@ func (r *record) isOf(log node.Log) bool {
 // isComparable reports whether a run from a snapshot, with a version and a list of indices to skip,
 // must get the recorded results.
 func (r *record) isComparable(snapshot node.Index, version uint32, skips []node.Index) bool {
-	return r.Results != apply.ResultSum{} && r.Results.Snapshot == snapshot &&
+	return r.HasResults && r.Results.Snapshot == snapshot &&
 		r.Version == version && slices.Equal(r.skips, skipsIn(skips, snapshot, r.Through))
 }
 
