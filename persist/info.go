@@ -64,6 +64,8 @@ type MemberInfo struct {
 	Commit node.Index
 	// Configuration is the newest configuration, which may not be committed.
 	Configuration node.Configuration
+	// Founders lists the initial members with which the log began, if it has not joined a group.
+	Founders node.Configuration
 	// Snapshot is the index of the newest snapshot, or zero, and SnapshotFile its name.
 	Snapshot     node.Index
 	SnapshotFile string

@@ -116,6 +116,7 @@ func inspectOnce(fs vfs.FS, dir string, visit func(*RecordInfo) error) (*Inspect
 			First: m.compactedIndex + 1, Last: m.last, LastTerm: m.lastTerm(),
 			Time: time.Unix(0, m.time), Commit: m.commit, Configuration: m.configuration(),
 			Snapshot: m.snapshot.Index, SnapshotFile: file, Bytes: recordBytes[m.key],
+			Founders: m.founders,
 		})
 		if n := slices.Index(names, file); n >= 0 {
 			i.Snapshots[n].Member = &m.name

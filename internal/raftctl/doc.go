@@ -26,8 +26,9 @@
 //     this group.
 //   - A drain or a removal gives no warning of a disk that has filled up, or a route that has
 //     broken, in the last few seconds.
-//   - "wal clean" needs --force after the restore of a backup that is older than an earlier restore
-//     or recovery, because the ID of the group no longer shows its descent.
+//   - "wal clean" may delete the only copy of old data without --force, at a member that has joined
+//     a new group of the same name, or has bootstrapped one without an address. Its compacted log
+//     looks like the log of a restored group.
 //   - If no snapshot fits on a member's disk, a backup comes directly from the state, for one
 //     caller at a time. A caller that has died holds up the next one for a minute.
 //   - A salvage ("recover --into") keeps the entries after the last snapshot in memory. With --all,

@@ -66,11 +66,15 @@ func membersBelow(leftovers []string) (all []Survivor, err error) {
 }
 
 // isContinuedBy reports whether now, a member of the current store, has the data of v's group, as
-// opposed to a new group that merely has the same name. Only the id of the group proves that.
+// opposed to a new group that merely has the same name. The id of a restored group does not show
+// its descent from v if the backup predates another restore or recovery. But a restored log never
+// contains the first entry, and its founders have no addresses, so such a log counts, too.
 func (v Survivor) isContinuedBy(now Survivor) bool {
 	id := v.Configuration.Group
+	hasAddress := func(m node.Member) bool { return m.Address != "" }
+	isRestored := now.First > 1 && !slices.ContainsFunc(now.Founders.Members, hasAddress)
 	return now.Group == v.Group && HasEntries(now.MemberInfo) &&
-		(id == 0 || id == now.Configuration.Group || v.isSucceededBy(now))
+		(id == 0 || id == now.Configuration.Group || v.isSucceededBy(now) || isRestored)
 }
 
 func (v Survivor) isSucceededBy(other Survivor) bool {
