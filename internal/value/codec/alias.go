@@ -30,14 +30,14 @@ var errInnerPointer = errors.New("a restored state would have a separate copy: s
 //
 // found is as in [Settings.Capture]. If it is not nil, the caller has exclusive access, and the
 // next scan may skip the entries that no command has touched since this one. Only a command that
-// gets an entry can share its references, unless a cache, which no scan visits, contains them.
+// gets an entry can share its references, because a collection that a cache can reach is linked.
 func findSharing(p *plan, v reflect.Value, found func(Collection)) (sharing, error) {
 	if !p.mayAlias() {
 		return sharing{linked: linkedIn(p)}, nil
 	}
 	f := aliasFinder{aliasScan: newAliasScan(true), root: typedValue{p, v}}
 	defer f.release()
-	f.skipsUntouched = found != nil && !p.anyPart(func(p *plan) bool { return hasCache(p.t) })
+	f.skipsUntouched = found != nil
 	err := f.mergeRegions()
 	if err == nil {
 		err = f.checkInnerPointers()
@@ -57,6 +57,9 @@ func (s sharing) linksEntries(p *plan) bool { return len(s.linked) > len(linkedI
 // canFreeze reports whether the entries of a state's copy-on-write collections share no reference
 // with a different region. Otherwise a command that takes an entry would split that reference.
 func canFreeze(p *plan, v reflect.Value, found func(Collection)) bool {
+	if linkedIn(p).has(linkedByCaches) {
+		return false
+	}
 	if !p.mayAlias() || !p.mayShareEntries() {
 		return true
 	}

@@ -242,6 +242,9 @@ func (s *aliasScan) members(p *plan, v reflect.Value) error {
 		}
 		s.region = outer
 	}
+	if a.isList() {
+		return s.elements(a.listed(v))
+	}
 	return nil
 }
 

@@ -18,6 +18,8 @@ type anatomy struct {
 	// isForeign is set for a struct of another module, and hasSecrets if it has fields that JSON
 	// omits. The program cannot tag these fields, so they are not among the members.
 	isForeign, hasSecrets bool
+	// standard is the result of standardTypeOf for a struct with secrets.
+	standard reflect.Type
 	// embedsPointer is set for a struct whose JSON contains the fields behind an embedded pointer.
 	embedsPointer bool
 }
@@ -40,6 +42,7 @@ const (
 	natureTime                  // its instant
 	natureText                  // the result of its method String
 	natureSealed                // its own encoding: it belongs to another module, like a decimal
+	natureBinary                // the result of its method MarshalBinary
 	natureSyncMap               // the entries of a sync.Map
 	natureNone                  // nothing: it is a lock
 )
@@ -55,7 +58,7 @@ func (p *plan) newAnatomy() *anatomy {
 		switch {
 		case isVoid(f) || isCache(f) || strings.HasPrefix(f.Name, "XXX_"): // of older protobuf
 		case isSecret(p.t, f):
-			a.hasSecrets = true
+			a.hasSecrets, a.standard = true, standardTypeOf(p.t)
 		default:
 			omitsZero := slices.Contains(strings.Split(f.Tag.Get("json"), ",")[1:], "omitzero")
 			zeroer := reflect.TypeFor[interface{ IsZero() bool }]()
@@ -83,33 +86,10 @@ func (p *plan) natureOf() nature {
 		return natureForm
 	case p.isSealed():
 		return natureSealed
+	case p.kind == reflect.Struct && isStandardBinary(p.t):
+		return natureBinary
 	}
 	return natureParts
-}
-
-// isSealed reports whether only the methods of another module's type know when two of its values
-// are equal. For example, the decimals 1.0 and 1 differ in all fields.
-func (p *plan) isSealed() bool {
-	if !p.marshals() || !p.unmarshals() || isScalar(p.kind) || isOfProgram(p.t.PkgPath()) {
-		return false
-	}
-	return !p.isOpen || !reaches(p.t, func(t reflect.Type) bool {
-		return formOf(t) == formTime || t.PkgPath() != "" && isOfProgram(t.PkgPath())
-	})
-}
-
-// isCache reports whether the program has exempted a field from all checks.
-func isCache(f reflect.StructField) bool { return f.Tag.Get("raftactor") == "cache" }
-
-// isSecret reports whether JSON omits a field whose meaning only another module knows. A struct
-// that consists of scalars, or an atomic value, has no secrets.
-func isSecret(t reflect.Type, f reflect.StructField) bool {
-	path := f.PkgPath
-	if f.IsExported() {
-		path = t.PkgPath()
-	}
-	return isLeftOut(f) && !isOfProgram(path) && path != "sync/atomic" &&
-		(!isFlat(t) || methodsOf(t).unmarshals())
 }
 
 // anyPart reports whether p, or the plan of any part that counts as its value, matches.
@@ -128,6 +108,9 @@ func (p *plan) anyPart(matches func(*plan) bool) bool {
 		}
 		for _, m := range p.anatomy().members {
 			queue = append(queue, m.plan)
+		}
+		if p.anatomy().isList() {
+			queue = append(queue, planOf(reflect.TypeFor[any]()))
 		}
 		if p.key != nil {
 			queue = append(queue, p.key)

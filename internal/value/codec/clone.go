@@ -48,10 +48,6 @@ func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
 	return !slices.ContainsFunc(p.children(), func(p *plan) bool { return !isPlain(p.t, seen) })
 }
 
-func hasCache(t reflect.Type) bool {
-	return t.Kind() == reflect.Struct && slices.ContainsFunc(slices.Collect(t.Fields()), isCache)
-}
-
 // isFlat reports whether a type consists only of scalars, like an ID or an amount of money, so that
 // it contains no lock and no pointer. An unexported pointer is not flat, because its address may
 // have a meaning. The exception is the widely used shopspring/decimal, whose pointer refers to

@@ -138,9 +138,11 @@ func (f *fingerprinter) leaf(p *plan, v reflect.Value) uint64 {
 		return scramble(uint64(t.Unix()-time.Time{}.Unix())) + uint64(t.Nanosecond())
 	case natureText:
 		if p.t == reflect.TypeFor[time.Location]() {
-			return sumOfString(pointerTo[time.Location](v).String())
+			return sumOfZone(pointerTo[time.Location](v).String())
 		}
 		return sumOfString(pointerTo[url.URL](v).String())
+	case natureBinary:
+		return sumOfBinary(v)
 	case natureSyncMap:
 		entries := map[any]any{}
 		for key, value := range pointerTo[sync.Map](v).Range {
@@ -162,6 +164,13 @@ func (f *fingerprinter) leaf(p *plan, v reflect.Value) uint64 {
 	return sumOfEncoding(p, v)
 }
 
+func sumOfZone(name string) uint64 {
+	if name == "UTC" { // which nil means, too
+		return 0
+	}
+	return sumOfString(name)
+}
+
 func sumOfNumber(text string) uint64 {
 	if text == "0" {
 		return 0
@@ -180,6 +189,9 @@ func sumOfEncoding(p *plan, v reflect.Value) uint64 {
 }
 
 func (f *fingerprinter) members(p *plan, v reflect.Value) (sum uint64) {
+	if isForeignNull(p, v) {
+		return 0
+	}
 	a := p.anatomy()
 	for i := range a.members {
 		m := &a.members[i]
@@ -192,26 +204,9 @@ func (f *fingerprinter) members(p *plan, v reflect.Value) (sum uint64) {
 		}
 	}
 	if a.hasSecrets {
-		sum += scramble(sizeOfSecrets(p, v))
+		sum += scramble(f.secrets(p, v))
 	}
 	return sum
-}
-
-// sizeOfSecrets returns what can be known about the unexported fields of another module's struct,
-// such as a list.List: the length of the container, or else whether any of the fields is set.
-func sizeOfSecrets(p *plan, v reflect.Value) (size uint64) {
-	isSet := false
-	for f := range p.t.Fields() {
-		isSet = isSet || isLeftOut(f) && f.Type.PkgPath() != "sync" && !v.Field(f.Index[0]).IsZero()
-	}
-	if !isSet {
-		return 0
-	}
-	size = 1
-	if container, ok := reflect.TypeAssert[interface{ Len() int }](v.Addr()); ok {
-		_ = guarded(func() error { size = uint64(container.Len()); return nil })
-	}
-	return size
 }
 
 func (f *fingerprinter) record(p *plan, m *member, sum uint64) {

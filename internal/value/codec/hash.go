@@ -43,7 +43,7 @@ func startHash(p *plan, v reflect.Value, found func(Collection)) (sum func() (ui
 	isFrozen := map[Collection]bool{}
 	d, e := new(digest), newEncoder(modeHash, p.t.String())
 	defer e.release()
-	e.linked, e.depthMax = linkedIn(p), writtenDepthMax
+	e.linked, e.depthMax = linkedIn(p).inHash(), writtenDepthMax
 	e.postpone = func(p *plan, c Collection) error {
 		if !isFrozen[c] {
 			isFrozen[c], all = true, append(all, e.freeze(p, c, "", found))

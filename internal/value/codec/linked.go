@@ -24,6 +24,8 @@ const (
 	// linkedByMethods: the encoding methods of its values may read a collection, which requires the
 	// state's lock.
 	linkedByMethods
+	// linkedByCaches: a cache may point into its values (cache.go).
+	linkedByCaches
 )
 
 var linkedByState sync.Map // reflect.Type to linked
@@ -31,7 +33,20 @@ var linkedByState sync.Map // reflect.Type to linked
 // HasLinkedCollections reports whether a command can change a value in one of a state's collections
 // without accessing that collection, through a second pointer to the value.
 func HasLinkedCollections(state reflect.Type) bool {
-	return slices.Contains(slices.Collect(maps.Values(linkedIn(planOf(state)))), linkedByPointers)
+	l := linkedIn(planOf(state))
+	return l.has(linkedByPointers) || l.has(linkedByCaches)
+}
+
+func (l linked) has(reason linkage) bool {
+	return slices.Contains(slices.Collect(maps.Values(l)), reason)
+}
+
+// inHash returns the collections that a hash encodes in their place. That changes the hash, so it
+// must not depend on the tag of a cache, which older members ignore.
+func (l linked) inHash() linked {
+	l = maps.Clone(l)
+	maps.DeleteFunc(l, func(_ reflect.Type, reason linkage) bool { return reason == linkedByCaches })
+	return l
 }
 
 func linkedIn(state *plan) linked {
@@ -42,7 +57,7 @@ func linkedIn(state *plan) linked {
 	c.count(state)
 	c.findRecords(state, map[reflect.Type]bool{})
 	isShared := func(t reflect.Type) bool { return c.isRecord[t] && c.places[t] > 1 }
-	found := linked{}
+	found, cached := linked{}, referentsOfCaches(state.t)
 	for t := range c.places {
 		switch {
 		case !isCollection(t):
@@ -50,6 +65,8 @@ func linkedIn(state *plan) linked {
 			found[t] = linkedByPointers
 		case reaches(t, encodesCollection):
 			found[t] = linkedByMethods
+		case cached.overlaps(planOf(t).elem.t):
+			found[t] = linkedByCaches
 		}
 	}
 	linkedByState.Store(state.t, found)

@@ -94,17 +94,17 @@ func TestAChangeOfAHiddenPartFailsSnapshotsAndCommands(t *testing.T) {
 	}
 }
 
-// A ring has many layouts for one content, and so has tagged its fields.
-type ring struct {
+// A circle has many layouts for one content, and so has tagged its fields.
+type circle struct {
 	slots [3]int `raftactor:"cache"`
 	head  int    `raftactor:"cache"`
 }
 
-func (r ring) MarshalJSON() ([]byte, error) {
+func (r circle) MarshalJSON() ([]byte, error) {
 	return json.Marshal(append(r.slots[r.head:], r.slots[:r.head]...))
 }
 
-func (r *ring) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &r.slots) }
+func (r *circle) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &r.slots) }
 
 // An eager replaces a nil map by an empty one.
 type eager struct{ counts map[string]int }
@@ -146,14 +146,14 @@ func TestCorrectTypesNeedNoTag(t *testing.T) {
 		"raw JSON":         box([]json.RawMessage{[]byte(`{"a": 1}`), nil}),
 		"a nil map":        new(eager),
 		"a set":            new(setOf("a", "b", "c")),
-		"a tagged layout":  &ring{[3]int{1, 2, 3}, 1},
+		"a tagged layout":  &circle{[3]int{1, 2, 3}, 1},
 	} {
 		_, errState := write(Settings{}, value, OriginNew)
 		if _, errCommand := marshalCommand(value); errState != nil || errCommand != nil {
 			t.Errorf("%s: got %v and %v", name, errState, errCommand)
 		}
 	}
-	if got := restored(t, &ring{[3]int{1, 2, 3}, 1}).(*ring); got.slots != [3]int{2, 3, 1} {
+	if got := restored(t, &circle{[3]int{1, 2, 3}, 1}).(*circle); got.slots != [3]int{2, 3, 1} {
 		t.Errorf("got %v", got)
 	}
 }

@@ -14,6 +14,10 @@ func Warnings(t reflect.Type, role string) []string {
 				"snapshot encodes it: for a large Map, store values, and refer to them by " +
 				"their keys"
 		}
+		if role == "state" && linkedIn(root)[p.t] == linkedByCaches {
+			return "has values that a field with the tag `raftactor:\"cache\"` may point into, so " +
+				"writes wait while a snapshot encodes it: for a large Map, let the cache store keys"
+		}
 		return riskOf(p, role, p == root.asMessage())
 	})
 	return append(risks, IgnoredMethods(t, role)...)
