@@ -15,6 +15,9 @@ import (
 // part of the data that a newer program has written. A field that is missing when the decoded value
 // is encoded again is only a suspect: the method may have moved it to a different field. The proof
 // is that the method decodes the same value if the field has a name that no program knows.
+//
+// Two differences are no loss. The marshal method may compute a field, for example from the clock,
+// and a set drops the repetitions in a list.
 
 const (
 	// suspectsMax limits the further decodings. Beyond it, the number of values decides.
@@ -73,13 +76,18 @@ func findDropped(c Transcoder, data []byte, p *plan, v reflect.Value) (part stri
 	if errBefore != nil || errAfter != nil {
 		return "", false
 	}
-	suspects := before.missingIn(after)
+	suspects := before.missingIn(after, p.t)
 	if len(suspects) == 0 {
 		return "", false
 	}
 	want, _ := decodedPrint(c, data, p)
 	for _, suspect := range suspects[:min(len(suspects), suspectsMax)] {
 		if suspect.isElement {
+			if suspect.lacksOnlyRepeats {
+				if got, err := decodedPrint(c, suspect.doubledIn(data), p); err == nil && got == want {
+					continue
+				}
+			}
 			return "an element", true
 		}
 		got, err := decodedPrint(c, suspect.renamedIn(data), p)
@@ -123,6 +131,10 @@ type outlinePath struct {
 	hasTwin bool
 	// starts contains the offset of the name, or of the element, for each value that is not zero.
 	starts []int
+	// distinct contains the start and the end of each element in starts that is new to its array.
+	// lacksOnlyRepeats is set if the second document has room for all of these.
+	distinct         [][2]int
+	lacksOnlyRepeats bool
 	// count counts all values, and plainCount those that are not zero even without a mark.
 	count, plainCount int
 }
@@ -144,6 +156,7 @@ func (o outline) value(d *decoder, path uint64, depth int) (isSet bool, err erro
 	}
 	d.next++
 	end, byFoldedName := next+'}'-'{', map[string]*outlinePath{}
+	elements := map[uint64]bool{}
 	for isFirst := true; ; isFirst = false {
 		if more, err := d.more(end, isFirst); !more {
 			return isSet, err
@@ -170,7 +183,14 @@ func (o outline) value(d *decoder, path uint64, depth int) (isSet bool, err erro
 		if err != nil {
 			return false, err
 		}
-		isSet = at.add(d, start, isInnerSet) || at.isElement || isSet
+		span := [2]int{start, d.next}
+		isAdded := at.add(d, start, isInnerSet)
+		if isAdded && at.isElement {
+			if sum := sumOfBytes(d.buf[span[0]:span[1]]); !elements[sum] {
+				elements[sum], at.distinct = true, append(at.distinct, span)
+			}
+		}
+		isSet = isAdded || at.isElement || isSet
 	}
 }
 
@@ -193,8 +213,9 @@ func isZeroText(text []byte) bool {
 		string(text) == "00000000-0000-0000-0000-000000000000"
 }
 
-// missingIn returns the paths that have fewer values in after, in the order of the document.
-func (o outline) missingIn(after outline) []*outlinePath {
+// missingIn returns the paths that have fewer values in after, in the order of the document. t is
+// the type of the decoded value.
+func (o outline) missingIn(after outline, t reflect.Type) []*outlinePath {
 	missing := maps.Clone(o)
 	maps.DeleteFunc(missing, func(path uint64, p *outlinePath) bool {
 		kept := after[path]
@@ -204,13 +225,37 @@ func (o outline) missingIn(after outline) []*outlinePath {
 		case kept == nil: // the array as a whole may have moved
 			return p.isElement
 		case p.isElement:
+			p.lacksOnlyRepeats = kept.count >= len(p.distinct)
 			return kept.count >= len(p.starts)
 		}
-		return kept.count >= len(p.starts) && kept.plainCount >= p.plainCount
+		return kept.count >= len(p.starts) &&
+			(kept.plainCount >= p.plainCount || !p.hasTwin && !hasFieldFor(t, p.name))
 	})
 	return slices.SortedFunc(maps.Values(missing), func(a, b *outlinePath) int {
 		return a.starts[0] - b.starts[0]
 	})
+}
+
+// hasFieldFor reports whether a struct within a type has a field for a JSON name. Otherwise a marshal
+// method that writes this name computes its value.
+func hasFieldFor(t reflect.Type, name string) bool {
+	isNamed := func(f reflect.StructField) bool {
+		tagged, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		return tagged == name || strings.EqualFold(f.Name, strings.ReplaceAll(name, "_", ""))
+	}
+	return reaches(t, func(t reflect.Type) bool {
+		return t.Kind() == reflect.Struct && slices.ContainsFunc(slices.Collect(t.Fields()), isNamed)
+	})
+}
+
+// doubledIn returns a copy of data in which each distinct element is followed by a repetition. That
+// changes no set, but it shifts the elements of an array that is too short.
+func (p *outlinePath) doubledIn(data []byte) (doubled []byte) {
+	copied := 0
+	for _, span := range p.distinct {
+		doubled, copied = append(append(doubled, data[copied:span[1]]...), ','), span[0]
+	}
+	return append(doubled, data[copied:]...)
 }
 
 // renamedIn returns a copy of data in which the field has a name that no program knows.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"strings"
 	"testing"
 )
 
@@ -43,6 +44,7 @@ func TestOnlyANewCommandFailsIfAMethodDropsAPart(t *testing.T) {
 		"{\"Ceiling\":0\t}":                           true,
 		`{"Payee":"a","PAYEE":"b"}`:                   true,
 		`{"Pair":[1,2,3]}`:                            true,
+		`{"Pair":[1,2,1]}`:                            true,
 		`{"Cents":1,"DryRun":false,"Tags":null}`:      false,
 		`{"Euros":1,"First":"a","Last":"b"}`:          false,
 		` { "cents" : 1 , "items" : [ {"key":"a"} ]}`: false,
@@ -58,6 +60,43 @@ func TestOnlyANewCommandFailsIfAMethodDropsAPart(t *testing.T) {
 			if (err != nil) != isDropped || errors.Is(err, ErrUnknownField) != isDropped {
 				t.Errorf("%q: got %v, want an error: %t", data, err, isDropped)
 			}
+		}
+	}
+}
+
+// A lease adds a field that depends on the clock, and forgets to decode its holder.
+type lease struct {
+	until  int
+	holder string
+}
+
+func (l lease) MarshalJSON() ([]byte, error) {
+	return json.Marshal(map[string]any{"until": l.until, "holder": l.holder, "active": l.until > 100})
+}
+
+func (l *lease) UnmarshalJSON(data []byte) error {
+	return json.Unmarshal(data, &struct{ Until *int }{&l.until})
+}
+
+func TestAComputedFieldAndARepetitionInASetAreNoLoss(t *testing.T) {
+	type state struct {
+		Lease lease
+		Tags  []set
+	}
+	for data, isDropped := range map[string]bool{
+		`{"Lease":{"until":5,"active":true}}`:  false,
+		`{"Lease":{"until":5,"holder":"ann"}}`: true,
+		`{"Lease":{"until":5,"renewed":true}}`: true,
+		`{"Tags":[["a","b","a"],["b", "b"]]}`:  false,
+	} {
+		var stored state
+		var errMethod error
+		_, err := Settings{OnDrop: func(err error) { errMethod = err }}.
+			Decode(strings.NewReader(data), &stored, false)
+		must(t, err)
+		errCodec := CheckDropped(jsonTranscoder{}, []byte(data), &stored)
+		if (errMethod != nil) != isDropped || (errCodec != nil) != isDropped {
+			t.Errorf("%s: got %v and %v, want errors: %t", data, errMethod, errCodec, isDropped)
 		}
 	}
 }
