@@ -28,11 +28,13 @@ import (
 // entry small.
 //
 // Refer to entries by their keys. If an entry shares a pointer or a map with a second place, such
-// as an index or another entry, snapshots preserve the sharing, but commands wait for each
-// snapshot. [Open] logs a warning if the state's type suggests that. To find such sharing, a
-// snapshot first visits the entries that commands have used since the last one, if they can contain
-// pointers or maps. Commands wait for that, too. They also wait for each snapshot if a field with
-// the tag raftactor:"cache" can point into the entries.
+// as an index or another entry, snapshots preserve the sharing, but commands wait while that entry
+// is encoded. To find such sharing, a snapshot first visits the entries that commands have used
+// since the last one, if they can contain pointers or maps. Commands wait for that, too.
+//
+// Commands wait for the whole Map if many entries share something, if the state's type suggests
+// sharing, or if a field with the tag raftactor:"cache" can point into the entries. [Open] logs a
+// warning in the last two cases.
 //
 // A Map may be anywhere in the state. Watchers track single keys only if the Map is a field of the
 // state, or of a nested struct with no pointer in between.

@@ -13,6 +13,8 @@ import (
 type sharing struct {
 	// linked lists the collections that are encoded at once.
 	linked linked
+	// pinned lists the entries of other collections that are encoded at once.
+	pinned pins
 	// byFields lists the types that are written field by field, without their methods, and without
 	// flattening.
 	byFields map[reflect.Type]bool
@@ -31,11 +33,12 @@ var errInnerPointer = errors.New("a restored state would have a separate copy: s
 // found is as in [Settings.Capture]. If it is not nil, the caller has exclusive access, and the
 // next scan may skip the entries that no command has touched since this one. Only a command that
 // gets an entry can share its references, because a collection that a cache can reach is linked.
+// Pinning an entry needs exclusive access, too.
 func findSharing(p *plan, v reflect.Value, found func(Collection)) (sharing, error) {
 	if !p.mayAlias() {
 		return sharing{linked: linkedIn(p)}, nil
 	}
-	f := aliasFinder{aliasScan: newAliasScan(true), root: typedValue{p, v}}
+	f := aliasFinder{aliasScan: newAliasScan(true), root: typedValue{p, v}, mayPin: found != nil}
 	defer f.release()
 	f.skipsUntouched = found != nil
 	err := f.mergeRegions()
@@ -46,6 +49,9 @@ func findSharing(p *plan, v reflect.Value, found func(Collection)) (sharing, err
 		for _, tracker := range f.trackers {
 			found(tracker)
 			tracker.ResetTouched()
+			for _, entry := range f.pinned[tracker] {
+				tracker.Touch(entry.key)
+			}
 		}
 	}
 	return f.sharing, err
@@ -55,16 +61,17 @@ func findSharing(p *plan, v reflect.Value, found func(Collection)) (sharing, err
 func (s sharing) linksEntries(p *plan) bool { return len(s.linked) > len(linkedIn(p)) }
 
 // canFreeze reports whether the entries of a state's copy-on-write collections share no reference
-// with a different region. Otherwise a command that takes an entry would split that reference.
-func canFreeze(p *plan, v reflect.Value, found func(Collection)) bool {
+// with a different region, except for the entries that it returns. Otherwise a command that takes
+// an entry would split that reference.
+func canFreeze(p *plan, v reflect.Value, found func(Collection)) (except pins, ok bool) {
 	if linkedIn(p).has(linkedByCaches) {
-		return false
+		return nil, false
 	}
 	if !p.mayAlias() || !p.mayShareEntries() {
-		return true
+		return nil, true
 	}
 	s, err := findSharing(p, v, found)
-	return err == nil && !s.linksEntries(p)
+	return s.pinned, err == nil && !s.linksEntries(p)
 }
 
 // allowsAliases reports whether the type of a state allows an alias that labels alone do not keep.
@@ -112,6 +119,9 @@ type aliasFinder struct {
 	globals map[location]bool
 	// pointees lists the root's inner targets to which the state has a pointer.
 	pointees []reflect.Type
+	// toPin contains the regions of the entries that the current pass has found to share a reference.
+	toPin  map[region]bool
+	mayPin bool
 }
 
 func (f *aliasFinder) mergeRegions() error {
@@ -132,7 +142,11 @@ func (f *aliasFinder) mergeRegions() error {
 	err := errMerged
 	for err == errMerged {
 		clear(f.visits)
+		f.toPin = map[region]bool{}
 		err = f.run(f.root.plan, f.root.value, 0)
+	}
+	if err == nil {
+		f.pinned = f.entriesOf(f.toPin)
 	}
 	if errors.Is(err, errSplit) {
 		path := f.path()
@@ -149,7 +163,11 @@ var errSplit = errors.New("a restored state would have two copies: refer to the 
 // merge handles a reference of the current region that also occurs in the region first.
 func (f *aliasFinder) merge(p *plan, target location, first region) error {
 	if first >= 0 && f.region >= 0 {
-		return f.link(p.t)
+		if !f.mayPin || len(f.toPin) >= pinnedMax || !f.canPin(first) || !f.canPin(f.region) {
+			return f.link(p.t)
+		}
+		f.toPin[first], f.toPin[f.region] = true, true
+		return nil
 	}
 	owner := f.owner(min(first, f.region))
 	if p.isValuePointer() || f.isGlobal(owner, target) {

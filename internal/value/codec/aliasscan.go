@@ -48,6 +48,8 @@ type aliasScan struct {
 
 	region     region
 	entryCount region
+	// scanned lists the collections whose entries are regions.
+	scanned []scannedCollection
 	// owners contains the value of each negative region, in the order -1, -2 and so on.
 	owners []typedValue
 	// postponed contains the references that were met below segmentDepthMax.
@@ -95,7 +97,8 @@ func (s *aliasScan) release() {
 func (s *aliasScan) run(p *plan, v reflect.Value, r region) error {
 	s.start(p.name, stateDepthMax)
 	s.pass++
-	s.region, s.entryCount, s.owners, s.postponed, s.trackers = r, 0, nil, nil, nil
+	s.region, s.entryCount, s.owners, s.postponed = r, 0, nil, nil
+	s.trackers, s.scanned = nil, nil
 	if r < 0 {
 		s.owners = []typedValue{{p, v}}
 	}
@@ -284,6 +287,9 @@ func (s *aliasScan) collection(p *plan, c Collection) (err error) {
 	entries := c.Entries
 	if tracker, ok := c.(touchTracker); ok && isFrozen && s.skipsUntouched {
 		entries, s.trackers = tracker.Touched, append(s.trackers, tracker)
+	}
+	if isFrozen {
+		s.scanned = append(s.scanned, scannedCollection{c, p, s.entryCount + 1, entries})
 	}
 	entries(func(key, value reflect.Value) bool {
 		if isFrozen {

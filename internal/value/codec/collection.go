@@ -42,6 +42,11 @@ type touchTracker interface {
 	Touched(yield func(key, value reflect.Value) bool)
 	// ResetTouched marks all entries as untouched. It needs exclusive access.
 	ResetTouched()
+	// Touch marks an entry as touched. It needs exclusive access.
+	Touch(key reflect.Value)
+	// Own lets writers get the original value of an entry until the next call of Freeze. No view may
+	// read that value any more. It needs exclusive access.
+	Own(key reflect.Value)
 }
 
 // A Slot holds a Collection. The codec treats a struct whose only field is an embedded Slot as that

@@ -28,6 +28,10 @@ type frozen struct {
 	// to the state uses saver.
 	escrow *escrow
 	saver  *entryCodec
+
+	// pinned contains the pinned entries by their keys, and pinnedData their encodings in order.
+	pinned     map[any]*savedEntry
+	pinnedData [][]byte
 }
 
 // freeze takes a copy-on-write view of c, the collection at the encoder's current path. It first
@@ -36,10 +40,7 @@ func (e *encoder) freeze(p *plan, c Collection, name string, found func(Collecti
 	if found != nil {
 		found(c)
 	}
-	f := &frozen{
-		plan: p, mode: e.mode, readBack: e.readBack, path: e.path(), isField: e.isAtField(),
-		name: name, depthMax: e.depthMax,
-	}
+	f := e.unprotected(p, c, name)
 	var save func(key, value reflect.Value)
 	if !canClone(p.elem.t) {
 		f.escrow, save = newEscrow(), f.save
@@ -48,14 +49,28 @@ func (e *encoder) freeze(p *plan, c Collection, name string, found func(Collecti
 	return f
 }
 
+// unprotected is freeze for a collection that does not change until it has been encoded.
+func (e *encoder) unprotected(p *plan, c Collection, name string) *frozen {
+	return &frozen{
+		view: c, release: func() {}, plan: p, mode: e.mode, readBack: e.readBack, path: e.path(),
+		isField: e.isAtField(), name: name, depthMax: e.depthMax,
+	}
+}
+
 // save encodes an entry before the apply function gets its value. It waits while the snapshot is
 // reading that entry.
 func (f *frozen) save(key, value reflect.Value) {
-	if f.escrow.lock(key) != nil {
+	if f.pinned[key.Interface()] != nil || f.escrow.lock(key) != nil {
 		return
 	}
 	saved := new(savedEntry)
 	defer f.escrow.unlock(key, saved)
+	*saved = *f.encodeAlone(keyAndValue{key, value})
+}
+
+// encodeAlone encodes an entry with labels of its own, on the goroutine that writes to the state.
+func (f *frozen) encodeAlone(entry keyAndValue) *savedEntry {
+	key, value, saved := entry.key, entry.value, new(savedEntry)
 	if f.saver == nil {
 		f.saver = f.newEntryCodec(f.name + "s")
 	}
@@ -68,11 +83,17 @@ func (f *frozen) save(key, value reflect.Value) {
 		f.saver = nil // an entryCodec is unusable after an error
 	}
 	saved.data, saved.nonZeros = bytes.Clone(e.buf), e.nonZeros
+	return saved
 }
 
 // read calls use while it holds the key's lock, so that the value cannot change. If the apply
-// function has already taken the value, read returns the saved entry instead.
+// function has already taken the value, or the entry is pinned, read returns the saved entry.
 func (f *frozen) read(key reflect.Value, use func() error) (*savedEntry, error) {
+	if f.pinned != nil {
+		if saved := f.pinned[key.Interface()]; saved != nil {
+			return saved, nil
+		}
+	}
 	if f.escrow != nil {
 		if saved := f.escrow.lock(key); saved != nil {
 			return saved, saved.err

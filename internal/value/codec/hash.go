@@ -30,26 +30,38 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 	if err != nil {
 		return func() (uint64, error) { return 0, err }
 	}
-	sum = startHash(p, v, found)
-	if canFreeze(p, v, found) {
-		return sum
+	if pinned, ok := canFreeze(p, v, found); ok {
+		return startHash(p, v, func(e *encoder, p *plan, c Collection) (*frozen, error) {
+			f := e.freeze(p, c, "", found)
+			return f, f.pin(c, pinned[c], f.encodeAlone)
+		})
 	}
-	hash, err := sum() // before a command can take an entry
+	// Hash everything before a command can take an entry. Even a brief view would do harm during a
+	// snapshot: writers would again get clones of the entries that they have shared since its start.
+	hash, err := startHash(p, v, func(e *encoder, p *plan, c Collection) (*frozen, error) {
+		if found != nil {
+			found(c)
+		}
+		return e.unprotected(p, c, ""), nil
+	})()
 	return func() (uint64, error) { return hash, err }
 }
 
-func startHash(p *plan, v reflect.Value, found func(Collection)) (sum func() (uint64, error)) {
+func startHash(
+	p *plan, v reflect.Value, freeze func(*encoder, *plan, Collection) (*frozen, error),
+) (sum func() (uint64, error)) {
 	var all []*frozen
 	isFrozen := map[Collection]bool{}
 	d, e := new(digest), newEncoder(modeHash, p.t.String())
 	defer e.release()
 	e.linked, e.depthMax = linkedIn(p).inHash(), writtenDepthMax
 	e.postpone = func(p *plan, c Collection) error {
-		if !isFrozen[c] {
-			isFrozen[c], all = true, append(all, e.freeze(p, c, "", found))
+		if e.write("{...}"); isFrozen[c] {
+			return nil
 		}
-		e.write("{...}")
-		return nil
+		f, err := freeze(e, p, c)
+		isFrozen[c], all = true, append(all, f)
+		return err
 	}
 	err := e.wrap("encoding", errors.Join(e.whole(p, v), e.flushTo(d)))
 	return func() (uint64, error) {

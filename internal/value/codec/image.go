@@ -2,6 +2,7 @@ package codec
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"math"
@@ -105,8 +106,10 @@ func (m *Image) capture(e *encoder, state reflect.Value, found func(Collection))
 	e.postpone = func(p *plan, c Collection) error {
 		err := e.flush()
 		name := strconv.Itoa(len(m.pieces))
-		m.pieces = append(m.pieces, piece{frozen: e.freeze(p, c, name, found)})
-		return err
+		f := e.freeze(p, c, name, found)
+		m.pieces = append(m.pieces, piece{frozen: f})
+		encode := func(entry keyAndValue) *savedEntry { return e.savePinned(p, entry) }
+		return cmp.Or(err, f.pin(c, m.sharing.pinned[c], encode))
 	}
 	if e.kept != nil {
 		e.postpone = e.inlineCollections()
@@ -198,12 +201,12 @@ func (p *plan) hasUnusualKeys() bool {
 	return p.anyPart(func(p *plan) bool { return p.kind == reflect.Map && !p.key.isLosslessKey() })
 }
 
-// outside returns the state's encoding, with {} in place of each frozen collection.
+// outside returns the state's encoding, with only the pinned entries of each frozen collection.
 func (m *Image) outside() io.Reader {
 	readers := make([]io.Reader, len(m.pieces))
 	for i, p := range m.pieces {
 		if p.frozen != nil {
-			p.data = []byte("{}")
+			p.data = p.onlyPinned()
 		}
 		readers[i] = bytes.NewReader(p.data)
 	}

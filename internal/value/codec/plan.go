@@ -63,6 +63,8 @@ type plan struct {
 	writesTimes func() bool
 	// nestsItself caches the result of the function nestsItself for t.
 	nestsItself func() bool
+	// holdsCollections reports whether a value may contain a collection.
+	holdsCollections func() bool
 	// anatomy caches the result of newAnatomy.
 	anatomy func() *anatomy
 	// These cache the results of mayHoldReferences, mayOwnRegion, allowsAliases, hasUnprovenParts,
@@ -114,6 +116,7 @@ func (made planner) plan(t reflect.Type) *plan {
 	p.layout, p.isFlatMessage = sync.OnceValue(p.wholeLayout), sync.OnceValue(p.hasNoInnerMessages)
 	p.writesTimes = sync.OnceValue(func() bool { return p.encodesTimes(map[*plan]bool{}) })
 	p.nestsItself = sync.OnceValue(func() bool { return nestsItself(t) })
+	p.holdsCollections = sync.OnceValue(func() bool { return reaches(t, isCollection) })
 	p.anatomy, p.innerTargets = sync.OnceValue(p.newAnatomy), sync.OnceValue(p.findInnerTargets)
 	p.holdsReferences = sync.OnceValue(p.mayHoldReferences)
 	p.holdsOwners, p.mayAlias = sync.OnceValue(p.mayOwnRegion), sync.OnceValue(p.allowsAliases)

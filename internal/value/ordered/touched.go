@@ -38,6 +38,9 @@ func (t *Tree[K, V]) Touched(yield func(key, value reflect.Value) bool) {
 	}
 }
 
+// Touch marks an entry as touched. The caller must hold the owner's write lock.
+func (t *Tree[K, V]) Touch(key reflect.Value) { t.touch(key.Interface().(K)) }
+
 // ResetTouched marks all entries as untouched. The tree must be attached, and the caller must hold
 // the owner's write lock.
 func (t *Tree[K, V]) ResetTouched() {

@@ -30,6 +30,10 @@ func (t *Tree[K, V]) Freeze(
 	}
 }
 
+// Own lets writers get the original value of an entry, which no view may read any more, until the
+// next call of Freeze. The caller must have frozen the tree, and still hold the owner's write lock.
+func (t *Tree[K, V]) Own(key reflect.Value) { t.owned[key.Interface().(K)] = struct{}{} }
+
 // changeViews replaces the list of views with the result of change, which gets a copy of the list.
 func (t *Tree[K, V]) changeViews(change func([]*view[K, V]) []*view[K, V]) {
 	t.mu.Lock()
