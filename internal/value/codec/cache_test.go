@@ -30,6 +30,8 @@ func TestATableIsLinkedIfACacheCanReachItsEntries(t *testing.T) {
 		Names  []string
 		byName map[string]int `raftactor:"cache"`
 	}
+	friends := map[int]*friend{1: {best: new(friend)}}
+	catalogs := map[int]*catalog{1: {byName: map[string]int{}}}
 	for name, c := range map[string]struct {
 		state    any
 		isLinked bool
@@ -45,13 +47,13 @@ func TestATableIsLinkedIfACacheCanReachItsEntries(t *testing.T) {
 		"an interface":         {indexed[*player, sync.Map]{}, true},
 		"a closure":            {indexed[*player, func()]{}, true},
 		"an atomic pointer":    {indexed[*player, atomic.Pointer[player]]{}, true},
-		"a cache in an entry":  {indexed[*friend, int]{}, true},
+		"a cache in an entry":  {indexed[*friend, int]{Entries: tableOf(friends)}, true},
 		"keys":                 {indexed[*team, map[string][]int]{}, false},
 		"entries by value":     {indexed[player, map[string]*player]{}, false},
 		"no references":        {indexed[int, any]{}, false},
 		"a time":               {indexed[*team, time.Time]{}, false},
 		"a lock":               {indexed[*team, sync.Once]{}, false},
-		"an entry's own cache": {indexed[*catalog, int]{}, false},
+		"an entry's own cache": {indexed[*catalog, int]{Entries: tableOf(catalogs)}, false},
 	} {
 		if got := HasLinkedCollections(reflect.TypeOf(c.state)); got != c.isLinked {
 			t.Errorf("%s: got %t, want %t", name, got, c.isLinked)

@@ -236,8 +236,8 @@ func (o outline) missingIn(after outline, t reflect.Type) []*outlinePath {
 	})
 }
 
-// hasFieldFor reports whether a struct within a type has a field for a JSON name. Otherwise a marshal
-// method that writes this name computes its value.
+// hasFieldFor reports whether a struct within a type has a field for a JSON name. Otherwise a
+// marshal method that writes this name computes its value.
 func hasFieldFor(t reflect.Type, name string) bool {
 	isNamed := func(f reflect.StructField) bool {
 		tagged, _, _ := strings.Cut(f.Tag.Get("json"), ",")

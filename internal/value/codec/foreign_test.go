@@ -11,6 +11,7 @@ import (
 	"math/rand"
 	randv2 "math/rand/v2"
 	"net/netip"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -183,5 +184,31 @@ func TestACommandKeepsTheDigitsOfABigFloat(t *testing.T) {
 	_, err := marshalCommand(big.NewFloat(0.1))
 	must(t, err)
 	_, err = marshalCommand(new(big.Float).SetPrec(200).Quo(big.NewFloat(1), big.NewFloat(3)))
+	wantError(t, err, "comes back changed")
+}
+
+// A nullTime stands in for an optional time of another module.
+type nullTime struct {
+	Time  time.Time
+	Valid bool
+}
+
+func (n nullTime) MarshalJSON() ([]byte, error) {
+	if !n.Valid {
+		return []byte("null"), nil
+	}
+	return json.Marshal(n.Time.Truncate(time.Hour))
+}
+
+func (n *nullTime) UnmarshalJSON(data []byte) error {
+	n.Valid = string(data) != "null"
+	return json.Unmarshal(data, &n.Time)
+}
+
+func TestAForeignNullMayHaveLeftoverFields(t *testing.T) {
+	planOf(reflect.TypeFor[nullTime]()).anatomy().isForeign = true
+	_, err := marshalCommand(&nullTime{time.Unix(5, 0), false})
+	must(t, err)
+	_, err = marshalCommand(&nullTime{time.Unix(5, 0), true})
 	wantError(t, err, "comes back changed")
 }
