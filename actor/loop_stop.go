@@ -106,7 +106,7 @@ func (r *raftActor) disconnect() {
 func (r *raftActor) close() {
 	r.snapshots.Close()
 	if r.Storage != nil {
-		// After any other failure, the node or the applier may have stopped in the middle of a step.
+		// After any other failure, the node or the applier may have stopped within a step.
 		if r.Failure == nil || errors.As(r.Failure, new(*rafterr.MachineError)) {
 			r.replay.Save(r.feed.End())
 		}

@@ -23,7 +23,9 @@ func (a *applier) recordFailure(p hooks.Position) {
 	if a.machine.Failures == nil {
 		return
 	}
-	a.failures = slices.DeleteFunc(a.failures, func(f hooks.Failure) bool { return f.Position == p })
+	a.failures = slices.DeleteFunc(a.failures, func(f hooks.Failure) bool {
+		return f.Position == p
+	})
 	a.failures = append(a.failures, hooks.Failure{
 		Position: p, Skips: append([]node.Index{}, a.Skip...),
 	})

@@ -31,10 +31,10 @@ var knownEffects = []struct {
 	// Failing snapshots can be the effect or the cause of a full disk, so package snapshots sets
 	// Problem.Cause itself.
 	{raftpb.Problem_SNAPSHOT_FAILED, nil},
-	// A status can contain several DIVERGED problems: this member's state differs from the majority's
-	// state, and its results differ from a peer's results or from its own earlier ones. The wrong
-	// state causes the different results. The row lists no cause, because withCauses always tries a
-	// problem's own kind.
+	// A status can contain several DIVERGED problems: this member's state differs from the
+	// majority's state, and its results differ from a peer's results or from its own earlier ones.
+	// The wrong state causes the different results. The row lists no cause, because withCauses
+	// always tries a problem's own kind.
 	{raftpb.Problem_DIVERGED, nil},
 	{raftpb.Problem_REPLICATION_STALLED, writeStallCauses()},
 	{

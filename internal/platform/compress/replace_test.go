@@ -21,7 +21,8 @@ func TestTheStartOfCompressedDataCanBeReplaced(t *testing.T) {
 		}
 		stored, _ := io.ReadAll(io.NewSectionReader(replaced, 0, replaced.Size()))
 		got, err := readAll(stored)
-		if err != nil || !HasMagic(stored) || !bytes.Equal(got, slices.Concat(noise(size), old[size:])) {
+		want := slices.Concat(noise(size), old[size:])
+		if err != nil || !HasMagic(stored) || !bytes.Equal(got, want) {
 			t.Errorf("%d bytes: got %d other bytes, %v", size, len(got), err)
 		}
 	}

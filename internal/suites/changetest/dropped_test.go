@@ -49,7 +49,8 @@ func TestARolledBackProgramKeepsTheSnapshotOfWhichItDropsAPart(t *testing.T) {
 		older = raftactor.Value[lenientProfile, lenientProfile, lenientProfile]
 		newer = raftactor.Value[longerProfile, longerProfile, longerProfile]
 	)
-	for name, codec := range map[string]raftactor.Codec{"a method": nil, "a Codec": lenientCodec{}} {
+	codecs := map[string]raftactor.Codec{"a method": nil, "a Codec": lenientCodec{}}
+	for name, codec := range codecs {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
 				o, ctx := raftactor.Options{Dir: t.TempDir(), Codec: codec}, t.Context()
@@ -63,7 +64,8 @@ func TestARolledBackProgramKeepsTheSnapshotOfWhichItDropsAPart(t *testing.T) {
 					}
 					return v.Snapshot(ctx)
 				})
-				if err != nil || refusal == nil || !strings.Contains(refusal.Error(), `the field "Phone"`) {
+				if err != nil || refusal == nil ||
+					!strings.Contains(refusal.Error(), `the field "Phone"`) {
 					t.Errorf("got %v and the refusal %v, want a refusal with the field", err, refusal)
 				}
 

@@ -97,7 +97,8 @@ func (c *Check) report() {
 	c.problem.Store(problem)
 	c.Logger.Error("the replay differs from the last run", "detail", problem.Detail)
 	c.Publish(&event.Diverged{
-		Group: c.Config.Group, Member: c.Config.ID, Peer: c.Config.ID, First: snapshot, Last: through,
+		Group: c.Config.Group, Member: c.Config.ID, Peer: c.Config.ID,
+		First: snapshot, Last: through,
 	})
 }
 
