@@ -219,3 +219,13 @@ func TestVariablesLimitTheCommandsInFlight(t *testing.T) {
 		expectText(t, err, "InFlightBytesMax is -1")
 	})
 }
+
+func TestAnInvalidBooleanNamesTheValidOnes(t *testing.T) {
+	for _, name := range []string{"IN_MEMORY", "HEAL", "COMPRESS", "TLS_SHARED", "INSECURE"} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("RAFTACTOR_"+name, "yes")
+			_, err := raftactor.OptionsFromEnv()
+			expectError(t, err, "RAFTACTOR_"+name+"=yes: want true or false")
+		})
+	}
+}
