@@ -79,8 +79,7 @@ func Example_remoting() {
 
 	conns, err := raftremote.New(raftremote.Config{Listen: address, Insecure: true}) // or TLS
 	check(err)
-	options := append(conns.Options(), remoting.Prepare)
-	r := remote.NewRemote(system, remote.Configure(host, port, options...))
+	r := remote.NewRemote(system, remote.Configure(host, port, conns.Options()...))
 	check(conns.Attach(system)) // before remoting starts
 	r.Start()
 	sum, err := raftactor.Open(system, "sum",

@@ -10,13 +10,11 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
-	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/remote/remoting"
 )
 
 // startMember starts a cluster of one process, with one kind of grain.
@@ -36,8 +34,7 @@ func startMember(
 	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(slog.DiscardHandler)
 	}))
-	c := cluster.New(system, cluster.Configure("shop", nil, nil,
-		remote.Configure("127.0.0.1", 0, remoting.Prepare),
+	c := cluster.New(system, cluster.Configure("shop", nil, nil, nil,
 		cluster.WithKinds(kind), cluster.WithRequestTimeout(time.Minute), provider.Configure))
 	c.StartMember()
 	return c, provider

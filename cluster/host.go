@@ -95,6 +95,14 @@ func (h *host) SendUserMessage(_ *actor.PID, message any) {
 	}
 }
 
+// ReceiveUnknown implements [protoremote.UnknownReceiver].
+func (h *host) ReceiveUnknown(request *actor.MessageEnvelope, reason string) {
+	if request.Sender != nil {
+		request.SetHeader(undecodedHeader, reason)
+		sendRejection(h.cluster.ActorSystem, request, "")
+	}
+}
+
 func wantsPID(message any) bool {
 	_, ok := message.(*cluster.ActivationRequest)
 	return ok

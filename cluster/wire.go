@@ -29,6 +29,9 @@ const (
 	causeHeader = "raftcluster-cause"
 	// unaddressedHeader marks the rejection of a message that had no destination.
 	unaddressedHeader = "raftcluster-unaddressed"
+	// undecodedHeader, in a rejection or in the stand-in for a reply, gives the reason why the
+	// message could not be decoded.
+	undecodedHeader = "raftcluster-undecoded"
 	// zoneHeader, in the rejection of a probe, names the zone of the process.
 	zoneHeader = "raftcluster-zone"
 )

@@ -3851,6 +3851,7 @@ type Rejected struct {
 	// The leader, or 0 if it is unknown.
 	Leader uint64 `protobuf:"varint,3,opt,name=leader,proto3" json:"leader,omitempty"`
 	// The leader's raft actor: in this member's actor system, or at its address in the configuration.
+	// With DENIED from a port of remoting alone, it is the requested member at the members' port.
 	LeaderPid *actor.PID `protobuf:"bytes,4,opt,name=leader_pid,json=leaderPid,proto3" json:"leader_pid,omitempty"`
 	// The time to wait before a retry. 0 means that there is no need to wait.
 	RetryAfterMs int64  `protobuf:"varint,5,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`

@@ -54,7 +54,9 @@ func (s *running) admit(raw net.Conn) (*admittedConn, error) {
 		return nil, err
 	}
 	s.handshakes.remove(raw)
-	return &admittedConn{c, func() { s.remotingConns.remove(c) }}, nil
+	return &admittedConn{
+		rewoundConn{c.Conn, c.start}, c.identity, func() { s.remotingConns.remove(c) },
+	}, nil
 }
 
 // http2Start is the start of a connection of Proto.Actor's remoting.
@@ -71,7 +73,7 @@ func (s *running) countRemoting(c *authenticated) error {
 		return errors.New("the sender seems to use Proto.Actor's remoting, which this system " +
 			"lacks: start remoting here, on any port, or call raftremote.Start at the sender")
 	}
-	if err := s.checkCluster(c.identity); err != nil {
+	if err := s.checkCluster(c.identity); err != nil && c.identity.Certificate != nil {
 		return err
 	}
 	if !s.remotingConns.add(c, s.cfg.ClientConnectionsMax) {
@@ -112,14 +114,23 @@ func (s *running) authenticate(raw net.Conn) (*authenticated, error) {
 		start:    make([]byte, len(link.Preamble)),
 	}
 	c.Conn = c.activity
+	if s.cfg.TLS != nil && s.cfg.InsecureRemoting {
+		if _, err := io.ReadFull(c.Conn, c.start); err != nil {
+			return nil, fmt.Errorf("reading the first bytes: %w", err)
+		}
+		if string(c.start) == http2Start { // remoting in plain text
+			s.handshakes.start(raw)
+			return c, nil
+		}
+		c.Conn = &rewoundConn{c.activity, bytes.Clone(c.start)}
+	}
 	if s.cfg.TLS != nil {
 		var err error
-		c.Conn, c.identity, err = s.cfg.TLS.server(ctx, c.activity,
-			func() { s.handshakes.start(raw) })
+		c.Conn, c.identity, err = s.cfg.TLS.server(ctx, c.Conn, func() { s.handshakes.start(raw) })
 		if errors.As(err, new(tls.RecordHeaderError)) {
 			_, _ = raw.Write(link.EncodeRefusal("it requires TLS, and this system does not use it"))
 			err = errors.New("the other system does not use TLS: set TLS there, or Insecure " +
-				"here")
+				"here; for Proto.Actor's remoting in a protected network, set InsecureRemoting")
 		}
 		if err != nil {
 			return nil, err
@@ -143,3 +154,19 @@ const (
 	// tlsAlertRecord ends a TLS connection with "handshake failure".
 	tlsAlertRecord = "\x15\x03\x03\x00\x02\x02\x28"
 )
+
+// A rewoundConn returns the bytes that have already been read from its connection, and then the
+// rest.
+type rewoundConn struct {
+	net.Conn
+	start []byte
+}
+
+func (c *rewoundConn) Read(b []byte) (int, error) {
+	if len(c.start) == 0 {
+		return c.Conn.Read(b)
+	}
+	n := copy(b, c.start)
+	c.start = c.start[n:]
+	return n, nil
+}

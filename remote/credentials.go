@@ -2,10 +2,17 @@ package raftremote
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
+	"io"
 	"net"
+	"syscall"
 
 	"google.golang.org/grpc/credentials"
+
+	"example.com/raftactor/internal/platform/oserror"
+	"example.com/raftactor/internal/platform/protoremote"
 )
 
 // grpcCredentials authenticate gRPC's connections. On a shared port, they also divert the
@@ -22,7 +29,7 @@ type authInfo struct {
 }
 
 // AuthType implements [credentials.AuthInfo].
-func (authInfo) AuthType() string { return "raftremote" }
+func (authInfo) AuthType() string { return protoremote.SharedAuthType }
 
 func newAuthInfo(id Identity) authInfo {
 	return authInfo{credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity}, id}
@@ -47,11 +54,11 @@ func (g grpcCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.Au
 	return c, newAuthInfo(c.identity), nil
 }
 
-// An admittedConn is a connection of Proto.Actor's remoting. Read first returns the bytes that
-// admit has already consumed.
+// An admittedConn is a connection of Proto.Actor's remoting.
 type admittedConn struct {
-	*authenticated
-	closed func() // called by Close
+	rewoundConn
+	identity Identity
+	closed   func() // called by Close
 }
 
 func (c *admittedConn) Close() error {
@@ -59,24 +66,27 @@ func (c *admittedConn) Close() error {
 	return c.Conn.Close()
 }
 
-func (c *admittedConn) Read(b []byte) (int, error) {
-	if len(c.start) == 0 {
-		return c.Conn.Read(b)
-	}
-	n := copy(b, c.start)
-	c.start = c.start[n:]
-	return n, nil
-}
-
 // ClientHandshake implements [credentials.TransportCredentials].
 func (g grpcCredentials) ClientHandshake(ctx context.Context, address string, raw net.Conn) (
 	net.Conn, credentials.AuthInfo, error,
 ) {
 	c, id, err := security{g.remote.cfg.TLS}.Client(ctx, raw, address)
+	if g.remote.cfg.InsecureRemoting && mayLackTLS(err) {
+		raw.Close()
+		c, err = protoremote.Dial(ctx, raw.RemoteAddr().String())
+		return c, newAuthInfo(Identity{}), err
+	}
 	if err == nil {
 		err = g.remote.checkCluster(id)
 	}
 	return c, newAuthInfo(id), err
+}
+
+// mayLackTLS reports whether a handshake has failed as it does at a server in plain text. That
+// server sends the start of HTTP/2, and closes the connection, which may discard what it has sent.
+func mayLackTLS(err error) bool {
+	return errors.As(err, new(tls.RecordHeaderError)) || errors.Is(err, io.EOF) ||
+		oserror.Is(err, syscall.ECONNRESET, syscall.EPIPE)
 }
 
 // checkCluster returns an error for a certificate of a different cluster. One CA may sign for many

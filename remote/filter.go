@@ -2,7 +2,6 @@ package raftremote
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"regexp"
@@ -19,12 +18,23 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/protoremote"
 	"example.com/raftactor/remote/internal/link"
 )
 
-type filteredStream struct {
-	grpc.ServerStream
+// A portKind is one of the ways in which a sender with Proto.Actor's remoting reaches this system.
+type portKind int
+
+const (
+	sharedPort   portKind = iota // remoting listens for both itself and the link
+	membersPort                  // the link listens, and has a gateway for remoting
+	remotingPort                 // remoting's own port, for a sender without a certificate
+)
+
+// A filter checks the messages of one stream of Proto.Actor's remoting.
+type filter struct {
 	running  *running
+	port     portKind
 	from     string // the address
 	identity Identity
 	// hasWaitedInVain is true once remoting has failed to dial a sender in time. The stream then does
@@ -58,7 +68,10 @@ func (r *Remote) filterStream(
 	if s == nil {
 		return ErrStopped
 	}
-	filtered := &filteredStream{ServerStream: stream, running: s}
+	filtered := filteredStream{stream, &filter{running: s}}
+	if s.gateway != nil {
+		filtered.port = membersPort
+	}
 	defer func() {
 		if p := recover(); p != nil {
 			s.transport.Warn("remoting panicked because of a malformed message", filtered.from,
@@ -70,38 +83,46 @@ func (r *Remote) filterStream(
 		info, _ := p.AuthInfo.(authInfo)
 		filtered.identity, filtered.from = info.identity, p.Addr.String()
 	}
-	defer func() { filtered.running.transport.Watches.RemoveAll(filtered) }()
+	defer filtered.Close()
 	return handler(server, filtered)
 }
 
-func rejectUnary(context.Context, any, *grpc.UnaryServerInfo, grpc.UnaryHandler) (any, error) {
-	return nil, status.Error(codes.Unimplemented, "Proto.Actor does not implement this method")
+type filteredStream struct {
+	grpc.ServerStream
+	*filter
 }
 
 // RecvMsg implements [grpc.ServerStream].
-func (f *filteredStream) RecvMsg(m any) error {
+func (f filteredStream) RecvMsg(m any) error {
 	if err := f.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
 	if m, ok := m.(*remote.RemoteMessage); ok && m.GetMessageBatch() != nil {
-		f.running = f.running.latest.Load() // the Remote may have been attached again
-		batch := m.GetMessageBatch()
-		kept := batch.Envelopes[:0]
-		f.batch = batchState{}
-		for _, e := range batch.Envelopes {
-			if err := f.check(batch, e); err == nil {
-				kept, f.batch.hasKept = append(kept, e), true
-			} else if !errors.Is(err, errHandled) {
-				f.running.transport.Warn("message dropped", f.from, err)
-			}
-		}
-		batch.Envelopes = kept
+		f.Apply(m.GetMessageBatch())
 	}
 	return nil
 }
 
+// Apply implements [protoremote.Filter].
+func (f *filter) Apply(batch *remote.MessageBatch) {
+	f.running = f.running.latest.Load() // the Remote may have been attached again
+	kept := batch.Envelopes[:0]
+	f.batch = batchState{}
+	for _, e := range batch.Envelopes {
+		if err := f.check(batch, e); err == nil {
+			kept, f.batch.hasKept = append(kept, e), true
+		} else if !errors.Is(err, errHandled) {
+			f.running.transport.Warn("message dropped", f.from, err)
+		}
+	}
+	batch.Envelopes = kept
+}
+
+// Close implements [protoremote.Filter].
+func (f *filter) Close() { f.running.transport.Watches.RemoveAll(f) }
+
 // check returns an error if a message must not be delivered.
-func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope) error {
+func (f *filter) check(b *remote.MessageBatch, e *remote.MessageEnvelope) error {
 	inRange := func(i int32, length int) bool { return i >= 0 && int(i) < length }
 	if e == nil || !inRange(e.TypeId, len(b.TypeNames)) || !inRange(e.Target, len(b.Targets)) ||
 		e.Sender < 0 || int(e.Sender) > len(b.Senders) {
@@ -110,16 +131,22 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 	if last := f.batch.lastRequest; last != nil && last.TypeId == e.TypeId && last.Target == e.Target {
 		return f.checkRequest(b, e)
 	}
-	name, target := protoreflect.FullName(b.TypeNames[e.TypeId]), targetOf(b, e)
+	name, target := protoreflect.FullName(b.TypeNames[e.TypeId]), protoremote.TargetOf(b, e)
 	if target == nil {
 		return errMalformedEnvelope
 	}
+	if f.port == remotingPort &&
+		(!isInternal(target.Id) || f.running.remotingPort.IsOfTransport(target.Id)) {
+		return nil // the program decides who reaches these actors
+	}
 	kind, err := protoregistry.GlobalTypes.FindMessageByName(name)
-	if err != nil {
+	if err != nil && f.port == membersPort {
 		return fmt.Errorf("%.100q is not a type of this program", name)
+	} else if err != nil {
+		return nil // package protoremote fails its call
 	}
 	if !async.IsLocal(f.running.system, target) { // never relay to another system
-		target.Address = f.running.portAddress()
+		target.Address = f.portAddress()
 	}
 	_, isSystem := kind.Zero().Interface().(actor.SystemMessage)
 	_, isMember := link.ParseName(target.Id)
@@ -127,16 +154,18 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 	switch {
 	case isSystem && !isValidSystemMessage(name, e):
 		return fmt.Errorf("malformed %s", name)
-	case link.IsOfMember(target.Id) && (name == "actor.Watch" || name == "actor.Unwatch"):
-		return cmp.Or(f.watch(name, target, e.MessageData), errHandled)
 	case isMember && name.Parent() == link.MessagePackage:
 		f.batch.lastRequest, f.batch.member = e, target
 		return f.checkRequest(b, e)
+	case f.isDenied() && link.IsOfMember(target.Id):
+		return protoremote.ErrNoCertificate
+	case link.IsOfMember(target.Id) && (name == "actor.Watch" || name == "actor.Unwatch"):
+		return cmp.Or(f.watch(name, target, e.MessageData), errHandled)
 	case isHub && !isMember && name == "actor.Terminated":
 		return nil
 	case isSystem && target.Id == "eventstream":
 		return errHandled // members send these as pacing markers; they need no delivery
-	case f.running.gateway != nil:
+	case f.port == membersPort:
 		return fmt.Errorf("%s for %.100q: this port only takes requests to members", name,
 			target.Id)
 	case target.Id == transportName && f.running.cfg.TLS != nil && f.identity.System == "":
@@ -144,13 +173,26 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 			"needs a member's certificate")
 	case !isInternal(target.Id), target.Id == "activator" && name.Parent() == "remote":
 		return nil
-	case f.running.cfg.Insecure && clientNames.MatchString(target.Id) &&
+	case (f.running.cfg.Insecure || f.port == remotingPort) && clientNames.MatchString(target.Id) &&
 		(name.Parent() == link.MessagePackage || name == "actor.Terminated"):
 		return nil // a reply to a local client, from a member that only remoting reaches
 	default:
 		return fmt.Errorf("%s for %.100q: other systems must not send this to internal actors",
 			name, target.Id)
 	}
+}
+
+// isDenied reports whether the sender lacks the certificate that the members ask for.
+func (f *filter) isDenied() bool {
+	return f.port == remotingPort && !f.running.cfg.InsecureRemoting
+}
+
+// portAddress returns the address by which remoting in other systems knows the port.
+func (f *filter) portAddress() string {
+	if f.port == membersPort {
+		return f.running.address
+	}
+	return f.running.system.Address()
 }
 
 // transportName is the process of package remoting, which receives the messages between members.
@@ -162,7 +204,7 @@ var errMalformedEnvelope = errors.New("malformed envelope")
 var errHandled = errors.New("the filter has handled the message")
 
 // watch adds or removes a watch on a raft actor. The watch ends with the stream.
-func (f *filteredStream) watch(name protoreflect.FullName, watched *actor.PID, data []byte) error {
+func (f *filter) watch(name protoreflect.FullName, watched *actor.PID, data []byte) error {
 	m := &actor.Watch{} // Unwatch has the same fields
 	if err := proto.Unmarshal(data, m); err != nil {
 		return err
@@ -201,33 +243,11 @@ var (
 
 // isInternal reports whether an actor belongs to raftactor or to Proto.Actor's remoting.
 func isInternal(name string) bool {
-	return link.IsOfMember(name) || clientNames.MatchString(name) || remoteNames.MatchString(name)
-}
-
-// portAddress returns the address by which remoting in other systems knows the port.
-func (s *running) portAddress() string {
-	if s.listener != nil {
-		return s.address
+	if name == "activator" || strings.HasPrefix(name, "EndpointSupervisor") {
+		return remoteNames.MatchString(name)
 	}
-	return s.system.Address()
-}
-
-// targetOf returns the receiver of a message. Newer versions of Proto.Actor only send its name.
-func targetOf(b *remote.MessageBatch, e *remote.MessageEnvelope) *actor.PID {
-	if name, ok := any(b.Targets[e.Target]).(string); ok {
-		return &actor.PID{Id: name}
+	if !strings.HasPrefix(name, "raft-") { // spare the messages of grains the expressions
+		return link.IsOfMember(name)
 	}
-	return any(b.Targets[e.Target]).(*actor.PID)
-}
-
-// senderOf returns the sender of a message, or nil.
-func senderOf(b *remote.MessageBatch, e *remote.MessageEnvelope) *actor.PID {
-	if e.Sender == 0 {
-		return nil
-	}
-	sender := b.Senders[e.Sender-1]
-	if sender.RequestId == e.SenderRequestId {
-		return sender // shared within the batch, along with its cached process
-	}
-	return &actor.PID{Address: sender.Address, Id: sender.Id, RequestId: e.SenderRequestId}
+	return clientNames.MatchString(name) || remoteNames.MatchString(name)
 }

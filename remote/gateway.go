@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/protoremote"
 	"example.com/raftactor/remote/internal/link"
 )
 
@@ -89,10 +90,11 @@ func (g *gateway) deliver(b *remote.MessageBatch, e *remote.MessageEnvelope) {
 	if err != nil {
 		return // cannot happen: the filter has decoded the same data
 	}
-	name, isForHub := strings.CutSuffix(targetOf(b, e).Id, link.HubSuffix)
+	name, isForHub := strings.CutSuffix(protoremote.TargetOf(b, e).Id, link.HubSuffix)
 	if !isForHub {
 		message = &actor.MessageEnvelope{
-			Header: e.MessageHeader.GetHeaderData(), Message: message, Sender: senderOf(b, e),
+			Header: e.MessageHeader.GetHeaderData(), Message: message,
+			Sender: protoremote.SenderOf(b, e),
 		}
 	}
 	async.Post(g.running.system, g.running.system.NewLocalPID(name), message)

@@ -14,6 +14,16 @@ func (s *running) listenAddress() string {
 	return s.listener.Addr().String()
 }
 
+// boundAddress is like listenAddress. If remoting listens for this Remote, it returns the address
+// that remoting will bind.
+func (s *running) boundAddress() string {
+	if s.listener != nil || s.cfg.Listen == "" {
+		return s.listenAddress()
+	}
+	at, _ := net.ResolveTCPAddr("tcp", s.cfg.Listen) // remoting reports the error
+	return at.String()
+}
+
 // describeLoopback returns a warning if a host name in Listen has resolved to a loopback address,
 // and otherwise "". On Debian and Ubuntu, a host's own name resolves to 127.0.1.1. That is not an
 // error, because all members may be on one host.

@@ -79,14 +79,18 @@ func (t transport) Share(system *actor.ActorSystem, want Config) (
 	if err != nil {
 		return nil, nil, err
 	}
-	s := *own
+	return (*own).Transport(), all.use(*own), nil
+}
+
+// use counts a user of a Remote until it calls release. The caller holds all.mu.
+func (all *remotes) use(s *running) (release func(context.Context)) {
 	s.users++
-	return s.Transport(), func(ctx context.Context) {
+	return func(ctx context.Context) {
 		all.mu.Lock()
 		defer all.mu.Unlock()
 		s.users--
 		all.stopUnused(ctx)
-	}, nil
+	}
 }
 
 // checkUser returns an error if an additional member or client must not use the Remote.
@@ -100,6 +104,15 @@ func (r *Remote) checkUser(system *actor.ActorSystem, want Config) error {
 // startShared starts a Remote that its last user stops. It inherits the settings of the Remote
 // other, if that is not nil.
 func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *running) error {
+	r, err := newShared(system, want, other)
+	if err != nil {
+		return err
+	}
+	return r.listen(system, all)
+}
+
+// newShared returns the Remote for startShared.
+func newShared(system *actor.ActorSystem, want Config, other *running) (*Remote, error) {
 	cfg := want
 	if other != nil {
 		conflict := other.cfg.checkSameTrust(want) // a member never gets the settings of a client
@@ -107,9 +120,12 @@ func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *r
 			conflict = other.checkGuards(system, want)
 		}
 		if conflict != nil {
-			return conflict
+			return nil, conflict
 		}
 		cfg = other.cfg
+		if want.Advertise != "" { // a client must not weaken the members' protection
+			cfg.InsecureRemoting = want.InsecureRemoting
+		}
 		cfg.Logger = cmp.Or(want.Logger, cfg.Logger)
 		cfg.PeerTimeout = cmp.Or(want.PeerTimeout, cfg.PeerTimeout)
 		cfg.QueueBytesMax = cmp.Or(want.QueueBytesMax, cfg.QueueBytesMax)
@@ -118,11 +134,11 @@ func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *r
 	cfg.CommandBytesMax = max(cfg.CommandBytesMax, want.CommandBytesMax, link.CommandBytesMin)
 	r, err := New(cfg)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	r.isShared = true
 	r.hasMemberTrust = r.hasMemberTrust || other != nil && other.hasMemberTrust
-	return r.listen(system, all)
+	return r, nil
 }
 
 // stopUnused stops the shared Remotes without users. The Remote for clients also carries this

@@ -12,7 +12,6 @@ import (
 
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/remote/remoting"
 )
 
 const rowKind = "row"
@@ -45,7 +44,7 @@ func newGrains(system *actor.ActorSystem, d dataset, o raftactor.Options) (grain
 	}
 	props := actor.PropsFromProducer(func() actor.Actor { return &rowGrain{} })
 	config := protocluster.Configure("rows", nil, nil,
-		remote.Configure("127.0.0.1", 0, remoting.Prepare),
+		remote.Configure("127.0.0.1", 0),
 		protocluster.WithKinds(protocluster.NewKind(rowKind, props)), provider.Configure)
 	return grains{protocluster.New(system, config), provider}, nil
 }

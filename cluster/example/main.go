@@ -52,26 +52,33 @@ func demonstrate() error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	addresses, err := freeAddresses(3)
+	if err := issueCertificates(dir); err != nil {
+		return err
+	}
+	addresses, err := freeAddresses(4)
 	if err != nil {
 		return err
 	}
 	founders := fmt.Sprintf("1=%s,2=%s,3=%s", addresses[0], addresses[1], addresses[2])
 	var kills []func()
 	for id := 1; id <= 3; id++ {
-		kill, err := startMember(ctx, id, filepath.Join(dir, fmt.Sprint(id)), founders)
+		kill, err := startMember(ctx, id, dir, founders)
 		if err != nil {
 			return err
 		}
 		defer kill()
 		kills = append(kills, kill)
 	}
-	return useCluster(ctx, founders, strings.Join(addresses[1:], ","), kills[0])
+	client := raftactor.Options{
+		Founders: founders, Address: addresses[3], TLS: filepath.Join(dir, "client"),
+	}
+	return useCluster(ctx, client, strings.Join(addresses[1:3], ","), kills[0])
 }
 
 // useCluster makes the deposits as a client, and calls kill half-way.
-func useCluster(ctx context.Context, founders, survivors string, kill func()) error {
-	options := raftactor.Options{Founders: founders, Insecure: true}
+func useCluster(
+	ctx context.Context, options raftactor.Options, survivors string, kill func(),
+) error {
 	c, provider, err := newCluster(newSystem(), options)
 	if err != nil {
 		return err
@@ -91,7 +98,7 @@ func useCluster(ctx context.Context, founders, survivors string, kill func()) er
 	printProcesses(provider.Status(ctx))
 
 	ledger, err := raftactor.Connect(c.ActorSystem, "ledger", survivors,
-		raftactor.Options{Insecure: true}, apply)
+		raftactor.Options{TLS: options.TLS}, apply)
 	if err != nil {
 		return err
 	}

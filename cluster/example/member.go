@@ -10,15 +10,13 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
-	"github.com/asynkron/protoactor-go/remote"
 
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/remote/remoting"
 )
 
 // serve runs a member of the ledger and of the cluster, until the standard input ends. The two
-// raft groups share their directory and their port.
+// raft groups share their directory, and with remoting also their port and their certificate.
 func serve() error {
 	options, err := raftactor.OptionsFromEnv()
 	if err != nil {
@@ -35,7 +33,7 @@ func serve() error {
 	if err != nil {
 		return err
 	}
-	c.StartMember() // first, because remoting changes the system's address without a lock
+	c.StartMember() // first, because it opens the port
 	if ledger, err = raftactor.Open(system, "ledger", options, apply); err != nil {
 		c.Shutdown(true)
 		return err
@@ -54,8 +52,8 @@ func newCluster(
 	if err != nil {
 		return nil, nil, err
 	}
-	remoteConfig := remote.Configure("127.0.0.1", 0, remoting.Prepare)
-	config := cluster.Configure("bank", nil, nil, remoteConfig,
+	// Without a configuration of its own, remoting shares the group's port and certificates.
+	config := cluster.Configure("bank", nil, nil, nil,
 		cluster.WithKinds(kinds...), provider.Configure)
 	return cluster.New(system, config), provider, nil
 }

@@ -2,11 +2,15 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
+
+	"example.com/raftactor/remote/certs"
 )
 
 // startMember starts this program again, as a member. It ends with ctx, and also if this process is
@@ -18,7 +22,8 @@ func startMember(ctx context.Context, id int, dir, founders string) (kill func()
 	}
 	cmd := exec.CommandContext(ctx, program)
 	cmd.Env = append(os.Environ(), memberVariable+"=true", fmt.Sprint("RAFTACTOR_ID=", id),
-		"RAFTACTOR_DIR="+dir, "RAFTACTOR_FOUNDERS="+founders, "RAFTACTOR_INSECURE=true")
+		"RAFTACTOR_FOUNDERS="+founders, "RAFTACTOR_DIR="+filepath.Join(dir, fmt.Sprint(id)),
+		"RAFTACTOR_TLS="+filepath.Join(dir, fmt.Sprint("member", id)))
 	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 	if _, err := cmd.StdinPipe(); err != nil {
 		return nil, err
@@ -30,6 +35,20 @@ func startMember(ctx context.Context, id int, dir, founders string) (kill func()
 		_ = cmd.Process.Kill() // it may have ended
 		_ = cmd.Wait()
 	}, nil
+}
+
+// issueCertificates writes the certificates of three members and a client to dir. Members dial the
+// client to reply, so its certificate names its host, too.
+func issueCertificates(dir string) error {
+	authority, err := certs.NewAuthority()
+	if err != nil {
+		return err
+	}
+	err = authority.WriteFiles(dir, "client", "raft://bank", "127.0.0.1")
+	for _, name := range []string{"member1", "member2", "member3"} {
+		err = errors.Join(err, authority.WriteFiles(dir, name, "raft://bank/"+name, "127.0.0.1"))
+	}
+	return err
 }
 
 // freeAddresses returns addresses below the ports that the system gives to connections.

@@ -128,8 +128,7 @@ func (c child) run() error {
 		return err
 	}
 	port := int(netip.MustParseAddrPort(c.Self.Address).Port())
-	options := append(connections.Options(), remoting.Prepare)
-	remote.NewRemote(system, remote.Configure(host, port, options...)).Start()
+	remote.NewRemote(system, remote.Configure(host, port, connections.Options()...)).Start()
 
 	cfg := raft.Config{ID: c.Self.ID, Members: c.Founders, Transport: connections.Transport()}
 	m, err := spawn(system, cfg, c.Dir)

@@ -25,6 +25,7 @@ import (
 	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
 	raftremote "example.com/raftactor/remote"
+	"example.com/raftactor/remote/remoting"
 )
 
 // largeBytes do not fit into a frame of gRPC's default size.
@@ -69,7 +70,8 @@ func frameLimit(bytes int) remote.ConfigOption {
 // startServed starts a group whose hosts have gRPC's default frame, unless an option changes it.
 func startServed(t *testing.T, size int, options ...remote.ConfigOption) *served {
 	s := &served{T: t}
-	s.hosts = startHosts(t, size+2, append(options, s.countBreaks)...)
+	options = append([]remote.ConfigOption{frameLimit(4 << 20)}, options...)
+	s.hosts = startHosts(t, size+2, append(options, s.countBreaks, remoting.Prepare)...)
 	var members []raft.Member
 	for k, h := range s.hosts[:size] {
 		members = append(members, raft.Member{ID: raft.ID(k + 1), Address: h.system.Address()})

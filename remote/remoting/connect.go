@@ -37,9 +37,6 @@ const (
 
 	probeWait                    = 100 * time.Millisecond
 	probePauseMin, probePauseMax = time.Millisecond, 250 * time.Millisecond
-	// reconnectPause lets remoting close its old connection first. Without Prepare, remoting reports
-	// that close as another lost connection, which would end the new connection.
-	reconnectPause = 20 * time.Millisecond
 )
 
 var (
@@ -47,8 +44,7 @@ var (
 	errDisconnected = errors.New("remoting has lost the connection")
 	errSilent       = errors.New("it does not answer: check that the process runs, has called " +
 		"remoting.New, advertises exactly this address, and reaches this process with the same " +
-		"TLS settings; if its host was replaced, remoting needs remoting.Prepare here, as the " +
-		"last option")
+		"TLS settings")
 )
 
 // An outage is the time for which a peer is unreachable. The zero value means none.
@@ -154,9 +150,7 @@ func (p *peer) probeIfNeeded() bool {
 		return true
 	}
 	err := probe(p.t.running, p.address)
-	if err == nil {
-		err = sleep(p.t.running, reconnectPause)
-	} else if isRefused(err) {
+	if isRefused(err) {
 		p.onProcessEnded()
 	}
 	p.mu.Lock()

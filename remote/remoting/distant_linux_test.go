@@ -60,10 +60,6 @@ func sharedPort(t *testing.T, s *distantHost, _ string) []remote.ConfigOption {
 	return conns.Options()
 }
 
-func sharedPortThenPrepare(t *testing.T, s *distantHost, _ string) []remote.ConfigOption {
-	return append(sharedPort(t, s, ""), remoting.Prepare)
-}
-
 func prepareThenSharedPort(t *testing.T, s *distantHost, _ string) []remote.ConfigOption {
 	return append(prepared(t, s, ""), sharedPort(t, s, "")...)
 }

@@ -183,7 +183,7 @@ func TestAReplacedHostIsReached(t *testing.T) {
 	eachPair(t, map[string][2]setup{
 		"TLS":                         {preparedWithTLS, preparedWithTLS},
 		"an unprepared peer":          {prepared, unprepared},
-		"a shared port, then Prepare": {sharedPortThenPrepare, sharedPortThenPrepare},
+		"a shared port":               {sharedPort, sharedPort},
 		"Prepare, then a shared port": {prepareThenSharedPort, prepareThenSharedPort},
 	}, func(t *testing.T, a, b *distantHost) {
 		a.reach(t, b)

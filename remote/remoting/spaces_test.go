@@ -16,6 +16,7 @@ import (
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	raftremote "example.com/raftactor/remote"
+	"example.com/raftactor/remote/remoting"
 )
 
 func padded(founders []raft.Member) []raft.Member {
@@ -108,7 +109,7 @@ func TestRemotingMayAdvertiseAnAddressWithSpaces(t *testing.T) {
 	address := proxytest.FreeAddress(t)
 	spaced := &host{system: actor.NewActorSystem()}
 	spaced.remote = remote.NewRemote(spaced.system,
-		configAt(address, remote.WithAdvertisedHost(" "+address)))
+		configAt(address, remote.WithAdvertisedHost(" "+address), remoting.Prepare))
 	spaced.remote.Start()
 	t.Cleanup(func() { spaced.remote.Shutdown(false) })
 	conn, err := net.Dial("tcp", address) // keeps the server idle, as in startHosts

@@ -56,15 +56,6 @@ func TestATransportStartsBesideBusyRemoting(t *testing.T) {
 	}
 }
 
-func TestOnlyTheFirstTransportAddsTheAliasOfAnAddressWithSpaces(t *testing.T) {
-	if !proctest.IsAlone(t) {
-		return
-	}
-	h := startRemoting(t, actor.NewActorSystem(), " ")
-	check(t, h.startTransport(t).Stop(t.Context()))
-	h.whileBusy(func() { h.startTransport(t) })
-}
-
 func TestAValueOpensBesideBusyRemotingIfItsLinkHasStartedFirst(t *testing.T) {
 	if !proctest.IsAlone(t) {
 		return

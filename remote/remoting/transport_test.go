@@ -25,7 +25,8 @@ import (
 
 func TestRemotingPassesTheSuite(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	hosts := startHosts(t, 3) // all other tests use gRPC in processes of their own
+	// All other tests use gRPC in processes of their own.
+	hosts := startHosts(t, 3, remoting.Prepare)
 	transporttest.Run(t, func(t *testing.T) (s transporttest.Subject) {
 		for k, h := range hosts {
 			s.Endpoints[k] = transporttest.Endpoint{
@@ -66,7 +67,7 @@ func TestMistakesInTheWiringNameTheirRemedy(t *testing.T) {
 	_, err = remoting.New(system, unstarted)
 	expectError(t, err, "WithAdvertisedHost")
 
-	s := newStub(t, startHosts(t, 1)[0], 1)
+	s := newStub(t, startHosts(t, 1, remoting.Prepare)[0], 1)
 	_, err = remoting.New(s.system, s.remote)
 	expectError(t, err, "already has one")
 	for _, address := range []string{"", "db1", ":7001", "db1:0", "db1:70000", "0.0.0.0:7001"} {
@@ -135,7 +136,7 @@ func TestAMisspelledAddressCausesNoLoop(t *testing.T) {
 	if !proctest.IsAlone(t) {
 		return
 	}
-	hosts := startHosts(t, 2)
+	hosts := startHosts(t, 2, remoting.Prepare)
 	a, b := newStub(t, hosts[0], 1), newStub(t, hosts[1], 2)
 	a.link.Send(2, strings.Replace(b.system.Address(), "127.0.0.1", "localhost", 1),
 		&node.PeerEnvelope{Messages: []node.Message{entryOf(1)}})

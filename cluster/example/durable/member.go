@@ -13,7 +13,6 @@ import (
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
 	"example.com/raftactor/cluster/example/durable/bank"
-	"example.com/raftactor/remote/remoting"
 )
 
 var accountKind = bank.NewAccountKind(func() bank.Account { return &account{} }, time.Minute)
@@ -46,7 +45,7 @@ func newCluster(
 	if err != nil {
 		return nil, nil, err
 	}
-	remoteConfig := remote.Configure("127.0.0.1", 0, remoting.Prepare)
+	remoteConfig := remote.Configure("127.0.0.1", 0)
 	config := cluster.Configure("bank", nil, nil, remoteConfig,
 		cluster.WithKinds(accountKind), cluster.WithRequestTimeout(30*time.Second),
 		provider.Configure)

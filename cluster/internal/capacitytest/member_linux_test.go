@@ -26,7 +26,6 @@ import (
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
 	"example.com/raftactor/internal/harness/proctest"
-	"example.com/raftactor/remote/remoting"
 )
 
 const (
@@ -86,7 +85,7 @@ func configure(system *actor.ActorSystem, s settings) (*cluster.Cluster, *raftcl
 	}
 	at := netip.MustParseAddrPort(s.Remoting)
 	return cluster.New(system, cluster.Configure("capacity", nil, nil,
-		remote.Configure(at.Addr().String(), int(at.Port()), remoting.Prepare),
+		remote.Configure(at.Addr().String(), int(at.Port())),
 		cluster.WithKinds(kinds...), cluster.WithRequestTimeout(callTimeout),
 		provider.Configure)), provider
 }

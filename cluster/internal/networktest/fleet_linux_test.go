@@ -16,6 +16,8 @@ import (
 
 const patience = 2 * time.Minute
 
+const insecureRemoting = "RAFTACTOR_INSECURE_REMOTING=true"
+
 // childSettings are those of a process. The main function for the last release has the same fields.
 type childSettings struct {
 	service.Settings
@@ -43,6 +45,8 @@ type fleet struct {
 	dir      string
 	// executables has the file that a host runs instead of this release.
 	executables map[int]string
+	// adapt, if it is set, changes the settings of a process, and returns its further variables.
+	adapt func(s *service.Settings) (variables []string)
 	// proxies is nil unless HAProxy accepts the connections, in place of the network.
 	proxies *proxies
 	// current has the latest process of each host, and all also the earlier ones.
@@ -91,14 +95,20 @@ func (f *fleet) startAll() {
 func (f *fleet) start(k int) {
 	s, host := f.settings, f.network.Hosts[k]
 	s.Index, s.Dir = k, fmt.Sprint(f.dir, "/", k)
+	var variables []string
 	if f.proxies == nil {
 		host.Up()
 	} else {
 		s.LinkTLS = f.proxies.certificate(k)
+		variables = []string{insecureRemoting} // as in a service mesh
+	}
+	if f.adapt != nil {
+		variables = f.adapt(&s)
 	}
 	p := &process{host: k, started: time.Now()}
 	p.report.Store(new(service.Report))
 	cmd := proctest.Child(f.t, childSettings{s, host.NameServer()})
+	cmd.Env = append(cmd.Environ(), variables...)
 	if other := f.executables[k]; other != "" {
 		cmd.Path = other
 	}

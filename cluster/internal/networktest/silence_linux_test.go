@@ -41,23 +41,3 @@ func TestAFirstContactToAPausedProcessLosesNothing(t *testing.T) {
 	paused.Resume()
 	f.expectNoLoss(f.current[0], 1, service.Peer{})
 }
-
-// The provider sets no time limit by itself.
-func TestAClusterWithoutPrepareGetsThroughACutOf20Seconds(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t, service.Grains, hostCount, 30*time.Millisecond)
-	f.settings.Unprepared = true
-	f.startAll()
-	f.kill(1, 3*time.Second) // it has the other cures
-
-	var before []service.Peer
-	for _, p := range f.current[:client] {
-		before = append(before, f.peer(p, client))
-	}
-	f.network.Hosts[client].Cut()
-	time.Sleep(20 * time.Second)
-	f.network.Hosts[client].Rejoin()
-	for k, p := range f.current[:client] {
-		f.expectNoLoss(p, client, before[k])
-	}
-}

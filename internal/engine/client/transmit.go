@@ -36,7 +36,7 @@ func (c *Client) transmit(to *routing.Route, attempt *request.Request) {
 		if to.IsRemoting {
 			c.sendByRemoting(to, attempt, envelope)
 		} else {
-			to.Process.SendUserMessage(to.PID, envelope)
+			async.Deliver(c.system, to.Process, to.PID, envelope)
 		}
 	}
 }

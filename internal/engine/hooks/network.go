@@ -34,6 +34,12 @@ type Sharer[C any] interface {
 	Share(*actor.ActorSystem, C) (_ node.Transport, release func(context.Context), _ error)
 }
 
+// A PortSharer is a [Sharer] whose connections can use the port of Proto.Actor's remoting. R is the
+// type of the configuration for that remoting.
+type PortSharer[C, R any] interface {
+	SharePort(*actor.ActorSystem, C) (_ R, release func(context.Context), _ error)
+}
+
 // A Link is a [node.Link] of a [Network]. Any goroutine may call its methods.
 type Link interface {
 	// Disconnected returns [node.Fitness].Disconnected for the last configuration.

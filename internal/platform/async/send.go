@@ -18,7 +18,7 @@ const queuedMax = 1 << 16
 func Post(system *actor.ActorSystem, to *actor.PID, message any) bool {
 	process, exists := Find(system, to)
 	if exists {
-		process.SendUserMessage(to, message)
+		Deliver(system, process, to, message)
 	}
 	return exists
 }
@@ -129,7 +129,7 @@ func (d delivery) run(system *actor.ActorSystem) {
 	} else if d.process != nil {
 		d.process.SendUserMessage(d.to, d.message)
 	} else if _, exists := Find(system, d.to); exists && !RunsHandlers(d.to) {
-		system.Root.Send(d.to, d.message)
+		SendByRoot(system, d.to, d.message)
 	}
 }
 

@@ -132,6 +132,9 @@ func (o *outbound) locate(failure error) string {
 	process.SendUserMessage(member,
 		&actor.MessageEnvelope{Message: &raftpb.GetStatus{}, Sender: future.PID()})
 	reply, _ := future.Result()
+	if denial, ok := reply.(*raftpb.Rejected); ok && denial.Code == raftpb.Code_DENIED {
+		return denial.LeaderPid.GetAddress()
+	}
 	answer, _ := reply.(*raftpb.Status)
 	return answer.GetAddress()
 }

@@ -161,9 +161,12 @@ func (t *Transport) isFollowing(address string) bool {
 // A routedActor is the process of raft actors. It finds the route for each message.
 type routedActor struct{ router *router }
 
-// SendUserMessage implements [actor.Process].
+// SendUserMessage implements [actor.Process]. Remoting of 2024 forwards a message to any address,
+// and the link would add this system's certificate to it, so the message has to pass the gate.
 func (a routedActor) SendUserMessage(pid *actor.PID, message any) {
-	a.router.route(pid).SendUserMessage(pid, message)
+	if !async.IsDenied(a.router.system, pid.Id, message) {
+		a.router.route(pid).SendUserMessage(pid, message)
+	}
 }
 
 // SendSystemMessage implements [actor.Process].

@@ -56,7 +56,7 @@ func startSecureRemoting(t *testing.T, certificate string) *actor.ActorSystem {
 	})
 	base := remote.NewRemote(system, remote.Configure("127.0.0.1", 0,
 		remote.WithDialOptions(grpc.WithTransportCredentials(mutual)),
-		remote.WithServerOptions(grpc.Creds(mutual))))
+		remote.WithServerOptions(grpc.Creds(mutual)), remoting.Prepare))
 	base.Start()
 	t.Cleanup(func() { base.Shutdown(false) })
 	return system
@@ -123,20 +123,6 @@ func TestAnySenderAdministersAGroupOverTheTransport(t *testing.T) {
 	spawnCounter(t, s, transportOver(t, s), 1, raft.Member{ID: 1, Address: s.Address()})
 	sender := startSecureRemoting(t, c.client)
 	expectAdministration(t, sender, s.Address(), true)
-}
-
-func TestTheGuardsOfTheLinkDoNotCoverTheOwnPortOfRemoting(t *testing.T) {
-	sampletest.SkipIfQuick(t)
-	if !proctest.IsAlone(t) {
-		return
-	}
-	s := startRemoting(t, newSystem())
-	r, err := raftremote.Start(s, raftremote.Config{
-		Listen: proxytest.FreeAddress(t), TLS: loadTLS(newRoles(t).own), Authorize: denyAll,
-	})
-	check(t, err)
-	openSum(t, s, "g", raftactor.Options{Remote: r})
-	expectAdministration(t, startRemoting(t, newSystem()), s.Address(), true)
 }
 
 func TestOnlyTheLinkAdministersAtAnInsecurePortOfTheMembers(t *testing.T) {

@@ -54,8 +54,12 @@ type Settings struct {
 	Remoting, Links []Port
 	Dir             string
 	// CertDir has the files ca.crt, host.crt and host.key for remoting. Empty means no TLS.
-	CertDir    string
-	Unprepared bool
+	CertDir string
+	// SharesPort gives a cluster no configuration of remoting, which then uses the port of the
+	// link.
+	SharesPort bool
+	// SendsNoPings suits processes whose remoting changes its port.
+	SendsNoPings bool
 	// LinkTLS is the certificate for raftactor.Options. Empty means no TLS.
 	LinkTLS string
 	// Balancer, if it is not empty, is the only address that a client of Value or Grains is given.
@@ -98,7 +102,9 @@ func Run(s Settings) {
 	case Pings:
 		a = startPings(system, config)
 	}
-	go ping(running, system, s, r)
+	if !s.SendsNoPings {
+		go ping(running, system, s, r)
+	}
 	if a.awaitReady(running) == nil {
 		load(running, a, r)
 	}
@@ -126,7 +132,11 @@ func (s Settings) raftOptions() raftactor.Options {
 	for k, port := range s.Links[:MemberCount] {
 		founders = append(founders, fmt.Sprint(k+1, "=", port.Advertised))
 	}
-	options := raftactor.Options{TLS: s.LinkTLS, Insecure: s.LinkTLS == ""}
+	options := must(raftactor.OptionsFromEnv()) // for the options that the last release lacks
+	options.TLS, options.Insecure = s.LinkTLS, s.LinkTLS == ""
+	if port := s.Links[s.Index]; s.SharesPort {
+		options.Address, options.Listen = port.Advertised, port.Listen
+	}
 	switch {
 	case s.isMember():
 		options.ID, options.Dir, options.Listen = uint64(s.Index+1), s.Dir, s.Links[s.Index].Listen
@@ -139,6 +149,9 @@ func (s Settings) raftOptions() raftactor.Options {
 }
 
 func (s Settings) remoteConfig() *remote.Config {
+	if s.SharesPort {
+		return nil
+	}
 	port := s.Remoting[s.Index]
 	at := netip.MustParseAddrPort(port.Listen)
 	config := remote.Configure(at.Addr().String(), int(at.Port()),
@@ -154,9 +167,7 @@ func (s Settings) remoteConfig() *remote.Config {
 		config.ServerOptions = []grpc.ServerOption{grpc.Creds(mutual)}
 		config.DialOptions = []grpc.DialOption{grpc.WithTransportCredentials(mutual)}
 	}
-	if !s.Unprepared {
-		remoting.Prepare(config)
-	}
+	remoting.Prepare(config)
 	return config
 }
 
