@@ -14,10 +14,10 @@ import (
 // their usual timeout.
 const lateSuccessorTimeouts = 4
 
-// A handoverGate delays a request that makes the leader step down, until the state machine has
-// finished the work that a leader change would lose (see hooks.Yielder). It delays leadership
-// transfers, and the removal or demotion of the leader. Transfers that the node begins by itself
-// are not delayed.
+// A handoverGate keeps the leader from stepping down until the state machine has finished the work
+// that a leader change would lose (see hooks.Yielder). It delays requested transfers, the removal
+// or demotion of the leader, and the node's own transfer to a voter with a higher priority. It does
+// not delay the transfer of a stalled leader.
 type handoverGate struct {
 	*core.Member
 	executor *executor
@@ -31,6 +31,9 @@ type handoverGate struct {
 	term node.Term
 	// resumeAt is the tick until which the target of a failed transfer may still take over.
 	resumeAt int64
+	// isDeferring is true once the node defers its own transfers. isHandingOver is true from
+	// [node.HandOver] until the end of that transfer.
+	isDeferring, isHandingOver bool
 }
 
 // mustDelay reports whether a request would make this leader step down, and must first wait for the
@@ -69,15 +72,27 @@ func (g *handoverGate) hold(c *request.Request) {
 // onTransferEnded keeps the state machine from resuming if a transfer has an unknown outcome. The
 // target may still become the leader, and would then repeat any work that this member starts.
 func (g *handoverGate) onTransferEnded(a *node.TransferEnded) {
+	g.isHandingOver = false
 	if failure, ok := errors.AsType[*node.TransferError](a.Err); ok && failure.OutcomeUnknown {
 		g.resumeAt = g.Clock + lateSuccessorTimeouts*g.ElectionTicks()
 	}
 }
 
-// update executes the held request once the state machine is ready. If the request fails and this
-// member remains the leader, update lets the state machine resume. Each Dispatch calls it.
+// update executes the held request, or else the node's own transfer, once the state machine is
+// ready. If that fails and this member remains the leader, update lets the state machine resume.
+// Each Dispatch calls it.
 func (g *handoverGate) update() {
-	if g.term == 0 || g.IsStopped() {
+	if g.Machine == nil || g.Machine.Yielder == nil || g.IsStopped() {
+		return
+	}
+	if !g.isDeferring {
+		g.isDeferring = true
+		g.Step(&node.DeferHandOvers{})
+	}
+	if g.term == 0 && g.Node.IsHandOverDue() {
+		g.term = g.Node.Term()
+	}
+	if g.term == 0 {
 		return
 	}
 	c := g.held
@@ -88,21 +103,26 @@ func (g *handoverGate) update() {
 		}
 		return
 	}
-	if c != nil && g.Machine.Yielder.PrepareToYield() {
+	switch {
+	case c == nil && !g.Node.IsHandOverDue(), !g.Machine.Yielder.PrepareToYield():
+	case c != nil:
 		g.held, g.begun = nil, c
 		g.executor.execute(c)
+	default:
+		g.isHandingOver = true
+		g.Step(&node.HandOver{})
 	}
-	if g.held == nil && !g.mayLoseLeadership() {
+	if g.held == nil && !g.Node.IsHandOverDue() && !g.mayLoseLeadership() {
 		g.begun, g.term = nil, 0
 		g.Machine.Yielder.Resume()
 	}
 }
 
-// mayLoseLeadership reports whether the request in g.begun may still make this leader step down. A
-// transfer may do so while it runs, and until resumeAt. A removal or demotion may do so while it
-// waits for its quorum check (see [node.RollCall]), or for its commit.
+// mayLoseLeadership reports whether a change that has passed the gate may still make this leader
+// step down. A transfer may do so while it runs, and until resumeAt. A removal or demotion may do
+// so while it waits for its quorum check (see [node.RollCall]), or for its commit.
 func (g *handoverGate) mayLoseLeadership() bool {
 	awaitsRollCall := g.executor.rollCalls[g.begun] != nil && !g.begun.Answered.Load()
-	return g.executor.transfer != nil || g.Clock < g.resumeAt || awaitsRollCall ||
-		!g.isVoter(g.Config.ID)
+	return g.executor.transfer != nil || g.isHandingOver || g.Clock < g.resumeAt ||
+		awaitsRollCall || !g.isVoter(g.Config.ID)
 }
