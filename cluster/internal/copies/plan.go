@@ -185,8 +185,13 @@ func (p planner) move(from, to []string) {
 	}
 }
 
+// forgotten returns the sites that are gone, and have no copies. While the catalog lacks the
+// partitions, a site that has seen data stays: it keeps the founders from bootstrapping them again.
 func (p planner) forgotten() (addresses []string) {
 	for _, s := range p.Sites {
+		if s.HasSeenData && len(p.Partitions) == 0 {
+			continue
+		}
 		isVoter := func(partition Partition) bool {
 			return slices.Contains(partition.Voters, s.Address)
 		}

@@ -1,0 +1,69 @@
+package raftcluster
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/copies"
+)
+
+// announcePause is the time between two attempts of a herald. It is far below the election timeout
+// for which a new group grants no lease.
+const announcePause = 50 * time.Millisecond
+
+// A herald keeps empty founders from bootstrapping empty partitions beside this process's data.
+//
+// If the cluster's group has no quorum, founders with empty directories bootstrap it again. They
+// bootstrap the partitions as soon as they have leases, unless their catalog lists a site that has
+// seen data. This process joins them only seconds later, because its own group might still elect a
+// leader. The herald therefore registers the site as a client. It begins while the founders still
+// listen for an existing group, so its command is among their first ones.
+//
+// The lookout's goroutine owns a herald.
+type herald struct {
+	provider *Provider
+	// address is the target of the announcement that has begun. Without one, cancel is nil.
+	address string
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+// announceTo begins to announce this process's site to the group at an address, unless it has
+// already begun that. An empty address ends the announcement.
+func (h *herald) announceTo(ctx context.Context, address string) {
+	switch p := h.provider; {
+	case address == "" || p.copies == nil || !p.copies.CurrentSite().HasSeenData:
+		h.stop()
+	case h.cancel == nil || address != h.address:
+		h.stop()
+		h.address = address
+		ctx, h.cancel = context.WithCancel(ctx)
+		h.running.Go(func() {
+			for h.announce(ctx, address) != nil && wait(ctx, announcePause, nil) {
+			}
+		})
+	}
+}
+
+func (h *herald) announce(ctx context.Context, address string) error {
+	p := h.provider
+	g, err := raftactor.Connect(p.cluster.ActorSystem, p.cluster.Config.Name, address,
+		p.options.client(), apply)
+	if err != nil {
+		return err
+	}
+	defer g.Close(ctx)
+	change := copies.Change{Site: new(p.copies.CurrentSite())}
+	_, err = propose(ctx, g, p.options.Lease, command{Op: opCatalog, Change: &change})
+	return err
+}
+
+func (h *herald) stop() {
+	if h.cancel != nil {
+		h.cancel()
+		h.running.Wait()
+		h.cancel = nil
+	}
+}
