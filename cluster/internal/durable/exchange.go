@@ -196,9 +196,11 @@ func (e *exchange) onReply(reply *wire.Reply) (*wire.Outcome, error) {
 }
 
 func (e *exchange) giveUp(cause error) error {
-	switch {
+	switch obstacle := e.service.Obstacle(e.partition); {
 	case len(e.unansweredAttempts) > 0:
 		return fmt.Errorf("%w from partition %d: %w", ErrInDoubt, e.partition, cause)
+	case obstacle != "":
+		return fmt.Errorf("%w: %s", cause, obstacle)
 	case len(e.routes.leaders) == 0:
 		return fmt.Errorf("%w: no partition is known yet: see Provider.Status", cause)
 	case e.route.Address == "" || e.refusal == wire.Reply_NOT_HOSTED:
