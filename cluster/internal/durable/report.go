@@ -9,7 +9,7 @@ import (
 )
 
 // These constants keep a report small, because every process in the cluster receives it.
-const failuresMax, stuckMax = 10, 3
+const failuresMax, stuckMax, orphanedMax = 10, 3, 3
 
 // A partition reports a backlog when its waiting messages reach this age or this total size.
 const backlogAge, backlogBytes = time.Minute, 16 << 20
@@ -48,8 +48,8 @@ func (s *Service) Report(partition int) (r Report, isLeader bool) {
 		}
 		r.Failures = append(r.Failures, pl.failureAt(key))
 	}
-	r.Problems = slices.Concat(s.unfitKinds(), pl.startProblems(), pl.stuckGrains(),
-		pl.fullOutboxes(), pl.backlogs(), pl.shortages())
+	r.Problems = slices.Concat(s.unfitKinds(), pl.orphanedKinds(), pl.startProblems(),
+		pl.stuckGrains(), pl.fullOutboxes(), pl.backlogs(), pl.shortages())
 	return r, true
 }
 
@@ -72,6 +72,21 @@ func (s *Service) unfitKinds() (problems []string) {
 			problems = append(problems,
 				fmt.Sprintf("the grains of the durable kind %q cannot start: %s", name,
 					textOf(*err)))
+		}
+	}
+	return problems
+}
+
+// orphanedKinds returns the kinds that have stored grains, but are durable in no process. After a
+// kind is renamed, its grains are empty under the new name, and nothing else would show that. A
+// process that is down still counts with its kinds, so a restart causes no problem.
+func (pl *partitionLeader) orphanedKinds() (problems []string) {
+	for _, kind := range pl.pending.Kinds() {
+		if !pl.service.HasKind(kind) && len(problems) < orphanedMax {
+			problems = append(problems, fmt.Sprintf("there are stored grains of the kind %q, which "+
+				"no process has in Options.Durable: deploy the kind again under that name; if "+
+				"you have retired it, find its grains with \"raftctl grains list\", and remove "+
+				"them with \"raftctl grains delete\"", shorten(kind)))
 		}
 	}
 	return problems
