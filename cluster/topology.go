@@ -23,6 +23,7 @@ type topology struct {
 // publishTopology updates the member list until ctx is done. It needs its own goroutine, because
 // the list calls the application's event handlers.
 func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
+	pruneGossip(c, r)
 	t := &topology{cluster: c}
 	var published *view
 	for v := r.current(); wait(ctx, tick, v.replaced) && !c.ActorSystem.IsStopped(); {

@@ -1,0 +1,64 @@
+package raftcluster
+
+import (
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/cluster"
+)
+
+// strangerTime is how long gossip keeps the state of an actor system that this process has never
+// seen in the cluster. Gossip may be faster than the log, and sends each value only once.
+const strangerTime = 10 * time.Second
+
+// A gossipPruner deletes the states of departed members from Proto.Cluster's gossip.
+//
+// Gossip never deletes a member's state, passes all states on to each new member, and keeps an
+// offset for each pair of a receiver and a state. Its memory would grow with the square of the
+// number of restarts, even across deployments. The only public way to the states is a consensus
+// check, which the gossip actor calls with them after each heartbeat. That actor owns the pruner.
+type gossipPruner struct {
+	cluster *cluster.Cluster
+	router  *router
+	// strangers measures, by ID, how long each actor system has had a state without being in the
+	// cluster.
+	strangers stopwatch[string]
+}
+
+// pruneGossip installs a gossipPruner, unless the process is a client, which has no gossip.
+func pruneGossip(c *cluster.Cluster, r *router) {
+	if _, isRunning := c.ActorSystem.ProcessRegistry.GetLocal(c.Gossip.GossipActorName); !isRunning {
+		return
+	}
+	pruner := &gossipPruner{cluster: c, router: r}
+	check := newGossipCheck(cluster.NewConsensusCheck, cluster.HeartbeatKey, pruner.prune)
+	c.ActorSystem.Root.Send(c.ActorSystem.NewLocalPID(c.Gossip.GossipActorName),
+		&cluster.AddConsensusCheck{ID: "raftcluster-prune", Check: &check})
+}
+
+// newGossipCheck returns a check that calls f after each change of a key. It exists so that the
+// compiler infers M, which Proto.Cluster does not export, from newCheck.
+func newGossipCheck[M any, F ~func(*cluster.GossipState, M)](
+	newCheck func([]string, F) cluster.ConsensusCheck, key string, f func(*cluster.GossipState),
+) cluster.ConsensusCheck {
+	return newCheck([]string{key}, func(s *cluster.GossipState, _ M) { f(s) })
+}
+
+func (g *gossipPruner) prune(gossip *cluster.GossipState) {
+	v := g.router.current()
+	if v.Epoch == 0 { // the members are not known
+		return
+	}
+	var strangers []string
+	for id := range gossip.Members {
+		isPresent := func(p process) bool { return p.Applicant.System == id && !p.hasLeft() }
+		switch {
+		case id == g.cluster.ActorSystem.ID, slices.ContainsFunc(v.Processes, isPresent):
+		case g.cluster.Remote.BlockList().IsBlocked(id), g.strangers.elapsed(id) > strangerTime:
+			delete(gossip.Members, id)
+		default:
+			strangers = append(strangers, id)
+		}
+	}
+	g.strangers = g.strangers.next(strangers)
+}
