@@ -30,9 +30,9 @@ var (
 )
 
 // memberHistory returns the bytes that a member keeps for the group and the member that each round
-// ends. OpenTelemetry's SDK keeps the counters and histograms of a deleted group. Proto.Cluster's
-// gossip keeps the state of a departed member, and an offset for each pair of members.
+// ends. OpenTelemetry's SDK keeps the counters and histograms of a deleted group. Proto.Cluster
+// keeps the ID of a departed member in its block list, and in the offsets of its gossip.
 func memberHistory(rounds int64) int64 {
-	const groupBytes, memberBytes, pairBytes = 11 << 10, 2 << 10, 192
-	return rounds*(groupBytes+memberBytes) + rounds*rounds/2*pairBytes
+	const groupBytes, memberBytes = 11 << 10, 2 << 10
+	return rounds * (groupBytes + memberBytes)
 }
