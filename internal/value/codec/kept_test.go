@@ -27,7 +27,7 @@ type (
 	newerCart = cartOf[newerItem]
 )
 
-var keptSettings = Settings{Zones: ZonesFixed, KeepsUnknownFields: true, SkipsLossChecks: true}
+var keptSettings = Settings{Zones: ZonesFixed, KeepsUnknownFields: true}
 
 // throughOlder has an older program read and change a state, and returns what the newer one finds.
 func throughOlder[O, N any](state *N, change func(*O)) (*N, error) {

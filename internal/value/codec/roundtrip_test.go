@@ -171,17 +171,6 @@ func TestATaggedCacheNeedsNoMethods(t *testing.T) {
 	}
 }
 
-func TestSkippingLossChecksAcceptsHiddenLossesAndAliases(t *testing.T) {
-	var s struct {
-		Lossy *forgetful[int]
-		Count int
-		Alias *int
-	}
-	s.Lossy, s.Alias = forget(1), &s.Count
-	_, err := write(Settings{SkipsLossChecks: true}, &s, OriginNew)
-	must(t, err)
-}
-
 func TestAnOriginalFindsWhatACodecLoses(t *testing.T) {
 	type state struct {
 		Limit       *int
