@@ -42,9 +42,7 @@ func TestACalmRunHasNoErrorNoRepetitionAndNoWarning(t *testing.T) {
 	for round := range sampletest.Rounds(t, 10) {
 		s := cmp.Or(*seed, uint64(round+1))
 		t.Run(fmt.Sprint("seed=", s), func(t *testing.T) {
-			o := durableOptions
-			o.StrictFields = true
-			simulateWith(t, 3, o, func(e *estate) {
+			simulateWith(t, 3, durableOptions, func(e *estate) {
 				a := &calmAudit{canceled: map[string]bool{}, restarts: map[string]int{}}
 				a.audit = &audit{
 					estate: e, random: rand.New(rand.NewPCG(s, 0)), outcomes: map[string]error{},

@@ -100,30 +100,8 @@ func TestAnIgnoredMethodOfAStateIsLoggedOnce(t *testing.T) {
 	})
 }
 
-func TestATurnThatMayMisplaceAFieldIsLoggedAndCounted(t *testing.T) {
+func TestATurnThatMayMisplaceAFieldIsDiscarded(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
-		log := e.recordWarnings()
-		e.rollBackAnInvoice()
-		log.take()
-		e.call("ann", "next")
-		e.call("ann", "next")
-		got := log.take()
-		if len(got) != 1 || !strings.Contains(got[0], "identity=ann") ||
-			!strings.Contains(got[0], `Refund`) || !strings.Contains(got[0], ".Open ") {
-			e.Errorf("got %q, want one warning with the grain, the field and its path", got)
-		}
-		if got := e.running()[0].provider.durable.CountFieldWarnings("account"); got != 2 {
-			e.Errorf("got %d doubtful turns, want 2", got)
-		}
-		if got := storedState[struct{ Open refundable }](e).Open; got != (refundable{3, 50}) {
-			e.Errorf("got %v, want the number 3 with its refund", got)
-		}
-	})
-}
-
-func TestStrictFieldsDiscardsATurnThatMayMisplaceAField(t *testing.T) {
-	simulateAlone(t, func(e *estate) {
-		e.machines[0].options.StrictFields = true
 		e.rollBackAnInvoice()
 		_, err := e.running()[0].call("ann", "next")
 		if !errors.Is(err, ErrDiscarded) || !strings.Contains(err.Error(), `declares "Refund"`) {
@@ -204,22 +182,6 @@ func TestAReadSavesWhatUnmarshalJSONHasMigrated(t *testing.T) {
 		e.call("ann", "")
 		if got := storedState[struct{ Price struct{ Cents int } }](e).Price.Cents; got != 5 {
 			e.Errorf("got %d cents, want 5", got)
-		}
-	})
-}
-
-func TestAMigrationInUnmarshalJSONNeedsOneStartWithoutStrictFields(t *testing.T) {
-	simulateAlone(t, func(e *estate) {
-		m := e.machines[0]
-		m.options.StrictFields = true
-		e.migrateAPrice()
-		const remedy = "start the grain once without StrictFields"
-		if _, err := m.node.call("ann", ""); err == nil || !strings.Contains(err.Error(), remedy) {
-			e.Errorf("got %v, want %q", err, remedy)
-		}
-		for _, m.options.StrictFields = range []bool{false, true} {
-			e.restart(m)
-			e.call("ann", "")
 		}
 	})
 }

@@ -11,8 +11,8 @@ import (
 // A durableMeter reports the metrics of durable grains. Only a partition's leader reports its
 // usage, so that sums over all processes count each grain once.
 type durableMeter struct {
-	meter                                *meter
-	turns, discardedTurns, doubtfulTurns metric.Int64ObservableCounter
+	meter                 *meter
+	turns, discardedTurns metric.Int64ObservableCounter
 
 	stored, room, scratch, copies, grains, size, waiting metric.Int64ObservableGauge
 	waitingAge                                           metric.Float64ObservableGauge
@@ -37,7 +37,6 @@ func newDurableMeter(of *meter) (*durableMeter, error) {
 		meter:          of,
 		turns:          counter("turns", "The turns of durable grains in this process."),
 		discardedTurns: counter("turns.discarded", "Its turns that have had no effect."),
-		doubtfulTurns:  counter("turns.doubtful", "Its turns that may have misplaced a field."),
 		stored:         gauge("stored", "By", "The memory of this process's replicas."),
 		room:           gauge("stored.limit", "By", "The size at which its replicas cannot grow."),
 		scratch:        gauge("scratch", "By", "The size of its files for states on disk."),
@@ -54,8 +53,8 @@ func newDurableMeter(of *meter) (*durableMeter, error) {
 
 func (m *durableMeter) instruments() []metric.Observable {
 	return []metric.Observable{
-		m.turns, m.discardedTurns, m.doubtfulTurns, m.stored, m.room, m.copies, m.grains, m.size,
-		m.waiting, m.waitingAge, m.scratch,
+		m.turns, m.discardedTurns, m.stored, m.room, m.copies, m.grains, m.size, m.waiting,
+		m.waitingAge, m.scratch,
 	}
 }
 
@@ -77,7 +76,6 @@ func (m *durableMeter) collect(o metric.Observer, status Status) {
 		all, discarded := p.durable.CountTurns(name)
 		o.ObserveInt64(m.turns, all, kind)
 		o.ObserveInt64(m.discardedTurns, discarded, kind)
-		o.ObserveInt64(m.doubtfulTurns, p.durable.CountFieldWarnings(name), kind)
 	}
 	for k, copies := range p.router.current().copies.CountCopies() {
 		partition := metric.WithAttributes(m.meter.name, attribute.Int("partition", k))

@@ -3,9 +3,7 @@ package codec
 import (
 	"bytes"
 	"encoding/json"
-	"maps"
 	"reflect"
-	"slices"
 )
 
 // valueCounts counts the nonzero scalars in a JSON document, for each field name.
@@ -49,20 +47,20 @@ func hasFewerValues(after, before []byte) bool {
 		countValues(y).total() < countValues(x).total()
 }
 
-// droppedName returns a field name that has fewer nonzero values in the JSON document after than in
-// the document before, or "". Of several names, it returns the first in sorted order.
-func droppedName(before, after []byte) string {
+// hasDroppedName reports whether some field name has fewer nonzero values in the JSON document
+// after than in the document before.
+func hasDroppedName(before, after []byte) bool {
 	var x, y any
 	if json.Unmarshal(before, &x) != nil || json.Unmarshal(after, &y) != nil {
-		return ""
+		return false
 	}
-	had, has := countValues(x), countValues(y)
-	for _, name := range slices.Sorted(maps.Keys(had)) {
-		if has[name] < had[name] {
-			return name
+	has := countValues(y)
+	for name, count := range countValues(x) {
+		if has[name] < count {
+			return true
 		}
 	}
-	return ""
+	return false
 }
 
 // withoutEmptyParts returns a JSON document in which empty arrays and objects are null, and objects

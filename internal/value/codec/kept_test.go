@@ -31,26 +31,18 @@ var keptSettings = Settings{Zones: ZonesFixed, KeepsUnknownFields: true}
 
 // throughOlder has an older program read and change a state, and returns what the newer one finds.
 func throughOlder[O, N any](state *N, change func(*O)) (*N, error) {
-	again, _, err := doubtsThroughOlder(state, change)
-	return again, err
-}
-
-// doubtsThroughOlder also returns the doubts of the older program.
-func doubtsThroughOlder[O, N any](state *N, change func(*O)) (_ *N, doubts Doubts, _ error) {
 	s, kept, older, again := keptSettings, new(KeptFields), new(O), new(N)
 	data, err := kept.Encode(s, state)
 	if err = errors.Join(err, kept.Decode(s, data, older)); err != nil {
-		return nil, doubts, err
+		return nil, err
 	}
-	doubts = kept.Doubts
 	change(older)
 	for range 2 {
 		if data, err = kept.Encode(s, older); err != nil {
-			return nil, doubts, err
+			return nil, err
 		}
-		doubts.Misplaced = errors.Join(doubts.Misplaced, kept.Doubts.Misplaced)
 	}
-	return again, doubts, errors.Join(kept.Decode(s, data, new(O)), kept.Decode(s, data, again))
+	return again, errors.Join(kept.Verify(s, data, older), kept.Decode(s, data, again))
 }
 
 func fullCart() *newerCart {
@@ -69,11 +61,11 @@ func rearrange[I any](c *cartOf[I]) {
 func TestUnknownFieldsStayWithTheirStructs(t *testing.T) {
 	got, err := throughOlder(fullCart(), func(c *olderCart) {
 		rearrange(c)
-		c.Inline.Count, c.Pointer.Count, c.ByName["y"] = 10, 11, olderItem{12}
+		c.Pointer.Count = 11
 	})
 	want := fullCart()
 	rearrange(want)
-	want.Inline.Count, want.Pointer.Count, want.ByName["y"] = 10, 11, newerItem{12, "e"}
+	want.Pointer.Count = 11
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v and %v, want %+v", got, err, want)
 	}
@@ -141,11 +133,13 @@ func TestACopyIsNoticedAlthoughAnotherStructGoes(t *testing.T) {
 func TestNeitherASecondPointerNorANewIndexIsACopy(t *testing.T) {
 	cart := fullCart()
 	cart.List = append(cart.List, newerItem{Count: 7})
-	got, err := throughOlder(cart, func(c *olderCart) {
-		c.Pointers[0], c.List[0], c.List[1] = c.Pointer, c.List[1], c.List[0]
-	})
-	if err != nil || got.Pointers[0].Gift != "b" {
-		t.Errorf("got %+v and %v, want the gift b", got, err)
+	for name, change := range map[string]func(*olderCart){
+		"a second pointer": func(c *olderCart) { c.Pointers[0] = c.Pointer },
+		"a new index":      func(c *olderCart) { c.List[0], c.List[1] = c.List[1], c.List[0] },
+	} {
+		if got, err := throughOlder(cart, change); err != nil || got.Pointer.Gift != "b" {
+			t.Errorf("%s: got %+v and %v, want the gift b", name, got, err)
+		}
 	}
 }
 
@@ -163,8 +157,8 @@ func TestAStructWithUnknownFieldsIsNotOmittedAsZero(t *testing.T) {
 	type older struct {
 		Item olderItem `json:",omitzero"`
 	}
-	state := &struct{ Item newerItem }{newerItem{1, "a"}}
-	got, err := throughOlder(state, func(o *older) { o.Item.Count-- })
+	state := &struct{ Item newerItem }{newerItem{0, "a"}}
+	got, err := throughOlder(state, func(*older) {})
 	if want := (newerItem{0, "a"}); err != nil || got.Item != want {
 		t.Errorf("got %+v and %v, want %+v", got, err, want)
 	}
@@ -197,9 +191,29 @@ func TestAFieldThatAMethodDropsIsNoticed(t *testing.T) {
 	if !errors.Is(err, ErrUnknownField) {
 		t.Errorf("got %v, want ErrUnknownField", err)
 	}
-	_, doubts, err := doubtsThroughOlder(&gifted{1, 2, 0}, func(*padded) {})
-	if err != nil || !strings.Contains(fmt.Sprint(doubts.Misplaced), `"Gift"`) {
-		t.Errorf("beside a default: got %v and %v, want a doubt about the gift", doubts, err)
+	err = errorThroughOlder(&gifted{1, 2, 0}, func(*padded) {})
+	if !errors.Is(err, ErrUnknownField) || !strings.Contains(err.Error(), `"Gift"`) {
+		t.Errorf("beside a default: got %v, want an error about the gift", err)
+	}
+}
+
+// A renumbered reads the field Amount of an older program as Count, and sets a default.
+type renumbered struct{ Count, Limit int }
+
+func (r *renumbered) UnmarshalJSON(data []byte) error {
+	stored := struct{ Count, Amount, Limit int }{Limit: 10}
+	err := json.Unmarshal(data, &stored)
+	*r = renumbered{stored.Count + stored.Amount, stored.Limit}
+	return err
+}
+
+func TestAMethodThatMigratesAFieldMayRetireAnother(t *testing.T) {
+	for _, data := range []string{`{"Amount":5}`, `{"Amount":5,"Retired":1}`} {
+		var got renumbered
+		err := new(KeptFields).Decode(keptSettings, []byte(data), &got)
+		if want := (renumbered{5, 10}); err != nil || got != want {
+			t.Errorf("%s: got %v and %v, want %v", data, got, err, want)
+		}
 	}
 }
 

@@ -137,10 +137,15 @@ func stepsToUnit(steps []step) []step {
 	return steps
 }
 
-// doubt returns an error if a field may have been misplaced since the previous encoding of a state.
-func (w *keptWriter) doubt(state reflect.Type) error {
+// checkHomes returns an error if a field may have been misplaced or lost since the previous
+// encoding of a state.
+func (w *keptWriter) checkHomes(state reflect.Type) error {
+	if fields := first(w.unwritten, func(h home) bool { return w.hasNew[h.t] }); fields != nil {
+		return fields.errorf("would be lost, because its struct is gone, and a new one may be a copy")
+	}
 	if fields := first(w.written, w.mayBeReplaced); fields != nil {
-		return fields.errorf("was kept, but this turn may have replaced its struct")
+		return fields.errorf("may land in the wrong object, because this turn may have replaced " +
+			"its struct")
 	}
 	mayHaveMoved := map[reflect.Type]bool{}
 	if len(w.unwritten) > 0 {
@@ -152,7 +157,7 @@ func (w *keptWriter) doubt(state reflect.Type) error {
 		}
 	}
 	if fields := first(w.unwritten, func(h home) bool { return mayHaveMoved[h.t] }); fields != nil {
-		return fields.errorf("is dropped with its struct, which may have been copied to " +
+		return fields.errorf("would be lost with its struct, which may have been copied to " +
 			"another place")
 	}
 	return nil

@@ -11,10 +11,9 @@ import (
 	"example.com/raftactor/internal/harness/sampletest"
 )
 
-// doubtAbout returns the doubt of an older program that changes a state, as text.
+// doubtAbout returns the error of an older program that changes a state, as text.
 func doubtAbout[O, N any](state *N, change func(*O)) string {
-	_, doubts, err := doubtsThroughOlder(state, change)
-	return fmt.Sprint(errors.Join(err, doubts.Misplaced))
+	return fmt.Sprint(errorThroughOlder(state, change))
 }
 
 // A sealed encodes an item by its own methods.
@@ -27,7 +26,7 @@ func (s *sealed) UnmarshalText(text []byte) error {
 	return err
 }
 
-func TestAFieldThatMayBeMisplacedIsDoubted(t *testing.T) {
+func TestAFieldThatMayBeMisplacedIsAnError(t *testing.T) {
 	type order[I any] struct {
 		Number int
 		Item   I
@@ -38,7 +37,7 @@ func TestAFieldThatMayBeMisplacedIsDoubted(t *testing.T) {
 		Open    *I
 		Archive A
 	}
-	const none, stays, dropped = "<nil>", "was kept, but", "is dropped with"
+	const none, stays, dropped = "<nil>", "may land in the wrong object", "would be lost with"
 	gift := newerItem{1, "a"}
 	withLines := &open[newerItem]{order[newerItem]{Item: gift}}
 	withLines.Open.Lines.set(1, 1)
@@ -172,8 +171,8 @@ func (s *shopOf[A, B]) apply(c shopChange) {
 	}
 }
 
-// A turn with an error is discarded, and so is one with a doubt if the program is strict. So the
-// turns without both must leave what the newer program would have made of the state.
+// A turn with an error is discarded. The other turns must leave what the newer program would have
+// made of the state.
 func TestAChangeKeepsEachUnknownFieldWithItsStructOrIsNoticed(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	verbs := []string{
@@ -207,7 +206,7 @@ func TestAChangeKeepsEachUnknownFieldWithItsStructOrIsNoticed(t *testing.T) {
 				older.apply(changes[k])
 			}
 			data, err := kept.Encode(keptSettings, older)
-			if err != nil || kept.Doubts.Misplaced != nil {
+			if err != nil {
 				older = new(olderShop)
 				if err := kept.Decode(keptSettings, stored, older); err != nil {
 					t.Fatal(err)

@@ -10,13 +10,11 @@ import (
 
 // outcomeOfLoading describes what a program with the type S makes of the state of another one.
 func outcomeOfLoading[S, W any](written W) string {
-	switch _, doubts, err := doubtsThroughOlder(&written, func(*S) {}); {
+	switch err := errorThroughOlder(&written, func(*S) {}); {
 	case errors.Is(err, ErrUnknownField):
 		return "refused"
 	case err != nil:
 		return err.Error()
-	case doubts.Moved != nil:
-		return "doubted"
 	}
 	return "accepted"
 }
@@ -55,11 +53,24 @@ func TestAFieldThatHasMovedIsNoticed(t *testing.T) {
 			outcomeOfLoading[with[with[funded]]](beside[struct{}]{Credit: 100}), "refused",
 		},
 		"out of a removed struct": {
-			outcomeOfLoading[beside[struct{}]](with[with[funded]]{nested}), "doubted",
+			outcomeOfLoading[beside[struct{}]](with[with[funded]]{nested}), "refused",
 		},
-		"with omitempty": {outcomeOfLoading[with[optional]](flat), "doubted"},
-		"behind nil":     {outcomeOfLoading[with[*funded]](beside[*plain]{Credit: 100}), "doubted"},
-		"a zero":         {outcomeOfLoading[with[funded]](beside[plain]{}), "accepted"},
+		"with omitempty": {outcomeOfLoading[with[optional]](flat), "refused"},
+		"behind nil":     {outcomeOfLoading[with[*funded]](beside[*plain]{Credit: 100}), "refused"},
+		"with omitempty out of a removed struct": {
+			outcomeOfLoading[optional](struct {
+				Currency string
+				Wallet   funded
+			}{"EUR", funded{Credit: 100}}), "refused",
+		},
+		"under a new name": {
+			outcomeOfLoading[with[struct {
+				Currency string
+				Funds    int
+			}]](flat), "refused",
+		},
+		"a mere rollback": {outcomeOfLoading[with[plain]](flat), "accepted"},
+		"a zero":          {outcomeOfLoading[with[funded]](beside[plain]{}), "accepted"},
 		"only a namesake": {
 			outcomeOfLoading[with[funded]](beside[funded]{100, funded{}}), "accepted",
 		},
@@ -70,7 +81,7 @@ func TestAFieldThatHasMovedIsNoticed(t *testing.T) {
 	}
 }
 
-func TestANameWithinAnUnknownFieldIsNoProofOfAMove(t *testing.T) {
+func TestANameWithinAnUnknownFieldMayHaveMoved(t *testing.T) {
 	type order struct{ Region string }
 	type canary[Open, New any] struct {
 		Open Open
@@ -80,12 +91,12 @@ func TestANameWithinAnUnknownFieldIsNoProofOfAMove(t *testing.T) {
 	eu := order{"eu"}
 	labels := canary[struct{}, map[string]string]{New: map[string]string{"region": "eu"}}
 	for name, c := range map[string]struct{ got, want string }{
-		"a key":   {outcomeOfLoading[next[order]](labels), "doubted"},
-		"a field": {outcomeOfLoading[next[order]](canary[struct{}, order]{New: eu}), "doubted"},
+		"a key":   {outcomeOfLoading[next[order]](labels), "refused"},
+		"a field": {outcomeOfLoading[next[order]](canary[struct{}, order]{New: eu}), "refused"},
 		"in a slice": {
-			outcomeOfLoading[next[order]](canary[struct{}, []order]{New: []order{eu}}), "doubted",
+			outcomeOfLoading[next[order]](canary[struct{}, []order]{New: []order{eu}}), "refused",
 		},
-		"beside nil": {outcomeOfLoading[next[*order]](canary[*order, order]{New: eu}), "accepted"},
+		"beside nil": {outcomeOfLoading[next[*order]](canary[*order, order]{New: eu}), "refused"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
@@ -93,7 +104,7 @@ func TestANameWithinAnUnknownFieldIsNoProofOfAMove(t *testing.T) {
 	}
 }
 
-func TestTheErrorForAnUnrelatedFieldOfTheSameNameHasRemediesThatWork(t *testing.T) {
+func TestTheErrorForAnUnrelatedFieldOfTheSameNameHasARemedyThatWorks(t *testing.T) {
 	type with[A any] struct{ Address A }
 	type beside[A any] struct {
 		Note    string
@@ -101,21 +112,16 @@ func TestTheErrorForAnUnrelatedFieldOfTheSameNameHasRemediesThatWork(t *testing.
 	}
 	type noted struct{ Note string }
 	stored := beside[struct{}]{Note: "of a removed feature"}
-	_, _, err := doubtsThroughOlder(&stored, func(*with[noted]) {})
+	err := errorThroughOlder(&stored, func(*with[noted]) {})
 	for _, want := range []string{
-		"may have moved", "only has the same name", "copy nothing", "a different name",
+		"may have moved", "only has the same name", "copy nothing",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
-	for remedy, got := range map[string]string{
-		"declaring the old field": outcomeOfLoading[beside[noted]](stored),
-		"renaming the new field":  outcomeOfLoading[with[struct{ Remark string }]](stored),
-	} {
-		if got != "accepted" {
-			t.Errorf("%s: got %s, want accepted", remedy, got)
-		}
+	if got := outcomeOfLoading[beside[noted]](stored); got != "accepted" {
+		t.Errorf("with the old field declared: got %s, want accepted", got)
 	}
 }
 
