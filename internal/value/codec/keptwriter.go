@@ -141,7 +141,8 @@ func stepsToUnit(steps []step) []step {
 // encoding of a state.
 func (w *keptWriter) checkHomes(state reflect.Type) error {
 	if fields := first(w.unwritten, func(h home) bool { return w.hasNew[h.t] }); fields != nil {
-		return fields.errorf("would be lost, because its struct is gone, and a new one may be a copy")
+		return fields.errorf("would be lost, because its struct is gone, and a new one may " +
+			"be a copy")
 	}
 	if fields := first(w.written, w.mayBeReplaced); fields != nil {
 		return fields.errorf("may land in the wrong object, because this turn may have replaced " +
