@@ -13,6 +13,8 @@ type Mover interface {
 	// ExpectCallback announces a callback. done is called once, on any goroutine: when the callback
 	// has run, or when its instance has ended.
 	ExpectCallback() (done func())
+	// ExpectEvents announces a subscription. done is called once, on any goroutine, at its end.
+	ExpectEvents() (done func())
 }
 
 // announce returns a function that calls a callback, and then reports that to the instance's Mover.
