@@ -54,6 +54,8 @@ type partitionLeader struct {
 	memories     map[string]memory
 	failedStarts map[store.Name]failedStart
 	commitTime   estimate
+	// scannedAt is the time of the last search for vacant grains.
+	scannedAt time.Time
 	// turnCount includes discardedCount.
 	turnCount, discardedCount int64
 }
@@ -75,6 +77,7 @@ func (s *Service) lead(partition int, t *store.Table, client *raft.Client, l *le
 		calls: map[store.CallKey]*call{},
 		lanes: lanes{byKind: map[string]*lane{}}, memories: map[string]memory{},
 		failedStarts: map[store.Name]failedStart{}, callbacks: map[*turn]int{},
+		scannedAt: time.Now(),
 	}
 	pl.clock.setAfter(now, sent)
 	registry := s.system.ProcessRegistry
