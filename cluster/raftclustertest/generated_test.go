@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/cluster"
 
+	raftcluster "example.com/raftactor/cluster"
 	"example.com/raftactor/cluster/example/durable/bank"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/raftactortest"
@@ -40,6 +41,8 @@ func (a *stubAccount) Show(*bank.Nothing, cluster.GrainContext) (*bank.Statement
 	return &bank.Statement{Balance: a.version}, nil
 }
 
+func keepNothing(ctx cluster.GrainContext) { raftcluster.Keep(ctx, new(struct{})) }
+
 func versionOf(t *testing.T, f *fleet, grain string) int64 {
 	t.Helper()
 	statement, err := bank.GetAccountGrainClient(f.Process(1).App(), grain).Show(&bank.Nothing{})
@@ -51,8 +54,8 @@ func versionOf(t *testing.T, f *fleet, grain string) int64 {
 
 func TestEachProcessRunsItsOwnVersionOfAGeneratedGrain(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	old := bankWith(func() bank.Account { return &stubAccount{version: 1} })
-	next := bankWith(func() bank.Account { return &stubAccount{version: 2} })
+	old := bankWith(func() bank.Account { return &stubAccount{version: 1, init: keepNothing} })
+	next := bankWith(func() bank.Account { return &stubAccount{version: 2, init: keepNothing} })
 	raftactortest.Run(t, 2, old, func(t *testing.T, f *fleet) {
 		expectVersions := func(want string) {
 			t.Helper()
@@ -82,7 +85,9 @@ func TestEventsKeepAGeneratedGrainActive(t *testing.T) {
 		var events, starts atomic.Int64
 		grain := &stubAccount{
 			init: func(ctx cluster.GrainContext) {
-				starts.Add(1)
+				if starts.Add(1); durable != nil {
+					keepNothing(ctx)
+				}
 				value.Subscribe(ctx)
 			},
 			receive: func(cluster.GrainContext) { events.Add(1) },
