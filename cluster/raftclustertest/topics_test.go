@@ -34,6 +34,16 @@ func countIn(count *atomic.Int64) actor.ReceiveFunc {
 	}
 }
 
+// stateless returns the Props of a durable grain without a state.
+func stateless(receive actor.ReceiveFunc) *actor.Props {
+	return actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*actor.Started); ok {
+			raftcluster.Keep(ctx, new(struct{}))
+		}
+		receive(ctx)
+	})
+}
+
 // member returns a program whose topics have a store.
 func (n *news) member(t *testing.T) raftactortest.Program[*cluster.Cluster] {
 	forward := func(ctx actor.Context) {
@@ -59,9 +69,9 @@ func (n *news) member(t *testing.T) raftactortest.Program[*cluster.Cluster] {
 		}
 		kinds := cluster.WithKinds(store.Kind(system.Logger()),
 			cluster.NewKind("ordinary", actor.PropsFromFunc(countIn(&n.ordinary))),
-			cluster.NewKind("durable", actor.PropsFromFunc(countIn(&n.durable))),
+			cluster.NewKind("durable", stateless(countIn(&n.durable))),
 			cluster.NewKind("relay", actor.PropsFromFunc(forward)),
-			cluster.NewKind("behind a relay", actor.PropsFromFunc(countIn(&n.forwarded))))
+			cluster.NewKind("behind a relay", stateless(countIn(&n.forwarded))))
 		c := cluster.New(system, cluster.Configure("shop", nil, nil, remote.Configure("", 0),
 			kinds, provider.Configure))
 		return c, raftclustertest.Start(c)
