@@ -11,7 +11,12 @@ import (
 )
 
 // Keep makes a variable the state of a durable grain, whose kind is in [Options].Durable. Call it
-// once, in Init or for actor.Started. It loads the state, or sets it to zero for a new grain.
+// once, in Init or for actor.Started. It loads the state, or sets it to zero for a new grain. A
+// grain without a state passes new(struct{}), because a turn without Keep is discarded.
+//
+// Each grain needs its own variable, and its own copy of each map, slice or pointer that it
+// changes. Keep fails if a different active grain keeps the variable. A pool may reuse the variable
+// from Terminate or actor.Stopping on.
 //
 // From then on, the state is saved after each turn that changes it, in one commit with the reply
 // and with the effects of [Tell] and [Remind]. The reply is sent after that commit. A panic
@@ -20,7 +25,8 @@ import (
 //
 // The state is a protobuf message, or has any type that a raftactor.Value can have. It is written
 // whole, and one turn may write 512 KiB in total. A zero state is not stored, and neither are the
-// empty maps and slices that Init makes. Any other data that Init sets is saved.
+// empty maps and slices that Init makes. Any other data that Init sets is saved. A turn is
+// discarded if the state would come back changed, as with a MarshalJSON that forgets a field.
 //
 // Call Keep and the other functions that take a grain's context only on the grain's goroutine. They
 // panic after an error, which discards the turn with the error's text.
