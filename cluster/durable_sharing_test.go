@@ -31,6 +31,10 @@ func (e *estate) expectDiscarded(identity, script, remedy string) {
 	}
 }
 
+// sharedAccesses orders the accesses of two grains to one account for the race detector, which
+// ignores the order of fake time.
+var sharedAccesses sync.Mutex
+
 // receive is the code of an account whose state is a, which it clears when it stops.
 func (a *account) receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
@@ -38,9 +42,15 @@ func (a *account) receive(ctx actor.Context) {
 		Keep(ctx, a)
 	case *actor.Stopping:
 		time.Sleep(time.Second)
+		sharedAccesses.Lock()
+		defer sharedAccesses.Unlock()
 		*a = account{}
 	case *wrapperspb.StringValue:
-		a.run(ctx, m.Value, nil)
+		a.run(ctx, m.Value, func(string) { // the step "charge" clears the notes
+			sharedAccesses.Lock()
+			defer sharedAccesses.Unlock()
+			a.Notes = nil
+		})
 		ctx.Respond(wrapperspb.String(fmt.Sprintf(`{"Balance":%d}`, a.Balance)))
 	}
 }
@@ -64,7 +74,7 @@ func TestATurnIsDiscardedIfASecondGrainHasUsedItsVariable(t *testing.T) {
 		e.deployAccounts(sharedAccountKind())
 		e.call("ann", "add 100")
 		var calls sync.WaitGroup
-		calls.Go(func() { e.expectDiscarded("ann", "sleep 2s; add 1", "the same variable") })
+		calls.Go(func() { e.expectDiscarded("ann", "sleep 2s; charge; add 1", "the same variable") })
 		time.Sleep(100 * time.Millisecond)
 		e.expectDiscarded("bob", "", "the same variable")
 		calls.Wait()
