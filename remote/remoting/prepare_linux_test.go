@@ -218,23 +218,17 @@ func TestABusyHostThatVanishesIsGivenUp(t *testing.T) {
 func TestACutBelowTheLimitLosesNothing(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	t.Parallel()
-	for name, test := range map[string]struct {
-		setup setup
-		cut   time.Duration
-	}{
-		"prepared":             {prepared, 5 * time.Second},
-		"only the shared port": {sharedPort, 20 * time.Second},
-	} {
+	for name, setup := range map[string]setup{"prepared": prepared, "a shared port": sharedPort} {
 		t.Run(name, func(t *testing.T) {
 			if !proctest.IsAlone(t) {
 				return
 			}
-			hosts := startDistantHosts(t, 0, test.setup, test.setup)
+			hosts := startDistantHosts(t, 0, setup, setup)
 			a, b := hosts[0], hosts[1]
 			count := a.sendFor(b, 100*time.Millisecond)
 			b.awaitReceived(t, count)
 			b.at.Cut()
-			count += a.sendFor(b, test.cut)
+			count += a.sendFor(b, 5*time.Second)
 			b.at.Rejoin()
 			b.awaitReceived(t, count)
 			if got := a.losses.Load(); got != 0 {

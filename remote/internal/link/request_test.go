@@ -47,7 +47,6 @@ func TestAProposalToAGroupOfGrainsNeedsTheRightsForItsEffect(t *testing.T) {
 		}
 		return nil
 	}
-	transport := &Transport{cfg: Config{Actors: system, Authorize: authorize}}
 	client := Identity{Certificate: new(x509.Certificate)}
 	member := Identity{System: "db1", Certificate: client.Certificate}
 	for name, c := range map[string]struct {
@@ -59,8 +58,13 @@ func TestAProposalToAGroupOfGrainsNeedsTheRightsForItsEffect(t *testing.T) {
 		"its backup":    {client, "grains", "hold 1", true},
 		"another group": {client, "bank", "write", true},
 		"a member":      {member, "grains", "write", true},
+		"a stranger":    {Identity{}, "grains", "write", false},
 		"without TLS":   {Identity{}, "grains", "write", true},
 	} {
+		transport := &Transport{cfg: Config{Actors: system, Authorize: authorize}}
+		if name != "without TLS" {
+			transport.cfg.Security = struct{ Security }{}
+		}
 		request := Request{c.group, 1, &raftpb.Propose{Command: []byte(c.command)}}
 		if err := transport.authorizeForMember(c.from, request); (err == nil) != c.isAllowed {
 			t.Errorf("%s: got %v, want it allowed: %t", name, err, c.isAllowed)

@@ -21,10 +21,13 @@ import (
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
 	raftremote "example.com/raftactor/remote"
+	"example.com/raftactor/remote/remoting"
 )
 
-func startRemoting(t *testing.T, s *actor.ActorSystem) *actor.ActorSystem {
-	base := remote.NewRemote(s, remote.Configure("127.0.0.1", 0))
+func startRemoting(
+	t *testing.T, s *actor.ActorSystem, options ...remote.ConfigOption,
+) *actor.ActorSystem {
+	base := remote.NewRemote(s, remote.Configure("127.0.0.1", 0, options...))
 	base.Start()
 	t.Cleanup(func() { base.Shutdown(false) })
 	return s
@@ -157,7 +160,8 @@ func TestRequestsKeepTLSAtAPortOfRemoting(t *testing.T) {
 		return
 	}
 	one, two := twoCertificates(t)
-	own, other := startRemoting(t, newSystem()), startRemoting(t, newSystem())
+	own := startRemoting(t, newSystem(), remoting.Prepare)
+	other := startRemoting(t, newSystem(), remoting.Prepare)
 	var authorized atomic.Bool
 	r, err := raftremote.Start(own, raftremote.Config{
 		Listen: "127.0.0.1:0", TLS: loadTLS(one),

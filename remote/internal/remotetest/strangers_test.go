@@ -27,9 +27,7 @@ import (
 
 // startPlainRemoting starts remoting without TLS, and the actor "echo".
 func startPlainRemoting(t *testing.T, s *actor.ActorSystem, options ...remote.ConfigOption) {
-	base := remote.NewRemote(s, remote.Configure("127.0.0.1", 0, options...))
-	base.Start()
-	t.Cleanup(func() { base.Shutdown(false) })
+	startRemoting(t, s, options...)
 	_, err := s.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
 		if m, ok := ctx.Message().(*wrapperspb.StringValue); ok {
 			ctx.Respond(m)
