@@ -25,8 +25,13 @@ const (
 	// awaitedHeader marks a request for which a handover of durable grains waits: see
 	// [chain.Tracker].
 	awaitedHeader = "raftcluster-awaited"
-	// causeHeader, in a rejection, gives the reason why the grain fails to start.
+	// causeHeader, in a rejection, gives the reason why the grain fails to start, or why a topic
+	// refuses the request.
 	causeHeader = "raftcluster-cause"
+	// refusedHeader marks the rejection of a [refusal], after which the caller does not retry.
+	refusedHeader = "raftcluster-refused"
+	// systemHeader names the actor system that answers a roll call, or that a topic's batch is for.
+	systemHeader = "raftcluster-system"
 	// unaddressedHeader marks the rejection of a message that had no destination.
 	unaddressedHeader = "raftcluster-unaddressed"
 	// zoneHeader, in the rejection of a probe, names the zone of the process.

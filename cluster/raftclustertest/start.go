@@ -124,8 +124,10 @@ func registerKinds(c *cluster.Cluster) {
 	defer grpcLogger.Unlock()
 	defer func() {
 		reason := recover()
-		if _, isComplete := c.TryGetClusterKind(cluster.TopicActorKind); !isComplete {
-			panic(reason)
+		for kind := range c.Config.Kinds { // the provider has added at least the kind of the topics
+			if _, isRegistered := c.TryGetClusterKind(kind); !isRegistered {
+				panic(reason)
+			}
 		}
 	}()
 	c.Config.RemoteConfig.Port = -1 // even if the program has changed it

@@ -2,7 +2,9 @@ package raftclustertest_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,141 +17,308 @@ import (
 
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/cluster/example/topicstore"
 	"example.com/raftactor/cluster/raftclustertest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/raftactortest"
 )
 
-// news counts the published messages that the subscribers of each sort have got.
-type news struct{ ordinary, durable, forwarded, client atomic.Int64 }
+// topicCount is so large that each process has some of the topics.
+const topicCount = 12
 
-func countIn(count *atomic.Int64) actor.ReceiveFunc {
-	return func(ctx actor.Context) {
-		if m, ok := ctx.Message().(*wrapperspb.StringValue); ok {
-			if count.Add(1); ctx.Sender() != nil {
-				ctx.Respond(m)
-			}
-		}
+var client = ordinary(raftcluster.Options{}, raftclustertest.StartClient)
+
+// An audience counts the published messages that its actors have got.
+type audience struct{ atomic.Int64 }
+
+func (a *audience) receive(ctx actor.Context) {
+	if _, ok := ctx.Message().(*wrapperspb.StringValue); ok {
+		a.Add(1)
 	}
 }
 
-// member returns a program whose topics have a store.
-func (n *news) member(t *testing.T) raftactortest.Program[*cluster.Cluster] {
-	forward := func(ctx actor.Context) {
-		if m, ok := ctx.Message().(*wrapperspb.StringValue); ok {
-			c := cluster.GetCluster(ctx.ActorSystem())
-			if _, err := c.Request("ann", "behind a relay", m); err != nil {
-				t.Error(err)
-			}
-		}
+func (a *audience) spawn(t *testing.T, c *cluster.Cluster) *actor.PID {
+	t.Helper()
+	pid, err := c.ActorSystem.Root.SpawnNamed(actor.PropsFromFunc(a.receive), "listener")
+	if err != nil {
+		t.Fatal(err)
 	}
+	return pid
+}
+
+func (a *audience) expect(t *testing.T, when string, want int64) {
+	t.Helper()
+	if got := a.Swap(0); got != want {
+		t.Errorf("%s: got %d messages, want %d", when, got, want)
+	}
+}
+
+func kindOf(name string, receive actor.ReceiveFunc) *cluster.Kind {
+	return cluster.NewKind(name, actor.PropsFromFunc(receive))
+}
+
+// withKinds returns the program of a member in which only the kind "bell" is durable.
+func withKinds(kinds ...*cluster.Kind) raftactortest.Program[*cluster.Cluster] {
 	return func(
 		_ context.Context, system *actor.ActorSystem, o raftactor.Options,
 	) (*cluster.Cluster, error) {
-		store, err := topicstore.Open(system, o)
+		options := raftcluster.Options{Raft: o, Partitions: 1}
+		for _, kind := range kinds {
+			if kind.Kind == "bell" {
+				options.Durable = []string{kind.Kind}
+			}
+		}
+		provider, err := raftcluster.New(options)
 		if err != nil {
 			return nil, err
 		}
-		provider, err := raftcluster.New(raftcluster.Options{
-			Raft: o, Durable: []string{"durable", "behind a relay"}, Partitions: 1,
-		})
-		if err != nil {
-			return nil, err
-		}
-		kinds := cluster.WithKinds(store.Kind(system.Logger()),
-			cluster.NewKind("ordinary", actor.PropsFromFunc(countIn(&n.ordinary))),
-			cluster.NewKind("durable", actor.PropsFromFunc(countIn(&n.durable))),
-			cluster.NewKind("relay", actor.PropsFromFunc(forward)),
-			cluster.NewKind("behind a relay", actor.PropsFromFunc(countIn(&n.forwarded))))
 		c := cluster.New(system, cluster.Configure("shop", nil, nil, remote.Configure("", 0),
-			kinds, provider.Configure))
+			provider.Configure, cluster.WithKinds(kinds...)))
 		return c, raftclustertest.Start(c)
 	}
 }
 
-func TestATopicWithAStoreKeepsAnActorInAMember(t *testing.T) {
+func inEachTopic[A, R any](
+	t *testing.T, call func(string, A, ...cluster.GrainCallOption) (R, error), argument A,
+) {
+	t.Helper()
+	for k := range topicCount {
+		if _, err := call(fmt.Sprint(k), argument); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// publish publishes one message in each topic, and waits for the deliveries.
+func publish(t *testing.T, c *cluster.Cluster) {
+	t.Helper()
+	for k := range topicCount {
+		_, err := c.Publisher().Publish(t.Context(), fmt.Sprint(k), wrapperspb.String("news"))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	time.Sleep(time.Second)
+}
+
+func TestATopicKeepsItsSubscribers(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	t.Parallel()
-	const topics = 10
-	raftactortest.Run(t, 3, new(news).member(t), func(t *testing.T, f *fleet) {
-		var got atomic.Int64
-		c := f.Process(1).App()
-		for k := range topics {
-			if _, err := c.SubscribeWithReceive(fmt.Sprint(k), countIn(&got)); err != nil {
-				t.Fatal(err)
+	for name, event := range map[string]func(*fleet){
+		"a rolling restart": func(f *fleet) {
+			for _, p := range f.Processes()[:3] {
+				p.Stop()
+				p.Start()
+				f.AwaitReady()
 			}
-		}
-		publish := func() {
-			for k := range topics {
-				topic, text := fmt.Sprint(k), wrapperspb.String("news")
-				if _, err := c.Publisher().Publish(t.Context(), topic, text); err != nil {
-					t.Fatal(err)
-				}
+		},
+		"a crash of all founders": func(f *fleet) {
+			for _, p := range f.Processes()[:3] {
+				p.Kill()
 			}
-			if time.Sleep(time.Second); got.Swap(0) != topics {
-				t.Error("a topic has forgotten the subscriber")
+			for _, p := range f.Processes()[:3] {
+				p.Start()
 			}
-		}
-		for _, p := range f.Processes()[1:] {
+		},
+		"a new bootstrap of the group": func(f *fleet) {
+			for _, p := range f.Processes()[:3] {
+				p.Kill()
+				p.Wipe()
+			}
+			for _, p := range f.Processes()[:3] {
+				p.Start()
+			}
+		},
+		"a partition of the subscribers": func(f *fleet) {
+			for _, p := range f.Processes()[3:] {
+				p.Cut()
+			}
+			time.Sleep(3 * time.Minute)
+			for _, p := range f.Processes()[3:] {
+				p.Heal()
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var grain, former, inMember, inClient audience
+			program := withKinds(kindOf("mailer", grain.receive), kindOf("former", former.receive))
+			raftactortest.Run(t, 3, program, func(t *testing.T, f *fleet) {
+				m, c := f.Add(program).App(), f.Add(client).App()
+				f.AwaitReady()
+				inEachTopic(t, c.SubscribeByClusterIdentity, cluster.NewClusterIdentity("a", "mailer"))
+				inEachTopic(t, c.SubscribeByClusterIdentity, cluster.NewClusterIdentity("a", "former"))
+				inEachTopic(t, c.UnsubscribeByClusterIdentity, cluster.NewClusterIdentity("a", "former"))
+				inEachTopic(t, c.SubscribeByPid, inMember.spawn(t, m)) // not by its own process
+				pid := inClient.spawn(t, c)
+				inEachTopic(t, c.SubscribeByPid, pid)
+				inEachTopic(t, c.SubscribeByPid, pid)
+				event(f)
+				time.Sleep(time.Minute)
+				f.AwaitReady()
+				publish(t, c)
+				grain.expect(t, "a grain", topicCount)
+				former.expect(t, "a grain that has unsubscribed", 0)
+				inMember.expect(t, "an actor in a member", topicCount)
+				inClient.expect(t, "an actor in a client", topicCount)
+			})
+		})
+	}
+}
+
+// The founders are no quorum of the last voters, so they bootstrap the group again.
+func TestSubscriptionsOutlastAFullStopAfterWhichOnlyTheFoundersReturn(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	var got audience
+	program := withKinds(kindOf("mailer", got.receive))
+	raftactortest.Run(t, 3, program, func(t *testing.T, f *fleet) {
+		f.Add(program)
+		f.Add(program)
+		f.AwaitReady()
+		inEachTopic(t, f.Process(1).App().SubscribeByClusterIdentity,
+			cluster.NewClusterIdentity("a", "mailer"))
+		for _, p := range f.Processes() {
 			p.Stop()
-			publish()
+		}
+		for _, p := range f.Processes()[:3] {
+			p.Start()
+		}
+		time.Sleep(time.Minute)
+		publish(t, f.Process(1).App())
+		got.expect(t, "a grain", topicCount)
+	})
+}
+
+func TestANewProcessDoesNotInheritTheSubscriptionsOfItsAddress(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	raftactortest.Run(t, 3, member, func(t *testing.T, f *fleet) {
+		for _, p := range []*raftactortest.Process[*cluster.Cluster]{f.Process(3), f.Add(client)} {
+			var got audience
+			inEachTopic(t, p.App().SubscribeByPid, got.spawn(t, p.App()))
+			p.Kill()
 			p.Start()
 			f.AwaitReady()
-			publish()
+			pid := got.spawn(t, p.App())
+			publish(t, f.Process(1).App())
+			got.expect(t, "a different actor with the same PID", 0)
+			inEachTopic(t, p.App().SubscribeByPid, pid)
+			publish(t, f.Process(1).App())
+			got.expect(t, "after its own subscription", topicCount)
 		}
 	})
 }
 
-// adopting returns the program of a member that has had a number of the two deployments.
-func adopting(
-	deployments int, subscriber actor.ReceiveFunc,
-) raftactortest.Program[*cluster.Cluster] {
-	return func(
-		_ context.Context, system *actor.ActorSystem, o raftactor.Options,
-	) (*cluster.Cluster, error) {
-		kinds := []*cluster.Kind{cluster.NewKind("subscriber", actor.PropsFromFunc(subscriber))}
-		if deployments > 0 {
-			store, err := topicstore.Open(system, o)
-			if err != nil {
-				return nil, err
-			}
-			if deployments > 1 {
-				kinds = append(kinds, store.Kind(system.Logger()))
-			}
-		}
-		provider, err := raftcluster.New(raftcluster.Options{Raft: o})
-		if err != nil {
-			return nil, err
-		}
-		c := cluster.New(system, cluster.Configure("shop", nil, nil, remote.Configure("", 0),
-			cluster.WithKinds(kinds...), provider.Configure))
-		return c, raftclustertest.Start(c)
-	}
-}
-
-func TestTopicsWorkDuringTheTwoDeploymentsOfTheirStore(t *testing.T) {
+func TestASubscriptionThatWouldGetNothingIsRefused(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	t.Parallel()
-	ignore := func(actor.Context) {}
-	raftactortest.Run(t, 3, adopting(0, ignore), func(t *testing.T, f *fleet) {
-		f.Add(adopting(0, ignore))
-		f.AwaitReady()
-		for _, deployment := range []int{1, 2} {
-			for _, p := range f.Processes() { // the founders come first
-				p.Stop()
-				p.Install(adopting(deployment, ignore))
-				p.Start()
-				time.Sleep(10 * time.Second) // the shards spread
-				for k := range 20 {
-					topic, text := fmt.Sprint(k), wrapperspb.String("news")
-					if _, err := p.App().Publisher().Publish(t.Context(), topic, text); err != nil {
-						t.Fatalf("deployment %d of %v: %v", deployment, p, err)
-					}
-				}
-			}
-			f.AwaitReady()
+	raftactortest.Run(t, 1, withKinds(bells()), func(t *testing.T, f *fleet) {
+		c := f.Add(client).App()
+		grain := func(kind string) error {
+			_, err := c.SubscribeByClusterIdentity("news", cluster.NewClusterIdentity("a", kind))
+			return err
 		}
+		byPID := func(pid *actor.PID) error {
+			_, err := c.SubscribeByPid("news", pid)
+			return err
+		}
+		gone := f.Add(client)
+		elsewhere := new(audience).spawn(t, gone.App())
+		gone.Kill()
+		for want, err := range map[string]error{
+			"subscribe an ordinary grain": grain("bell"),
+			"add it to cluster.WithKinds": grain("misspelt"),
+			"the subscriber has stopped":  byPID(c.ActorSystem.NewLocalPID("stopped")),
+			"the subscriber is missing":   byPID(nil),
+			"that remoting reaches":       byPID(actor.NewPID(elsewhere.Address, elsewhere.Id)),
+		} {
+			if !errors.Is(err, raftcluster.ErrNotDelivered) || errors.Is(err, actor.ErrTimeout) ||
+				!strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want ErrNotDelivered with %q", err, want)
+			}
+		}
+	})
+}
+
+func TestTheSubscriptionsThatComeClosestToARefusalWork(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	var got audience
+	subscribesInItsStart := func(ctx actor.Context) {
+		if m, ok := ctx.Message().(*cluster.ClusterInit); ok {
+			_, byIdentity := m.Cluster.SubscribeByClusterIdentity("0", m.Identity)
+			_, byPID := m.Cluster.SubscribeByPid("1", ctx.Self())
+			if err := errors.Join(byIdentity, byPID); err != nil {
+				t.Error(err)
+			}
+		}
+		got.receive(ctx)
+	}
+	raftactortest.Run(t, 3, member, func(t *testing.T, f *fleet) {
+		only := f.Add(withKinds(kindOf("mailer", got.receive), kindOf("eager", subscribesInItsStart)))
+		f.AwaitReady()
+		c := f.Process(1).App()
+		c.Get("a", "eager")
+		time.Sleep(time.Second)
+		publish(t, c)
+		got.expect(t, "a grain that subscribes in its start", 2)
+
+		only.Stop()
+		subscribed := make(chan error)
+		go func() {
+			_, err := c.SubscribeByClusterIdentity("2", cluster.NewClusterIdentity("a", "mailer"))
+			subscribed <- err
+		}()
+		only.Start()
+		if err := <-subscribed; err != nil {
+			t.Errorf("while the only process with the kind restarts: %v", err)
+		}
+
+		early := got.spawn(t, c)
+		inEachTopic(t, c.SubscribeByPid, actor.NewPID("nonhost", early.Id))
+		only.Stop()
+		publish(t, c)
+		got.expect(t, "an actor from before the start of remoting", topicCount)
+	})
+}
+
+func TestAGrainWhoseKindIsAbsentDelaysNoPublisherAndStaysSubscribed(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	var got audience
+	raftactortest.Run(t, 3, member, func(t *testing.T, f *fleet) {
+		only, c := f.Add(withKinds(kindOf("mailer", got.receive))), f.Process(1).App()
+		f.AwaitReady()
+		inEachTopic(t, c.SubscribeByClusterIdentity, cluster.NewClusterIdentity("a", "mailer"))
+		only.Kill()
+		for _, pause := range []time.Duration{10 * time.Second, time.Minute} {
+			time.Sleep(pause)
+			began := time.Now()
+			if publish(t, c); time.Since(began) > 2*time.Second {
+				t.Errorf("publishing took %v", time.Since(began))
+			}
+		}
+		only.Start()
+		f.AwaitReady()
+		time.Sleep(10 * time.Second)
+		publish(t, c)
+		got.expect(t, "after the return of the kind", topicCount)
+	})
+}
+
+func TestAProgramKeepsItsOwnKindOfTopics(t *testing.T) {
+	t.Parallel()
+	var got audience
+	own := kindOf(cluster.TopicActorKind, func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*cluster.SubscribeRequest); ok {
+			got.Add(1)
+			ctx.Respond(&cluster.SubscribeResponse{})
+		}
+	})
+	raftactortest.Run(t, 1, withKinds(own), func(t *testing.T, f *fleet) {
+		inEachTopic(t, f.Process(1).App().SubscribeByClusterIdentity,
+			cluster.NewClusterIdentity("a", "only the own kind knows"))
+		got.expect(t, "the own kind", topicCount)
 	})
 }
 
@@ -169,7 +338,7 @@ func TestATopicDeliversAtMostOnceAtAGracefulStop(t *testing.T) {
 			}
 		}
 	}
-	raftactortest.Run(t, 3, adopting(2, slow), func(t *testing.T, f *fleet) {
+	raftactortest.Run(t, 3, withKinds(kindOf("subscriber", slow)), func(t *testing.T, f *fleet) {
 		time.Sleep(5 * time.Second)
 		c := f.Process(1).App()
 		for k := range subscribers {
@@ -192,60 +361,5 @@ func TestATopicDeliversAtMostOnceAtAGracefulStop(t *testing.T) {
 		if got := count.Load(); got == 0 || got == subscribers*messages {
 			t.Errorf("got %d of %d deliveries, want a part", got, subscribers*messages)
 		}
-	})
-}
-
-func TestWhichSubscribersATopicWithAStoreKeeps(t *testing.T) {
-	sampletest.SkipIfQuick(t)
-	t.Parallel()
-	const topics = 5
-	var got news
-	raftactortest.Run(t, 3, got.member(t), func(t *testing.T, f *fleet) {
-		client := f.Add(ordinary(raftcluster.Options{}, raftclustertest.StartClient)).App()
-		pid := client.ActorSystem.Root.Spawn(actor.PropsFromFunc(countIn(&got.client)))
-		inEachTopic := func(call func(topic string) (any, error)) {
-			t.Helper()
-			for k := range topics {
-				if _, err := call(fmt.Sprint(k)); err != nil {
-					t.Fatal(err)
-				}
-			}
-		}
-		subscribeClient := func(topic string) (any, error) {
-			return client.SubscribeByPid(topic, pid)
-		}
-		expectNews := func(when string, inClient int64) {
-			t.Helper()
-			inEachTopic(func(topic string) (any, error) {
-				return client.Publisher().Publish(t.Context(), topic, wrapperspb.String("news"))
-			})
-			time.Sleep(time.Second)
-			counts := [...]int64{
-				got.ordinary.Swap(0), got.durable.Swap(0), got.forwarded.Swap(0),
-				got.client.Swap(0),
-			}
-			if want := [...]int64{topics, 0, topics, inClient}; counts != want {
-				t.Errorf("%s: got %v for an ordinary grain, a durable one, one behind a relay "+
-					"and a client, want %v", when, counts, want)
-			}
-		}
-		for _, kind := range []string{"ordinary", "durable", "relay"} {
-			grain := cluster.NewClusterIdentity("ann", kind)
-			inEachTopic(func(topic string) (any, error) {
-				return client.SubscribeByClusterIdentity(topic, grain)
-			})
-		}
-		inEachTopic(subscribeClient)
-		expectNews("at first", topics)
-		for _, p := range f.Processes()[:3] {
-			p.Stop()
-			p.Start()
-			f.AwaitReady()
-		}
-		time.Sleep(10 * time.Second) // the shards spread
-		expectNews("after a rolling restart", 0)
-		inEachTopic(subscribeClient)
-		inEachTopic(subscribeClient)
-		expectNews("after the client has subscribed again", topics)
 	})
 }
