@@ -63,7 +63,7 @@ func newHost(p *Provider) *host {
 // SendUserMessage implements [actor.Process].
 func (h *host) SendUserMessage(_ *actor.PID, message any) {
 	request, ok := message.(*actor.MessageEnvelope)
-	if !ok || request.Sender == nil {
+	if !ok || h.router.serveTopics(request) || request.Sender == nil {
 		return
 	}
 	system := h.cluster.ActorSystem
