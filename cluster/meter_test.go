@@ -6,7 +6,6 @@ import (
 	"os"
 	"reflect"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -134,7 +133,7 @@ func TestProtoClusterHasItsOwnMetrics(t *testing.T) {
 }
 
 // Other tests may set the global provider, so this one runs alone.
-func TestMembersAndClientsWarnOfTheLeakOfMetrics(t *testing.T) {
+func TestMembersAndClientsRefuseTheLeakOfMetrics(t *testing.T) {
 	if _, ok := reflect.TypeFor[actor.Config]().FieldByName("MetricsEnabled"); ok {
 		t.Skip("this version of Proto.Actor has no leak")
 	}
@@ -142,21 +141,16 @@ func TestMembersAndClientsWarnOfTheLeakOfMetrics(t *testing.T) {
 		return
 	}
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		var warnings atomic.Int64
-		w.OnLogRecord(func(record string) {
-			if strings.Contains(record, "otel.SetMeterProvider") {
-				warnings.Add(1)
-			}
-		})
 		member := founders(t, 1, 0)[0]
 		client := Options{Raft: raftactor.Options{Join: addressOf(member), Insecure: true}}
 		for k, o := range []Options{member, client} {
 			p := w.Process()
 			p.Restart(actor.WithMetricProviders(sdk.NewMeterProvider()))
-			configureIn(t, p.System, o).startSimulated(t, k == 0)
-			time.Sleep(10 * time.Second)
-			if got := warnings.Swap(0); got != 1 {
-				t.Errorf("process %d: got %d warnings, want 1", k, got)
+			n := configureIn(t, p.System, o)
+			n.attachSimulated(t)
+			err := n.provider.start(n.Cluster, k == 0)
+			if err == nil || !strings.Contains(err.Error(), "otel.SetMeterProvider") {
+				t.Errorf("process %d: got %v, want the remedy", k, err)
 			}
 		}
 	})

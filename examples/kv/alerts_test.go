@@ -24,6 +24,8 @@ import (
 	client "github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"go.opentelemetry.io/otel/exporters/prometheus"
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/metric/noop"
 	"go.opentelemetry.io/otel/sdk/metric"
 
 	"example.com/raftactor"
@@ -53,6 +55,7 @@ func newPatients(t *testing.T) (all []*patient) {
 	for id := range 3 {
 		founders += fmt.Sprintf("%d=%s,", id+1, localAddress(t))
 	}
+	otel.SetMeterProvider(noop.NewMeterProvider()) // each member has its own provider
 	for id := range uint64(3) {
 		registry := client.NewRegistry()
 		exporter, err := prometheus.New(prometheus.WithRegisterer(registry))

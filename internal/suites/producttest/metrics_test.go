@@ -8,6 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/metric/noop"
 	"go.opentelemetry.io/otel/sdk/metric"
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 
@@ -23,6 +25,7 @@ func withMetrics(
 ) func(instrument string) map[string]int64 {
 	reader := metric.NewManualReader()
 	provider := metric.NewMeterProvider(append(options, metric.WithReader(reader))...)
+	otel.SetMeterProvider(noop.NewMeterProvider())
 	p.Restart(actor.WithMetricProviders(provider))
 	return func(instrument string) map[string]int64 {
 		var all metricdata.ResourceMetrics
