@@ -145,9 +145,11 @@ func TestATopicKeepsItsSubscribers(t *testing.T) {
 			raftactortest.Run(t, 3, program, func(t *testing.T, f *fleet) {
 				m, c := f.Add(program).App(), f.Add(client).App()
 				f.AwaitReady()
-				inEachTopic(t, c.SubscribeByClusterIdentity, cluster.NewClusterIdentity("a", "mailer"))
-				inEachTopic(t, c.SubscribeByClusterIdentity, cluster.NewClusterIdentity("a", "former"))
-				inEachTopic(t, c.UnsubscribeByClusterIdentity, cluster.NewClusterIdentity("a", "former"))
+				staying := cluster.NewClusterIdentity("a", "mailer")
+				leaving := cluster.NewClusterIdentity("a", "former")
+				inEachTopic(t, c.SubscribeByClusterIdentity, staying)
+				inEachTopic(t, c.SubscribeByClusterIdentity, leaving)
+				inEachTopic(t, c.UnsubscribeByClusterIdentity, leaving)
 				inEachTopic(t, c.SubscribeByPid, inMember.spawn(t, m)) // not by its own process
 				pid := inClient.spawn(t, c)
 				inEachTopic(t, c.SubscribeByPid, pid)
@@ -255,7 +257,8 @@ func TestTheSubscriptionsThatComeClosestToARefusalWork(t *testing.T) {
 		got.receive(ctx)
 	}
 	raftactortest.Run(t, 3, member, func(t *testing.T, f *fleet) {
-		only := f.Add(withKinds(kindOf("mailer", got.receive), kindOf("eager", subscribesInItsStart)))
+		only := f.Add(withKinds(kindOf("mailer", got.receive),
+			kindOf("eager", subscribesInItsStart)))
 		f.AwaitReady()
 		c := f.Process(1).App()
 		c.Get("a", "eager")
