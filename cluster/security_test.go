@@ -102,7 +102,7 @@ func plainStranger(t *testing.T) *actor.ActorSystem {
 }
 
 func TestAClusterWithTLSServesOnlyTheHoldersOfCertificates(t *testing.T) {
-	sampletest.SkipIfQuick(t)
+	t.Parallel()
 	for name, remoting := range map[string]func(Options) *remote.Config{
 		"a shared port": func(Options) *remote.Config { return nil },
 		"mutual TLS": func(o Options) *remote.Config {
