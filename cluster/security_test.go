@@ -263,3 +263,40 @@ func TestAValueLeavesAfterTheShutdownOfASharedPort(t *testing.T) {
 		t.Errorf("got %v, %v and the status %v, want two members that work", err, failure, status)
 	}
 }
+
+func TestASubscriberGetsTheMessagesOfABatchThatItsProgramKnows(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	c := newSecureCluster(t)
+	member := configure(t, c.founder, withRemoting(nil))
+	member.StartMember()
+	client := configure(t, c.client, withRemoting(nil))
+	client.StartClient()
+	heard := make(chan string, 2)
+	_, err := client.SubscribeWithReceive("news", func(ctx actor.Context) {
+		if m, ok := ctx.Message().(*wrapperspb.StringValue); ok {
+			heard <- m.Value
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	// No other process may stop the deliveries.
+	member.ActorSystem.Root.Stop(actor.NewPID(c.client.Raft.Address, cluster.PubSubDeliveryName))
+	_, err = member.Publisher().PublishBatch(t.Context(), "news", &cluster.PubSubBatch{
+		Envelopes: []proto.Message{wrapperspb.String("a"), couponMessage(), wrapperspb.String("b")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"a", "b"} {
+		select {
+		case got := <-heard:
+			if got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		case <-time.After(patience):
+			t.Fatalf("got nothing, want %q", want)
+		}
+	}
+}

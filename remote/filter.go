@@ -28,7 +28,7 @@ type portKind int
 const (
 	sharedPort   portKind = iota // remoting listens for both itself and the link
 	membersPort                  // the link listens, and has a gateway for remoting
-	remotingPort                 // remoting's own port, for a sender without a certificate
+	remotingPort                 // remoting has a port of its own
 )
 
 // A filter checks the messages of one stream of Proto.Actor's remoting.
@@ -37,6 +37,8 @@ type filter struct {
 	port     portKind
 	from     string // the address
 	identity Identity
+	// denial is the reason why the sender must reach no member at all, or nil.
+	denial error
 	// hasWaitedInVain is true once remoting has failed to dial a sender in time. The stream then does
 	// not wait for a connection for replies again, because the wait delays its other messages.
 	hasWaitedInVain bool
@@ -135,6 +137,9 @@ func (f *filter) check(b *remote.MessageBatch, e *remote.MessageEnvelope) error 
 	if target == nil {
 		return errMalformedEnvelope
 	}
+	if isOfCluster(target.Id) && (name == "actor.Stop" || name == "actor.PoisonPill") {
+		return fmt.Errorf("%s for %q: other systems must not stop that actor", name, target.Id)
+	}
 	if f.port == remotingPort &&
 		(!isInternal(target.Id) || f.running.remotingPort.IsOfTransport(target.Id)) {
 		return nil // the program decides who reaches these actors
@@ -157,8 +162,8 @@ func (f *filter) check(b *remote.MessageBatch, e *remote.MessageEnvelope) error 
 	case isMember && name.Parent() == link.MessagePackage:
 		f.batch.lastRequest, f.batch.member = e, target
 		return f.checkRequest(b, e)
-	case f.isDenied() && link.IsOfMember(target.Id):
-		return protoremote.ErrNoCertificate
+	case f.denial != nil && link.IsOfMember(target.Id):
+		return f.denial
 	case link.IsOfMember(target.Id) && (name == "actor.Watch" || name == "actor.Unwatch"):
 		return cmp.Or(f.watch(name, target, e.MessageData), errHandled)
 	case isHub && !isMember && name == "actor.Terminated":
@@ -180,11 +185,6 @@ func (f *filter) check(b *remote.MessageBatch, e *remote.MessageEnvelope) error 
 		return fmt.Errorf("%s for %.100q: other systems must not send this to internal actors",
 			name, target.Id)
 	}
-}
-
-// isDenied reports whether the sender lacks the certificate that the members ask for.
-func (f *filter) isDenied() bool {
-	return f.port == remotingPort && !f.running.cfg.InsecureRemoting
 }
 
 // portAddress returns the address by which remoting in other systems knows the port.
@@ -240,6 +240,9 @@ var (
 	remoteNames = regexp.MustCompile(
 		`^(raft-remote/(events|watches)/\$[\w~+]+|activator|EndpointSupervisor(/\$.*)?)$`)
 )
+
+// isOfCluster reports whether an actor is one of those that Proto.Cluster has in each process.
+func isOfCluster(name string) bool { return name == "gossip" || name == "$pubsub-delivery" }
 
 // isInternal reports whether an actor belongs to raftactor or to Proto.Actor's remoting.
 func isInternal(name string) bool {

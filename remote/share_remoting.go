@@ -75,6 +75,9 @@ func (t *TLS) isOfClient() bool {
 func (t *TLS) checkDialable(address string) error {
 	id := t.identity()
 	host, _, _ := net.SplitHostPort(address)
+	if err := t.validate(Config{TLS: t}); err != nil {
+		return err
+	}
 	if err := cmp.Or(checkHost(id, host), t.verify(id.Certificate, true)); err != nil {
 		return fmt.Errorf("members dial a client of a cluster to reply, so it needs a certificate "+
 			"for the host of %s (see docs/grains/cluster.md): %w%s", address, err,

@@ -78,6 +78,7 @@ func TestNewAcceptsSendersWithoutACertificateOnlyOnLoopback(t *testing.T) {
 		"a network":               {"192.0.2.1", plain, false},
 		"TLS of the server alone": {"0.0.0.0", withTLS(tls.NoClientCert), false},
 		"an optional certificate": {"0.0.0.0", withTLS(tls.VerifyClientCertIfGiven), false},
+		"any certificate":         {"0.0.0.0", withTLS(tls.RequireAnyClientCert), false},
 		"mutual TLS":              {"0.0.0.0", withTLS(tls.RequireAndVerifyClientCert), true},
 		"a shared port":           {"0.0.0.0", shared, true},
 	} {

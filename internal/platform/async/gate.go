@@ -127,17 +127,24 @@ func (s *sample) PostSystemMessage(message any) { s.message = message }
 func Gated(
 	system *actor.ActorSystem, name string, produce actor.MailboxProducer,
 ) actor.MailboxProducer {
-	return func() actor.Mailbox { return &gatedMailbox{produce(), system, name} }
+	return func() actor.Mailbox { return &gatedMailbox{produce(), system, name, true} }
+}
+
+// GatedStops is like Gated, for an actor that takes no requests. Only its stops pass the gate.
+func GatedStops(system *actor.ActorSystem, produce actor.MailboxProducer) actor.MailboxProducer {
+	return func() actor.Mailbox { return &gatedMailbox{Mailbox: produce(), system: system} }
 }
 
 type gatedMailbox struct {
 	actor.Mailbox
-	system *actor.ActorSystem
-	name   string
+	system        *actor.ActorSystem
+	name          string
+	takesRequests bool
 }
 
 func (m *gatedMailbox) PostUserMessage(posted any) {
-	if !IsDenied(m.system, m.name, posted) {
+	_, isStop := actor.UnwrapEnvelopeMessage(posted).(*actor.PoisonPill)
+	if !isStop && !m.takesRequests || !IsDenied(m.system, m.name, posted) {
 		m.Mailbox.PostUserMessage(posted)
 	}
 }

@@ -2,6 +2,7 @@ package protoremote
 
 import (
 	"context"
+	"crypto/x509"
 	"path"
 
 	"github.com/asynkron/protoactor-go/remote"
@@ -23,16 +24,18 @@ type inboundStream struct {
 	// address is the receiving system's address. A target with exactly this address is not
 	// rewritten, because middleware may compare it.
 	address string
-	// from is the address of the peer, and isStranger is true if it has no verified certificate.
-	from       string
-	isStranger bool
+	// from is the address of the peer, and chains are the verified chains of its certificate.
+	from   string
+	chains [][]*x509.Certificate
+	// isShared is true on a port that remoting shares with the members.
+	isShared bool
 
 	// hasHandshake is true once remoting has named its system, in systemID.
 	hasHandshake bool
 	systemID     string
 	// port is nil until the library runs in that system.
 	port *Port
-	// filter belongs to guard. Both are nil while the port has no guard.
+	// filter belongs to guard. It is nil if the port has no guard, or the peer has all rights.
 	guard  *Guard
 	filter Filter
 }
@@ -49,7 +52,11 @@ func interceptStreams(config *remote.Config) grpc.StreamServerInterceptor {
 		p, _ := peer.FromContext(stream.Context()) // each stream of a server has one
 		s := &inboundStream{
 			ServerStream: stream, address: systemAddress(config, p.LocalAddr),
-			from: p.Addr.String(), isStranger: !isVerified(p.AuthInfo),
+			from:     p.Addr.String(),
+			isShared: p.AuthInfo != nil && p.AuthInfo.AuthType() == SharedAuthType,
+		}
+		if secured, ok := p.AuthInfo.(credentials.TLSInfo); ok {
+			s.chains = secured.State.VerifiedChains
 		}
 		defer func() {
 			s.setGuard(nil)
@@ -60,13 +67,6 @@ func interceptStreams(config *remote.Config) grpc.StreamServerInterceptor {
 		}()
 		return next(server, s)
 	}
-}
-
-func isVerified(info credentials.AuthInfo) bool {
-	if secured, ok := info.(credentials.TLSInfo); ok {
-		return len(secured.State.VerifiedChains) > 0
-	}
-	return info != nil && info.AuthType() == SharedAuthType
 }
 
 // RejectUnary is a [grpc.UnaryServerInterceptor] for remoting's two unary methods, which panic.
@@ -101,7 +101,7 @@ func (s *inboundStream) RecvMsg(message any) error {
 		s.port = findPort(s.systemID)
 	}
 	s.redirect(batch)
-	if s.isStranger {
+	if !s.isShared {
 		if err := s.screen(batch); err != nil {
 			return err
 		}
@@ -110,7 +110,7 @@ func (s *inboundStream) RecvMsg(message any) error {
 	return nil
 }
 
-// screen applies the port's rules to a batch from a sender without a verified certificate.
+// screen applies the port's rules to a batch.
 func (s *inboundStream) screen(batch *remote.MessageBatch) error {
 	if !s.hasHandshake { // the system, and so its rules, would stay unknown
 		return status.Error(codes.FailedPrecondition, "missing ConnectRequest")
@@ -119,10 +119,10 @@ func (s *inboundStream) screen(batch *remote.MessageBatch) error {
 		return nil
 	}
 	s.setGuard(s.port.Guard.Load())
-	if s.guard == nil {
+	if s.filter == nil {
 		return nil
 	}
-	if s.port.NeedsCertificates() {
+	if len(s.chains) == 0 && s.port.NeedsCertificates() {
 		s.guard.OnRejected(s.from)
 		return status.Error(codes.Unauthenticated, "DENIED: "+ErrNoCertificate.Error())
 	}
@@ -138,6 +138,6 @@ func (s *inboundStream) setGuard(guard *Guard) {
 		s.filter.Close()
 	}
 	if s.guard, s.filter = guard, nil; guard != nil {
-		s.filter = guard.NewFilter(s.from)
+		s.filter = guard.NewFilter(s.from, s.chains)
 	}
 }

@@ -1,6 +1,7 @@
 package protoremote
 
 import (
+	"crypto/x509"
 	"errors"
 	"runtime"
 	"sync"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/platform/persystem"
 )
@@ -25,17 +27,21 @@ type Port struct {
 	// Transport is set once the system has a transport over remoting. The function reports whether
 	// a process belongs to that transport or to its members, which the Guard does not protect.
 	Transport atomic.Pointer[func(name string) bool]
+	// Trim may be set. The function removes the messages of unknown types from a container, such as
+	// the batch of a topic, and reports whether the rest is to be delivered.
+	Trim atomic.Pointer[func(container proto.Message) bool]
 
 	// lastWarning is the time of the last warning about an unknown type, in Unix nanoseconds.
 	lastWarning atomic.Int64
 }
 
-// A Guard protects the library's actors from the senders that have no verified certificate.
+// A Guard protects the library's actors from the senders that lack the rights of a member.
 type Guard struct {
-	// IsInsecure gives these senders the rights of a client.
+	// IsInsecure gives a sender without a verified certificate the rights of a client.
 	IsInsecure bool
-	// NewFilter returns the filter for a stream from an address.
-	NewFilter func(from string) Filter
+	// NewFilter returns the filter for a stream from an address, or nil if its sender has all
+	// rights. chains are the verified chains of the sender's certificate, if it has any.
+	NewFilter func(from string, chains [][]*x509.Certificate) Filter
 	// OnRejected is called for each stream that is closed with [ErrNoCertificate].
 	OnRejected func(from string)
 }

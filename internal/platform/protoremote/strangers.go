@@ -2,7 +2,10 @@ package protoremote
 
 import (
 	"context"
+	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
 	"io"
 	"net"
 	"slices"
@@ -18,9 +21,10 @@ import (
 // shares with members that have TLS.
 type SharedTLS struct{ grpc.EmptyServerOption }
 
-// AdmitsStrangers reports whether the server of a configuration accepts a connection without a
-// certificate, in plain text or with TLS. gRPC's options are opaque, so it tries both on a server
-// in memory. It does not try a shared port with TLS, whose filter limits the rights of each sender.
+// AdmitsStrangers reports whether the server of a configuration accepts a connection in plain text,
+// without a certificate, or with a self-signed one. gRPC's options are opaque, so it tries all
+// three on a server in memory. It does not try a shared port with TLS, whose filter limits the
+// rights of each sender.
 func AdmitsStrangers(config *remote.Config) bool {
 	if slices.Contains(config.ServerOptions, grpc.ServerOption(SharedTLS{})) {
 		return false
@@ -30,12 +34,26 @@ func AdmitsStrangers(config *remote.Config) bool {
 	defer server.Stop()
 	host, _, _ := net.SplitHostPort(config.AdvertisedHost)
 	plain := func(c net.Conn) net.Conn { return c }
-	secured := func(c net.Conn) net.Conn { // the server is this process, so it needs no proof
-		return tls.Client(c, &tls.Config{
-			InsecureSkipVerify: true, ServerName: host, NextProtos: []string{"h2"},
-		})
+	secured := func(certificate *tls.Certificate) func(net.Conn) net.Conn {
+		settings := &tls.Config{
+			InsecureSkipVerify: true, // the server is this process
+			ServerName:         host, NextProtos: []string{"h2"},
+			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+				return certificate, nil
+			},
+		}
+		return func(c net.Conn) net.Conn { return tls.Client(c, settings) }
 	}
-	return isGreeted(listener, plain) || isGreeted(listener, secured)
+	return isGreeted(listener, plain) || isGreeted(listener, secured(&tls.Certificate{})) ||
+		isGreeted(listener, secured(selfSigned()))
+}
+
+// selfSigned returns a certificate that no CA has issued.
+func selfSigned() *tls.Certificate {
+	public, private, _ := ed25519.GenerateKey(rand.Reader) // the reader never fails
+	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour)}
+	der, _ := x509.CreateCertificate(rand.Reader, template, template, public, private) // valid
+	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}
 }
 
 // greetingTimeout limits a trial. A server answers or closes the connection at once, unless the

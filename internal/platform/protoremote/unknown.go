@@ -81,13 +81,16 @@ func describeUnknown(name string, data []byte) (reason string) {
 	return ""
 }
 
-// divert passes a message of an unknown type to its [UnknownReceiver], and reports true. Without
-// one, it turns the message into a dead letter for remoting to deliver.
+// divert passes a message of an unknown type to its [UnknownReceiver], and reports true. Otherwise
+// it leaves something for remoting to deliver: the known part of a container, or a dead letter.
 func (s *inboundStream) divert(
 	b *remote.MessageBatch, e *remote.MessageEnvelope, reason string,
 ) (isHandled bool) {
 	target := TargetOf(b, e).Id
 	s.warn("a message of an unknown type is dropped", "to", target, "error", reason)
+	if s.port != nil && s.port.trim(b.TypeNames[e.TypeId], e) {
+		return false
+	}
 	if s.port != nil {
 		process, _ := s.port.system.ProcessRegistry.GetLocal(target)
 		if receiver, ok := process.(UnknownReceiver); ok {
@@ -106,6 +109,20 @@ func (s *inboundStream) divert(
 	e.TypeId = int32(len(b.TypeNames))
 	b.TypeNames = append(b.TypeNames, string(proto.MessageName(replacement)))
 	return false
+}
+
+// trim applies Trim to a message of a type, and reports whether that has made it deliverable.
+func (p *Port) trim(name string, e *remote.MessageEnvelope) bool {
+	trim, kind := p.Trim.Load(), findType(name)
+	if trim == nil || kind == nil {
+		return false
+	}
+	container := kind.New().Interface()
+	if proto.Unmarshal(e.MessageData, container) != nil || !(*trim)(container) {
+		return false
+	}
+	e.MessageData, _ = proto.Marshal(container) // it has just been decoded
+	return true
 }
 
 // warn logs a fault of the stream's peer, unless the port has just logged another. Where the

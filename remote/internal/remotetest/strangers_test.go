@@ -4,6 +4,7 @@ package remotetest
 
 import (
 	"io"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -20,6 +21,7 @@ import (
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/raftpb"
 	raftremote "example.com/raftactor/remote"
+	"example.com/raftactor/remote/certs"
 	"example.com/raftactor/remote/remoting"
 )
 
@@ -69,9 +71,10 @@ func expectDenied(t *testing.T, p *probe, to *actor.PID, requests ...proto.Messa
 // attack tries to stop and to delete the member at an address. It returns when the messages have
 // arrived.
 func attack(t *testing.T, stranger *probe, address string) {
-	member := actor.NewPID(address, "raft/g/1")
-	stranger.system.Root.Stop(member)
-	stranger.system.Root.Poison(member)
+	for _, name := range []string{"raft/g/1", "raft/g/1/applier"} {
+		stranger.system.Root.Stop(actor.NewPID(address, name))
+		stranger.system.Root.Poison(actor.NewPID(address, name))
+	}
 	stranger.system.Root.RequestWithCustomSender(actor.NewPID(address, registry.AgentName),
 		&raftpb.DeleteMember{Group: "g"}, newProbe(stranger.system).pid)
 	stranger.request(actor.NewPID(address, "echo"), wrapperspb.String("still reachable"))
@@ -227,4 +230,22 @@ func TestTheGuardLeavesAGroupOverRemotingAlone(t *testing.T) {
 	stranger := newProbe(startRemoting(t, newSystem()))
 	expectAdministration(t, stranger.system, s.Address(), true)
 	expectDenied(t, stranger, actor.NewPID(s.Address(), "raft/secure/1"), &raft.GetStatus{})
+}
+
+func TestACertificateKeepsItsRoleAtTheOwnPortOfRemoting(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	if !proctest.IsAlone(t) {
+		return
+	}
+	c := newRoles(t)
+	dir := filepath.Dir(c.own)
+	authority, err := certs.OpenAuthority(dir)
+	check(t, err)
+	check(t, authority.WriteFiles(dir, "other", "raft://other/db1", "127.0.0.1"))
+	s := startSecureRemoting(t, c.own)
+	openSum(t, s, "g", secureOptions(t, c.own))
+	expectAdministration(t, startSecureRemoting(t, c.member), s.Address(), true)
+	expectAdministration(t, startSecureRemoting(t, c.client), s.Address(), false)
+	expectDenied(t, newProbe(startSecureRemoting(t, filepath.Join(dir, "other"))),
+		actor.NewPID(s.Address(), "raft/g/1"), &raft.GetStatus{})
 }

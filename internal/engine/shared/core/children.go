@@ -28,7 +28,14 @@ func ChildProps(c config.Config, producer actor.Producer) *actor.Props {
 	if c.Scheduler != nil { // a test decides when each actor runs
 		return actor.PropsFromProducer(producer, actor.WithMailbox(c.Scheduler.NewSingleLane()))
 	}
-	return actor.PropsFromProducer(producer, actor.WithSpawnFunc(async.Spawn), async.WithAddress())
+	return actor.PropsFromProducer(producer, actor.WithSpawnFunc(spawnChild), async.WithAddress())
+}
+
+func spawnChild(
+	system *actor.ActorSystem, name string, props *actor.Props, parent actor.SpawnerContext,
+) (*actor.PID, error) {
+	gated := actor.WithMailbox(async.GatedStops(system, actor.Unbounded()))
+	return async.Spawn(system, name, props.Clone(gated), parent)
 }
 
 // queueGo returns the function with which an [async.Queue] starts its goroutine, or nil for the
