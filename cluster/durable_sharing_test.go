@@ -1,6 +1,7 @@
 package raftcluster
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -230,5 +231,67 @@ func TestAPartMayPassThroughAPoolInTheMiddleOfATurn(t *testing.T) {
 		if got := e.call("bob", "bread").Balance; got != 2 {
 			e.Errorf("got %d items, want 2", got)
 		}
+	})
+}
+
+func TestAnAppendToASharedArrayReachesNoOtherGrain(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		defaults := make([]string, 2, 8)
+		handle := func(_ actor.Context, roles *[]string, text string) account {
+			if *roles == nil {
+				*roles = defaults
+			}
+			*roles = append(*roles, strings.Fields(text)...)
+			return account{Notes: *roles}
+		}
+		e.deployAccounts(kindWith("account", Keep, handle))
+		e.call("ann", "")
+		e.call("bob", "")
+		e.call("ann", "guest")
+		e.call("bob", "admin root")
+		e.expectDiscarded("ann", "", "its own copy")
+		if got := e.call("ann", "").Notes; got[2] != "guest" {
+			e.Errorf("got the roles %q, want guest", got)
+		}
+	})
+}
+
+// A profile gets sharedDefaults if it was stored without settings.
+type profile struct {
+	Calls    int
+	Settings map[string]int
+}
+
+var sharedDefaults = map[string]int{}
+
+func (p *profile) UnmarshalJSON(data []byte) error {
+	type plain profile
+	err := json.Unmarshal(data, (*plain)(p))
+	if p.Settings == nil {
+		p.Settings = sharedDefaults
+	}
+	return err
+}
+
+func TestGrainsCannotChangeDefaultsThatUnmarshalJSONHasShared(t *testing.T) {
+	defer clear(sharedDefaults)
+	simulateAlone(t, func(e *estate) {
+		count := func(_ actor.Context, p *struct{ Calls int }, _ string) account {
+			p.Calls++
+			return account{}
+		}
+		e.deployAccounts(kindWith("account", Keep, count))
+		e.call("ann", "")
+		e.call("bob", "")
+		change := func(_ actor.Context, p *profile, key string) account {
+			if key != "" {
+				p.Settings[key]++
+			}
+			return account{}
+		}
+		e.deployAccounts(kindWith("account", Keep, change))
+		e.call("ann", "")
+		e.call("bob", "")
+		e.expectDiscarded("ann", "tea", "its own copy")
 	})
 }

@@ -21,6 +21,9 @@ func (transport) SharePort(system *actor.ActorSystem, want Config) (
 ) {
 	address, listen := want.Advertise, cmp.Or(want.Listen, want.Advertise)
 	want.Listen = listen
+	if err := checkAddress(address); err != nil {
+		return nil, nil, fmt.Errorf("in Address: %w", err)
+	}
 	if err := want.validateAddresses(); err != nil {
 		return nil, nil, err
 	}
@@ -80,7 +83,7 @@ func (t *TLS) checkDialable(address string) error {
 	}
 	if err := cmp.Or(checkHost(id, host), t.verify(id.Certificate, true)); err != nil {
 		return fmt.Errorf("members dial a client of a cluster to reply, so it needs a certificate "+
-			"for the host of %s (see docs/grains/cluster.md): %w%s", address, err,
+			"for the host of %s, as from raftctl certs --clients: %w%s", address, err,
 			t.describeFiles())
 	}
 	return nil

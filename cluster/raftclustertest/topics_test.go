@@ -366,3 +366,29 @@ func TestATopicDeliversAtMostOnceAtAGracefulStop(t *testing.T) {
 		}
 	})
 }
+
+func TestADurableGrainCannotSubscribeByItsPIDButItsChildCan(t *testing.T) {
+	results := make(chan error, 2)
+	bell := kindOf("bell", func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			raftcluster.Keep(ctx, new(struct{}))
+		case *wrapperspb.StringValue:
+			child := ctx.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
+			for _, pid := range []*actor.PID{ctx.Self(), child} {
+				_, err := cluster.GetCluster(ctx.ActorSystem()).SubscribeByPid("news", pid)
+				results <- err
+			}
+			ctx.Respond(m)
+		}
+	})
+	raftactortest.Run(t, 1, withKinds(bell), func(t *testing.T, f *fleet) {
+		if _, err := f.Process(1).App().Request("a/b", "bell", wrapperspb.String("")); err != nil {
+			t.Fatal(err)
+		}
+		if own, child := <-results, <-results; !errors.Is(own, raftcluster.ErrNotDelivered) ||
+			child != nil {
+			t.Errorf("got %v and %v, want only the grain refused", own, child)
+		}
+	})
+}

@@ -26,12 +26,16 @@ const certificateDays = 90
 type certsCommand struct {
 	Dir     string   `arg:"" help:"Directory for the certificates."`
 	Hosts   []string `arg:"" help:"Hosts of the members, for example: db1 db2 db3."`
+	Clients []string `placeholder:"HOST" help:"Hosts of clients that members dial, as for grains."`
 	Cluster string   `placeholder:"NAME" help:"Default: as in the directory, or raftactor."`
 }
 
 func (c *certsCommand) Run(out *printer) error {
-	c.Hosts = host.SplitList(c.Hosts...)
-	if err := checkHosts(c.Hosts); err != nil {
+	c.Hosts, c.Clients = host.SplitList(c.Hosts...), host.SplitList(c.Clients...)
+	if len(c.Hosts) == 0 {
+		return errors.New("missing hosts, for example: db1 db2 db3")
+	}
+	if err := checkHosts(slices.Concat(c.Hosts, c.Clients)); err != nil {
 		return err
 	}
 	_, err := os.Stat(filepath.Join(c.Dir, "ca.crt"))
@@ -52,13 +56,13 @@ func (c *certsCommand) Run(out *printer) error {
 	if host := c.Hosts[0]; host != "client" {
 		out.line("Start the member on %s with TLS: %q", host, filepath.Join(c.Dir, host))
 	}
+	for _, host := range c.Clients {
+		out.line("Start the client on %s with TLS: %q", host, filepath.Join(c.Dir, "client-"+host))
+	}
 	return nil
 }
 
 func checkHosts(hosts []string) error {
-	if len(hosts) == 0 {
-		return errors.New("missing hosts, for example: db1 db2 db3")
-	}
 	for _, name := range hosts {
 		if net.ParseIP(name) == nil && strings.ContainsAny(name, `:/\=?#@%"'`) {
 			return fmt.Errorf("invalid host %q: want a name or an IP address, without a port", name)
@@ -85,6 +89,12 @@ func (c *certsCommand) write() error {
 		}
 		err := authority.WriteFiles(c.Dir, host, "raft://"+c.Cluster+"/"+host, host, "localhost",
 			"127.0.0.1", "::1")
+		if err != nil {
+			return err
+		}
+	}
+	for _, host := range c.Clients {
+		err := authority.WriteFiles(c.Dir, "client-"+host, "raft://"+c.Cluster, host)
 		if err != nil {
 			return err
 		}

@@ -63,3 +63,17 @@ func TestCertsReportsWhetherItHasCreatedTheCA(t *testing.T) {
 	expectOutput(t, exitOK, "Created a new CA in "+dir, "certs", dir, "db1")
 	expectOutput(t, exitOK, "Used the existing CA in "+dir, "certs", dir, "db1")
 }
+
+func TestAClientsCertificateCanNameItsHost(t *testing.T) {
+	dir := t.TempDir()
+	if code, _, stderr := ctl("certs", dir, "db1", "--clients", "web1,web2"); code != exitOK {
+		t.Fatalf("got code %d and %q", code, stderr)
+	}
+	name := filepath.Join(dir, "client-web2")
+	pair, err := tls.LoadX509KeyPair(name+".crt", name+".key")
+	must(t, err)
+	must(t, pair.Leaf.VerifyHostname("web2"))
+	if got := pair.Leaf.URIs[0].String(); got != "raft://raftactor" {
+		t.Errorf("got the identity %s, want a client's", got)
+	}
+}
