@@ -37,6 +37,7 @@ type Subscription struct {
 // A Table contains the subscriptions of all topics. The zero value is empty.
 type Table struct {
 	Entries raftactor.Map[string, entry]
+	Marks   Marks `json:",omitzero"`
 }
 
 type entry struct {
@@ -54,6 +55,13 @@ type Change struct {
 	// SeenAt, unless it is zero, limits Remove to the subscriptions that were set up to that index.
 	// A new actor may have subscribed under the same PID since the old one was found to be gone.
 	SeenAt uint64 `json:",omitzero"`
+	// UnsubscribedAt, unless it is zero, is the time in milliseconds at which the program has asked
+	// for Remove. The removal of an actor that has ended needs no mark, because it can be repeated.
+	UnsubscribedAt int64 `json:",omitzero"`
+	// Marks and Revive come from the table of a former group. Revive is like Restore, but skips the
+	// subscriptions whose mark has risen since.
+	Marks  Marks          `json:",omitzero"`
+	Revive []Subscription `json:",omitzero"`
 }
 
 // Apply applies the change of the command at an index.
@@ -62,11 +70,22 @@ func (t *Table) Apply(c Change, index uint64) {
 		t.Entries.Set(s.key(), entry{s.System, index})
 	}
 	for _, s := range c.Restore {
-		if _, exists := t.Entries.Get(s.key()); !exists {
+		if !t.Has(s) {
+			t.Entries.Set(s.key(), entry{s.System, index})
+		}
+	}
+	for bucket, mark := range c.Marks {
+		t.raiseMark(bucket, mark)
+	}
+	for _, s := range c.Revive {
+		if bucket := s.bucket(); !t.Has(s) && t.Marks[bucket] == c.Marks[bucket] {
 			t.Entries.Set(s.key(), entry{s.System, index})
 		}
 	}
 	for _, s := range c.Remove {
+		if bucket := s.bucket(); c.UnsubscribedAt != 0 {
+			t.raiseMark(bucket, max(c.UnsubscribedAt, t.Marks[bucket]+1))
+		}
 		if e, exists := t.Entries.Get(s.key()); exists && (c.SeenAt == 0 || e.Index <= c.SeenAt) {
 			t.Entries.Delete(s.key())
 		}
