@@ -14,8 +14,8 @@ type CopySpace struct {
 	// NeededBytes is the size of the copies of the log, plus a little space to open the store
 	// afterwards. Snapshots need none, unless the file system has no hard links.
 	NeededBytes int64
-	// FreeBytes includes the spare segments of the store, which are deleted to make space for the
-	// copy. It is negative if it is unknown.
+	// FreeBytes includes the spare segments and the histories of the store, which are deleted to
+	// make space for the copy. It is negative if it is unknown.
 	FreeBytes int64
 }
 
@@ -51,7 +51,7 @@ func spaceForCopy(fs vfs.FS, dir string, moved []string) (CopySpace, error) {
 		return space, nil
 	}
 	if measured, _ := volume.Space(dir); measured.TotalBytes > 0 { // zero means unknown
-		space.FreeBytes = min(measured.FreeBytes, freeBytesMax)
+		space.FreeBytes = min(measured.FreeBytes, freeBytesMax) + closedHistories(fs, dir).FreeableBytes()
 		for _, path := range disposableFiles(fs, dir) {
 			space.FreeBytes += fileBytes(fs, path)
 		}
@@ -59,7 +59,8 @@ func spaceForCopy(fs vfs.FS, dir string, moved []string) (CopySpace, error) {
 	return space, nil
 }
 
-// makeSpaceForCopy deletes the spares of a locked store, unless the copy would not fit anyway.
+// makeSpaceForCopy deletes the spares of a locked store, and as much of its histories as the copy
+// needs, unless the copy would not fit anyway.
 func makeSpaceForCopy(fs vfs.FS, dir string, moved []string) error {
 	space, err := spaceForCopy(fs, dir, moved)
 	if err != nil || space.FreeBytes < 0 {
@@ -71,6 +72,8 @@ func makeSpaceForCopy(fs vfs.FS, dir string, moved []string) error {
 	for _, path := range disposableFiles(fs, dir) {
 		_ = fs.Remove(path) // the copy may fit all the same
 	}
+	histories := closedHistories(fs, dir)
+	histories.Free(space.NeededBytes - (space.FreeBytes - histories.FreeableBytes()))
 	return nil
 }
 

@@ -25,6 +25,8 @@ type Inspection struct {
 	Damage []*DamageError
 	// Unreadable are the errors of failed reads.
 	Unreadable []error
+	// keys contains the first incarnation of each member.
+	keys []node.Incarnation
 }
 
 // OK reports whether nothing is damaged or unreadable. A torn tail is not damage, because it was

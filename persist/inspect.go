@@ -118,6 +118,7 @@ func inspectOnce(fs vfs.FS, dir string, visit func(*RecordInfo) error) (*Inspect
 			Snapshot: m.snapshot.Index, SnapshotFile: file, Bytes: recordBytes[m.key],
 			Founders: m.founders,
 		})
+		i.keys = append(i.keys, m.key)
 		if n := slices.Index(names, file); n >= 0 {
 			i.Snapshots[n].Member = &m.name
 		}

@@ -152,6 +152,7 @@ func (s *Store) useMembers(recovered *recoveredMembers) {
 // segments that are older than the newest segment until the new segment is durable: if a power loss
 // tears the newest segment, they are part of the log again.
 func (s *Store) makeRoom(log *replay.Log, snapshots map[string]bool) error {
+	s.openHistories()
 	return errors.Join(s.snapshots.Init(), s.snapshots.RemoveOrphans(snapshots),
 		s.removeSegments(log.Unused, log.Newest))
 }

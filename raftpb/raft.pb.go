@@ -2735,6 +2735,11 @@ type Status struct {
 	// The size of the store's file system, and its free space. Both 0: unknown, or there is no disk.
 	DiskBytes     int64 `protobuf:"varint,40,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`
 	DiskFreeBytes int64 `protobuf:"varint,41,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
+	// The size of the commands and results that the member of a value keeps for subscribers, and the
+	// index and the time of the oldest command. All 0: it keeps none.
+	HistoryBytes       int64  `protobuf:"varint,100,opt,name=history_bytes,json=historyBytes,proto3" json:"history_bytes,omitempty"`
+	HistoryFirstIndex  uint64 `protobuf:"varint,101,opt,name=history_first_index,json=historyFirstIndex,proto3" json:"history_first_index,omitempty"`
+	HistoryFirstUnixMs int64  `protobuf:"varint,102,opt,name=history_first_unix_ms,json=historyFirstUnixMs,proto3" json:"history_first_unix_ms,omitempty"`
 	// The time at which this member learnt of the leader. 0: no leader is known.
 	LeaderSinceUnixMs int64 `protobuf:"varint,24,opt,name=leader_since_unix_ms,json=leaderSinceUnixMs,proto3" json:"leader_since_unix_ms,omitempty"`
 	// The version of this member's state machine, and the version that all voters have reached.
@@ -2989,6 +2994,27 @@ func (x *Status) GetDiskBytes() int64 {
 func (x *Status) GetDiskFreeBytes() int64 {
 	if x != nil {
 		return x.DiskFreeBytes
+	}
+	return 0
+}
+
+func (x *Status) GetHistoryBytes() int64 {
+	if x != nil {
+		return x.HistoryBytes
+	}
+	return 0
+}
+
+func (x *Status) GetHistoryFirstIndex() uint64 {
+	if x != nil {
+		return x.HistoryFirstIndex
+	}
+	return 0
+}
+
+func (x *Status) GetHistoryFirstUnixMs() int64 {
+	if x != nil {
+		return x.HistoryFirstUnixMs
 	}
 	return 0
 }
@@ -4312,7 +4338,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xef\r\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xf7\x0e\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -4345,7 +4371,10 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\fpinned_bytes\x18\x16 \x01(\x03R\vpinnedBytes\x12\x1d\n" +
 	"\n" +
 	"disk_bytes\x18( \x01(\x03R\tdiskBytes\x12&\n" +
-	"\x0fdisk_free_bytes\x18) \x01(\x03R\rdiskFreeBytes\x12/\n" +
+	"\x0fdisk_free_bytes\x18) \x01(\x03R\rdiskFreeBytes\x12#\n" +
+	"\rhistory_bytes\x18d \x01(\x03R\fhistoryBytes\x12.\n" +
+	"\x13history_first_index\x18e \x01(\x04R\x11historyFirstIndex\x121\n" +
+	"\x15history_first_unix_ms\x18f \x01(\x03R\x12historyFirstUnixMs\x12/\n" +
 	"\x14leader_since_unix_ms\x18\x18 \x01(\x03R\x11leaderSinceUnixMs\x12\x18\n" +
 	"\aversion\x18\x1d \x01(\rR\aversion\x12#\n" +
 	"\rgroup_version\x18\x1e \x01(\rR\fgroupVersion\x12.\n" +

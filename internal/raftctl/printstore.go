@@ -77,6 +77,26 @@ func (p *printer) record(r *persist.RecordInfo) {
 	p.line("%s", strings.TrimRight(line, " "))
 }
 
+// histories prints one line for each history, and for each of its damaged files. That damage does
+// not fail the command, because the store needs no repair.
+func (p *printer) histories(all []persist.HistoryInfo) {
+	var lines [][]string
+	for _, h := range all {
+		lines = append(lines, []string{
+			"history", h.Member.String(), fmt.Sprintf("commands=%d-%d", h.First, h.Last),
+			fmt.Sprintf("holes=%d", h.Holes), fmt.Sprintf("files=%d", h.Files),
+			fmt.Sprintf("size=%d", h.Bytes),
+		})
+	}
+	p.table(lines)
+	for _, h := range all {
+		for _, file := range h.Damaged {
+			p.line("hole: %s of %v is corrupted; it needs no repair: subscribers get its commands "+
+				"from other members", file, h.Member)
+		}
+	}
+}
+
 // faults prints a torn tail and all damage. It returns errReported if there is damage.
 func (p *printer) faults(i *persist.Inspection) error {
 	if t := i.Tail; t != nil {

@@ -76,6 +76,7 @@ func (c *verifyCommand) Run(out *printer) error {
 	if err != nil {
 		return err
 	}
+	out.histories(found.VerifyHistories())
 	err = out.faults(found)
 	out.verdict(found)
 	return err

@@ -36,8 +36,9 @@ func parseCursor(text string) (cursor, error) {
 			return cursor{group: group, index: raft.Index(index)}, nil
 		}
 	}
-	return cursor{}, fmt.Errorf("invalid cursor %.64q: pass an unchanged Applied.Cursor, or the "+
-		"empty string for the group's beginning; for an index, use SubscribeAfter", text)
+	return cursor{}, fmt.Errorf("invalid cursor %.64q: pass an unchanged Applied.Cursor or "+
+		"Record.Cursor, or the empty string for the group's beginning; for an index, "+
+		"use SubscribeAfter", text)
 }
 
 func (c cursor) String() string { return string(c.appendTo(nil)) }
@@ -66,7 +67,7 @@ func (c cursor) checkGroup(to *subscriber) error {
 		to.cursorWarning.Do(func() {
 			to.cfg.Logger().Warn("accepted a cursor of release 0.7 that names no group: if the "+
 				"group was wiped since, the subscriber skips commands, so rebuild its data",
-				"cursor", c.String(), "subscriber", to.actor)
+				"cursor", c.String(), "subscriber", to.name)
 		})
 		return nil
 	case c.group == 0:

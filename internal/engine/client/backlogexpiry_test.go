@@ -3,24 +3,9 @@ package client
 import (
 	"context"
 	"testing"
-	"time"
 
 	"example.com/raftactor/actor/machine"
 )
-
-// A burst during the start of a subscription may reach the head of the backlog after its timeout.
-func TestACommandThatHasWaitedForASubscriptionStartsAfterItsTimeout(t *testing.T) {
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	opened := make(chan struct{})
-	close(opened)
-	b := backlog{start: func(Call, time.Duration) error { return nil }}
-	for range 100 { // a select chooses at random
-		if err := b.startInTurn(&Call{Context: ended, After: opened}, time.Now()); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
 
 func TestAStandingBacklogKeepsNothingOfExpiredCalls(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())

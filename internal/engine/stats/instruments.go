@@ -3,6 +3,7 @@ package stats
 import (
 	"slices"
 	"strconv"
+	"time"
 
 	"go.opentelemetry.io/otel/metric"
 
@@ -99,6 +100,13 @@ func diskGauge(name, description string, value func(*raftpb.Status) int64) statu
 	return statusMetric{instrument: instrument{name, "By", description}, read: read}
 }
 
+func historyAgeMs(s *raftpb.Status) int64 {
+	if s.HistoryFirstIndex == 0 {
+		return 0
+	}
+	return max(0, time.Unix(0, s.TimeUnixNano).UnixMilli()-s.HistoryFirstUnixMs)
+}
+
 var statusMetrics = []statusMetric{
 	gauge("raftactor.term", "{term}", "The current term.",
 		func(s *raftpb.Status) int64 { return int64(s.Term) }),
@@ -144,6 +152,10 @@ var statusMetrics = []statusMetric{
 		(*raftpb.Status).GetDiskBytes),
 	diskGauge("raftactor.disk.free", "Free space in the store's file system.",
 		(*raftpb.Status).GetDiskFreeBytes),
+	sum("raftactor.history.size", "By", "Size of the commands and results kept for subscribers.",
+		func(s *raftpb.Status, o observer) { o(s.HistoryBytes) }),
+	gauge("raftactor.history.age", "ms", "The age of the oldest command kept for subscribers.",
+		historyAgeMs),
 	sum("raftactor.sessions", "{session}", "Sessions.",
 		func(s *raftpb.Status, o observer) { o(int64(s.Sessions)) }),
 	sum("raftactor.subscribers", "{subscriber}", "Subscribers of this member.",

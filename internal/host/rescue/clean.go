@@ -99,6 +99,7 @@ var storeFile = regexp.MustCompile(`^(` + strings.Join([]string{
 	`LOCK`, persist.RepairedFile, rejoinedFile, unfinishedFile + `(\.tmp)?`,
 	`[0-9a-f]{16}\.(wal|end|spare)`, `new-\d+\.(spare|tmp)`, `migration\.tmp`,
 	`snapshots/.+(-[0-9a-f]+){4}\.(snap|tmp)`, tombstone.FallbackSubdir + `/.+`,
+	`history/[0-9a-f]+(-[0-9a-f]+){3}\.hist`,
 	`(deleting|failed)-[0-9a-f]{16}\.json`, `cluster-[0-9a-f]{16}\.\w+`,
 }, "|") + `)$`)
 
@@ -115,7 +116,7 @@ func sortOut(dir, subdir string) (ofStore, others []string, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	subdirs := []string{"snapshots", tombstone.Subdir, tombstone.FallbackSubdir}
+	subdirs := []string{"snapshots", "history", tombstone.Subdir, tombstone.FallbackSubdir}
 	for _, e := range entries {
 		name := filepath.Join(subdir, e.Name())
 		path := filepath.Join(dir, name)

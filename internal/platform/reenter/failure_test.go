@@ -100,7 +100,7 @@ func (a *subject) queueTurns(ctx actor.Context) {
 	a.ask(ctx, order, "first", nil)()
 	a.ask(ctx, order, "second", nil)()
 	time.Sleep(time.Millisecond)
-	go i.Stream(i.Subscribing()).Send(Message{Value: "event"}, 1)
+	go i.Stream(i.Subscribing()).Send("event", 1)
 	time.Sleep(time.Millisecond)
 }
 

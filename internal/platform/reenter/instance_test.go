@@ -17,7 +17,7 @@ func TestAStoppedActorLeavesTheNextOfItsNameAlone(t *testing.T) {
 	late := func(ctx actor.Context) {
 		time.Sleep(time.Second)
 		Callback(ctx, func(int, error) { t.Error("a stopped actor has got a callback") })(0, nil)
-		go Of(ctx).Stream(Of(ctx).Subscribing()).Send(Message{Value: "of the former actor"}, 1)
+		go Of(ctx).Stream(Of(ctx).Subscribing()).Send("of the former actor", 1)
 	}
 	inStopped := func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*actor.Stopped); ok {

@@ -90,7 +90,7 @@ func TestPoisonEndsSubscriptionsAlsoThoseOfCallbacks(t *testing.T) {
 		a := newSubject(t, actor.DefaultSupervisorStrategy())
 		subscribe := func(ctx actor.Context) {
 			s := Of(ctx).Stream(Of(ctx).Subscribing())
-			time.AfterFunc(time.Millisecond, func() { s.Send(Message{Value: "event"}, 1) })
+			time.AfterFunc(time.Millisecond, func() { s.Send("event", 1) })
 		}
 		a.do(func(ctx actor.Context) {
 			subscribe(ctx)

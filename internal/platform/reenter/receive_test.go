@@ -90,7 +90,7 @@ func TestEventsAffectTheReceiveTimeoutLikeOtherMessages(t *testing.T) {
 func sendEach(s *Stream, pause time.Duration, count int, event any) {
 	for range count {
 		time.Sleep(pause)
-		s.Send(Message{Value: event}, 1)
+		s.Send(event, 1)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestOnlyTheEventsOfAPlainContextPassTheMiddleware(t *testing.T) {
 			a := newSubject(t, actor.DefaultSupervisorStrategy(), options...)
 			a.do(func(ctx actor.Context) {
 				ctx.SetReceiveTimeout(time.Hour)
-				go Of(ctx).Stream(Of(ctx).Life()).Send(Message{Value: "event"}, 1)
+				go Of(ctx).Stream(Of(ctx).Life()).Send("event", 1)
 			})
 			if a.expect(t, "event"); len(seen) != want {
 				t.Errorf("decorated: %t: got %d events, want %d", isDecorated, len(seen), want)

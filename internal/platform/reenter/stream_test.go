@@ -24,7 +24,7 @@ func streamTo(t *testing.T, count int, receive func(ctx actor.Context, sent int)
 		done := make(chan struct{})
 		send := func(s *Stream) {
 			defer close(done)
-			for k := 0; k < count && s.Send(Message{Value: k}, 128); k++ {
+			for k := 0; k < count && s.Send(k, 128); k++ {
 				sent.Add(1)
 			}
 			s.Flush()
@@ -111,7 +111,7 @@ func TestTwoBacklogsAndTheMailboxTakeTurns(t *testing.T) {
 			second := i.Stream(i.Life())
 			go func() {
 				for range count {
-					second.Send(Message{Value: true}, 128)
+					second.Send(true, 128)
 				}
 			}()
 		case int, bool:
