@@ -173,6 +173,9 @@ func (f *filter) check(b *remote.MessageBatch, e *remote.MessageEnvelope) error 
 	case f.port == membersPort:
 		return fmt.Errorf("%s for %.100q: this port only takes requests to members", name,
 			target.Id)
+	case async.IsToucher(target.Id) &&
+		(name == "actor.Touched" || name == "actor.DeadLetterResponse"):
+		return f.denial // the answer of a subscriber that names no credit
 	case target.Id == transportName && f.running.cfg.TLS != nil && f.identity.System == "":
 		return errors.New("the messages of package remoting speak for a member, so their sender " +
 			"needs a member's certificate")

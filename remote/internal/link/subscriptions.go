@@ -30,6 +30,12 @@ type subscription struct {
 	isEnding bool // an Unsubscribe is in flight
 	// lost is the rejection that arrived in place of a command that could not be delivered, or nil.
 	lost *raftpb.Rejected
+
+	// renews is true while this side renews the credit (renewal.go). toucher is nil until the credit
+	// is first used up, and used is the Number of the message that has last used it up.
+	renews  bool
+	toucher *async.Toucher
+	used    uint64
 }
 
 // subscriptionBit is set in the number of each subscription, so that the number cannot collide with
@@ -49,8 +55,12 @@ func (s *subscription) ended(reason raftpb.SubscriptionEnded_Reason) proto.Messa
 	}
 }
 
-// recordSubscription gives a Subscribe or an Unsubscribe the number of its subscription.
+// recordSubscription gives a Subscribe or an Unsubscribe the number of its subscription. It also
+// records a GrantCredit.
 func (p *peer) recordSubscription(m *actorMessage, request proto.Message, sender *actor.PID) {
+	if _, isGrant := request.(*raftpb.GrantCredit); isGrant {
+		p.recordGrant(m)
+	}
 	subscribe, isStart := request.(*raftpb.Subscribe)
 	if _, isEnd := request.(*raftpb.Unsubscribe); !isStart && !isEnd || m.from == "" {
 		return
@@ -78,7 +88,7 @@ func (p *peer) recordSubscription(m *actorMessage, request proto.Message, sender
 		p.subscriptions[m.from] = append(p.subscriptions[m.from], s)
 	}
 	if isStart {
-		s.starters = senders
+		s.starters, s.renews = senders, subscribe.Credit == 0 && subscribe.CreditBytes == 0
 	} else {
 		s.enders, s.isEnding = senders, true
 	}
@@ -121,6 +131,9 @@ func (p *peer) deliverReply(name string, requestID uint32, message proto.Message
 	}
 	for _, to := range receivers {
 		p.t.cfg.Send(to, async.WithHeaders(message, h.decode()))
+	}
+	if applied, ok := message.(*raftpb.Applied); ok {
+		p.renewWhenHandled(name, requestID, applied)
 	}
 }
 
@@ -215,6 +228,7 @@ func (p *peer) takeSubscriptions(name string, matches func(*subscription) bool) 
 	var taken, kept []*subscription
 	for _, s := range p.subscriptions[name] {
 		if matches(s) {
+			s.endRenewals()
 			taken = append(taken, s)
 		} else {
 			kept = append(kept, s)
