@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"sync"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -95,80 +93,69 @@ func ExampleCompactedError() {
 	// two
 }
 
-// A printer is an actor that follows the applied commands. It receives ten at a time: the member
-// sends more only when it has granted more.
-type printer struct {
-	members []*actor.PID
-	at      int // the one that it has asked
-	// next is the first index that it has not seen.
-	next uint64
-	seen chan<- string
-}
+// An actor follows the commands through a client, which continues at a different member when the
+// first one stops.
+func ExampleClient_Subscribe() {
+	system := newSystem()
+	members := spawnThree(system)
+	client := raft.NewClient(system, members...)
+	defer client.Close()
+	seen := make(chan string, 2)
+	follower := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			client.Subscribe(ctx, &raft.Subscribe{FromIndex: 1})
+		case *raft.Applied:
+			seen <- string(m.Command)
+		case *raft.SubscriptionEnded:
+			log.Print(m.Reason, ": ", m.Detail)
+			ctx.Stop(ctx.Self())
+		}
+	}))
 
-func (p *printer) Receive(ctx actor.Context) {
-	switch m := ctx.Message().(type) {
-	case *actor.Started:
-		p.subscribe(ctx)
-	case *raft.Applied:
-		p.next = m.Index + 1
-		p.seen <- string(m.Command) // as slow as it likes
-		if m.Number%5 == 0 {
-			ctx.Send(p.member(), &raft.GrantCredit{Subscriber: ctx.Self(), UpTo: m.Number + 10})
+	propose := func(command string) {
+		if _, err := client.Propose(context.Background(), []byte(command)); err != nil {
+			log.Fatal(err)
 		}
-	case *raft.SubscriptionEnded:
-		if m.Reason == raft.SubscriptionEnded_SNAPSHOT {
-			log.Fatalf("get the state by a query, and go on from %d", m.ResumeIndex)
-		}
-		p.turnToNext(ctx)
-	case *actor.DeadLetterResponse, *raft.Rejected: // the member has stopped, or has too many subscribers
-		ctx.SetReceiveTimeout(100 * time.Millisecond)
-	case *actor.ReceiveTimeout:
-		ctx.CancelReceiveTimeout()
-		p.turnToNext(ctx)
 	}
+	propose("one")
+	fmt.Println(<-seen)
+	stop(system, members[:1]) // two of three are enough
+	propose("two")
+	fmt.Println(<-seen)
+	stop(system, append([]*actor.PID{follower}, members[1:]...))
+	// Output:
+	// one
+	// two
 }
 
-func (p *printer) member() *actor.PID { return p.members[p.at%len(p.members)] }
-
-func (p *printer) subscribe(ctx actor.Context) {
-	ctx.Request(p.member(), &raft.Subscribe{FromIndex: p.next, Credit: 10})
-}
-
-// turnToNext goes on at the next member, where the last one has ended.
-func (p *printer) turnToNext(ctx actor.Context) {
-	p.at++
-	p.subscribe(ctx)
-}
-
-// An actor subscribes at one member after the other, with a credit that it renews.
+// A subscriber that names a credit renews it itself. At most ten commands wait in its mailbox.
 func ExampleGrantCredit() {
 	system := newSystem()
 	members := spawnThree(system)
 	client := raft.NewClient(system, members...)
 	defer client.Close()
-	ctx := context.Background()
-	seen := make(chan string)
-	follower := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor {
-		return &printer{members: members[:2], next: 1, seen: seen}
-	}))
+	for i := range 100 {
+		if _, err := client.Propose(context.Background(), fmt.Append(nil, i)); err != nil {
+			log.Fatal(err)
+		}
+	}
 
-	var proposing sync.WaitGroup
-	proposing.Go(func() {
-		for i := range 100 {
-			if _, err := client.Propose(ctx, fmt.Append(nil, i)); err != nil {
-				log.Fatal(err)
+	last := make(chan string, 1)
+	follower := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			ctx.Request(members[0], &raft.Subscribe{FromIndex: 1, Credit: 10})
+		case *raft.Applied:
+			if m.Number%5 == 0 {
+				ctx.Request(members[0], &raft.GrantCredit{UpTo: m.Number + 10})
+			}
+			if m.Number == 100 {
+				last <- string(m.Command)
 			}
 		}
-	})
-	for range 50 {
-		<-seen
-	}
-	stop(system, members[:1]) // the actor goes on at the second member; two of three are enough
-	for range 49 {
-		<-seen
-	}
-	fmt.Println("the last is", <-seen)
-	proposing.Wait()
-	stop(system, append([]*actor.PID{follower}, members[1:]...))
+	}))
+	fmt.Println("the last is", <-last)
+	stop(system, append([]*actor.PID{follower}, members...))
 	// Output: the last is 99
 }
