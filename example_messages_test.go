@@ -37,7 +37,7 @@ func ExampleMessages() {
 	// Output: 5 <nil>
 }
 
-// A subscriber with plain messages grants more credit when it has used half of it.
+// A subscriber with plain messages gets each command as bytes, and decodes it.
 func ExampleMessages_Command() {
 	system, done := newSystem(), make(chan struct{})
 	sum, err := raftactor.Open(system, "sum", raftactor.Options{}, add)
@@ -59,9 +59,6 @@ func ExampleMessages_Command() {
 			ctx.Request(member, &raft.Subscribe{FromIndex: 1})
 		case *raft.Applied:
 			handle(m)
-			if m.Number%512 == 0 {
-				ctx.Request(member, &raft.GrantCredit{UpTo: m.Number + 1024})
-			}
 		}
 	}))
 	<-done

@@ -14,8 +14,6 @@ import (
 const (
 	// inflightMax limits the commands without a reply.
 	inflightMax = 64
-	// credit is the number of Applied messages that the member may send ahead.
-	credit = 1024
 	// retryPause keeps a member that rejects at once from being asked in a hot loop.
 	retryPause = 20 * time.Millisecond
 )
@@ -48,7 +46,7 @@ func (i *incrementer) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		i.lowest, i.isAnswered = 1, map[uint64]bool{}
-		ctx.Request(i.member, &raft.Subscribe{FromIndex: i.fromIndex, Credit: credit})
+		ctx.Request(i.member, &raft.Subscribe{FromIndex: i.fromIndex})
 		ctx.Request(i.member, &raft.OpenSession{})
 	case *raft.SessionOpened:
 		i.session = m.Session
@@ -106,9 +104,6 @@ func (i *incrementer) onRejected(ctx actor.Context, m *raft.Rejected) {
 
 // onApplied handles a command of the subscription. Their numbers count from 1.
 func (i *incrementer) onApplied(ctx actor.Context, m *raft.Applied) {
-	if m.Number%(credit/2) == 0 {
-		ctx.Request(i.member, &raft.GrantCredit{UpTo: m.Number + credit})
-	}
 	if m.Number%max(i.total/4, 1) == 0 {
 		fmt.Fprintf(i.out, "applied %d increments, the last at index %d in term %d\n", m.Number,
 			m.Index, m.Term)

@@ -13,7 +13,7 @@ import (
 // fragmentPages are the pages whose fragments of Go come from examples.
 var fragmentPages = []string{
 	"README.md", "docs/start/*.md", "docs/programming/*.md", "docs/reference/tracing.md",
-	"docs/operating/remoting.md",
+	"docs/reference/streams.md", "docs/operating/remoting.md",
 }
 
 // compiledAsAWhole is the page whose blocks package outsidetest joins and runs.
