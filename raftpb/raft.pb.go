@@ -1559,10 +1559,13 @@ type Subscribe struct {
 	// then skip the old commands first, so SubscriptionStarted may be delayed until the member has
 	// caught up. Without a leader, or if the sender is not the subscriber, the delay is at most three
 	// election timeouts. If both apply, the sender gets its reply at once, and the subscriber may
-	// begin at a later index.
+	// begin at a later index. After that delay, and at the first start of a founder, the subscriber
+	// can get older commands.
 	FromIndex uint64 `protobuf:"varint,2,opt,name=from_index,json=fromIndex,proto3" json:"from_index,omitempty"`
 	// The number of Applied messages that the member may send before the next GrantCredit. 0 means
-	// 1,024. A subscriber with a bounded mailbox must not grant more than its size.
+	// 1,024. A subscriber with a bounded mailbox must not grant more than its size. If credit and
+	// credit_bytes are 0, the subscriber gets an actor.Touch after every 1,024 messages, and its
+	// actor.Touched renews the credit, until its first GrantCredit.
 	Credit uint64 `protobuf:"varint,3,opt,name=credit,proto3" json:"credit,omitempty"`
 	// The same limit in bytes. The member sends the next Applied as long as the total size of the
 	// earlier ones is below this limit. Each counts with the size of its command and its result, plus
@@ -1642,7 +1645,7 @@ func (x *Subscribe) GetWithResults() bool {
 
 // GrantCredit lets a subscription send more messages. It has no reply. Its limits are totals and
 // not increments, so a later grant makes up for a lost one. It applies to the subscriber's last
-// Subscribe.
+// Subscribe, and ends the automatic renewal of its credit.
 type GrantCredit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The subscriber. Default: the sender.
