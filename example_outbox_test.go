@@ -65,8 +65,9 @@ func (w *warehouse) ship(orders []order) error {
 type retry struct{}
 
 type exporter struct {
-	shop      *raftactor.Value[shop, shopCommand, int]
-	warehouse *warehouse
+	shop       *raftactor.Value[shop, shopCommand, int]
+	leadership *raftactor.Leadership[shopCommand, int]
+	warehouse  *warehouse
 	// isDue: the outbox may have changed since the last query began.
 	isBusy, isDue bool
 }
@@ -104,7 +105,7 @@ func (e *exporter) export(ctx actor.Context) {
 		} else if err := e.warehouse.ship(orders); err != nil {
 			finish(0, err)
 		} else {
-			e.shop.Ask(ctx, shopCommand{Exported: orders[len(orders)-1].Number}, finish)
+			e.leadership.Ask(ctx, shopCommand{Exported: orders[len(orders)-1].Number}, finish)
 		}
 	})
 }
@@ -116,9 +117,9 @@ func Example_outbox() {
 	check(err)
 	defer v.Close(context.Background())
 	w := &warehouse{shipped: make(chan string, 3)}
-	_, err = v.WhileLeading(func(*raftactor.Leadership[shopCommand, int]) *actor.Props {
+	_, err = v.WhileLeading(func(l *raftactor.Leadership[shopCommand, int]) *actor.Props {
 		return actor.PropsFromProducer(func() actor.Actor {
-			return &exporter{shop: v, warehouse: w}
+			return &exporter{shop: v, leadership: l, warehouse: w}
 		})
 	})
 	check(err)

@@ -32,7 +32,7 @@ func (d *database) insert(cursor string, total int) error {
 // instance continues with the same command.
 func ExampleValue_SubscribeFrom() {
 	system, db := newSystem(), &database{rows: make(chan int, 3)}
-	sum, err := raftactor.Open(system, "sum", raftactor.Options{HistoryBytes: 16 << 20}, add)
+	sum, err := raftactor.Open(system, "sum", raftactor.Options{}, add)
 	check(err)
 	defer sum.Close(context.Background())
 	pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {

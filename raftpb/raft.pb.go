@@ -1571,8 +1571,8 @@ type Subscribe struct {
 	// earlier ones is below this limit. Each counts with the size of its command and its result, plus
 	// 64. 0 means no limit.
 	CreditBytes uint64 `protobuf:"varint,4,opt,name=credit_bytes,json=creditBytes,proto3" json:"credit_bytes,omitempty"`
-	// Asks for Applied.result. Only the member of a value with Options.HistoryBytes keeps results. At
-	// a command whose result it lacks, a member ends the subscription with the reason SNAPSHOT.
+	// Asks for Applied.result. Only the member of a value keeps results, in its history. At a command
+	// whose result it lacks, a member ends the subscription with the reason SNAPSHOT.
 	WithResults   bool `protobuf:"varint,5,opt,name=with_results,json=withResults,proto3" json:"with_results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

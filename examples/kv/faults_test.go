@@ -45,7 +45,7 @@ func openFirstVersion(
 	ctx context.Context, s *actor.ActorSystem, o raftactor.Options,
 ) (*api, error) {
 	kv, err := raftactor.Open(s, "kv", o, apply)
-	return &api{kv, &changes{system: s, kv: kv}, ctx}, err
+	return &api{kv, ctx}, err
 }
 
 func TestAKeyExpiresAfterItsLeaderIsKilled(t *testing.T) {

@@ -34,8 +34,7 @@ const (
 
 // An api serves the store over HTTP. It has no authentication.
 type api struct {
-	kv      *value
-	changes *changes
+	kv *value
 	// stopping is done when the process stops. It ends the watches, which have no end of their own.
 	stopping context.Context
 }

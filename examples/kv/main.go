@@ -118,5 +118,5 @@ func open(ctx context.Context, system *actor.ActorSystem, o raftactor.Options) (
 	if err != nil {
 		return nil, err
 	}
-	return &api{kv, &changes{system: system, kv: kv}, ctx}, nil
+	return &api{kv, ctx}, nil
 }

@@ -63,10 +63,11 @@ func TestAPI(t *testing.T) {
 	}
 	a, b, c := members[0], members[1], members[2]
 
-	next := a.watch("/watch/fruit/", "")
-	expect(t, next(), `id: 0 event: state data: {}`)
+	var cursor string
+	next := a.watch("/watch/fruit/", &cursor)
+	expect(t, next(), `event: state data: {}`)
 	one := b.expect(201, "", "PUT", "/kv/fruit/apple", "red")
-	expect(t, next(), `id: 1 event: change data: {"fruit/apple":{"value":"cmVk","revision":1}}`)
+	expect(t, next(), `event: change data: {"fruit/apple":{"value":"cmVk","revision":1}}`)
 	expect(t, c.expect(200, "red", "GET", "/kv/fruit/apple", ""), one)
 	c.expect(304, "", "GET", "/kv/fruit/apple", "", "If-None-Match", one)
 	conflict := "the key has another revision"
@@ -74,7 +75,7 @@ func TestAPI(t *testing.T) {
 	two := c.expect(204, "", "PUT", "/kv/fruit/apple", "green", "If-Match", one)
 	tag := a.expect(412, conflict, "DELETE", "/kv/fruit/apple", "", "If-Match", one)
 	expect(t, tag, two)
-	expect(t, next(), `id: 2 event: change data: {"fruit/apple":{"value":"Z3JlZW4=","revision":2}}`)
+	expect(t, next(), `event: change data: {"fruit/apple":{"value":"Z3JlZW4=","revision":2}}`)
 
 	for path, want := range map[string]string{
 		"/raft/": "<title>", "/raft/status": `"group":"kv"`, "/metrics": "raftactor_term",
@@ -85,18 +86,27 @@ func TestAPI(t *testing.T) {
 		}
 	}
 
+	away := cursor
 	c.stop()
 	a.expect(201, "", "PUT", "/kv/other", "")
 	a.expect(204, "", "DELETE", "/kv/fruit/apple", "")
 	c.start()
 	c.expect(404, "no such key", "GET", "/kv/fruit/apple", "")
 	c.expect(404, "no such key", "DELETE", "/kv/fruit/apple", "")
-	expect(t, next(), `id: 4 event: change data: {"fruit/apple":{"value":null,"revision":0}}`)
+	expect(t, next(), `event: change data: {"fruit/apple":{"value":null,"revision":0}}`)
 
-	missed, current := c.watch("/watch/", "3"), c.watch("/watch/", "4")
-	expect(t, missed(), `id: 4 event: state data: {"other":{"value":"","revision":3}}`)
+	for _, m := range members {
+		m.stop()
+	}
+	for _, m := range members {
+		m.start()
+	}
+	resumed, lost := c.watch("/watch/", &away), b.watch("/watch/", new("3"))
+	expect(t, resumed(), `event: change data: {"other":{"value":"","revision":3}}`)
+	expect(t, resumed(), `event: change data: {"fruit/apple":{"value":null,"revision":0}}`)
+	expect(t, lost(), `event: state data: {"other":{"value":"","revision":3}}`)
 	b.expect(201, "", "PUT", "/kv/fruit/pear", "")
-	expect(t, current(), `id: 5 event: change data: {"fruit/pear":{"value":"","revision":5}}`)
+	expect(t, resumed(), `event: change data: {"fruit/pear":{"value":"","revision":5}}`)
 
 	large := strings.Repeat("m", valueBytesMax+1)
 	b.expect(413, "http: request body too large", "PUT", "/kv/fruit/melon", large)
@@ -131,13 +141,13 @@ func TestListsAndKeysThatExpire(t *testing.T) {
 
 	p.expect(204, "", "PUT", "/kv/a?ttl=1h", "")
 	p.expect(204, "", "PUT", "/kv/a", "stays")
-	p.send("GET", "/watch/", "").Body.Close() // an earlier watcher has come and gone
-	next := p.watch("/watch/c", "7")
+	next := p.watch("/watch/c", new(""))
+	expect(t, next(), `event: state data: {"c":{"value":"","revision":5}}`)
 	p.expect(204, "", "PUT", "/kv/c?ttl=10ms", "")
 	if got := next(); !strings.Contains(got, `"revision":8,"expires":"`) {
 		t.Errorf("got %s, want the key with its time", got)
 	}
-	expect(t, next(), `id: 9 event: change data: {"c":{"value":null,"revision":0}}`)
+	expect(t, next(), `event: change data: {"c":{"value":null,"revision":0}}`)
 	p.expect(404, "no such key", "GET", "/kv/c", "")
 	p.expect(200, "stays", "GET", "/kv/a", "")
 }
@@ -391,14 +401,18 @@ func (p *process) expect(status int, want, method, path, body string, header ...
 	return response.Header.Get("ETag")
 }
 
-// watch returns a function that waits for the next event.
-func (p *process) watch(path, lastID string) (next func() string) {
+// watch returns a function that waits for the next event, and stores its ID in lastID.
+func (p *process) watch(path string, lastID *string) (next func() string) {
 	p.t.Helper()
-	lines := bufio.NewScanner(p.send("GET", path, "", "Last-Event-ID", lastID).Body)
+	lines := bufio.NewScanner(p.send("GET", path, "", "Last-Event-ID", *lastID).Body)
 	return func() string {
 		var event []string
 		for lines.Scan() && lines.Text() != "" {
-			event = append(event, lines.Text())
+			if id, isID := strings.CutPrefix(lines.Text(), "id: "); isID {
+				*lastID = id
+			} else {
+				event = append(event, lines.Text())
+			}
 		}
 		return strings.Join(event, " ")
 	}
