@@ -7,7 +7,7 @@ import (
 )
 
 func TestOnlyGrowthBeyondTheNamedOneIsALeak(t *testing.T) {
-	const rounds = 90 // 30 minutes
+	const rounds = 360 // two hours, in which the named growth exceeds the tolerance
 	for name, c := range map[string]struct {
 		resource *resource
 		sample   func(round int64) int64
