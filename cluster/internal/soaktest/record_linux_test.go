@@ -68,7 +68,8 @@ func (r *record) measureProcess(s *soak, p *process, heap *resource) {
 }
 
 // dirUsage describes a member's directory. files includes the subdirectories. The segments of the
-// log and their spares count only in logBytes.
+// log and their spares count only in logBytes. The histories do not count: they grow up to their
+// budget, which takes longer than a run, and package feedtest checks that bound.
 type dirUsage struct{ files, fileBytes, logBytes int64 }
 
 func measureDir(dir string) (usage dirUsage, err error) {
@@ -81,6 +82,7 @@ func measureDir(dir string) (usage dirUsage, err error) {
 		case errors.Is(err, fs.ErrNotExist): // the store has just removed it
 		case err != nil:
 			return err
+		case kind == ".hist":
 		case kind == ".wal" || kind == ".spare":
 			usage.logBytes += info.Size()
 		case entry.IsDir():
