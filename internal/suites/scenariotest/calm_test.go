@@ -35,6 +35,7 @@ func TestACalmDayHasNoError(t *testing.T) {
 				s.playCalmly(step)
 			}
 			s.awaitExports(exports)
+			inParallel(s.groups, s.checkFeed)
 		})
 	})
 }
@@ -50,9 +51,9 @@ func (p *program) delayFirstStart() {
 // beCalm gives the programs the configuration of the guides.
 func (s *scenario) beCalm() {
 	s.isCalm, s.groups = true, s.groups[:1+s.seed%2]
+	s.forbidsGaps.Store(true)
 	for _, p := range s.members {
 		p.release.limits, p.Options.Limits = raft.Limits{}, raft.Limits{}
-		p.Options.HistoryBytes = []int{0, 16 << 20}[s.seed/2%2]
 	}
 }
 
@@ -220,9 +221,6 @@ func (s *scenario) playJob() {
 // playRollingRestart restarts each program under load, while it has requests to answer.
 func (s *scenario) playRollingRestart() {
 	s.logf("a rolling restart")
-	// Without HistoryBytes, no member keeps the commands that a stopped program misses.
-	s.mayHaveGaps.Store(s.members[0].Options.HistoryBytes == 0)
-	defer s.mayHaveGaps.Store(false)
 	s.startWorkload()
 	for _, k := range s.random.Perm(len(s.all)) {
 		r := s.all[k].replicaOf(s.groups[0])

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -127,36 +128,37 @@ type place struct {
 }
 
 // harms each change the content of a file at a place. Without content, the file is missing.
-var harms = map[string]func(*scenario, []byte, place) []byte{
-	"flipped": func(s *scenario, content []byte, at place) []byte {
-		content[at.from] ^= 1 << s.random.IntN(8)
+var harms = map[string]func([]byte, place) []byte{
+	"flipped": func(content []byte, at place) []byte {
+		content[at.from] ^= 1 << (at.from % 8)
 		return content
 	},
-	"zeroed": func(_ *scenario, content []byte, at place) []byte {
+	"zeroed": func(content []byte, at place) []byte {
 		clear(content[at.from:at.to])
 		return content
 	},
-	"foreign": func(_ *scenario, content []byte, at place) []byte {
+	"foreign": func(content []byte, at place) []byte {
 		const foreign = "bytes of another program"
 		for i := at.from; i < at.to; i++ {
 			content[i] = foreign[i%int64(len(foreign))]
 		}
 		return content
 	},
-	"cut":     func(_ *scenario, content []byte, at place) []byte { return content[:at.from] },
-	"missing": func(*scenario, []byte, place) []byte { return nil },
+	"cut":     func(content []byte, at place) []byte { return content[:at.from] },
+	"missing": func([]byte, place) []byte { return nil },
 }
 
 // damage harms the files of a stopped program.
 func (s *scenario) damage(p *program) {
 	p.isDamaged.Store(true)
+	s.endangerHistories(p)
 	// Zeros and foreign bytes look most like an unused end, so they get a second chance.
 	name := pick(s, append(slices.Sorted(maps.Keys(harms)), "zeroed", "foreign"))
-	for _, at := range s.choosePlaces(p.Options.Dir) {
+	for _, at := range append(s.choosePlaces(p.Options.Dir), s.placesInHistory(p)...) {
 		s.logf("  %s: %s, from %d to %d", name, filepath.Base(at.file), at.from, at.to)
 		content, err := os.ReadFile(at.file)
 		s.must(err)
-		if content = harms[name](s, content, at); content == nil {
+		if content = harms[name](content, at); content == nil {
 			s.must(os.Remove(at.file))
 		} else {
 			s.must(os.WriteFile(at.file, content, 0o600))
@@ -186,6 +188,21 @@ func (s *scenario) choosePlaces(dir string) []place {
 	part.to = part.from + 1 + int64(length*float64(part.to-part.from-1))
 	record := all[slices.IndexFunc(all, func(p place) bool { return filepath.Ext(p.file) == ".end" })]
 	return pick(s, [][]place{{end}, {end}, {end}, {end, record}, {record}, {part}, {part}, all})
+}
+
+// placesInHistory returns a part of every second file of a program's histories.
+func (s *scenario) placesInHistory(p *program) (parts []place) {
+	names, err := filepath.Glob(filepath.Join(p.Options.Dir, "history", "*.hist"))
+	s.must(err)
+	for k, name := range names {
+		info, err := os.Stat(name)
+		s.must(err)
+		if size := info.Size(); k%2 == 0 && size > 0 {
+			from := rand.N(size)
+			parts = append(parts, place{name, from, from + 1 + rand.N(size-from)})
+		}
+	}
+	return parts
 }
 
 // wholeFiles returns the files of a store that have data.

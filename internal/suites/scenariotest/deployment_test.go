@@ -24,9 +24,12 @@ func (s *scenario) deploy() {
 	if s.canary != nil {
 		choices = []func(){s.rollBack, s.rollBack, s.rollOut, s.restartAll}
 	}
+	forbadeGaps := s.forbidsGaps.Swap(!s.members[0].keepsNoFiles)
 	pick(s, choices)()
 	s.burst()
 	s.episode.end()
+	inParallel(s.groups, s.awaitFollowers)
+	s.forbidsGaps.Store(forbadeGaps) // an audit may meet the losses of earlier faults
 	s.checkRecovery()
 }
 
@@ -136,6 +139,7 @@ func (s *scenario) awaitReady() {
 		}
 		return nil
 	})
+	s.onAllReady()
 }
 
 // burst has one sender submit many commands with texts in their results or errors, after a short

@@ -17,15 +17,15 @@ import (
 )
 
 // An export is a witness outside of its program: it outlives the actors and the processes that give
-// it the commands of a group. It requires each command once and in order, or a reported gap.
+// it the commands of a group. It requires each command once and in order, or a true gap.
 type export struct {
 	program *program
 	group   *group
 	// cursor is that of the last command or state, or empty. The actor owns it.
 	cursor string
 	// length is that of the list, as far as the export has it.
-	length        atomic.Int64
-	gaps, crashes atomic.Int64
+	length  atomic.Int64
+	crashes atomic.Int64
 }
 
 func (e *export) String() string {
@@ -38,18 +38,13 @@ func (e *export) run(ctx context.Context) {
 		actor.NewOneForOneStrategy(math.MaxInt, time.Second, actor.DefaultDecider),
 		actor.NewExponentialBackoffStrategy(10*time.Millisecond, 5*time.Millisecond),
 	}
-	for isFirst := e.program.scenario.isCalm; ctx.Err() == nil; sleep(ctx, resumePause) {
+	for ; ctx.Err() == nil; sleep(ctx, resumePause) {
 		r := e.program.replicaOf(e.group)
 		if r == nil || r.hasEnded() {
 			continue
 		}
-		// The program also stops its subscriber now and then, but not while the group is forming:
-		// a client's other subscriber begins then, and would discard this one's copy of the state.
-		lifetime := time.Second << rand.N(6)
-		if isFirst {
-			lifetime, isFirst = lifetime+10*time.Second, false
-		}
-		following, end := context.WithTimeout(ctx, lifetime)
+		// The program also stops its subscriber now and then.
+		following, end := context.WithTimeout(ctx, time.Second<<rand.N(6))
 		root := r.run.system.Root.Copy().WithGuardian(supervisors[rand.N(len(supervisors))])
 		pid := root.Spawn(actor.PropsFromProducer(func() actor.Actor {
 			return &exporter{export: e, replica: r, end: end}
@@ -100,12 +95,8 @@ func (e *exporter) Receive(ctx actor.Context) {
 		e.mayCrash()
 	case *raftactor.SubscriptionEnded:
 		if errors.Is(m.Err, raft.ErrCompacted) {
-			e.program.scenario.logf("  %v has a gap: %v", e.export, m.Err)
+			e.replica.checkGap(e.export, e.cursor, m.Err, e.program.mayHaveMissed)
 			e.cursor = ""
-			e.gaps.Add(1)
-			if s := e.program.scenario; s.isCalm && !s.mayHaveGaps.Load() {
-				s.report("calm: %v has a gap: %v", e.export, m.Err)
-			}
 		}
 		e.end()
 	}

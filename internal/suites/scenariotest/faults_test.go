@@ -99,6 +99,7 @@ func (s *scenario) stop(p *program) {
 
 func (s *scenario) kill(p *program) {
 	s.episode.lost[p] = true
+	p.outage.begin()
 	p.Kill()
 	s.episode.callers.Go(p.stop)
 }
@@ -138,6 +139,7 @@ func (s *scenario) cutAllPower() {
 
 func (s *scenario) silence(p *program) {
 	s.episode.lost[p] = true
+	p.outage.begin()
 	p.Silence()
 }
 
@@ -156,6 +158,7 @@ func (s *scenario) cutOneRoute(p *program) { s.cut(p, pick(s, without(s.members,
 
 func (s *scenario) cut(p *program, others ...*program) {
 	s.logf("  %v does not reach %v", p, others)
+	p.outage.begin()
 	for _, other := range others {
 		s.episode.cuts[[2]*program{p, other}] = true
 		p.Cut(other.Process)
@@ -195,6 +198,7 @@ func (s *scenario) recur(p *program, begin, end func()) {
 
 // afflict records an illness of a program's members.
 func (s *scenario) afflict(p *program, groups []*group, i illness) {
+	p.outage.begin()
 	for _, g := range groups {
 		s.episode.illnesses[seat{p, g}] = i
 	}
@@ -277,7 +281,7 @@ func (s *scenario) slowDiskMildly(p *program) {
 // fillDisk leaves less room than the commands need that follow.
 func (s *scenario) fillDisk(p *program) {
 	s.afflict(p, s.groups, fullDisk)
-	p.Disk.Fill(pick(s, []int64{0, 64 << 10, 512 << 10}))
+	s.fill(p)
 	s.burden(pick(s, s.groups), 24, 48<<10)
 }
 
@@ -288,9 +292,21 @@ func (s *scenario) fillAllDisks(*program) {
 	for _, p := range s.members {
 		e.victims[p] = true
 		s.afflictIfWell(p, fullDisk)
-		p.Disk.Fill(pick(s, []int64{0, 64 << 10, 512 << 10}))
+		s.fill(p)
 	}
 	s.burden(pick(s, s.groups), 24, 48<<10)
+}
+
+// fill fills a disk, on which the histories then give way.
+func (s *scenario) fill(p *program) {
+	s.endangerHistories(p)
+	p.Disk.Fill(pick(s, []int64{0, 64 << 10, 512 << 10}))
+}
+
+func (s *scenario) endangerHistories(p *program) {
+	for _, g := range s.groups {
+		g.custody.endanger(p)
+	}
 }
 
 func (s *scenario) afflictIfWell(p *program, i illness) {
@@ -333,6 +349,7 @@ func (s *scenario) flood(p *program) {
 	e.flooder = g
 	for _, member := range s.members {
 		e.victims[member] = true
+		member.outage.begin()
 		member.SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
 	}
 	for range importers {

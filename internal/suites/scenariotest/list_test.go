@@ -3,6 +3,7 @@ package scenariotest
 import (
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -114,6 +115,8 @@ func (l *list) Alarm() (at time.Time, c command, ok bool) {
 type ledger struct {
 	mu      sync.Mutex
 	entries []entry // guarded by mu
+	// indices are those of all commands, even of the refused ones. Guarded by mu.
+	indices []uint64
 	// latest has the last value of each sender. Guarded by mu.
 	latest map[int]int
 }
@@ -143,6 +146,25 @@ func (l *ledger) record(c command, result digest) error {
 	}
 	l.entries, l.latest[c.Sender] = append(l.entries, e), c.Value
 	return nil
+}
+
+// recordIndex adds the index of a command, unless it is known.
+func (l *ledger) recordIndex(index uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.indices) == 0 || index > l.indices[len(l.indices)-1] {
+		l.indices = append(l.indices, index)
+	}
+}
+
+// indexAfter returns the index of the first command after an index, or zero.
+func (l *ledger) indexAfter(index uint64) uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if k, _ := slices.BinarySearch(l.indices, index+1); k < len(l.indices) {
+		return l.indices[k]
+	}
+	return 0
 }
 
 // at returns the entry that has given the list this length, or the zero one.

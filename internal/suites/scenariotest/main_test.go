@@ -49,6 +49,7 @@ func TestTheProductKeepsItsPromises(t *testing.T) {
 func TestDeploymentsLoseNothing(t *testing.T) {
 	runSeeds(t, *seedCount, func(s *scenario) {
 		s.groups = s.groups[:1]
+		s.forbidsGaps.Store(true)
 		s.run(s.deploy, s.deploy, s.endCanary)
 	})
 }
@@ -92,11 +93,16 @@ func skipIfQuick(t *testing.T) {
 func runSeeds(t *testing.T, count uint64, run func(*scenario)) {
 	var mu sync.Mutex
 	var bursts simtest.BurstCounts // guarded by mu
+	var feeds feedCounts
 	runCount := 0
 	t.Cleanup(func() {
 		t.Logf("bursts in %d runs: %+v", runCount, bursts)
-		wantsAll := t.Name() == "TestTheProductKeepsItsPromises" && runCount >= 20
-		if err := bursts.Check(wantsAll); err != nil && runCount >= 3 {
+		isMain := t.Name() == "TestTheProductKeepsItsPromises"
+		if err := bursts.Check(isMain && runCount >= 20); err != nil && runCount >= 3 {
+			t.Error(err)
+		}
+		t.Logf("followers in %d runs: %v", runCount, &feeds)
+		if err := feeds.check(); err != nil && isMain && runCount >= 3 {
 			t.Error(err)
 		}
 	})
@@ -108,7 +114,9 @@ func runSeeds(t *testing.T, count uint64, run func(*scenario)) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
 				thresholds := simtest.BurstThresholds
 				probe := w.ProbeBursts(thresholds[(seed-1)%uint64(len(thresholds))])
-				run(newScenario(t, w, seed))
+				s := newScenario(t, w, seed)
+				s.feedCounts = &feeds
+				run(s)
 				mu.Lock()
 				defer mu.Unlock()
 				bursts.Add(probe)

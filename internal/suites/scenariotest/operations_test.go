@@ -63,6 +63,9 @@ func (s *scenario) startOperation() {
 		e.shrinks[g] = &shrink{target: target, faultCount: e.faultCount.Load()}
 		o.shrink = e.shrinks[g]
 		g.isDoomed.Store(target == nil)
+		if target != nil {
+			g.custody.endanger(target)
+		}
 	}
 	call := fmt.Sprintf("%s, %v, other: %v", name, o.at, o.other)
 	s.logf("operation: %s, within %v", call, timeout)

@@ -146,6 +146,7 @@ func (s *scenario) checkRecovery() {
 		}
 		return nil
 	})
+	s.onAllReady()
 	inParallel(s.groups, func(g *group) {
 		s.checkHistory(g)
 		open := replicasOf(g, s.all)
@@ -165,6 +166,7 @@ func (s *scenario) checkRecovery() {
 				r.streams.watch.report("skips a command, although it has kept up")
 			}
 		}
+		s.checkFeed(g)
 	})
 	if s.canary == nil { // otherwise the members warn of different results
 		s.require(s.checkAllIsWell)

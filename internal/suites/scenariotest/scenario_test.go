@@ -46,9 +46,12 @@ type scenario struct {
 	canary       *program
 	releaseCount uint32
 	// isCalm: the run has no faults. The other fields say what its present step allows.
-	isCalm                    bool
-	isOverloaded, mayHaveGaps atomic.Bool
-	repeatsAllowed            int
+	isCalm         bool
+	isOverloaded   atomic.Bool
+	repeatsAllowed int
+	// forbidsGaps: no subscriber may get a gap, whichever members it finds.
+	forbidsGaps atomic.Bool
+	feedCounts  *feedCounts
 
 	mu       sync.Mutex
 	schedule []string // guarded by mu

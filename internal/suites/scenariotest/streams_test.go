@@ -16,9 +16,10 @@ import (
 // resumePause is the time after which a program begins a stream again that has ended.
 const resumePause = 200 * time.Millisecond
 
-// streams are the three ways in which a program follows a replica.
+// streams are the ways in which a program follows a replica.
 type streams struct {
 	watch, query, subscription stream
+	follower                   *follower
 	cancel                     context.CancelFunc
 	// ended is closed when no stream runs or begins again.
 	ended chan struct{}
@@ -44,6 +45,7 @@ func startStreams(r *replica) *streams {
 		watch:        stream{name: "Value.Watch", replica: r},
 		query:        stream{name: "Query.Watch", replica: r},
 		subscription: stream{name: "Subscribe", replica: r},
+		follower:     r.program.followerOf(r.group),
 		cancel:       cancel,
 		ended:        make(chan struct{}),
 	}
@@ -51,6 +53,7 @@ func startStreams(r *replica) *streams {
 	loops.Go(func() { all.watch.repeat(ctx, all.watch.watchValue) })
 	loops.Go(func() { all.query.repeat(ctx, all.query.watchQuery) })
 	loops.Go(func() { all.subscription.repeat(ctx, all.subscription.subscribe) })
+	loops.Go(func() { all.follower.run(ctx, r) })
 	go func() {
 		loops.Wait()
 		close(all.ended)

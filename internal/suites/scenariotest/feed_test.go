@@ -1,0 +1,130 @@
+package scenariotest
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"sync/atomic"
+)
+
+// checkFeed requires that the followers of a healthy group catch up, and that its history is whole.
+func (s *scenario) checkFeed(g *group) {
+	s.awaitFollowers(g)
+	for _, p := range s.members {
+		g.custody.onRecovered(p)
+	}
+	s.audit(g)
+}
+
+func (s *scenario) awaitFollowers(g *group) {
+	inParallel(replicasOf(g, s.all), func(r *replica) {
+		f := r.streams.follower
+		if err := await(repairTime, func(context.Context) error {
+			err := f.checkComplete(g)
+			if err != nil && len(f.hurry) == 0 {
+				f.hurry <- struct{}{}
+			}
+			return err
+		}); err != nil {
+			s.report("%v", err)
+		}
+	})
+}
+
+// audit replays a healthy group at any program, from its beginning or from the last true gap. The
+// followers seldom fall so far behind, and would not notice what the faults did to older files.
+func (s *scenario) audit(g *group) {
+	r := s.all[rand.N(len(s.all))].replicaOf(g)
+	f := &follower{
+		name: fmt.Sprintf("the audit of %v", r), saved: g.auditStart,
+		isAway: func(*program) bool { return false },
+	}
+	if err := await(repairTime, func(ctx context.Context) error {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		if f.checkComplete(g) == nil {
+			return nil
+		}
+		err := f.follow(ctx, r, func() {
+			if f.checkComplete(g) == nil {
+				cancel()
+			}
+		})
+		if err == nil { // it has got a new state
+			g.auditStart = f.load()
+		}
+		if lack := f.checkComplete(g); lack != nil {
+			return fmt.Errorf("%w; error: %v", lack, err)
+		}
+		return nil
+	}); err != nil {
+		s.report("%v", err)
+	}
+}
+
+// onAllReady is called when all replicas are open and ready.
+func (s *scenario) onAllReady() {
+	for _, p := range s.all {
+		p.outage.end()
+	}
+	for _, g := range s.groups {
+		for _, r := range replicasOf(g, s.members) {
+			g.custody.onSnapshot(r.program, r.status().GetSnapshot().GetIndex())
+		}
+	}
+}
+
+// mayHaveMissed reports whether a subscription of a program may have waited for another in vain.
+func (p *program) mayHaveMissed(other *program) bool {
+	return p.outage.outlastsPatience() || other.outage.outlastsPatience()
+}
+
+// checkGap reports a gap after a cursor, unless no running member can have the next command.
+func (r *replica) checkGap(who fmt.Stringer, cursor string, gap error, isAway func(*program) bool) {
+	s, g := r.program.scenario, r.group
+	s.logf("  %v has a gap after %q: %v", who, cursor, gap)
+	s.feedCounts.gaps.Add(1)
+	switch next := g.ledger.indexAfter(indexIn(cursor)); {
+	case g.isDoomed.Load():
+	case s.forbidsGaps.Load():
+		s.report("streams: %v has a gap without a fault: %v", who, gap)
+	case next == 0:
+		s.report("streams: %v has a gap after the last command: %v", who, gap)
+	default:
+		if err := g.custody.checkGap(next, isAway); err != nil {
+			s.report("streams: %v has a gap, although %v: %v", who, err, gap)
+		}
+	}
+}
+
+// feedCounts show that the followers meet the hard cases. fromDisk and fromHoles are lower bounds.
+type feedCounts struct {
+	commands atomic.Int64
+	// fromDisk counts the commands that no member had in memory. fromHoles counts those that a
+	// follower has got although its own member had skipped them with a snapshot.
+	fromDisk, fromHoles atomic.Int64
+	gaps                atomic.Int64
+}
+
+// add counts a command that a follower has got.
+func (c *feedCounts) add(r *replica, index uint64) {
+	c.commands.Add(1)
+	if r.group.custody.isOnlyOnDisk(index) {
+		c.fromDisk.Add(1)
+	}
+	if r.group.custody.isInHole(r.program, index) {
+		c.fromHoles.Add(1)
+	}
+}
+
+func (c *feedCounts) String() string {
+	return fmt.Sprintf("%d commands, %d from a disk, %d from holes, %d gaps", c.commands.Load(),
+		c.fromDisk.Load(), c.fromHoles.Load(), c.gaps.Load())
+}
+
+func (c *feedCounts) check() error {
+	if c.fromDisk.Load() == 0 || c.fromHoles.Load() == 0 {
+		return fmt.Errorf("the followers have got %v, want some from a disk and from holes", c)
+	}
+	return nil
+}
