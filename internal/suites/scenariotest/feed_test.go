@@ -2,9 +2,12 @@ package scenariotest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync/atomic"
+
+	raft "example.com/raftactor/actor"
 )
 
 // checkFeed requires that the followers of a healthy group catch up, and that its history is whole.
@@ -50,7 +53,10 @@ func (s *scenario) audit(g *group) {
 				cancel()
 			}
 		})
-		if err == nil { // it has got a new state
+		if gap, ok := errors.AsType[*raft.CompactedError](err); ok {
+			f.save(r.bookmarkAt(uint64(gap.FirstAvailable) - 1))
+		}
+		if err == nil || errors.Is(err, raft.ErrCompacted) {
 			g.auditStart = f.load()
 		}
 		if lack := f.checkComplete(g); lack != nil {
@@ -59,6 +65,14 @@ func (s *scenario) audit(g *group) {
 		return nil
 	}); err != nil {
 		s.report("%v", err)
+	}
+}
+
+// bookmarkAt takes the group's ID from the replica's follower, which must have caught up.
+func (r *replica) bookmarkAt(index uint64) bookmark {
+	return bookmark{
+		cursor: withIndex(r.streams.follower.load().cursor, index),
+		length: r.group.ledger.lengthAt(index),
 	}
 }
 
@@ -79,7 +93,8 @@ func (p *program) mayHaveMissed(other *program) bool {
 	return p.outage.outlastsPatience() || other.outage.outlastsPatience()
 }
 
-// checkGap reports a gap after a cursor, unless no running member can have the next command.
+// checkGap reports a gap after a cursor, unless no running member can have the next command, or
+// any other command before the oldest one that the error offers.
 func (r *replica) checkGap(who fmt.Stringer, cursor string, gap error, isAway func(*program) bool) {
 	s, g := r.program.scenario, r.group
 	s.logf("  %v has a gap after %q: %v", who, cursor, gap)
@@ -91,8 +106,14 @@ func (r *replica) checkGap(who fmt.Stringer, cursor string, gap error, isAway fu
 	case next == 0:
 		s.report("streams: %v has a gap after the last command: %v", who, gap)
 	default:
-		if err := g.custody.checkGap(next, isAway); err != nil {
-			s.report("streams: %v has a gap, although %v: %v", who, err, gap)
+		end := next + 1
+		if compacted, ok := errors.AsType[*raft.CompactedError](gap); ok {
+			end = max(end, uint64(compacted.FirstAvailable))
+		}
+		for ; next != 0 && next < end; next = g.ledger.indexAfter(next) {
+			if err := g.custody.checkGap(next, isAway); err != nil {
+				s.report("streams: %v has a gap, although %v: %v", who, err, gap)
+			}
 		}
 	}
 }

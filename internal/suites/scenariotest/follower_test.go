@@ -83,8 +83,8 @@ func (f *follower) run(ctx context.Context, r *replica) {
 	}
 }
 
-// follow runs one subscription, and calls afterCommand for each of its commands. After a gap, it
-// gets a new state instead.
+// follow runs one subscription, and calls afterCommand for each of its commands. If the last
+// one has ended with a gap, it gets a new state instead.
 func (f *follower) follow(ctx context.Context, r *replica, afterCommand func()) error {
 	from := f.load()
 	if from.hasGap || from.cursor == "" && r.group.isImported {
@@ -98,12 +98,11 @@ func (f *follower) follow(ctx context.Context, r *replica, afterCommand func()) 
 		f.onCommand(r, m)
 		afterCommand()
 	})
-	if !errors.Is(err, raft.ErrCompacted) {
-		return err
+	if errors.Is(err, raft.ErrCompacted) {
+		r.checkGap(f, f.load().cursor, err, f.isAway)
+		f.save(bookmark{hasGap: true})
 	}
-	r.checkGap(f, f.load().cursor, err, f.isAway)
-	f.save(bookmark{hasGap: true})
-	return f.fetchState(ctx, r)
+	return err
 }
 
 func (r *replica) followInLoop(ctx context.Context, cursor string, take func(*applied)) error {
@@ -220,4 +219,10 @@ func indexIn(cursor string) uint64 {
 	_, digits, _ := strings.Cut(cursor, "-")
 	index, _ := strconv.ParseUint(digits, 16, 64)
 	return index
+}
+
+// withIndex returns a cursor of the same group.
+func withIndex(cursor string, index uint64) string {
+	group, _, _ := strings.Cut(cursor, "-")
+	return fmt.Sprintf("%s-%016x", group, index)
 }

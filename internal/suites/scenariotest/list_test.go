@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -175,6 +176,13 @@ func (l *ledger) at(length int) entry {
 		return entry{}
 	}
 	return l.entries[length-1]
+}
+
+// lengthAt returns the length of the list at an index.
+func (l *ledger) lengthAt(index uint64) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return sort.Search(len(l.entries), func(k int) bool { return l.entries[k].Index > index })
 }
 
 func (l *ledger) values() []int {
