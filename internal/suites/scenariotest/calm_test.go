@@ -51,7 +51,6 @@ func (p *program) delayFirstStart() {
 // beCalm gives the programs the configuration of the guides.
 func (s *scenario) beCalm() {
 	s.isCalm, s.groups = true, s.groups[:1+s.seed%2]
-	s.forbidsGaps.Store(true)
 	for _, p := range s.members {
 		p.release.limits, p.Options.Limits = raft.Limits{}, raft.Limits{}
 	}

@@ -112,6 +112,13 @@ func (c *custody) release(k *keeper) {
 	clear(k.holds)
 }
 
+// mayBeLost reports whether a member has had a command, and was exempted from it.
+func (c *custody) mayBeLost(index uint64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.lost[index]
+}
+
 // checkGap returns an error if a command must be available. isAway reports whether a subscriber may
 // have waited for a program in vain.
 func (c *custody) checkGap(index uint64, isAway func(*program) bool) error {

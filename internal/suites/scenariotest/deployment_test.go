@@ -18,18 +18,17 @@ const burstLength = 32
 // deploy is an episode in which programs get another release, under load. A canary stays until the
 // next deployment, so the faults in between meet two releases.
 func (s *scenario) deploy() {
+	s.isDeploying.Store(true)
+	defer s.isDeploying.Store(false)
 	s.startWorkload()
 	s.burst()
 	choices := []func(){s.startCanary, s.startCanary, s.rollOut, s.restartAll}
 	if s.canary != nil {
 		choices = []func(){s.rollBack, s.rollBack, s.rollOut, s.restartAll}
 	}
-	forbadeGaps := s.forbidsGaps.Swap(!s.members[0].keepsNoFiles)
 	pick(s, choices)()
 	s.burst()
 	s.episode.end()
-	inParallel(s.groups, s.awaitFollowers)
-	s.forbidsGaps.Store(forbadeGaps) // an audit may meet the losses of earlier faults
 	s.checkRecovery()
 }
 

@@ -38,26 +38,17 @@ func (s *scenario) awaitFollowers(g *group) {
 // followers seldom fall so far behind, and would not notice what the faults did to older files.
 func (s *scenario) audit(g *group) {
 	r := s.all[rand.N(len(s.all))].replicaOf(g)
-	f := &follower{
-		name: fmt.Sprintf("the audit of %v", r), saved: g.auditStart,
-		isAway: func(*program) bool { return false },
-	}
+	f := r.newReplay("audit", func(*program) bool { return false })
 	if err := await(repairTime, func(ctx context.Context) error {
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
 		if f.checkComplete(g) == nil {
 			return nil
 		}
-		err := f.follow(ctx, r, func() {
-			if f.checkComplete(g) == nil {
-				cancel()
-			}
-		})
+		err := f.catchUp(ctx, r)
 		if gap, ok := errors.AsType[*raft.CompactedError](err); ok {
 			f.save(r.bookmarkAt(uint64(gap.FirstAvailable) - 1))
 		}
 		if err == nil || errors.Is(err, raft.ErrCompacted) {
-			g.auditStart = f.load()
+			g.auditStart.Store(new(f.load()))
 		}
 		if lack := f.checkComplete(g); lack != nil {
 			return fmt.Errorf("%w; error: %v", lack, err)
@@ -66,6 +57,20 @@ func (s *scenario) audit(g *group) {
 	}); err != nil {
 		s.report("%v", err)
 	}
+}
+
+// replay reads the history once, right after a program has opened the group. Other programs may be
+// down or in trouble then, and it must wait for those that have a command.
+func (r *replica) replay(ctx context.Context) {
+	_ = r.newReplay("replay", r.program.mayHaveMissed).catchUp(ctx, r) // it checks a gap itself
+}
+
+func (r *replica) newReplay(kind string, isAway func(*program) bool) *follower {
+	f := &follower{name: fmt.Sprintf("the %s of %v", kind, r), isAway: isAway}
+	if start := r.group.auditStart.Load(); start != nil {
+		f.save(*start)
+	}
+	return f
 }
 
 // bookmarkAt takes the group's ID from the replica's follower, which must have caught up.
@@ -101,7 +106,7 @@ func (r *replica) checkGap(who fmt.Stringer, cursor string, gap error, isAway fu
 	s.feedCounts.gaps.Add(1)
 	switch next := g.ledger.indexAfter(indexIn(cursor)); {
 	case g.isDoomed.Load():
-	case s.forbidsGaps.Load():
+	case (s.isCalm || s.isDeploying.Load()) && !g.custody.mayBeLost(next):
 		s.report("streams: %v has a gap without a fault: %v", who, gap)
 	case next == 0:
 		s.report("streams: %v has a gap after the last command: %v", who, gap)

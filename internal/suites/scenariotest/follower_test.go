@@ -105,6 +105,17 @@ func (f *follower) follow(ctx context.Context, r *replica, afterCommand func()) 
 	return err
 }
 
+// catchUp is follow, but ends at the latest command.
+func (f *follower) catchUp(ctx context.Context, r *replica) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	return f.follow(ctx, r, func() {
+		if r.group.ledger.indexAfter(indexIn(f.load().cursor)) == 0 {
+			cancel()
+		}
+	})
+}
+
 func (r *replica) followInLoop(ctx context.Context, cursor string, take func(*applied)) error {
 	for record, err := range r.Follow(ctx, cursor) {
 		if err != nil && record.Cursor == "" {

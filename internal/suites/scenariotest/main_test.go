@@ -49,7 +49,6 @@ func TestTheProductKeepsItsPromises(t *testing.T) {
 func TestDeploymentsLoseNothing(t *testing.T) {
 	runSeeds(t, *seedCount, func(s *scenario) {
 		s.groups = s.groups[:1]
-		s.forbidsGaps.Store(true)
 		s.run(s.deploy, s.deploy, s.endCanary)
 	})
 }

@@ -49,8 +49,8 @@ type scenario struct {
 	isCalm         bool
 	isOverloaded   atomic.Bool
 	repeatsAllowed int
-	// forbidsGaps: no subscriber may get a gap, whichever members it finds.
-	forbidsGaps atomic.Bool
+	// isDeploying: as in a calm run, no absence of a member excuses a gap.
+	isDeploying atomic.Bool
 	feedCounts  *feedCounts
 
 	mu       sync.Mutex

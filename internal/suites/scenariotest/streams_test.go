@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,6 +55,9 @@ func startStreams(r *replica) *streams {
 	loops.Go(func() { all.query.repeat(ctx, all.query.watchQuery) })
 	loops.Go(func() { all.subscription.repeat(ctx, all.subscription.subscribe) })
 	loops.Go(func() { all.follower.run(ctx, r) })
+	if rand.N(4) == 0 {
+		loops.Go(func() { r.replay(ctx) })
+	}
 	go func() {
 		loops.Wait()
 		close(all.ended)
