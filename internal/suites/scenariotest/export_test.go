@@ -95,7 +95,7 @@ func (e *exporter) Receive(ctx actor.Context) {
 		e.mayCrash()
 	case *raftactor.SubscriptionEnded:
 		if errors.Is(m.Err, raft.ErrCompacted) {
-			e.replica.checkGap(e.export, e.cursor, m.Err, e.program.mayHaveMissed)
+			e.replica.checkGap(e.export, e.cursor, m.Err, false)
 			e.cursor = ""
 		}
 		e.end()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync/atomic"
+	"time"
 
 	raft "example.com/raftactor/actor"
 )
@@ -38,7 +39,8 @@ func (s *scenario) awaitFollowers(g *group) {
 // followers seldom fall so far behind, and would not notice what the faults did to older files.
 func (s *scenario) audit(g *group) {
 	r := s.all[rand.N(len(s.all))].replicaOf(g)
-	f := r.newReplay("audit", func(*program) bool { return false })
+	f := r.newReplay("audit")
+	f.findsAll = true
 	if err := await(repairTime, func(ctx context.Context) error {
 		if f.checkComplete(g) == nil {
 			return nil
@@ -62,11 +64,11 @@ func (s *scenario) audit(g *group) {
 // replay reads the history once, right after a program has opened the group. Other programs may be
 // down or in trouble then, and it must wait for those that have a command.
 func (r *replica) replay(ctx context.Context) {
-	_ = r.newReplay("replay", r.program.mayHaveMissed).catchUp(ctx, r) // it checks a gap itself
+	_ = r.newReplay("replay").catchUp(ctx, r) // it checks a gap itself
 }
 
-func (r *replica) newReplay(kind string, isAway func(*program) bool) *follower {
-	f := &follower{name: fmt.Sprintf("the %s of %v", kind, r), isAway: isAway}
+func (r *replica) newReplay(kind string) *follower {
+	f := &follower{name: fmt.Sprintf("the %s of %v", kind, r)}
 	if start := r.group.auditStart.Load(); start != nil {
 		f.save(*start)
 	}
@@ -93,14 +95,16 @@ func (s *scenario) onAllReady() {
 	}
 }
 
-// mayHaveMissed reports whether a subscription of a program may have waited for another in vain.
-func (p *program) mayHaveMissed(other *program) bool {
-	return p.outage.outlastsPatience() || other.outage.outlastsPatience()
+// mayHaveMissed reports whether a subscription may have waited for a program in vain. The loops of
+// a value share subscriptions, so the wait may have begun as early as the value was opened.
+func (r *replica) mayHaveMissed(other *program) bool {
+	return time.Since(r.openedAt) >= patience &&
+		(r.program.outage.outlastsPatience() || other.outage.outlastsPatience())
 }
 
 // checkGap reports a gap after a cursor, unless no running member can have the next command, or
-// any other command before the oldest one that the error offers.
-func (r *replica) checkGap(who fmt.Stringer, cursor string, gap error, isAway func(*program) bool) {
+// any other command before the oldest one that the error offers. With findsAll, no member is away.
+func (r *replica) checkGap(who fmt.Stringer, cursor string, gap error, findsAll bool) {
 	s, g := r.program.scenario, r.group
 	s.logf("  %v has a gap after %q: %v", who, cursor, gap)
 	s.feedCounts.gaps.Add(1)
@@ -111,6 +115,7 @@ func (r *replica) checkGap(who fmt.Stringer, cursor string, gap error, isAway fu
 	case next == 0:
 		s.report("streams: %v has a gap after the last command: %v", who, gap)
 	default:
+		isAway := func(p *program) bool { return !findsAll && r.mayHaveMissed(p) }
 		end := next + 1
 		if compacted, ok := errors.AsType[*raft.CompactedError](gap); ok {
 			end = max(end, uint64(compacted.FirstAvailable))

@@ -24,8 +24,8 @@ type applied = raftactor.Applied[command, receipt]
 // concurrent use.
 type follower struct {
 	name string
-	// isAway reports whether the follower may have waited for a program in vain.
-	isAway func(*program) bool
+	// findsAll: it runs only while all members are healthy.
+	findsAll bool
 	// hurry ends a pause.
 	hurry chan struct{}
 
@@ -53,8 +53,7 @@ func (p *program) followerOf(g *group) *follower {
 	}
 	if p.followers[g] == nil {
 		p.followers[g] = &follower{
-			name: fmt.Sprintf("the follower of %v at %v", g, p), isAway: p.mayHaveMissed,
-			hurry: make(chan struct{}, 1),
+			name: fmt.Sprintf("the follower of %v at %v", g, p), hurry: make(chan struct{}, 1),
 		}
 	}
 	return p.followers[g]
@@ -99,7 +98,7 @@ func (f *follower) follow(ctx context.Context, r *replica, afterCommand func()) 
 		afterCommand()
 	})
 	if errors.Is(err, raft.ErrCompacted) {
-		r.checkGap(f, f.load().cursor, err, f.isAway)
+		r.checkGap(f, f.load().cursor, err, f.findsAll)
 		f.save(bookmark{hasGap: true})
 	}
 	return err
