@@ -18,6 +18,8 @@ const burstLength = 32
 // deploy is an episode in which programs get another release, under load. A canary stays until the
 // next deployment, so the faults in between meet two releases.
 func (s *scenario) deploy() {
+	s.isDeploying.Store(true)
+	defer s.isDeploying.Store(false)
 	s.startWorkload()
 	s.burst()
 	choices := []func(){s.startCanary, s.startCanary, s.rollOut, s.restartAll}
@@ -136,6 +138,7 @@ func (s *scenario) awaitReady() {
 		}
 		return nil
 	})
+	s.onAllReady()
 }
 
 // burst has one sender submit many commands with texts in their results or errors, after a short

@@ -46,9 +46,12 @@ type scenario struct {
 	canary       *program
 	releaseCount uint32
 	// isCalm: the run has no faults. The other fields say what its present step allows.
-	isCalm                    bool
-	isOverloaded, mayHaveGaps atomic.Bool
-	repeatsAllowed            int
+	isCalm         bool
+	isOverloaded   atomic.Bool
+	repeatsAllowed int
+	// isDeploying: as in a calm run, no absence of a member excuses a gap.
+	isDeploying atomic.Bool
+	feedCounts  *feedCounts
 
 	mu       sync.Mutex
 	schedule []string // guarded by mu
