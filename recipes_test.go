@@ -84,7 +84,6 @@ func TestAHigherLimitTakesAnExporterPastALargeResult(t *testing.T) {
 	const resultBytes = 6 << 20
 	repeat := func(_ *int, bytes int) (string, error) { return strings.Repeat("x", bytes), nil }
 	member := func(_ context.Context, s *actor.ActorSystem, o raftactor.Options) (text, error) {
-		o.HistoryBytes = 16 << 20
 		return raftactor.Open(s, "text", o, repeat)
 	}
 	raftactortest.Run(t, 1, member, func(t *testing.T, f *raftactortest.Fleet[text]) {

@@ -46,7 +46,6 @@ func (e *estate) newWorkshop(mailTime time.Duration) *workshop {
 		estate: e, address: p.Address, mailTime: mailTime,
 		clients: map[*actor.ActorSystem]*tally{}, mails: map[string]int{},
 	}
-	p.Options.HistoryBytes = 16 << 20
 	var err error
 	if w.tally, err = raftactor.Open(p.System, "tally", p.Options, w.add); err != nil {
 		e.Fatal(err)

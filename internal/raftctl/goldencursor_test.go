@@ -50,15 +50,13 @@ func testGoldenCursors(t *testing.T, release string) {
 		archive := unpackGolden(t, release+"/cursors.zip", ".")
 		var members []*list
 		for _, p := range simtest.Of(t).Processes(3) {
-			p.Options.Dir, p.Options.HistoryBytes = fmt.Sprint(archive, "/", p.Options.ID), 1<<20
+			p.Options.Dir = fmt.Sprint(archive, "/", p.Options.ID)
 			expectCompressed(t, onlySnapshot(t, p.Options.Dir))
 			members = append(members, openListIn(t, p))
 		}
 		dir := t.TempDir()
 		expectOutput(t, exitOK, "as of index", "restore", archive+"/backup", dir)
-		restored := openList(t, raftactor.Options{
-			Dir: dir, Address: freeAddress(t), HistoryBytes: 1 << 20,
-		})
+		restored := openList(t, raftactor.Options{Dir: dir, Address: freeAddress(t)})
 		expectList(t, restored, cursorItems[:2]...)
 		cursors, err := os.ReadFile(archive + "/cursors.txt")
 		must(t, err)

@@ -69,23 +69,20 @@ func BenchmarkSubscriberBesideWriters(b *testing.B) {
 // ns/write is the time of that command alone. The member is in the same process, so the allocations
 // are those of both.
 func BenchmarkSubscribeOfAClient(b *testing.B) {
-	for _, history := range []int{0, 1 << 20} {
-		for _, megabytes := range []int{1, 100} {
-			b.Run(fmt.Sprintf("history=%d/state=%dMB", history, megabytes), func(b *testing.B) {
-				benchmarkSubscribeOfAClient(b, history, megabytes)
-			})
-		}
+	for _, megabytes := range []int{1, 100} {
+		b.Run(fmt.Sprintf("state=%dMB", megabytes), func(b *testing.B) {
+			benchmarkSubscribeOfAClient(b, megabytes)
+		})
 	}
 }
 
-func benchmarkSubscribeOfAClient(b *testing.B, history, megabytes int) {
+func benchmarkSubscribeOfAClient(b *testing.B, megabytes int) {
 	check := func(_ any, err error) {
 		if err != nil {
 			b.Fatal(err)
 		}
 	}
 	o := reachable(b)
-	o.HistoryBytes = history
 	member, err := raftactor.Open(newSystem(b), "ballast", o, addBallast)
 	check(member, err)
 	defer member.Close(b.Context())

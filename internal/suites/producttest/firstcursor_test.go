@@ -55,22 +55,20 @@ func expectGroupInCursors(t *testing.T, v *sumValue, probes []*probe) {
 // A leader is elected by a majority, but the group gets its ID only when the last founder has the
 // leader's first entry.
 func TestTheFirstCursorsOfANewGroupNameIt(t *testing.T) {
-	for _, size := range []int{0, 1 << 20} {
-		simtest.Run(t, func(t *testing.T, w *simtest.World) {
-			processes := processesWithHistory(w, size, size, size)
-			processes[2].Options.Priority = raftactor.NeverLeads
-			processes[2].SetLink(simtest.Link{Delay: 100 * time.Millisecond})
-			var v *sumValue
-			var probes []*probe
-			for _, p := range processes {
-				v = closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
-				probes = append(probes, subscribeInEachWay(p.System, v)...)
-			}
-			client := connectSum(t, w, processes...)
-			probes = append(probes, subscribeInEachWay(w.System(), client)...)
-			expectGroupInCursors(t, v, probes)
-		})
-	}
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := w.Processes(3)
+		processes[2].Options.Priority = raftactor.NeverLeads
+		processes[2].SetLink(simtest.Link{Delay: 100 * time.Millisecond})
+		var v *sumValue
+		var probes []*probe
+		for _, p := range processes {
+			v = closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
+			probes = append(probes, subscribeInEachWay(p.System, v)...)
+		}
+		client := connectSum(t, w, processes...)
+		probes = append(probes, subscribeInEachWay(w.System(), client)...)
+		expectGroupInCursors(t, v, probes)
+	})
 }
 
 // The leader answers a new member before the slow voters have committed its addition.
@@ -104,9 +102,6 @@ func TestACursorWithoutAGroupResumesInAGroupThatHasBegunEmpty(t *testing.T) {
 				simtest.Run(t, func(t *testing.T, w *simtest.World) {
 					warnings := countRecords(w, "names no group")
 					processes := w.Processes(founders)
-					for _, p := range processes {
-						p.Options.HistoryBytes = 1 << 20
-					}
 					values := openSum(t, processes...)
 					cursor := withoutGroup(nextCursor(t, w.System(), values[0]))
 					for _, v := range values {
@@ -157,7 +152,7 @@ func TestACursorWithoutAGroupIsAGapInAGroupThatHasBegunWithAState(t *testing.T) 
 			simulate(t, func(t *testing.T) {
 				f, system := newFleet(t, 3), newSystem(t)
 				o := &f.options[0]
-				o.Founders, o.Join, o.HistoryBytes = "1="+o.Address, "", 1<<20
+				o.Founders, o.Join = "1="+o.Address, ""
 				f.start(0)
 				cursor := withoutGroup(nextCursor(t, system, f.values[0]))
 				replace(f)

@@ -21,7 +21,7 @@ func TestACursorAndStashEachReplayACommand(t *testing.T) {
 		"both":     {hasCursor: true, stashes: true, want: []int{1, 2, 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			forHistories(t, []int{1 << 20}, func(t *testing.T, w *simtest.World, v *sumValue) {
+			atMemberAndClient(t, func(t *testing.T, w *simtest.World, v *sumValue) {
 				system := w.System()
 				cursor, hasFailed := stateCursor(t, system, v), false
 				var rows []int

@@ -40,7 +40,7 @@ func (p *probe) expectPlainEnd(
 
 func TestClientSubscribeSendsTheMessagesOfAMemberAndCopiesTheirBytes(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := processesWithHistory(w, 1<<20)[0]
+		p := w.Founder()
 		v := openSum(t, p)[0]
 		client := raft.NewClient(p.System, v.PID())
 		defer client.Close()

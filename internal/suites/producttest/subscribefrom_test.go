@@ -52,7 +52,7 @@ func stateCursor(t *testing.T, system *actor.ActorSystem, v *sumValue) string {
 }
 
 func TestASubscriberResumesAtItsCursor(t *testing.T) {
-	forHistories(t, []int{0, 1 << 20}, func(t *testing.T, w *simtest.World, v *sumValue) {
+	atMemberAndClient(t, func(t *testing.T, w *simtest.World, v *sumValue) {
 		cursor := nextCursor(t, w.System(), v)
 		time.Sleep(10 * time.Second)
 		addAll(t, v, 1, 1)
@@ -61,36 +61,34 @@ func TestASubscriberResumesAtItsCursor(t *testing.T) {
 }
 
 func TestTheEmptyCursorIsTheBeginning(t *testing.T) {
-	forHistories(t, []int{1 << 20}, func(t *testing.T, w *simtest.World, v *sumValue) {
+	atMemberAndClient(t, func(t *testing.T, w *simtest.World, v *sumValue) {
 		add(t, v, 1)
 		subscribeFrom(w.System(), v, "").expectTotals(t, 0, 0, 1)
 	})
 }
 
 func TestACursorIsTheSameInAllProcesses(t *testing.T) {
-	for _, size := range []int{0, 1 << 20} {
-		simtest.Run(t, func(t *testing.T, w *simtest.World) {
-			processes := processesWithHistory(w, size, size)
-			values := append(openSum(t, processes...), connectSum(t, w, processes...))
-			start := stateCursor(t, w.System(), values[2]) // the client's first request
-			var probes []*probe
-			for _, v := range values {
-				probes = append(probes, subscribeFrom(w.System(), v, start))
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := w.Processes(2)
+		values := append(openSum(t, processes...), connectSum(t, w, processes...))
+		start := stateCursor(t, w.System(), values[2]) // the client's first request
+		var probes []*probe
+		for _, v := range values {
+			probes = append(probes, subscribeFrom(w.System(), v, start))
+		}
+		time.Sleep(time.Second)
+		add(t, values[0], 1)
+		want := nextOf[*sumApplied](t, probes[0].got)
+		for _, p := range probes[1:] {
+			if got := nextOf[*sumApplied](t, p.got); *got != *want || got.Result != 1 {
+				t.Errorf("got %+v, want %+v", got, want)
 			}
-			time.Sleep(time.Second)
-			add(t, values[0], 1)
-			want := nextOf[*sumApplied](t, probes[0].got)
-			for _, p := range probes[1:] {
-				if got := nextOf[*sumApplied](t, p.got); *got != *want || got.Result != 1 {
-					t.Errorf("history %d: got %+v, want %+v", size, got, want)
-				}
-			}
-		})
-	}
+		}
+	})
 }
 
 func TestASubscriberThatBeginsWithAStateResumesBeforeItsFirstCommand(t *testing.T) {
-	forHistories(t, []int{0, 1 << 20}, func(t *testing.T, w *simtest.World, v *sumValue) {
+	atMemberAndClient(t, func(t *testing.T, w *simtest.World, v *sumValue) {
 		add(t, v, 1)
 		p := newProbe(w.System())
 		p.do(func(ctx actor.Context) {
@@ -109,7 +107,7 @@ func TestASubscriberThatBeginsWithAStateResumesBeforeItsFirstCommand(t *testing.
 }
 
 func TestASubscriberResumesAtAStateEvenIfItHasStoppedAtOnce(t *testing.T) {
-	forHistories(t, []int{0}, func(t *testing.T, w *simtest.World, v *sumValue) {
+	atMemberAndClient(t, func(t *testing.T, w *simtest.World, v *sumValue) {
 		p := newProbe(w.System())
 		p.do(func(ctx actor.Context) {
 			v.AskRead(ctx, func(*int, error) {
@@ -148,7 +146,7 @@ func TestAnInvalidCursorIsNoGap(t *testing.T) {
 	})
 }
 
-// The new group passes the cursor's index, and the subscriptions of the old one still linger.
+// The new group passes the cursor's index.
 func TestACursorOfAnEarlierGroupIsAGap(t *testing.T) {
 	for name, replace := range map[string]func(*fleet){
 		"restored": func(f *fleet) {
@@ -162,35 +160,34 @@ func TestACursorOfAnEarlierGroupIsAGap(t *testing.T) {
 		},
 		"deleted": func(f *fleet) { f.must(f.values[0].Delete(patient(f.T))) },
 	} {
-		for _, size := range []int{0, 1 << 20} {
-			t.Run(fmt.Sprint(name, "/history=", size), func(t *testing.T) {
-				simulate(t, func(t *testing.T) {
-					f, system := newFleet(t, 3), newSystem(t)
-					o := &f.options[0]
-					o.Founders, o.Join, o.HistoryBytes = "1="+o.Address, "", size
-					f.start(0)
-					client := closing(t)(raftactor.Connect(system, "sum", o.Address,
-						raftactor.Options{Insecure: true}, addUp))
-					cursors := []string{
-						nextCursor(t, system, client), stateCursor(t, system, client),
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				f, system := newFleet(t, 3), newSystem(t)
+				o := &f.options[0]
+				o.Founders, o.Join = "1="+o.Address, ""
+				f.start(0)
+				client := closing(t)(raftactor.Connect(system, "sum", o.Address,
+					raftactor.Options{Insecure: true}, addUp))
+				cursors := []string{
+					nextCursor(t, system, client), stateCursor(t, system, client),
+				}
+				replace(f)
+				f.start(0)
+				addAll(t, f.values[0], 1, 1, 1, 1, 1, 1)
+				for _, v := range []*sumValue{f.values[0], client} {
+					for _, cursor := range cursors {
+						_ = subscribeFrom(system, v, cursor).expectGap(t, "restored, recovered")
+						loopOver(t, v.Follow(patient(t), cursor)).expectEnd(raft.ErrCompacted)
 					}
-					replace(f)
-					f.start(0)
-					addAll(t, f.values[0], 1, 1, 1, 1, 1, 1)
-					for _, v := range []*sumValue{f.values[0], client} {
-						for _, cursor := range cursors {
-							_ = subscribeFrom(system, v, cursor).expectGap(t, "restored, recovered")
-						}
-						p := subscribeFrom(system, v, stateCursor(t, system, v))
-						p.expectTotals(t, add(t, v, 1))
-					}
-				})
+					p := subscribeFrom(system, v, stateCursor(t, system, v))
+					p.expectTotals(t, add(t, v, 1))
+				}
 			})
-		}
+		})
 	}
 }
 
-func TestAClientsCopyDoesNotOutliveItsGroup(t *testing.T) {
+func TestAClientGetsNoCommandOfADeletedGroup(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(1)[0]
 		open := func() *sumValue {

@@ -44,7 +44,7 @@ func TestAPlainSubscriptionFromNowOnGetsNoCommandFromBeforeARestart(t *testing.T
 		for _, withResults := range []bool{false, true} {
 			t.Run(fmt.Sprint("killed=", isKilled, "/results=", withResults), func(t *testing.T) {
 				simtest.Run(t, func(t *testing.T, w *simtest.World) {
-					p := processesWithHistory(w, 1<<20)[0]
+					p := w.Founder()
 					v := openSum(t, p)[0]
 					addAll(t, v, 1, 1, 1)
 					if isKilled {
@@ -190,7 +190,7 @@ func TestAPlainSubscriberDecodesResults(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		for _, codec := range []raftactor.Codec{nil, gobCodec{}} {
 			messages := raftactor.Messages[int, int]{Codec: codec}
-			system, o := newSystem(t), raftactor.Options{Codec: codec, HistoryBytes: 1 << 20}
+			system, o := newSystem(t), raftactor.Options{Codec: codec}
 			v := closing(t)(raftactor.Open(system, "sum", o, func(total *int, n int) (int, error) {
 				if n < 0 {
 					return 0, fmt.Errorf("adding (%w) fails", errNegative)

@@ -87,29 +87,50 @@ func TestASubscriberOfARestartedMemberGetsExactlyTheNewCommands(t *testing.T) {
 	}
 }
 
-// A member keeps 64 MiB of commands and results for its subscribers.
-func TestASubscriptionEndsIfTheNewCommandsOverflowBeforeItsStart(t *testing.T) {
+// overflowBeforeTheStart returns the messages of a subscription at a member that is cut off, while
+// the results of count commands exceed the 64 MiB that a history keeps in memory.
+func overflowBeforeTheStart(t *testing.T, p []*simtest.Process) (got <-chan any, count int) {
+	large := errors.New(strings.Repeat("x", 1<<20))
+	open := func(p *simtest.Process) *sumValue {
+		return openSumIn(t, p, func(*int, int) (int, error) { return 0, large })
+	}
+	first, _, last := open(p[0]), open(p[1]), open(p[2])
+	_, _ = last.Propose(patient(t), -1)
+	must(t, last.Close(patient(t)))
+	p[2].Restart()
+	p[2].Silence()
+	got, count = subscribe(p[2], open(p[2])), 72
+	time.Sleep(time.Second)
+	for n := range count {
+		_, _ = first.Propose(patient(t), n)
+	}
+	p[2].Heal()
+	return got, count
+}
+
+func TestASubscriptionGetsNewCommandsThatOverflowTheMemoryBeforeItsStart(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p, large := w.Processes(3), errors.New(strings.Repeat("x", 1<<20))
-		open := func(p *simtest.Process) *sumValue {
-			return closing(t)(raftactor.Open(p.System, "sum", p.Options,
-				func(*int, int) (int, error) { return 0, large }))
+		got, count := overflowBeforeTheStart(t, w.Processes(3))
+		for want := range count {
+			if m := nextOf[*sumApplied](t, got); m.Command != want {
+				t.Fatalf("got the command %d, want %d", m.Command, want)
+			}
 		}
-		first, _, last := open(p[0]), open(p[1]), open(p[2])
-		_, _ = last.Propose(patient(t), 0)
-		must(t, last.Close(patient(t)))
-		p[2].Restart()
-		p[2].Silence()
-		got := subscribe(p[2], open(p[2]))
-		time.Sleep(time.Second)
-		for n := range 72 {
-			_, _ = first.Propose(patient(t), n)
+	})
+}
+
+func TestWithoutFilesASubscriptionEndsIfTheNewCommandsOverflowBeforeItsStart(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := w.Processes(3)
+		for _, p := range processes {
+			p.Options.HistoryBytes = -1
 		}
-		p[2].Heal()
-		m := <-got
-		if _, isEnd := m.(*raftactor.SubscriptionEnded); !isEnd {
-			t.Errorf("got a %T, want the end", m)
+		got, _ := overflowBeforeTheStart(t, processes)
+		if end, ok := (<-got).(*raftactor.SubscriptionEnded); !ok ||
+			!errors.Is(end.Err, raft.ErrCompacted) {
+			t.Errorf("got the end %v, want one with ErrCompacted", end)
 		}
 	})
 }
