@@ -24,6 +24,7 @@ var rows = map[string]func(*testing.T){
 	"Change code without changing any effect or result.": testSameEffect,
 	"Add a query.": testNewQuery,
 	"Add a field to a command, or a kind of command.":         testNewCommandField,
+	"Add a value to an enum.":                                 testNewEnumValue,
 	"Add a field to the state.":                               testNewStateField,
 	"Change the effect of a command, even to fix a bug.":      testNewEffect,
 	"Add a field to a result, or to a type in it.":            testNewResultField,
