@@ -3,6 +3,8 @@ package producttest
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -34,20 +36,24 @@ func subscribe(p *simtest.Process, v *sumValue) <-chan any {
 // The member is cut off at first, so its leader has old and new commands for it.
 func TestASubscriberOfARestartedMemberGetsExactlyTheNewCommands(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	for name, c := range map[string]struct{ isEmpty, oldSnapshot, newSnapshot bool }{
-		"with its log":                  {},
-		"with an empty volume":          {isEmpty: true},
-		"after a snapshot":              {isEmpty: true, oldSnapshot: true},
-		"or the end, if a snapshot has": {newSnapshot: true},
+	for name, c := range map[string]struct{ isEmpty, oldSnapshot, newSnapshot, isForgotten bool }{
+		"with its log":                   {},
+		"with an empty volume":           {isEmpty: true},
+		"after a snapshot":               {isEmpty: true, oldSnapshot: true},
+		"within a snapshot":              {newSnapshot: true},
+		"within a snapshot, after a gap": {isEmpty: true, newSnapshot: true, isForgotten: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
 				p := w.Processes(3)
-				p[0].Options.Limits.RetainEntries = -1
+				p[0].Options.Limits.RetainEntries, p[1].Options.Limits.RetainEntries = -1, -1
 				members := openSum(t, p...)
 				add(t, members[0], 1)
 				must(t, members[2].Close(patient(t)))
 				add(t, members[0], 1)
+				for k := 0; c.isForgotten && k < 2; k++ {
+					members[k] = withoutHistory(t, p[k], members[k])
+				}
 				if c.oldSnapshot {
 					must(t, members[0].Snapshot(patient(t)))
 				}
@@ -67,24 +73,26 @@ func TestASubscriberOfARestartedMemberGetsExactlyTheNewCommands(t *testing.T) {
 				got := subscribe(p[2], v)
 				add(t, members[0], 10)
 				add(t, members[0], 10)
-				if c.newSnapshot {
-					must(t, members[0].Snapshot(patient(t)))
+				for k := 0; c.newSnapshot && k < 2; k++ {
+					must(t, members[k].Snapshot(patient(t)))
 				}
 				time.Sleep(5 * time.Second)
 				p[2].Heal()
 				add(t, v, 10)
-				if c.newSnapshot {
-					m := <-got
-					if end, ok := m.(*raftactor.SubscriptionEnded); !ok ||
-						!errors.Is(end.Err, raft.ErrCompacted) {
-						t.Fatalf("got %+v, want the end with ErrCompacted", m)
-					}
-					return
-				}
 				expectTotals(t, got, 13, 23, 33)
 			})
 		})
 	}
+}
+
+// withoutHistory restarts a member after a snapshot, and deletes its history meanwhile.
+func withoutHistory(t *testing.T, p *simtest.Process, v *sumValue) *sumValue {
+	add(t, v, 0)
+	must(t, v.Snapshot(patient(t)))
+	must(t, v.Close(patient(t)))
+	must(t, os.RemoveAll(filepath.Join(p.Options.Dir, "history")))
+	p.Restart()
+	return openSumIn(t, p, addUp)
 }
 
 // overflowBeforeTheStart returns the messages of a subscription at a member that is cut off, while
