@@ -52,13 +52,15 @@ type member struct {
 	files []*file // by index
 	// ownBytes is the part of bytes that does not count towards the shared budget.
 	bytes, ownBytes int64
+	// shared is the part of bytes that does count: see [Dir.recount].
+	shared int64
 	// current is the archive that may write.
 	current *Archive
 	// writing is held during each change of a file, except for its deletion to free space.
 	writing locks.Mutex
 }
 
-func (m *member) sharedBytes() int64 { return max(0, m.bytes-m.ownBytes) }
+func (m *member) sharedBytes() int64 { return m.shared }
 
 // Open lists the files, and changes nothing.
 func Open(cfg Config) *Dir {
@@ -232,17 +234,26 @@ func (d *Dir) drop(m *member, from, to int) {
 		d.grow(m, -f.countedBytes())
 	}
 	m.files = slices.Delete(m.files, from, to)
+	d.recount(m)
 }
 
 func (d *Dir) grow(m *member, bytes int64) {
-	d.shared -= m.sharedBytes()
 	m.bytes += bytes
-	d.shared += m.sharedBytes()
 	d.bytes.Add(bytes)
+	d.recount(m)
 }
 
 func (d *Dir) setOwnBytes(m *member, bytes int64) {
-	d.shared -= m.sharedBytes()
 	m.ownBytes = bytes
-	d.shared += m.sharedBytes()
+	d.recount(m)
+}
+
+// recount updates a member's part of the shared budget. The oldest file of a member with own bytes
+// does not count, so that the member still has them after that file is deleted.
+func (d *Dir) recount(m *member) {
+	shared := max(0, m.bytes-m.ownBytes)
+	if m.ownBytes > 0 && len(m.files) > 0 {
+		shared = max(0, shared-m.files[0].countedBytes())
+	}
+	d.shared, m.shared = d.shared+shared-m.shared, shared
 }
