@@ -8,17 +8,19 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A usage divides the memory of a history by what dropping it would cost.
+// A usage divides the memory of a history by what dropping it would cost. It omits the newest large
+// block while a reader or a working archive has yet to take it, so that no result is too large to
+// be kept. That includes a stored block, because a small archive drops it at once.
 type usage struct {
 	// spare is the size of the blocks that the archive has, too. Without an archive, it is the size
 	// of the blocks that no open reader needs. Dropping them harms no open reader.
 	spare int64
 	// due is the size of the blocks that wait for the archive or, without one, for a reader. Dropping
-	// them causes a hole. It omits a large newest block, so that no result is too large to be kept.
+	// them causes a hole.
 	due int64
 	// writing is the size of the running write, up to writeBytes. Its blocks cannot be dropped.
 	writing int64
-	// idle is the part of due that a write could free now.
+	// idle is the size of the blocks that a write could free now.
 	idle int64
 }
 
@@ -35,24 +37,33 @@ func (h *History) usage() (u usage) {
 		return usage{}
 	}
 	u.spare = h.bytes
-	slowest := h.slowestReader()
-	for k, b := range slices.Backward(h.blocks) {
-		if b.isStored || h.archive == nil && b.Last <= slowest {
+	slowest, canWrite := h.slowestReader(), h.archive != nil && !h.writer.hasFailed
+	var omitted, unwritten int64
+	for _, b := range slices.Backward(h.blocks) {
+		isNeeded := b.Last > slowest
+		if b.isStored && (omitted > 0 || !isNeeded) || h.archive == nil && !isNeeded {
 			break
 		}
-		u.spare -= b.size()
-		if b.isWriting {
+		switch {
+		case b.isWriting:
 			u.writing = min(u.writing+b.size(), writeBytes)
-		} else if k < len(h.blocks)-1 || b.size() <= blockBytes {
+		case omitted == 0 && b.size() > blockBytes && (canWrite || isNeeded):
+			omitted = b.size()
+		case b.isStored:
+			continue
+		default:
 			u.due += b.size()
+		}
+		if u.spare -= b.size(); !b.isStored {
+			unwritten += b.size()
 		}
 	}
 	if h.archive == nil {
 		above := max(0, u.spare+u.due-max(0, h.ownBytes))
 		u.spare = min(u.spare, max(0, above-u.due))
 		u.due = min(u.due, above)
-	} else if !h.writer.isRunning && !h.writer.hasFailed {
-		u.idle = u.due
+	} else if canWrite && !h.writer.isRunning {
+		u.idle = unwritten
 	}
 	return u
 }
