@@ -28,7 +28,12 @@ type fakeArchive struct {
 
 func (a *fakeArchive) OpenArchive(int64) hooks.Archive { return a }
 
-func (a *fakeArchive) Extent() hooks.Extent { return hooks.Extent{} }
+func (a *fakeArchive) Extent() (e hooks.Extent) {
+	if b := a.Read(0); b != nil {
+		e.First = b.First
+	}
+	return e
+}
 
 func (a *fakeArchive) Append(blocks []*block.Block) (count int) {
 	if count = len(blocks); a.accept != nil {

@@ -78,6 +78,20 @@ func TestAReaderGetsAResultAboveTheBudgetEvenIfSmallOnesFollow(t *testing.T) {
 	})
 }
 
+// A subscriber in a different process opens a new reader after a lost message.
+func TestAResultCanBeReadAgainWithinTheBudget(t *testing.T) {
+	forEachArchive(t, func(t *testing.T, open func() *History) {
+		h := open()
+		add(h, 1, testBytes/2)
+		for range 2 {
+			r := h.ReaderAfter(0)
+			expectWhole(t, r, 0)
+			synctest.Wait()
+			r.Close()
+		}
+	})
+}
+
 func TestLargeResultsOfManyQuietHistoriesLeaveTheMemory(t *testing.T) {
 	for name, accept := range map[string]func(int) int{"sound": nil, "failing": failAll} {
 		t.Run(name, func(t *testing.T) {

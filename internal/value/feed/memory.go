@@ -12,7 +12,7 @@ import (
 // block while a reader or a working archive has yet to take it, so that no result is too large to
 // be kept. That includes a stored block, because a small archive drops it at once.
 type usage struct {
-	// spare is the size of the blocks that the archive has, too. Without an archive, it is the size
+	// spare is the size of the blocks that the archive has stored. Without an archive, it is the size
 	// of the blocks that no open reader needs. Dropping them harms no open reader.
 	spare int64
 	// due is the size of the blocks that wait for the archive or, without one, for a reader. Dropping
@@ -92,12 +92,12 @@ func (h *History) slowestReader() node.Index {
 	return slowest
 }
 
-// dropUnneeded drops the oldest blocks, as far as they are stored and all readers have passed them.
-// A closed history without an archive stores nothing, and drops them, too.
+// dropUnneeded drops the oldest blocks, as far as the archive has them and all readers have passed
+// them. A closed history keeps only the passed blocks that still have to be written.
 func (h *History) dropUnneeded() {
 	isDroppable := func() bool {
 		return len(h.blocks) > 0 && h.blocks[0] != h.tail &&
-			(h.blocks[0].isStored || h.isClosed && h.archive == nil)
+			(h.isArchived(h.blocks[0]) || h.isClosed && (h.blocks[0].isStored || h.archive == nil))
 	}
 	if !isDroppable() {
 		return
@@ -105,6 +105,17 @@ func (h *History) dropUnneeded() {
 	for slowest := h.slowestReader(); isDroppable() && h.blocks[0].Last <= slowest; {
 		h.drop(0)
 	}
+}
+
+// isArchived reports whether the archive still has a block. On a small volume, it drops a large
+// block at once. That block stays in memory as far as the budget allows, because a subscriber whose
+// message is lost needs it again.
+func (h *History) isArchived(b *memoryBlock) bool {
+	if !b.isStored {
+		return false
+	}
+	first := h.archive.Extent().First
+	return first != 0 && first <= b.First
 }
 
 func (h *History) drop(k int) {
