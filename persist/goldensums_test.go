@@ -54,6 +54,8 @@ e06f34437ca9c2acb011509db3f6d8b0 testdata/golden-v2/0000000000000003.wal
 0e1e20d0d66561fbf0faf2cdf70eea82 testdata/golden-v2/0000000000000005.wal
 a9e0ef91b2876d55021654ebf3bb4d91
 	testdata/golden-v2/snapshots/h-2-b2b2b2b2b2b2b2b2-10-0000000000001234.snap
+48b106c191e0c79915a324c29f471d44
+	testdata/history-v1/history/1112131415161718-0000000000000005-17979cfe362a0000-100000.hist
 `
 
 func TestGoldenFilesNeverChange(t *testing.T) {
