@@ -90,6 +90,11 @@ func TestTheStepsOfTheManualEraseDeletedData(t *testing.T) {
 		set(1, "")
 		snapshotEach()
 		expectCopies("after the deletion", true)
+		for _, one := range p {
+			if !hasFileWith(t, filepath.Join(one.Options.Dir, "history"), address) {
+				t.Errorf("the history at %s lacks the address", one.Address)
+			}
+		}
 
 		restartEach(func(o *raftactor.Options) {
 			o.Limits.SessionsMax, o.Limits.RetainEntries = 1, 1

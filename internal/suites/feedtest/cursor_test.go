@@ -1,0 +1,94 @@
+package feedtest
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/simtest"
+)
+
+func TestFollowContinuesAfterTheAnswerOfAQuery(t *testing.T) {
+	run(t, 3, nil, func(t *testing.T, f *fleet) {
+		for _, v := range append([]*counter{f.client}, f.members...) {
+			ctx := f.within(time.Minute)
+			for range 300 {
+				f.client.Submit(ctx, "")
+			}
+			last, cursor, err := total.GetWithCursor(ctx, v, 0)
+			f.sent += 300
+			f.propose(1, 1)
+			check(t, errors.Join(err, f.follow(v, cursor, last)))
+		}
+	})
+}
+
+func TestOldCursorsEndWithAGapAfterARestoreAndARecovery(t *testing.T) {
+	for name, rescue := range replacements {
+		t.Run(name, func(t *testing.T) {
+			run(t, 1, nil, func(t *testing.T, f *fleet) {
+				_, older := f.present()
+				f.propose(10, 10)
+				f.snapshot(0)
+				backup := f.backUp()
+				_, newest := f.present()
+				f.stop(0)
+				rescue(f, f.processes[0].Options.Dir, backup)
+				f.start(0)
+				f.connect()
+				last, cursor := f.present()
+				f.propose(30, 10)
+				for _, v := range []*counter{f.members[0], f.client} {
+					f.expectGap(v, older)
+					f.expectGap(v, newest)
+					// A recovery keeps the history. The empty cursor names no group, and may use it.
+					if err := f.follow(v, "", 0); !errors.Is(err, raft.ErrCompacted) {
+						check(t, err)
+					}
+					check(t, f.follow(v, cursor, last))
+				}
+			})
+		})
+	}
+}
+
+func TestAnOutvotedMemberServesNoResults(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	prepare := func(p *simtest.Process) {
+		if p.Options.ID == 1 {
+			p.Options.Priority = 1
+		}
+	}
+	run(t, 3, prepare, func(t *testing.T, f *fleet) {
+		f.stop(2)
+		p := f.processes[2]
+		p.Restart()
+		f.members[2] = must(raftactor.Open(p.System, "n", p.Options,
+			func(n *int, _ string) (int, error) { *n += 1000; return *n, nil }))(t)
+		f.propose(200, 10_000) // so that wrong results are in files and in memory
+		time.Sleep(30 * time.Second)
+		if paths, _ := f.files(2); len(paths) == 0 {
+			t.Fatal("the wrong member has no files")
+		}
+		for r, err := range f.members[2].Follow(f.within(time.Minute), "") {
+			if _, ok := errors.AsType[*raft.UnhealthyError](err); !ok {
+				t.Fatalf("got the result %d and %v, want the problem DIVERGED", r.Result, err)
+			}
+		}
+		client := must(raftactor.Connect(f.world.System(), "n", p.Address,
+			raftactor.Options{Insecure: true}, count))(t)
+		defer client.Close(context.Background())
+		check(t, f.follow(client, "", 0))
+		f.stop(0)
+		f.stop(1)
+		for r, err := range client.Follow(f.within(time.Minute), "") {
+			if err == nil {
+				t.Fatalf("got the result %d from the wrong member alone", r.Result)
+			}
+		}
+	})
+}

@@ -1,0 +1,82 @@
+package feedtest
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/hooks/block"
+	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist"
+)
+
+// A gatedStore makes each write of a history wait until isOpen is closed. Its log works as usual.
+type gatedStore struct {
+	*persist.Store
+	isOpen  chan struct{}
+	waiting *atomic.Int64
+}
+
+type gatedStorage struct {
+	node.Storage
+	store gatedStore
+}
+
+type gatedArchive struct {
+	hooks.Archive
+	store gatedStore
+}
+
+func (s gatedStore) Unwrap() raft.Store { return s.Store }
+
+func (s gatedStore) Open(group string, id raft.ID) (node.Storage, error) {
+	storage, err := s.Store.Open(group, id)
+	return gatedStorage{storage, s}, err
+}
+
+func (s gatedStorage) Unwrap() node.Storage { return s.Storage }
+
+func (s gatedStorage) OpenArchive(ownBytes int64) hooks.Archive {
+	return gatedArchive{s.Storage.(hooks.ArchiveStorage).OpenArchive(ownBytes), s.store}
+}
+
+func (a gatedArchive) Append(blocks []*block.Block) int {
+	a.store.waiting.Add(1)
+	<-a.store.isOpen
+	return a.Archive.Append(blocks)
+}
+
+func TestACommandWaitsForNoWriteOfTheHistory(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	var store gatedStore
+	prepare := func(p *simtest.Process) {
+		opened := must(persist.Open(p.Options.Dir, persist.Options{
+			SegmentBytes: 1 << 20, Logger: hclog.NewNullLogger(),
+		}))(t)
+		store = gatedStore{opened, make(chan struct{}), new(atomic.Int64)}
+		p.Options.Store, p.Options.Dir = store, ""
+	}
+	run(t, 1, prepare, func(t *testing.T, f *fleet) {
+		t.Cleanup(func() { check(t, store.Close()) })
+		defer close(store.isOpen)
+		v, ctx := f.members[0], f.within(time.Minute)
+		f.propose(4, 500_000)
+		go v.Snapshot(ctx) // waits for the history
+		time.Sleep(time.Second)
+		start := time.Now()
+		for range 150 { // more than the budget
+			must(v.Propose(ctx, strings.Repeat("x", 500_000)))(t)
+		}
+		if waited := time.Since(start); waited > 0 || store.waiting.Load() != 1 {
+			t.Errorf("the commands took %v beside %d hanging writes, want no time and one",
+				waited, store.waiting.Load())
+		}
+	})
+}
