@@ -53,17 +53,21 @@ func (a gatedArchive) Append(blocks []*block.Block) int {
 	return a.Archive.Append(blocks)
 }
 
-func TestACommandWaitsForNoWriteOfTheHistory(t *testing.T) {
-	sampletest.SkipIfQuick(t)
-	var store gatedStore
-	prepare := func(p *simtest.Process) {
+// prepare returns a function that sets s to a new store, and gives it to a process.
+func (s *gatedStore) prepare(t *testing.T) func(*simtest.Process) {
+	return func(p *simtest.Process) {
 		opened := must(persist.Open(p.Options.Dir, persist.Options{
 			SegmentBytes: 1 << 20, Logger: hclog.NewNullLogger(),
 		}))(t)
-		store = gatedStore{opened, make(chan struct{}), new(atomic.Int64)}
-		p.Options.Store, p.Options.Dir = store, ""
+		*s = gatedStore{opened, make(chan struct{}), new(atomic.Int64)}
+		p.Options.Store, p.Options.Dir = *s, ""
 	}
-	run(t, 1, prepare, func(t *testing.T, f *fleet) {
+}
+
+func TestACommandWaitsForNoWriteOfTheHistory(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	var store gatedStore
+	run(t, 1, store.prepare(t), func(t *testing.T, f *fleet) {
 		t.Cleanup(func() { check(t, store.Close()) })
 		defer close(store.isOpen)
 		v, ctx := f.members[0], f.within(time.Minute)
@@ -78,5 +82,20 @@ func TestACommandWaitsForNoWriteOfTheHistory(t *testing.T) {
 			t.Errorf("the commands took %v beside %d hanging writes, want no time and one",
 				waited, store.waiting.Load())
 		}
+	})
+}
+
+func TestASnapshotWaitsForTheHistoryOfItsCommands(t *testing.T) {
+	var store gatedStore
+	run(t, 1, store.prepare(t), func(t *testing.T, f *fleet) {
+		t.Cleanup(func() { check(t, store.Close()) })
+		done := make(chan error, 1)
+		go func() { done <- f.members[0].Snapshot(f.within(time.Minute)) }()
+		time.Sleep(time.Second)
+		if len(done) > 0 {
+			t.Error("the snapshot is complete, although the history has written nothing")
+		}
+		close(store.isOpen)
+		check(t, <-done)
 	})
 }
