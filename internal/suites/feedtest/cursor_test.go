@@ -3,6 +3,8 @@ package feedtest
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -89,6 +91,64 @@ func TestAnOutvotedMemberServesNoResults(t *testing.T) {
 			if err == nil {
 				t.Fatalf("got the result %d from the wrong member alone", r.Result)
 			}
+		}
+	})
+}
+
+// deviate restarts member 3 with a different apply function.
+func (f *fleet) deviate(apply func(*int, string) (int, error)) {
+	f.stop(2)
+	p := f.processes[2]
+	p.Restart()
+	f.members[2] = must(raftactor.Open(p.System, "n", p.Options, apply))(f.t)
+	f.await(2)
+}
+
+// miscount is like count only for a command of one byte, such as a fleet's first.
+func miscount(n *int, command string) (int, error) { *n += len(command); return *n, nil }
+
+func TestASlowLoopGetsNoFurtherResultAfterItsMemberIsOutvoted(t *testing.T) {
+	run(t, 3, nil, func(t *testing.T, f *fleet) {
+		f.deviate(miscount)
+		isOutvoted := false
+		for r, err := range f.members[2].Follow(f.within(time.Hour), "") {
+			if !isOutvoted {
+				check(t, err)
+				f.propose(5, 10)
+				time.Sleep(30 * time.Second)
+				isOutvoted = true
+			} else if _, ok := errors.AsType[*raft.UnhealthyError](err); !ok {
+				t.Fatalf("got the result %d and %v, want the problem DIVERGED", r.Result, err)
+			}
+		}
+	})
+}
+
+func TestARollbackDeletesTheFilesAfterTheSnapshot(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	run(t, 3, nil, func(t *testing.T, f *fleet) {
+		f.snapshot(2)
+		before, _ := f.files(2)
+		// Only the canary's results fill a write, so the replay overwrites none of its files.
+		f.stop(2)
+		p := f.processes[2]
+		p.Restart()
+		canary := must(raftactor.Open(p.System, "n", p.Options,
+			func(n *int, _ string) (string, error) { *n++; return strings.Repeat("x", 1<<19), nil }))(t)
+		f.await(0)
+		check(t, f.members[0].TransferLeadership(f.within(time.Minute), 1))
+		for range 5 {
+			must(f.members[0].Propose(f.within(time.Minute), ""))(t)
+		}
+		time.Sleep(time.Second)
+		if paths, _ := f.files(2); len(paths) <= len(before) {
+			t.Fatal("the canary has written no file")
+		}
+		check(t, canary.Close(context.Background()))
+		f.start(2)
+		f.await(2)
+		if after, _ := f.files(2); !slices.Equal(after, before) {
+			t.Errorf("got the files %v, want %v", after, before)
 		}
 	})
 }
