@@ -1,10 +1,14 @@
 package feedtest
 
 import (
+	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
+	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
@@ -86,6 +90,34 @@ func TestADamagedFileIsAHole(t *testing.T) {
 		damage(2, 0)
 		if err := f.follow(f.client, "", 0); !errors.Is(err, raft.ErrCompacted) {
 			t.Errorf("got %v, want a gap", err)
+		}
+	})
+}
+
+func TestAStreamWaitsForAnAbsentMemberAgainAtALaterHole(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	run(t, 3, nil, func(t *testing.T, f *fleet) {
+		away := f.world.Process()
+		client := must(raftactor.Connect(away.System, "n", f.processes[1].Address,
+			raftactor.Options{Insecure: true}, count))(t)
+		defer client.Close(context.Background())
+		for r, err := range client.Follow(f.within(time.Hour), "") {
+			if check(t, err); r.Result == 3 {
+				break
+			}
+			away.Cut(f.processes...)
+			time.Sleep(time.Minute)
+			f.propose(1, 1)
+			f.snapshot(0, 1, 2)
+			f.stop(0) // only this member keeps the new command
+			for k := 1; k < 3; k++ {
+				f.stop(k)
+				check(t, os.RemoveAll(filepath.Join(f.processes[k].Options.Dir, "history")))
+				f.start(k)
+			}
+			away.Heal()
+			time.Sleep(20 * time.Second)
+			f.start(0)
 		}
 	})
 }
