@@ -71,10 +71,10 @@ func TestAnOutvotedMemberServesNoResults(t *testing.T) {
 		p.Restart()
 		f.members[2] = must(raftactor.Open(p.System, "n", p.Options,
 			func(n *int, _ string) (int, error) { *n += 1000; return *n, nil }))(t)
-		f.propose(200, 10_000) // so that wrong results are in files and in memory
+		f.propose(200, 10_000) // enough for files
 		time.Sleep(30 * time.Second)
-		if paths, _ := f.files(2); len(paths) == 0 {
-			t.Fatal("the wrong member has no files")
+		if paths, _ := f.files(2); len(paths) > 0 {
+			t.Fatalf("the wrong member has kept %q", paths)
 		}
 		for r, err := range f.members[2].Follow(f.within(time.Minute), "") {
 			if _, ok := errors.AsType[*raft.UnhealthyError](err); !ok {

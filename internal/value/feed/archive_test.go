@@ -62,6 +62,12 @@ func (a *fakeArchive) Cut() {
 	}
 }
 
+func (a *fakeArchive) Clear() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.blocks, a.durable = nil, 0
+}
+
 func (a *fakeArchive) durableIndex() node.Index {
 	a.mu.Lock()
 	defer a.mu.Unlock()

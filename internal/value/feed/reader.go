@@ -38,6 +38,9 @@ func (h *History) ReaderAfter(index node.Index) *Reader {
 // Next implements [hooks.ResultReader].
 func (r *Reader) Next(after node.Index, a *hooks.Applied) hooks.Presence {
 	for {
+		if uint64(after) < r.history.trustedAfter.Load() {
+			return hooks.NotInMemory
+		}
 		var isFound bool
 		if a.Result, isFound = r.records.Next(after, &a.Command); isFound {
 			return hooks.Present
@@ -75,8 +78,8 @@ func (r *Reader) refill(after node.Index) (_ hooks.Presence, hasFreed bool) {
 
 // Fetch implements [hooks.ResultReader].
 func (r *Reader) Fetch(after node.Index) (missingThrough node.Index) {
-	if after < r.forgotten {
-		return r.forgotten
+	if floor := max(r.forgotten, node.Index(r.history.trustedAfter.Load())); after < floor {
+		return floor
 	}
 	missingThrough = r.history.Floor(after).Index
 	archive := r.history.loadArchive()

@@ -18,6 +18,8 @@ type writerState struct {
 	// through is the index up to which blocks must not wait for a larger write.
 	through node.Index
 	cuts    []cut
+	// mustClear is true until the writer has begun to delete the archive's blocks.
+	mustClear bool
 }
 
 // A cut asks for a [hooks.Archive.Cut] after the command at an index. done is closed afterwards.
@@ -46,8 +48,10 @@ func (h *History) flush() {
 func (h *History) write(archive hooks.Archive) {
 	defer h.budget.update(h)
 	for {
-		taken, done := h.take()
+		taken, done, mustClear := h.take()
 		switch {
+		case mustClear:
+			archive.Clear()
 		case len(taken) > 0:
 			blocks := make([]*block.Block, len(taken))
 			for k, b := range taken {
@@ -64,12 +68,17 @@ func (h *History) write(archive hooks.Archive) {
 	}
 }
 
-// take returns the blocks for one write, or else the channel of a cut that is due. If there is
-// neither, the writer has ended. After a failure, it only makes the waiting cuts.
-func (h *History) take() (taken []*memoryBlock, done chan struct{}) {
+// take returns the next work: to clear the archive, the blocks for one write, or the channel of a
+// cut that is due. If there is none, the writer has ended. After a failure, it only makes the
+// waiting cuts.
+func (h *History) take() (taken []*memoryBlock, done chan struct{}, mustClear bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	w := &h.writer
+	if w.mustClear {
+		w.mustClear = false
+		return nil, nil, true
+	}
 	if !w.hasFailed {
 		taken = append(taken, h.nextWrite()...)
 	}
@@ -80,7 +89,7 @@ func (h *History) take() (taken []*memoryBlock, done chan struct{}) {
 		done, w.cuts = w.cuts[0].done, w.cuts[1:]
 	}
 	w.isRunning = len(taken) > 0 || done != nil
-	return taken, done
+	return taken, done, false
 }
 
 func (h *History) onWritten(taken []*memoryBlock, count int) {

@@ -30,8 +30,8 @@ type Archive struct {
 	// last takes the next blocks, unless it is nil or deleted. synced is its size at the last sync.
 	last   *file
 	synced int64
-	// hasNewName is true if the directory needs a sync. hasFailed is true after a failed write.
-	hasNewName, hasFailed bool
+	// needsDirSync is true after a change of the directory. hasFailed is true after a failed write.
+	needsDirSync, hasFailed bool
 }
 
 var _ hooks.Archive = (*Archive)(nil)
@@ -149,7 +149,7 @@ func (a *Archive) begin(first *block.Header) {
 	defer d.mu.Unlock()
 	n := name{key: m.key, first: first.First, time: uint64(first.Time), ownBytes: m.ownBytes}
 	a.last = &file{name: n, path: filepath.Join(a.path(), n.String()), isBusy: true}
-	a.synced, a.hasNewName = 0, true
+	a.synced, a.needsDirSync = 0, true
 	d.add(m, a.last)
 }
 
@@ -181,13 +181,26 @@ func (a *Archive) write(opened vfs.File, sealed [][]byte, bytes int64, isFull bo
 func (a *Archive) Cut() {
 	a.change(func() {
 		a.endFile()
-		if a.hasNewName {
-			err := a.dir.Writes.Run(0, func() error { return a.dir.FS.SyncDir(a.path()) })
-			if a.hasNewName = err != nil; err != nil {
-				a.warn(err)
-			}
-		}
+		a.syncNames()
 	})
+}
+
+// Clear implements [hooks.Archive].
+func (a *Archive) Clear() {
+	a.change(func() {
+		a.last, a.needsDirSync = nil, a.needsDirSync || a.Extent().First != 0
+		a.dir.deleteFrom(a.member, 0)
+		a.syncNames()
+	})
+}
+
+func (a *Archive) syncNames() {
+	if a.needsDirSync {
+		err := a.dir.Writes.Run(0, func() error { return a.dir.FS.SyncDir(a.path()) })
+		if a.needsDirSync = err != nil; err != nil {
+			a.warn(err)
+		}
+	}
 }
 
 // endFile syncs the newest file, and lets no more blocks into it.

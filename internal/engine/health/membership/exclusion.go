@@ -77,6 +77,7 @@ func (e *exclusionTracker) updateExclusion(status *node.Status) {
 			e.exclusion = e.divergence.StateProblem()
 		}
 		e.hub.SetExclusion(e.exclusion.GetDetail())
+		e.hub.SetOutvoted(e.IsOutvoted.Load())
 		e.NotifyKeeper(keeper.Excluded{Problem: e.exclusion})
 		if e.exclusion != nil {
 			e.feed.Work().Add(apply.AbandonQueries{Last: status.Commit, Reason: e.exclusion.Detail})
