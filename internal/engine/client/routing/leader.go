@@ -104,6 +104,9 @@ func (r *Router) onStatus(asked *actor.PID, s *raftpb.Status) {
 		r.follow(from, gradeOf(s))
 	}
 	r.client.OnStatus(s)
+	if len(s.Members) == 0 { // it has lost its data, so it knows less than the client
+		return
+	}
 	if r.isLocal(from) && s.Version > s.GroupVersion {
 		// This program is newer than the group. Use the other voters only for streams, not for
 		// requests: older members do not know which version a command of this program needs.

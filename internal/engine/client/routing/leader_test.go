@@ -54,3 +54,17 @@ func TestAClientIgnoresAnotherGroupAtADiscoveredAddress(t *testing.T) {
 		}
 	})
 }
+
+// A stream would otherwise report a gap without having asked the other voters.
+func TestAnEmptyMemberDoesNotMakeAClientForgetTheVoters(t *testing.T) {
+	withRouter(t, members(1), func(t *testing.T, f *fixture) {
+		empty := statusOf(2)
+		empty.GroupId = 0
+		for _, s := range []*raftpb.Status{statusOf(1, 1, 2, 3), empty} {
+			f.Discover()
+			if f.answer(s.Address, s) == 0 || len(f.Sources()) != 3 {
+				t.Fatalf("after member %d: got %v, want a request and three sources", s.Id, f.Sources())
+			}
+		}
+	})
+}
