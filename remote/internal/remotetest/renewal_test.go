@@ -1,6 +1,7 @@
 package remotetest
 
 import (
+	"crypto/rand"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -79,7 +80,7 @@ func (s renewalScene) subscribeRouter(got *tally, copies int) {
 	for range 3 {
 		r.routees = append(r.routees, s.system.Root.Spawn(actor.PropsFromFunc(got.Receive)))
 	}
-	pid, _ := s.system.ProcessRegistry.Add(r, s.system.ProcessRegistry.NextId())
+	pid, _ := s.system.ProcessRegistry.Add(r, rand.Text())
 	s.system.Root.RequestWithCustomSender(s.member, &raft.Subscribe{FromIndex: 1}, pid)
 }
 
