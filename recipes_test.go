@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/raftactortest"
 )
@@ -57,7 +57,7 @@ func TestTheRemovalOfDeadVotersKeepsThree(t *testing.T) {
 }
 
 func TestManyTimersOfOneTimeExpireWithoutAPause(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		due := time.Now().Add(time.Minute)
 		fill := raftactor.NewImport(func(q *Queue) (raft.Index, error) {
 			for i := range 20 * timersMax {

@@ -184,8 +184,7 @@ func ExampleRejectedError() {
 	_, err := client.Propose(context.Background(), make([]byte, 2<<20))
 	fmt.Println("not applied:", errors.Is(err, raft.ErrNotApplied))
 	fmt.Println("too large:", errors.Is(err, raft.ErrTooLarge))
-	var rejected *raft.RejectedError
-	if errors.As(err, &rejected) {
+	if rejected, ok := errors.AsType[*raft.RejectedError](err); ok {
 		fmt.Println(rejected.Code, rejected.Outcome)
 	}
 	stop(system, members)

@@ -73,8 +73,7 @@ func ExampleCompactedError() {
 	from := raft.Index(1)
 	for from != 0 {
 		for command, err := range client.Applied(ctx, from) {
-			var gap *raft.CompactedError
-			if errors.As(err, &gap) {
+			if gap, ok := errors.AsType[*raft.CompactedError](err); ok {
 				fmt.Println("a gap from", gap.Requested)
 				from = gap.FirstAvailable
 				break

@@ -3,10 +3,10 @@ package admin
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A movedGroup has moved member 3 from the silent address "old" to "new". Member 1, in this
@@ -35,7 +35,7 @@ func (g movedGroup) MemberStatus(ctx context.Context, id uint64) (*raft.Status, 
 }
 
 func TestAMemberThatHasMissedAMoveDoesNotSilenceTheNewAddress(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var silent group.Silence
 		for _, known := range []string{"old", "old", "new"} {
 			ctx, cancel := context.WithTimeout(t.Context(), surveyTimeout)

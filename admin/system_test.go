@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -17,7 +18,6 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/admin"
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -111,7 +111,7 @@ func (c *counted) Status(context.Context) (*raft.Status, error) {
 }
 
 func TestOnlyRequestsVisitGroupsAndTheyShareAnOverview(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		g := &counted{}
 		h := admin.Handler(admin.Options{}, g)
 		time.Sleep(time.Hour)
@@ -144,7 +144,7 @@ func (*hanging) MemberStatus(ctx context.Context, _ uint64) (*raft.Status, error
 }
 
 func TestAnOverviewWaitsOnceForASilentProcess(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var groups []admin.Group
 		for i := range 1000 {
 			groups = append(groups, &hanging{name: fmt.Sprint(i)})

@@ -5,9 +5,8 @@ import (
 	"errors"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A planted replica acknowledges everything, and does to its log what alter
@@ -122,7 +121,7 @@ func TestTheCheckWaitsForReplicasThatGetOn(t *testing.T) {
 		"stuck": {time.Hour, checkPatience, errLost},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				w := &worker{acknowledged: 3}
 				replicas := make([]tally, 3)
 				command := make([]byte, commandBytesMin)

@@ -3,10 +3,10 @@ package main
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.com/raftactor/bench/internal/arrival"
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A stalling target answers nothing between two times.
@@ -35,7 +35,7 @@ func arrivalsBetween(from, until time.Duration) (count uint64) {
 
 // The stall begins in the middle of the measured second, and ends after it.
 func TestAFixedLoadCountsTheWaitOfEachRequestThatWasDue(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		after := time.Now().Add
 		target := &stalling{from: after(1500 * time.Millisecond), until: after(3 * time.Second)}
 		l, nothing := newLoad(target, false, commandBytesMin, 2), func() error { return nil }

@@ -2,13 +2,12 @@ package raftcluster
 
 import (
 	"testing"
-
-	"example.com/raftactor/internal/harness/bubbletest"
+	"testing/synctest"
 )
 
 // A caller may skip the states in which a process has drained and left.
 func TestRepliesAreAwaitedUnlessTheLeaseHasExpired(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		for name, c := range map[string]struct {
 			after     []process
 			isAwaited bool

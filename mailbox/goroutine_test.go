@@ -12,14 +12,13 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/mailbox"
 )
 
 // A bubble's Wait returns when every goroutine in it is parked: a mailbox that looked again and
 // again for work would keep it from returning.
 func TestIdleGoroutineIsParked(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		system := quietSystem()
 		received := 0
 		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -65,7 +64,7 @@ func TestNoGoroutineIsLeftAfterStop(t *testing.T) {
 }
 
 func TestWatchAfterTheGoroutineIsGone(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		system := quietSystem()
 		var m actor.Mailbox
 		pid := system.Root.Spawn(actor.PropsFromFunc(func(actor.Context) {},

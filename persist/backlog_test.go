@@ -3,9 +3,9 @@ package persist
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/simfs"
 )
@@ -65,7 +65,7 @@ func TestOnlyARecentBacklogExplainsAWait(t *testing.T) {
 		"an earlier backlog":   {[]node.ID{2, 3}, 3 * time.Second, false},
 		"no more than a batch": {[]node.ID{2}, 900 * time.Millisecond, false},
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			s, _, _, letWrite := backloggedStore(t, tt.bulk...)
 			letWrite()
 			time.Sleep(tt.since)

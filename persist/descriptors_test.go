@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/persist/internal/vfs"
 )
 
@@ -85,7 +85,7 @@ func useAllFiles(t *testing.T, s *Store) {
 func TestAStoreOutlastsALackOfDescriptorsAtAnyCall(t *testing.T) {
 	t.Parallel()
 	for call, hasLacked := int64(1), true; hasLacked && !t.Failed(); call++ {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			errno := []syscall.Errno{syscall.EMFILE, syscall.ENFILE}[call%2]
 			files := &scarceFS{errno: errno, duration: 12 * time.Second}
 			s, err := Open(t.TempDir(), optionsOn(files))
@@ -101,7 +101,7 @@ func TestAStoreOutlastsALackOfDescriptorsAtAnyCall(t *testing.T) {
 }
 
 func TestCloseEndsTheWaitForADescriptor(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		files := &scarceFS{errno: syscall.EMFILE, duration: time.Hour}
 		s, err := Open(t.TempDir(), optionsOn(files))
 		must(t, err)
@@ -118,7 +118,7 @@ func TestCloseEndsTheWaitForADescriptor(t *testing.T) {
 // A repair would discard the data of a store that is reported as damaged.
 func TestALackOfDescriptorsAtTheStartIsNoDamage(t *testing.T) {
 	t.Parallel()
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		s, err := Open(dir, optionsOn(new(scarceFS)))
 		must(t, err)

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/replay/replaytest"
@@ -194,7 +194,7 @@ func TestAnEndFileOfANewerVersionIsNoDamage(t *testing.T) {
 }
 
 func TestTheEndFileIsDurableAfterASecond(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		disk := simfs.New()
 		opts := onDisk(disk, 1)
 		opts.synchronous = false

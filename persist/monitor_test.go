@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/persist/internal/format"
 )
 
@@ -97,7 +96,7 @@ func TestASegmentThatRecoveryHasShortenedIsNoLoss(t *testing.T) {
 
 func TestAnIdleMemberIsNotifiedOfADeletedDirectory(t *testing.T) {
 	skipIfOpenFilesAreProtected(t)
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		dir, opts := t.TempDir(), quiet()
 		opts.synchronous = false
 		s := mustOpen(t, dir, opts)

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/iobudget"
 	"example.com/raftactor/persist/internal/simfs"
@@ -52,7 +51,7 @@ func TestManyReadersLoadTheVolumeLikeAFew(t *testing.T) {
 		"both":          {entryBytes: 10, snapshotReaders: few, want: few},
 		"large entries": {entryBytes: iobudget.BytesMax / few, want: few / 2},
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			disk := simfs.New()
 			volume, options := &hookedReads{FS: disk, onRead: func() {}}, onDisk(disk, 1)
 			options.fs = volume

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/simfs"
 )
@@ -15,7 +15,7 @@ import (
 // The writer reads the entries of a laggard itself, with one read for each of their batches.
 func TestTheWriterDoesNotQueueBehindReaders(t *testing.T) {
 	const readers, entries, readTime = 100, 200, time.Millisecond
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		disk := simfs.New()
 		var isSlow atomic.Bool
 		options := onDisk(disk, 1)

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/replay/replaytest"
 	"example.com/raftactor/persist/internal/simfs"
@@ -161,7 +161,7 @@ func TestFillingStopsWhenTheLogWaits(t *testing.T) {
 
 // Large commands on a slow disk: each batch needs a new segment. Its file must be ready by then.
 func TestANewSegmentDelaysABatchByFourSyncs(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const syncTime = 10 * time.Millisecond
 		disk := &plantedFS{FS: simfs.New()}
 		disk.sync = func(f vfs.File, _ string) error {

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/remote/internal/link"
 )
 
@@ -51,7 +51,7 @@ func (l exhaustedListener) Accept() (net.Conn, error) {
 }
 
 func TestALackOfDescriptorsIsLoggedRarely(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		logger := hclog.New(&hclog.LoggerOptions{Output: &log})
 		s := &running{

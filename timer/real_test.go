@@ -10,7 +10,6 @@ import (
 
 	"go.uber.org/goleak"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/timer"
 )
 
@@ -25,7 +24,7 @@ func elapse(d time.Duration) {
 }
 
 func TestRealTicksNeitherDriftNorStopCounting(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		source := timer.NewReal()
 		defer source.Stop()
 		const subscribers = 100
@@ -44,7 +43,7 @@ func TestRealTicksNeitherDriftNorStopCounting(t *testing.T) {
 }
 
 func TestRealReportsAPauseInOneCall(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		source := timer.NewReal()
 		defer source.Stop()
 		pause := make(chan struct{})
@@ -65,7 +64,7 @@ func TestRealReportsAPauseInOneCall(t *testing.T) {
 }
 
 func TestCancelDoesNotWaitForTheRunningCall(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		source := timer.NewReal()
 		defer source.Stop()
 		entered, leave := make(chan struct{}), make(chan struct{})
@@ -81,7 +80,7 @@ func TestCancelDoesNotWaitForTheRunningCall(t *testing.T) {
 }
 
 func TestNoCallAfterCancelWithManyAtOnce(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		source := timer.NewReal()
 		defer source.Stop()
 		var all sync.WaitGroup
@@ -105,7 +104,7 @@ func TestNoCallAfterCancelWithManyAtOnce(t *testing.T) {
 }
 
 func TestStopFromACallEndsEverything(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		source := timer.NewReal()
 		calls := 0
 		for range 10 {
@@ -122,7 +121,7 @@ func TestStopFromACallEndsEverything(t *testing.T) {
 }
 
 func TestRealHasNoGoroutineWithoutSubscribers(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		source := timer.NewReal()
 		for range 100 {
 			called := make(chan struct{}, 1)
@@ -139,7 +138,7 @@ func TestRealHasNoGoroutineWithoutSubscribers(t *testing.T) {
 }
 
 func TestEarlierSubscriberWakesTheSleeper(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		source := timer.NewReal()
 		defer source.Stop()
 		source.Subscribe(time.Hour, func(int) {})

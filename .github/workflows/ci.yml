@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 90
     container:
       # .ci/run installs Debian's packages. Some tests create network namespaces and mount volumes.
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4

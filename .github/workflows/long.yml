@@ -18,7 +18,7 @@ jobs:
         share: [1, 2, 3, 4, 5, 6] # all parts together would exceed the time limit of one job
     container:
       # .ci/long installs Debian's packages. Some tests create network namespaces and mount volumes.
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     env:
       CAPACITY_MB: 800 # a hosted runner has too little disk for the full size
@@ -42,7 +42,7 @@ jobs:
   vulnerabilities:
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    container: golang:1.26-bookworm
+    container: golang:1.27-bookworm
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

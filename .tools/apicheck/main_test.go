@@ -13,7 +13,7 @@ func moduleOf(t *testing.T, public, internal string) *apidiff.Module {
 	t.Helper()
 	dir := t.TempDir()
 	err := os.CopyFS(dir, fstest.MapFS{
-		"go.mod":          {Data: []byte("module m\ngo 1.26")},
+		"go.mod":          {Data: []byte("module m\ngo 1.27")},
 		"m.go":            {Data: []byte("package m\n" + public)},
 		"internal/p/p.go": {Data: []byte("package p\n" + internal)},
 	})

@@ -1,11 +1,5 @@
 package main
 
-import (
-	"maps"
-	"slices"
-	"strings"
-)
-
 // An edit replaces a text in a file below GOROOT/src. In the replacement, @ stands for that text.
 // No edit adds a line, so that stack traces keep their line numbers.
 type edit struct {
@@ -18,32 +12,19 @@ func once(file, text, replacement string) edit { return edit{file, text, replace
 
 func each(file, text, replacement string) edit { return edit{file, text, replacement, true} }
 
-// editsByRelease lists the edits that make the standard library call the code in _runtime. Its keys
-// are the supported releases of Go, and each covers all patch versions of its release.
-var editsByRelease = map[string][]edit{
-	"go1.26": slices.Concat(commonEdits, inFastMaps("typ.Hasher(", "HashKey(typ, ")),
-	"go1.27": slices.Concat(commonEdits, inFastMaps("if memHashAESImplemented && UseAeshash {",
-		"if k := key; true { hash = HashKey(typ, abi.NoEscape(unsafe.Pointer(&k)), m.seed) "+
-			"} else @")),
-}
-
-// supportedReleases returns a text such as "go1.26 or go1.27".
-func supportedReleases() string {
-	return strings.Join(slices.Sorted(maps.Keys(editsByRelease)), " or ")
-}
+// release is the release of Go that the edits fit, in all its patch versions.
+const release = "go1.27"
 
 // inFastMaps edits the specialized code for maps whose keys are words or strings. That code must
 // hash with HashKey too, because the general code moves its keys when a map grows.
-func inFastMaps(text, replacement string) []edit {
-	return []edit{
-		each("internal/runtime/maps/runtime_fast32.go", text, replacement),
-		each("internal/runtime/maps/runtime_fast64.go", text, replacement),
-		each("internal/runtime/maps/runtime_faststr.go", text, replacement),
-	}
+func inFastMaps(file string) edit {
+	return each("internal/runtime/maps/"+file, "if memHashAESImplemented && UseAeshash {",
+		"if k := key; true { hash = HashKey(typ, abi.NoEscape(unsafe.Pointer(&k)), m.seed) } "+
+			"else @")
 }
 
-// commonEdits are the edits that apply to all supported releases.
-var commonEdits = []edit{
+// edits make the standard library call the code in _runtime.
+var edits = []edit{
 	// The goroutines of a bubble take turns.
 	once("runtime/synctest.go", "\tgp.bubble = bubble\n\tdefer func() {",
 		"\tgp.bubble = bubble; replayBegin(gp)\n\tdefer func() { replayEnd(); replay.bubble = nil"),
@@ -108,4 +89,7 @@ var commonEdits = []edit{
 	each("internal/runtime/maps/map.go", "typ.Hasher(", "HashKey(typ, "),
 	each("internal/runtime/maps/table.go", "typ.Hasher(", "HashKey(typ, "),
 	each("internal/runtime/maps/runtime.go", "typ.Hasher(", "HashKey(typ, "),
+	inFastMaps("runtime_fast32.go"),
+	inFastMaps("runtime_fast64.go"),
+	inFastMaps("runtime_faststr.go"),
 }

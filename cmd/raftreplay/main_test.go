@@ -86,7 +86,7 @@ func enterNewModule(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Chdir(t.TempDir())
-	writeFile(t, "go.mod", fmt.Sprintf("module shop\ngo 1.26.0\n"+
+	writeFile(t, "go.mod", fmt.Sprintf("module shop\ngo 1.27.0\n"+
 		"require example.com/raftactor v0.0.0\nreplace example.com/raftactor => %q\n", root))
 }
 

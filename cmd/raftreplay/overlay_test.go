@@ -9,15 +9,15 @@ import (
 
 func TestAnUnsupportedToolchainIsRefused(t *testing.T) {
 	other := t.TempDir()
-	writeFile(t, filepath.Join(other, "src", commonEdits[0].file), "package runtime\n")
+	writeFile(t, filepath.Join(other, "src", edits[0].file), "package runtime\n")
 	for name, c := range map[string]struct {
 		toolchain
 		want string
 	}{
-		"older":         {toolchain{"/go", "go1.25.3", "/mod"}, "the toolchain is go1.25.3"},
-		"newer":         {toolchain{"/go", "go1.28rc1", "/mod"}, "of go1.26 or go1.27:"},
-		"development":   {toolchain{"/go", "devel go1.26-012a", "/mod"}, "of go1.26 or go1.27:"},
-		"other sources": {toolchain{other, "go1.26.1 X:jsonv2", "/mod"}, "use another patch"},
+		"older":         {toolchain{"/go", "go1.26.3", "/mod"}, "the toolchain is go1.26.3"},
+		"newer":         {toolchain{"/go", "go1.28rc1", "/mod"}, "of go1.27:"},
+		"development":   {toolchain{"/go", "devel go1.27-012a", "/mod"}, "of go1.27:"},
+		"other sources": {toolchain{other, "go1.27.1 X:nojsonv2", "/mod"}, "use another patch"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := newOverlay(c.toolchain)
@@ -34,7 +34,6 @@ func TestTheEditsFitAndKeepTheLineNumbers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	edits, _ := tools.edits() // the toolchain is supported
 	for _, e := range edits {
 		path := filepath.Join(tools.Root, "src", e.file)
 		got, want := strings.Count(changes[e.file], "\n"), strings.Count(readFile(t, path), "\n")
@@ -51,7 +50,7 @@ func supportedToolchain(t *testing.T) toolchain {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := tools.edits(); err != nil {
+	if err := tools.checkRelease(); err != nil {
 		t.Skip(err)
 	}
 	return tools

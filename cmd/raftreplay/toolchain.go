@@ -30,16 +30,15 @@ func findToolchain(ctx context.Context, dir string) (t toolchain, err error) {
 	return t, err
 }
 
-// edits returns the edits for the toolchain's release, or an error if it is not supported.
-func (t toolchain) edits() ([]edit, error) {
+// checkRelease returns an error unless the edits fit the toolchain's release.
+func (t toolchain) checkRelease() error {
 	name, _, _ := strings.Cut(t.Version, " ") // the names of GOEXPERIMENTs may follow
-	edits, isSupported := editsByRelease[version.Lang(name)]
-	if !isSupported {
-		return nil, fmt.Errorf("the toolchain is %s, but this command changes the runtime of %s: "+
-			"select such a release with GOTOOLCHAIN, and require no later one in go.mod, "+
-			"or use go test, which repeats only the faults", t.Version, supportedReleases())
+	if version.Lang(name) != release {
+		return fmt.Errorf("the toolchain is %s, but this command changes the runtime of %s: "+
+			"select that release with GOTOOLCHAIN, and require no later one in go.mod, "+
+			"or use go test, which repeats only the faults", t.Version, release)
 	}
-	return edits, nil
+	return nil
 }
 
 // rootForOverlay returns a GOROOT whose files an overlay may replace. GOTOOLCHAIN downloads

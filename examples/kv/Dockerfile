@@ -1,5 +1,5 @@
 # In the repository's root: docker build -f examples/kv/Dockerfile -t kv:1 .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache/go-build \

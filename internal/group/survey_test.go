@@ -9,13 +9,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A stage has the members 1, 2 and 3 of a group, at the addresses a, b and c. Member 2 leads in
@@ -91,7 +91,7 @@ type scene struct {
 func play(t *testing.T, scenes map[string]scene, result func(*stage, Survey) string) {
 	for name, scene := range scenes {
 		t.Run(name, func(t *testing.T) {
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				s := &stage{
 					start: time.Now(), statuses: map[string]*raft.Status{},
 					delays: map[string]time.Duration{},

@@ -13,12 +13,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/platform/parallel"
 )
@@ -367,7 +367,7 @@ func TestGroupAndAllExcludeEachOther(t *testing.T) {
 }
 
 func TestProgressIsReportedOncePerPauseAndAtTheEnd(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var notes bytes.Buffer
 		step := (&printer{notes: &notes}).progress("asking", 4)
 		step()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -12,7 +13,6 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // fakeGroup returns a client, and the statuses by address. Member 2 leads. Members without a status
@@ -41,7 +41,7 @@ func fakeGroup(at ...string) (*groupClient, map[string]*raft.Status) {
 }
 
 func TestStatusWithAFrozenLeaderAndAMovedMember(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		client, s := fakeGroup("db2", "moved")
 		s["moved"], s["db1"], s["db2"] = s["db1"], nil, nil
 		s["db3"].Version = 7
@@ -68,7 +68,7 @@ member 3: UPGRADING: details
 }
 
 func TestEventsOutlastTimeoutsAndRestarts(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		client, s := fakeGroup("db1")
 		third, out, step := s["db3"], &printer{}, 0
 		third.Events = []*raft.Event{{Number: 5, TimeUnixMs: 1, Text: "before"}}
@@ -94,7 +94,7 @@ func TestStatusWaitsUntilAllAreReady(t *testing.T) {
 		5 * time.Second: "5s <nil>",
 		time.Minute:     "10s not ready after --timeout 10s: member 3 reports CATCHING_UP",
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			client, s := fakeGroup("db1")
 			s["db3"].Problems = []*raft.Problem{{Kind: raft.Problem_CATCHING_UP}}
 			start, status := time.Now(), client.status
@@ -113,7 +113,7 @@ func TestStatusWaitsUntilAllAreReady(t *testing.T) {
 }
 
 func TestEveryAddressCounts(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		client, s := fakeGroup("frozen", "empty", "db1")
 		client.ctx, s["empty"] = t.Context(), &raft.Status{Id: 4, Release: raftstatus.Release}
 		if member, _, err := client.first(verdict.CheckBackup); member.GetAddress() != "db1" {
@@ -134,7 +134,7 @@ func TestEveryAddressCounts(t *testing.T) {
 }
 
 func TestStatusSaysWhyAMemberDoesNotAnswer(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		client, statuses := fakeGroup("db1", "db2")
 		statuses["db3"] = nil // a timeout adds nothing to the table
 		status := client.status

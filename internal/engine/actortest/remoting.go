@@ -240,9 +240,7 @@ func (w *Remoting) Lose(address string) {
 		}
 	}
 	systems := map[string]*actor.ActorSystem{}
-	for name, system := range w.systems {
-		systems[name] = system
-	}
+	maps.Copy(systems, w.systems)
 	w.mu.Unlock()
 	for _, x := range lost {
 		w.mu.Lock()

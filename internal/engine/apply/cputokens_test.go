@@ -5,9 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // writeSnapshot writes a snapshot whose state machine works for some pieces, with a write after
@@ -30,7 +29,7 @@ func writeSnapshot(t *testing.T, tokens cpuTokens, disk time.Duration, pieces in
 }
 
 func TestOnlySnapshotsWithATokenWork(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		tokens := make(cpuTokens, 2)
 		var working atomic.Int64
 		var snapshots sync.WaitGroup
@@ -56,7 +55,7 @@ func TestASnapshotThatHangsDelaysOthersOnlyForALease(t *testing.T) {
 		"in the state machine": {work: time.Hour, want: tokenLease},
 		"in a write":           {disk: time.Hour},
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			tokens := make(cpuTokens, 1)
 			var hanging sync.WaitGroup
 			hanging.Go(func() { writeSnapshot(t, tokens, c.disk, 1, func() { time.Sleep(c.work) }) })

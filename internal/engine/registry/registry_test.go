@@ -3,9 +3,8 @@ package registry
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 func TestTheStatesOfAMemberDecideWhereItsGroupAppears(t *testing.T) {
@@ -20,7 +19,7 @@ func TestTheStatesOfAMemberDecideWhereItsGroupAppears(t *testing.T) {
 		"failed, being erased":  {Failed | Owned | erasing, true, true, true},
 		"erased, but not ended": {Owned, false, false, false},
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			r, m := &Registry{byGroup: map[string][]*Member{}}, &Member{Group: "g"}
 			r.Set(m, c.states, true)
 			got := [3]bool{slices.Contains(r.Names(), "g"), r.IsInUse("g"), r.IsErasing("g")}
@@ -35,7 +34,7 @@ func TestTheStatesOfAMemberDecideWhereItsGroupAppears(t *testing.T) {
 }
 
 func TestANameIsFreeWhenItsLastErasureHasEnded(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		r, m := &Registry{byGroup: map[string][]*Member{}}, &Member{Group: "g"}
 		start := time.Now()
 		time.AfterFunc(time.Second, r.BeginErasure(m))

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/share"
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A sentRequest has no reply until its context is done.
@@ -40,7 +39,7 @@ func (q *busyQueue) join(ctx context.Context, call int) {
 }
 
 func TestQueueLetsNoCallJoinASentOrAbandonedRequest(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		q := newBusyQueue(t)
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -60,7 +59,7 @@ func TestQueueLetsNoCallJoinASentOrAbandonedRequest(t *testing.T) {
 }
 
 func TestQueueKeepsARequestAsLongAsItsLastCaller(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		q, want := newBusyQueue(t), time.Now().Add(3*time.Second)
 		for call, timeout := range []time.Duration{time.Second, 3 * time.Second, 2 * time.Second} {
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)

@@ -42,8 +42,7 @@ func (s *ownSnapshots) onFailed(m *apply.SnapshotEnded) {
 
 func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
 	args := []any{"index", uint64(m.Meta.Index), "error", m.Err}
-	var panicked *apply.MachinePanic
-	if errors.As(m.Err, &panicked) {
+	if panicked, ok := errors.AsType[*apply.MachinePanic](m.Err); ok {
 		args = append(args, "stack", panicked.Stack)
 	}
 	s.Logger.Error("snapshot failed", args...)

@@ -26,11 +26,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
@@ -83,7 +83,7 @@ func RunForUser(t *testing.T, report Report, test func(*testing.T, *World)) {
 
 func simulate(t *testing.T, gate *idle.Gate, report Report, test func(*testing.T, *World)) {
 	t.Helper()
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		t.Helper()
 		w := &World{t: t, network: newNetwork(gate), logs: logs{t: t}, report: report, idle: gate}
 		w.newDisk(filepath.Dir(t.TempDir())) // for all directories that the test makes

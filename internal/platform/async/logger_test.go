@@ -5,8 +5,7 @@ import (
 	"log/slog"
 	"slices"
 	"testing"
-
-	"example.com/raftactor/internal/harness/bubbletest"
+	"testing/synctest"
 )
 
 // A lockedHandler wants warnings and errors. Each of its methods waits until it is unlocked.
@@ -28,7 +27,7 @@ func (h *lockedHandler) Handle(_ context.Context, r slog.Record) error {
 }
 
 func TestALoggerDoesNotWaitForTheLevelOfItsHandler(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		h := &lockedHandler{unlocked: make(chan struct{})}
 		l := NewLogger(h, nil, nil, nil)
 		l.Info("below the level")

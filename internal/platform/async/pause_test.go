@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"math"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 func TestAttemptsBackOffUntilTheContextEnds(t *testing.T) {
@@ -15,7 +14,7 @@ func TestAttemptsBackOffUntilTheContextEnds(t *testing.T) {
 		0:                "[0s] 0s",
 		20 * time.Second: "[0s 1s 3s 7s 12s 17s] 20s",
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			start, times := time.Now(), []time.Duration{}

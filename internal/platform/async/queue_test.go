@@ -6,8 +6,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A testQueue is a Queue for numbers, whose goroutine the test runs.
@@ -102,7 +100,7 @@ func TestFlushWaitsUnlessTheApplicationIsBlocked(t *testing.T) {
 		time.Millisecond: 2 * time.Millisecond,
 		time.Hour:        flushTimeout,
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			q, start := Queue[time.Duration]{Deliver: time.Sleep}, time.Now()
 			q.Post(takes)
 			q.Post(takes)
@@ -126,7 +124,7 @@ func TestAQueueWithoutOnPanicSurvivesAPanic(t *testing.T) {
 }
 
 func TestAQueueOutlivesAHandlerThatEndsItsGoroutine(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		delivered := 0
 		q := Queue[int]{Deliver: func(int) {
 			delivered++

@@ -3,12 +3,11 @@ package async
 import (
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A dialingProcess drops messages, as remoting does without a connection, and then encodes them.
@@ -33,7 +32,7 @@ func TestAMessageIsRepeatedUntilItLeaves(t *testing.T) {
 	for neededFor, want := range map[time.Duration]int64{
 		time.Second: 1, connectedAt + restartPauseMax/2: 3, time.Hour: 4,
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			p, start := &dialingProcess{}, time.Now()
 			current.Store(p)
 			SendUntilConnected(system, actor.NewPID("far:1", "x"), p, &actor.Touch{},

@@ -3,13 +3,12 @@ package async
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 func TestRequestsShareTimersAndNoneEndsEarly(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const timeout = 5 * time.Second
 		shared, contexts := NewSharedTimeout(timeout), map[context.Context]bool{}
 		for range timeout / time.Millisecond {

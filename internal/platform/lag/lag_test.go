@@ -3,12 +3,10 @@ package lag
 import (
 	"testing"
 	"testing/synctest"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 func TestAllTicksCountInAProcessThatKeepsUp(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var g Gauge
 		for tick := range 20 {
 			if !g.Counts(1) {

@@ -5,12 +5,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 func TestFakeTimeAdvancesWhileCallersWaitForOneAnother(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		start, calls := time.Now(), 0
 		var mu Mutex
 		once := OnceValues(func() (int, error) {
@@ -36,7 +34,7 @@ func TestFakeTimeAdvancesWhileCallersWaitForOneAnother(t *testing.T) {
 }
 
 func TestAHolderThatLocksAgainDoesNotStarveOthers(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var mu Mutex
 		var holder sync.WaitGroup
 		holder.Go(func() {

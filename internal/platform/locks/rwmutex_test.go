@@ -10,12 +10,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 func TestWaitersGetTheLockInOrderAndReadersTogether(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var m RWMutex
 		var callers sync.WaitGroup
 		kinds, start := "rrwrrww", time.Now()
@@ -41,7 +39,7 @@ func TestWaitersGetTheLockInOrderAndReadersTogether(t *testing.T) {
 }
 
 func TestAReaderThatGivesUpHoldsNothing(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var m RWMutex
 		m.Lock()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -61,7 +59,7 @@ func TestAReaderThatGivesUpHoldsNothing(t *testing.T) {
 // Otherwise each command waits for all watchers that the one before it has woken.
 func TestARunningWriterPassesOneThatIsBeingWoken(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		for range 100 { // the scheduler may run the other writer at any moment
 			var m RWMutex
 			var other sync.WaitGroup
@@ -86,7 +84,7 @@ func TestARunningWriterPassesOneThatIsBeingWoken(t *testing.T) {
 }
 
 func TestAWriterThatHasWokenInVainIsNext(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var m RWMutex
 		var holder sync.WaitGroup
 		holder.Go(func() {
@@ -109,7 +107,7 @@ func TestAWriterThatHasWokenInVainIsNext(t *testing.T) {
 
 // A lost turn is a deadlock, which synctest reports.
 func TestAWriterHoldsTheLockAloneAmongManyCallers(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var m RWMutex
 		var callers sync.WaitGroup
 		ended, cancel := context.WithCancel(t.Context())
@@ -147,7 +145,7 @@ func TestAWriterHoldsTheLockAloneAmongManyCallers(t *testing.T) {
 
 // A lost wake-up is a deadlock, which synctest reports.
 func TestAWriterHoldsTheLockAloneInACrowd(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var m RWMutex
 		var callers sync.WaitGroup
 		var readers, writers atomic.Int64

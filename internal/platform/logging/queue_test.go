@@ -6,10 +6,10 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/platform/async"
 )
 
@@ -36,7 +36,7 @@ func TestTheSinksOfALoggerGetAllLevels(t *testing.T) {
 	to := hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard, Level: hclog.Error})
 	to.RegisterSink(hclog.NewSinkAdapter(
 		&hclog.LoggerOptions{Output: &out, Level: hclog.Debug, DisableTime: true}))
-	bubbletest.Run(t, func(*testing.T) { // Flush must not give up on a busy machine
+	synctest.Test(t, func(*testing.T) { // Flush must not give up on a busy machine
 		q := NewQueue(to, nil)
 		q.Named("part").Debug("detail", "logger", "own")
 		q.Flush()

@@ -6,9 +6,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 func must(t *testing.T, err error) {
@@ -47,7 +46,7 @@ func TestAChangeOutwaitsAScanner(t *testing.T) {
 		"remove":  func(scanned, _ string) error { return Remove(scanned) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				dir := t.TempDir()
 				scanner, err := os.Open(newFile(t, dir, "scanned"))
 				must(t, err)

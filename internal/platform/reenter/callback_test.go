@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 func TestCallbacksHaveTheirMessagesAndTheOrderOfTheirOutcomes(t *testing.T) {
@@ -40,7 +38,7 @@ func TestCallbacksHaveTheirMessagesAndTheOrderOfTheirOutcomes(t *testing.T) {
 // finishInOrder has an actor ask for a callback for each number, and returns the messages in the
 // turns of the callbacks. After each burst of outcomes, their callbacks must have been called.
 func finishInOrder(t *testing.T, order []int, burst int, d actor.Dispatcher) (got []int) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		system := newSilentSystem(t)
 		var finishers []func(int, error)
 		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -94,7 +92,7 @@ func TestCallbacksOfASeriesHaveTheirMessagesAndTheOrderOfTheirRequests(t *testin
 // finishSeries is finishInOrder for a series. After each burst of outcomes, the callbacks before
 // the first missing outcome must have been called, and no others.
 func finishSeries(t *testing.T, order []int, burst int, d actor.Dispatcher) (got []int) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		system, series := newSilentSystem(t), new(Order)
 		var finishers []func(int, error)
 		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -136,7 +134,7 @@ func TestASeriesGoesOnAfterCallbacksThatAskAgainAndPanic(t *testing.T) {
 		"default":      actor.NewDefaultDispatcher(300),
 		"synchronized": actor.NewSynchronizedDispatcher(300),
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			system, series := newSilentSystem(t), new(Order)
 			var finishers []func(int, error)
 			var got []int
@@ -174,7 +172,7 @@ func TestASeriesGoesOnAfterCallbacksThatAskAgainAndPanic(t *testing.T) {
 
 func TestCallbacksOfASeriesShareTheirFutures(t *testing.T) {
 	const count = 10 * wakeUpTurnsMax
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		system, series, called := newSilentSystem(t), new(Order), 0
 		var first uint64
 		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -202,7 +200,7 @@ func TestCallbacksOfASeriesShareTheirFutures(t *testing.T) {
 
 func TestCallbacksInRandomOrderCostAConstantNumberOfAllocations(t *testing.T) {
 	const count, allocationsMax = 500, 20
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		system, called := newSilentSystem(t), 0
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
@@ -249,7 +247,7 @@ func TestAnOutcomeForAnEndedInstanceCallsNothingAndLeavesNoFuture(t *testing.T) 
 			root.Send(sibling, fail)
 		},
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			system := newSilentSystem(t)
 			var own, sibling *actor.PID
 			var finish func(int, error)
@@ -304,7 +302,7 @@ func orderedCallback(ctx actor.Context, order *Order, done func(int, error)) fun
 // The test also fails if a version of Proto.Actor has changed the context's field for the message.
 func TestOnlyADecoratedContextNeedsFutures(t *testing.T) {
 	for _, isDecorated := range []bool{false, true} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			var finishers []func(int, error)
 			var got []any
 			var order Order

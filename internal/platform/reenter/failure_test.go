@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A wrappedMailbox is a user's mailbox around Proto.Actor's. A hiddenMailbox conceals that one.
@@ -133,7 +131,7 @@ func TestAFailedActorGetsNothingUnlessItIsResumed(t *testing.T) {
 		for failure, fail := range failures {
 			for name, supervisor := range supervisors {
 				t.Run(fmt.Sprint(mailbox, "/", failure, "/", name), func(t *testing.T) {
-					bubbletest.Run(t, func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) {
 						a := newSubject(t, supervisor, actor.WithMailbox(mailboxes[mailbox]))
 						a.do(func(ctx actor.Context) { fail(a, ctx) })
 						time.Sleep(900 * time.Millisecond)
@@ -151,7 +149,7 @@ func TestAFailedActorGetsNothingUnlessItIsResumed(t *testing.T) {
 }
 
 func TestAPanicOfACallbackIsSeenBehindAnyMailbox(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newSubject(t, slowSupervisor{actor.ResumeDirective},
 			actor.WithMailbox(mailboxes["hidden"]))
 		a.do(func(ctx actor.Context) { failures["callback"](a, ctx) })
@@ -165,7 +163,7 @@ func TestAPanicOfACallbackIsSeenBehindAnyMailbox(t *testing.T) {
 func TestNothingRunsAfterAnActorHasStoppedItself(t *testing.T) {
 	for name, mailbox := range mailboxes {
 		t.Run(name, func(t *testing.T) {
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				a := newSubject(t, actor.DefaultSupervisorStrategy(), actor.WithMailbox(mailbox))
 				a.do(func(ctx actor.Context) {
 					a.queueTurns(ctx)
@@ -179,7 +177,7 @@ func TestNothingRunsAfterAnActorHasStoppedItself(t *testing.T) {
 }
 
 func TestTheTurnsOfAHealthyActorPrecedeItsMailbox(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newSubject(t, actor.DefaultSupervisorStrategy())
 		a.do(func(ctx actor.Context) {
 			ctx.Send(ctx.Self(), "message")

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // The test also fails if a version of Proto.Actor has changed the field of the actor's state.
@@ -51,7 +49,7 @@ func TestAStoppedActorLeavesTheNextOfItsNameAlone(t *testing.T) {
 	} {
 		for _, nextAsksAfter := range []time.Duration{0, 2 * time.Second} {
 			t.Run(name, func(t *testing.T) {
-				bubbletest.Run(t, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
 					got := replaceActor(t, props, nextAsksAfter)
 					if want := []string{"callback", "event"}; !slices.Equal(got, want) {
 						t.Errorf("the next actor has got %q, want %q", got, want)

@@ -8,11 +8,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // poison fails the test if the actor outlives the call.
@@ -35,7 +34,7 @@ func (a *subject) askLater(ctx actor.Context, name string, then func()) {
 func TestPoisonAwaitsTheMailboxAndChainsOfCallbacks(t *testing.T) {
 	for name, mailbox := range mailboxes {
 		t.Run(name, func(t *testing.T) {
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				a := newSubject(t, actor.DefaultSupervisorStrategy(), actor.WithMailbox(mailbox))
 				a.do(func(actor.Context) { time.Sleep(time.Second) })
 				a.do(func(ctx actor.Context) {
@@ -56,7 +55,7 @@ func TestPoisonAwaitsTheMailboxAndChainsOfCallbacks(t *testing.T) {
 
 func TestPoisonStopsAnActorWithoutCallbacksAfterItsMailbox(t *testing.T) {
 	for name, mailbox := range mailboxes {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			a := newSubject(t, actor.DefaultSupervisorStrategy(), actor.WithMailbox(mailbox))
 			a.system.Root.Send(a.pid, "message")
 			if err := errors.Join(a.poison(t, time.Minute), a.poison(t, time.Minute)); err != nil ||
@@ -68,7 +67,7 @@ func TestPoisonStopsAnActorWithoutCallbacksAfterItsMailbox(t *testing.T) {
 }
 
 func TestLaterRequestsDoNotHoldUpPoison(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newSubject(t, actor.DefaultSupervisorStrategy())
 		a.do(func(ctx actor.Context) { a.askLater(ctx, "callback", nil) })
 		late := make(chan error, 1)
@@ -86,7 +85,7 @@ func TestLaterRequestsDoNotHoldUpPoison(t *testing.T) {
 }
 
 func TestPoisonEndsSubscriptionsAlsoThoseOfCallbacks(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newSubject(t, actor.DefaultSupervisorStrategy())
 		subscribe := func(ctx actor.Context) {
 			s := Of(ctx).Stream(Of(ctx).Subscribing())
@@ -107,7 +106,7 @@ func TestPoisonEndsSubscriptionsAlsoThoseOfCallbacks(t *testing.T) {
 }
 
 func TestPoisonStopsTheActorWhenItsContextEnds(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newSubject(t, actor.DefaultSupervisorStrategy())
 		a.do(func(ctx actor.Context) { a.askLater(ctx, "callback", nil) })
 		if err := a.poison(t, time.Millisecond); !errors.Is(err, context.DeadlineExceeded) {
@@ -133,7 +132,7 @@ func TestPoisonStopsAnActorWhoseCallbackPanics(t *testing.T) {
 		"resume after the last":  {slowSupervisor{actor.ResumeDirective}, true, "", []string{"first"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				a := newSubject(t, c.supervisor)
 				a.do(func(ctx actor.Context) {
 					a.askLater(ctx, "first", func() {
@@ -155,7 +154,7 @@ func TestPoisonStopsAnActorWhoseCallbackPanics(t *testing.T) {
 }
 
 func TestPoisonReportsTheCallbacksThatAnEarlierMessageHasCost(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newSubject(t, actor.DefaultSupervisorStrategy())
 		a.do(func(ctx actor.Context) { a.askLater(ctx, "callback", nil) })
 		a.do(func(actor.Context) {
@@ -186,7 +185,7 @@ func TestPoisonReportsTheCallbacksOfInstancesThatBeginAfterIt(t *testing.T) {
 		"a stop before the question": {turns{stopAndAsk}, "before 1 of"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				a := newSubject(t, actor.DefaultSupervisorStrategy())
 				a.do(func(actor.Context) { time.Sleep(time.Second) })
 				for _, turn := range c.turns {
@@ -202,7 +201,7 @@ func TestPoisonReportsTheCallbacksOfInstancesThatBeginAfterIt(t *testing.T) {
 }
 
 func TestPoisonIgnoresTheCallbacksOfAnEarlierFailureAndOfTheStop(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		system := newSilentSystem(t)
 		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 			switch ctx.Message().(type) {
@@ -230,7 +229,7 @@ func TestPoisonWarnsOnceIfDescendantsLoseCallbacks(t *testing.T) {
 		"called": {time.Millisecond, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				var log strings.Builder
 				system := newSilentSystem(t)
 				*system.Logger() = *slog.New(slog.NewTextHandler(&log,
@@ -270,7 +269,7 @@ func parentOf(children ...*actor.Props) *actor.Props {
 }
 
 func TestPoisonRefusesWhatItCannotStop(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		system := newSilentSystem(t)
 		for want, pid := range map[string]*actor.PID{
 			"another actor system": actor.NewPID("db2:7001", "service"),

@@ -3,11 +3,10 @@ package reenter
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A quietEvent leaves the receive timeout alone.
@@ -62,7 +61,7 @@ func TestEventsAffectTheReceiveTimeoutLikeOtherMessages(t *testing.T) {
 	for kind, k := range contexts {
 		for name, c := range cases {
 			t.Run(kind+"/"+name, func(t *testing.T) {
-				bubbletest.Run(t, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
 					system, began := newSilentSystem(t), time.Now()
 					var got []time.Duration
 					pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -96,7 +95,7 @@ func sendEach(s *Stream, pause time.Duration, count int, event any) {
 
 func TestOnlyTheEventsOfAPlainContextPassTheMiddleware(t *testing.T) {
 	for isDecorated, want := range map[bool]int{false: 1, true: 0} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			seen := make(chan struct{}, 2)
 			count := func(next actor.ReceiverFunc) actor.ReceiverFunc {
 				return func(ctx actor.ReceiverContext, envelope *actor.MessageEnvelope) {

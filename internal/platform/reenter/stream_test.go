@@ -5,17 +5,16 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // streamTo sends the numbers below count to an actor that resumes after a panic, and returns those
 // that it has got. receive gets all messages, and the number of those that the sender has sent.
 func streamTo(t *testing.T, count int, receive func(ctx actor.Context, sent int)) (got []int) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 			return slog.New(slog.DiscardHandler)
 		}))

@@ -8,9 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 func TestAnyAddressOfAHostIsEnough(t *testing.T) {
@@ -36,7 +35,7 @@ func TestAnyAddressOfAHostIsEnough(t *testing.T) {
 		"refusing silent":                         os.ErrDeadlineExceeded,
 		"unrouted refusing":                       syscall.ECONNREFUSED,
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			if _, err := dialFirst(t.Context(), strings.Fields(ips), dial); !errors.Is(err, want) {
 				t.Errorf("%s: got %v, want %v", ips, err, want)
 			}

@@ -13,14 +13,12 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestBlockedTasksHoldUpNoOthers(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var p Pool
 		var begun atomic.Int64
 		release := make(chan struct{})
@@ -54,7 +52,7 @@ func TestSpinningTasksHoldUpNoOthers(t *testing.T) {
 }
 
 func TestATaskIsCalledAgainAfterGoexitAndHoldsUpNoOthers(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var p Pool
 		var calls [100]atomic.Int64
 		for k := range calls {
@@ -92,7 +90,7 @@ func TestTasksAreTakenInTheirOrder(t *testing.T) {
 
 // The bubble fails if a worker outlasts it.
 func TestFewIdleWorkersStayUntilTheLastRelease(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var p Pool
 		p.Acquire()
 		p.Acquire()

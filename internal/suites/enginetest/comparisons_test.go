@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.com/raftactor/actor/machine"
@@ -13,7 +14,6 @@ import (
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/engine/spawn"
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -96,7 +96,7 @@ type hashingJournals map[node.ID]*hashingJournal
 func withHashingGroup(
 	t *testing.T, onHash func(), test func(*actortest.Fixture, node.ID, hashingJournals),
 ) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		f, machines := actortest.NewFixture(t, 1, 2, 3), hashingJournals{}
 		defer func() {
 			for _, id := range f.Others(0) {

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/engine/actortest"
 	"example.com/raftactor/internal/engine/config"
 	"example.com/raftactor/internal/engine/memory"
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/node"
 )
 
@@ -17,7 +17,7 @@ import (
 func withMemoryStore(
 	t *testing.T, newMachine func(node.ID) machine.Machine, test func(*actortest.Fixture),
 ) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		f, store := actortest.NewFixture(t, 1, 2, 3), memory.NewStore()
 		defer func() {
 			for _, id := range f.Others(0) {

@@ -6,18 +6,18 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/harness/proctest"
 )
 
 // The limit belongs to the whole process, so the test cannot be parallel.
 func TestAHeapNearTheLimitGetsOneWarningAndANoteAndRefusesNothing(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var log proctest.Log
 		system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 			return slog.New(slog.NewTextHandler(&log, nil))

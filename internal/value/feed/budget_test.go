@@ -5,7 +5,6 @@ import (
 	"testing/synctest"
 
 	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 const testBytes = 1 << 20
@@ -25,7 +24,7 @@ func forEachArchive(t *testing.T, test func(t *testing.T, open func() *History))
 	for name, newArchive := range archives {
 		t.Run(name, func(t *testing.T) {
 			b := newBudget(t, testBytes)
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				test(t, func() *History { return newHistory(b, newArchive(t)) })
 			})
 		})
@@ -96,7 +95,7 @@ func TestLargeResultsOfManyQuietHistoriesLeaveTheMemory(t *testing.T) {
 	for name, accept := range map[string]func(int) int{"sound": nil, "failing": failAll} {
 		t.Run(name, func(t *testing.T) {
 			b := newBudget(t, testBytes)
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				var all []*History
 				for k := range 50 {
 					all = append(all, newHistory(b, &fakeArchive{accept: accept}))

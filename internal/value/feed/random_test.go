@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
 )
@@ -39,7 +38,7 @@ func TestHistoriesAreLikeTheirModel(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			limit := []int64{1 << 30, 1 << 20, 100_000}[seed%3]
 			b, random := newBudget(t, limit), rand.New(rand.NewPCG(uint64(seed), 0))
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				var work sync.WaitGroup
 				var models []*model
 				for range 3 {

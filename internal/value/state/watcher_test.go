@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/value/ordered"
 )
 
@@ -32,7 +31,7 @@ func set(s *flat, key string) {
 
 // wakes reports whether a change wakes a watcher of key "a".
 func wakes[S any](t *testing.T, part func(*S) *flat, prepare, change func(*S)) (isWoken bool) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		g := New(new(S))
 		write := func(f func(*S)) { _ = g.Write(func(s any) error { f(s.(*S)); return nil }) }
 		write(prepare)
@@ -76,7 +75,7 @@ func TestAWatcherOfOtherStatesWakesForAnyWrite(t *testing.T) {
 }
 
 func TestAWatcherNoticesAFieldThatChangesBack(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		g := New(new(flat))
 		add := func(n int) { _ = g.Write(func(s any) error { s.(*flat).Count += n; return nil }) }
 		first, second := g.NewWatcher(), g.NewWatcher()
@@ -120,7 +119,7 @@ func TestAReadWaitsForAWriterOnlyUntilItsContextIsDone(t *testing.T) {
 
 // Remote watchers repeat their requests while a function holds the state.
 func TestAWatcherThatNeverGetsTheStateLeavesNoGoroutine(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) { // it fails if a goroutine remains
+	synctest.Test(t, func(t *testing.T) { // it fails if a goroutine remains
 		g := New(new(flat))
 		g.mu.Lock()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

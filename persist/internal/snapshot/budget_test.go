@@ -3,9 +3,9 @@ package snapshot
 import (
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/persist/internal/iobudget"
 	"example.com/raftactor/persist/internal/simfs"
 	"example.com/raftactor/persist/internal/vfs"
@@ -72,7 +72,7 @@ func newSlowDir(t *testing.T) (*Dir, *slowVolume) {
 }
 
 func TestFewSnapshotsWriteIntoThePageCacheAtOnce(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		d, volume := newSlowDir(t)
 		volume.cache = &slowVolume{}
 		var members sync.WaitGroup
@@ -92,7 +92,7 @@ func TestFewSnapshotsWriteIntoThePageCacheAtOnce(t *testing.T) {
 
 func TestManySnapshotsLoadTheVolumeLikeOne(t *testing.T) {
 	for _, size := range []int{4 << 10, 300 << 10, 2500 << 10} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			d, volume := newSlowDir(t)
 			var members sync.WaitGroup
 			for range 12 {
@@ -117,7 +117,7 @@ func TestManySnapshotsLoadTheVolumeLikeOne(t *testing.T) {
 
 // A state machine or a transfer may hang between any two writes.
 func TestAnUnfinishedSnapshotHoldsUpNoOther(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		d, _ := newSlowDir(t)
 		for range iobudget.OperationsMax {
 			w, err := d.Create(snapshotOwner1, snapshotMeta(4))

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"testing"
+	"testing/synctest"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/persist/internal/simfs"
 	"example.com/raftactor/persist/internal/vfs"
 )
@@ -45,7 +45,7 @@ func TestTheSimulationHasTheRulesOfWindowsForOpenFiles(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			check(t, simfs.New(), c.isAllowed)
-			bubbletest.Run(t, func(t *testing.T) { // a change waits before it fails
+			synctest.Test(t, func(t *testing.T) { // a change waits before it fails
 				check(t, vfs.OS{}, c.isAllowed || runtime.GOOS != "windows")
 			})
 		})

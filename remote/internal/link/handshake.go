@@ -21,8 +21,7 @@ func (t *Transport) HandshakeTimeout() time.Duration {
 
 // sendHello sends a hello or, if err is a [*RefusedError], the reason for the refusal.
 func (c *conn) sendHello(h *hello, err error) error {
-	var refused *RefusedError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*RefusedError](err); ok {
 		_, err = c.Write(EncodeRefusal(refused.Reason))
 		return err
 	}

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/node"
 )
 
@@ -89,7 +89,7 @@ func TestNoAddressOutlastsItsConnections(t *testing.T) {
 }
 
 func TestAMissingNameIsLookedUpRarely(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		names := &nameServer{}
 		names.isDown.Store(true)
 		l := &lookups{resolver: names}

@@ -2,9 +2,8 @@ package link
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A steadySocket sends so many bytes in a second.
@@ -18,7 +17,7 @@ func (s *steadySocket) AwaitSent(bytesMax int) {
 }
 
 func TestAStepFollowsTheRateOfItsSocket(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := new(steadySocket)
 		p := newPace(s)
 		for _, s.bytesPerSecond = range []int{1e6, 1e10, 1e4, 12e6, 256e3} {
@@ -37,7 +36,7 @@ func TestAStepFollowsTheRateOfItsSocket(t *testing.T) {
 }
 
 func TestATrickleChangesNoStep(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		p := newPace(new(steadySocket))
 		for range 1000 {
 			time.Sleep(stepTime)

@@ -4,13 +4,11 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A wait saves a frame under load. In a quiet group it would only delay the followers.
 func TestACommitNoticeWaitsOnlyIfEntriesUsuallyFollow(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		q := newQueue(1 << 20)
 		// write sends entries and their notice, pauses, and reports whether the notice has waited.
 		write := func(pause time.Duration) (hasWaited bool) {

@@ -2,9 +2,8 @@ package link
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"example.com/raftactor/internal/harness/bubbletest"
 )
 
 // A bufferedRoute has an unlimited buffer before a narrow link.
@@ -66,7 +65,7 @@ func TestAWindowKeepsTheBacklogOutOfAProxy(t *testing.T) {
 		"fast":    {bufferedRoute{bytesPerSecond: 1e7, roundTrip: ms}, 150 * ms},
 		"distant": {bufferedRoute{bytesPerSecond: 1e6, roundTrip: 80 * ms}, 750 * ms},
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			backlog, share := test.route.flood(test.route.newWindow(), "a", "b")
 			if backlog > test.backlogMax || share < 0.95 {
 				t.Errorf("%s: got a backlog of %v and %.2f of the bandwidth, want %v and all",
@@ -86,7 +85,7 @@ func TestNoOtherDelayLeadsToAWindow(t *testing.T) {
 		"a router's queue": {bufferedRoute{bytesPerSecond: 1e7, tcpRoundTrip: time.Second / 3}, two},
 		"a busy receiver":  {bufferedRoute{bytesPerSecond: 1e8, readEvery: time.Second / 2}, two},
 	} {
-		bubbletest.Run(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			w := test.route.newWindow()
 			if test.route.flood(w, test.groups...); w.bytesMax != 0 {
 				t.Errorf("%s: got a window of %d bytes, want none", name, w.bytesMax)
@@ -96,7 +95,7 @@ func TestNoOtherDelayLeadsToAWindow(t *testing.T) {
 }
 
 func TestAWindowGrowsWithTheBandwidth(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		route := bufferedRoute{bytesPerSecond: 1e7, roundTrip: 80 * time.Millisecond}
 		w := route.newWindow()
 		w.bytesMax = windowBytesMin

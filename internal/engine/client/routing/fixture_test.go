@@ -10,7 +10,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/engine/process"
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -30,7 +29,7 @@ type fixture struct {
 }
 
 func withRouter(t *testing.T, given []*actor.PID, test func(*testing.T, *fixture)) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		system := actor.NewActorSystem(actor.WithLoggerFactory(
 			func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
 		defer system.Shutdown()

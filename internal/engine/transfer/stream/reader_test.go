@@ -9,12 +9,12 @@ import (
 	"math/rand/v2"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/harness/bubbletest"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
 )
@@ -80,7 +80,7 @@ func TestAStreamArrivesThroughABadTransport(t *testing.T) {
 		"overloaded": {oneInFive(&raftpb.Rejected{Code: raftpb.Code_OVERLOADED}), 2 * len(data)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubbletest.Run(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				got, requested, err := readThrough(t, data, c.fault)
 				if err != nil || !bytes.Equal(got, data) || requested > int64(c.bytesMax) {
 					t.Errorf("got %d bytes and %v, and %d bytes were sent", len(got), err, requested)
@@ -91,7 +91,7 @@ func TestAStreamArrivesThroughABadTransport(t *testing.T) {
 }
 
 func TestAStreamFromASilentMemberEnds(t *testing.T) {
-	bubbletest.Run(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		silent := func(proto.Message) (any, time.Duration) { return nil, 0 }
 		if _, _, err := readThrough(t, make([]byte, 10), silent); !errors.Is(err, errIdle) {
 			t.Errorf("got %v, want %v", err, errIdle)
