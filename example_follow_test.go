@@ -11,7 +11,7 @@ import (
 
 // export copies each total to a database, from where it has stopped before.
 func export(ctx context.Context, sum *raftactor.Value[int, int, int], db *database) error {
-	for record, err := range sum.Follow(ctx, db.cursor) { // the empty cursor means the first command
+	for record, err := range sum.Follow(ctx, db.cursor) { // "" means the first command
 		if err != nil {
 			return err
 		}

@@ -48,7 +48,8 @@ func (v *Value[S, C, R]) Follow(ctx context.Context, cursor string) iter.Seq2[Re
 	return func(yield func(Record[C, R], error) bool) {
 		err := v.core.Follow(ctx, cursor, func(core value.Record) bool {
 			r := Record[C, R]{
-				Cursor: core.Cursor, Index: uint64(core.Command.Index), Time: core.Command.Time, core: core,
+				Cursor: core.Cursor, Index: uint64(core.Command.Index), Time: core.Command.Time,
+				core: core,
 			}
 			if err := decodeOutcome(&core, &r.Result, &r.Err); err != nil {
 				yield(r, fmt.Errorf("raftactor: following %q: %w", v.Name(), err))

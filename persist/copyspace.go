@@ -51,7 +51,8 @@ func spaceForCopy(fs vfs.FS, dir string, moved []string) (CopySpace, error) {
 		return space, nil
 	}
 	if measured, _ := volume.Space(dir); measured.TotalBytes > 0 { // zero means unknown
-		space.FreeBytes = min(measured.FreeBytes, freeBytesMax) + closedHistories(fs, dir).FreeableBytes()
+		space.FreeBytes = min(measured.FreeBytes, freeBytesMax) + closedHistories(fs,
+			dir).FreeableBytes()
 		for _, path := range disposableFiles(fs, dir) {
 			space.FreeBytes += fileBytes(fs, path)
 		}

@@ -98,8 +98,9 @@ func TestFormatDocumentNamesTheLayoutOfAHistoryBlock(t *testing.T) {
 	sealed, records := b.Seal(goldenHistoryKey), b.Data[block.HeaderBytes:]
 	table := crc32.MakeTable(crc32.Castagnoli)
 	expectLayout(t, tableRows(t, "History files"), sealed, map[string]any{
-		"magic":                   []byte("hst1"),
-		"checksum of the header":  crc32.Update(goldenHistoryKey&math.MaxUint32, table, sealed[8:64]),
+		"magic": []byte("hst1"),
+		"checksum of the header": crc32.Update(goldenHistoryKey&math.MaxUint32, table,
+			sealed[8:64]),
 		"checksum of the records": crc32.Checksum(records, table),
 		"version":                 uint32(7),
 		"length of the records":   uint64(len(records)),
@@ -135,7 +136,9 @@ func TestACopyTakesOnlyAsMuchOfTheHistoriesAsItNeeds(t *testing.T) {
 	must(t, err)
 	space, err = full.Space(dir)
 	must(t, err)
-	if left := archivesIn(dir).Size(); space.FreeBytes < 0 || space.FreeBytes > before/4 || left == 0 {
-		t.Errorf("got %d free bytes, and %d of the history's %d bytes", space.FreeBytes, left, before)
+	left := archivesIn(dir).Size()
+	if space.FreeBytes < 0 || space.FreeBytes > before/4 || left == 0 {
+		t.Errorf("got %d free bytes, and %d of the history's %d bytes", space.FreeBytes, left,
+			before)
 	}
 }

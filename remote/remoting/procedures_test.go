@@ -170,7 +170,7 @@ func TestTheDirectoriesMoveToOpenMachine(t *testing.T) {
 					Join: strings.Join(addresses, ","), Insecure: true,
 				}, newList)
 				check(t, err)
-				t.Cleanup(func() { _ = member.Close(context.Background()) }) // before its directory goes
+				t.Cleanup(func() { _ = member.Close(context.Background()) })
 				members = append(members, member)
 			}
 			for _, member := range members {

@@ -29,7 +29,8 @@ type dutifulSubscriber struct {
 func (s *dutifulSubscriber) subscribe() {
 	s.isStarted = false
 	s.subscribes++
-	s.system.Root.RequestWithCustomSender(s.member, &raftpb.Subscribe{FromIndex: s.last + 1}, s.self)
+	s.system.Root.RequestWithCustomSender(s.member, &raftpb.Subscribe{FromIndex: s.last + 1},
+		s.self)
 }
 
 // receive handles a message, and reports whether it has ended the subscriber's silence.

@@ -12,7 +12,8 @@ const (
 	// touchPauseMin is the time after which an unanswered Touch is repeated. Each further pause is
 	// twice as long, so that the repetitions cannot fill the mailbox of a blocked actor.
 	touchPauseMin = 5 * time.Second
-	// touchRepeatsQuiet is the number of repetitions before a warning. They take about five minutes.
+	// touchRepeatsQuiet is the number of repetitions before a warning. They take about five
+	// minutes.
 	touchRepeatsQuiet = 6
 	// toucherName is a part of the name of each Toucher's process.
 	toucherName = "touch"

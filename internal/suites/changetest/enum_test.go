@@ -83,7 +83,8 @@ func testNewEnumValue(t *testing.T) {
 		if err != nil || upgraded.Result != "box" {
 			d.Errorf("an upgraded subscriber: got %q, %v, want box", upgraded.Result, err)
 		}
-		if older, err := followClasses[oldClass](d, 1); err == nil || older.Cursor != upgraded.Cursor {
+		if older, err := followClasses[oldClass](d,
+			1); err == nil || older.Cursor != upgraded.Cursor {
 			d.Errorf("an older subscriber: got %v at %s, want an error at %s", err, older.Cursor,
 				upgraded.Cursor)
 		}

@@ -47,7 +47,8 @@ func TestOldCursorsEndWithAGapAfterARestoreAndARecovery(t *testing.T) {
 				for _, v := range []*counter{f.members[0], f.client} {
 					f.expectGap(v, older)
 					f.expectGap(v, newest)
-					// A recovery keeps the history. The empty cursor names no group, and may use it.
+					// A recovery keeps the history. The empty cursor names no group, and may use
+					// it.
 					if err := f.follow(v, "", 0); !errors.Is(err, raft.ErrCompacted) {
 						check(t, err)
 					}
@@ -134,7 +135,10 @@ func TestARollbackDeletesTheFilesAfterTheSnapshot(t *testing.T) {
 		p := f.processes[2]
 		p.Restart()
 		canary := must(raftactor.Open(p.System, "n", p.Options,
-			func(n *int, _ string) (string, error) { *n++; return strings.Repeat("x", 1<<19), nil }))(t)
+			func(n *int, _ string) (string, error) {
+				*n++
+				return strings.Repeat("x", 1<<19), nil
+			}))(t)
 		f.await(0)
 		check(t, f.members[0].TransferLeadership(f.within(time.Minute), 1))
 		for range 5 {

@@ -136,7 +136,8 @@ func TestAFrozenSubscriberHoldsBoundedMemory(t *testing.T) {
 						time.Sleep(time.Millisecond)
 					}
 					if got := heapBytes() - before; got > 80<<20 {
-						t.Errorf("got %d MiB after results of 250 MB, want about the budget", got>>20)
+						t.Errorf("got %d MiB after results of 250 MB, want about the budget",
+							got>>20)
 					}
 					break
 				}

@@ -41,7 +41,7 @@ func TestAClientFollowsThroughARollingRestartAndTheKillOfAllMembers(t *testing.T
 	}
 	passSnapshots := func() {
 		goal := newest.Load() + 3*snapshotEntries
-		await(t, "the group has applied more commands", func() bool { return newest.Load() >= goal })
+		await(t, "more commands are applied", func() bool { return newest.Load() >= goal })
 	}
 	g := &gateway{site: s}
 	g.start()

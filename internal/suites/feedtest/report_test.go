@@ -65,7 +65,8 @@ func TestTheStatusAndTheMetricsShowTheSizeAndTheOldestCommand(t *testing.T) {
 			first := timeAt[s.HistoryFirstIndex]
 			isOldest := strings.Contains(paths[0], fmt.Sprintf("-%016x-", s.HistoryFirstIndex))
 			if !isOldest || round == 0 && s.HistoryFirstIndex != oldest ||
-				round == 3 && s.HistoryFirstIndex == oldest || s.HistoryFirstUnixMs != first.UnixMilli() {
+				round == 3 && s.HistoryFirstIndex == oldest ||
+				s.HistoryFirstUnixMs != first.UnixMilli() {
 				t.Errorf("got the index %d at %d, want the first command of %s",
 					s.HistoryFirstIndex, s.HistoryFirstUnixMs, paths[0])
 			}
@@ -95,7 +96,8 @@ func gauge(t *testing.T, reader metric.Reader, name string) int64 {
 		for _, m := range scope.Metrics {
 			gauge, _ := m.Data.(metricdata.Gauge[int64])
 			sum, _ := m.Data.(metricdata.Sum[int64])
-			if points := append(gauge.DataPoints, sum.DataPoints...); m.Name == name && len(points) == 1 {
+			if points := append(gauge.DataPoints,
+				sum.DataPoints...); m.Name == name && len(points) == 1 {
 				return points[0].Value
 			}
 		}

@@ -17,7 +17,9 @@ var replacements = map[string]func(f *fleet, dir, backup string){
 		f.ctl("wal", "set-aside", dir, "--yes")
 		f.ctl("restore", "--all", backup, dir)
 	},
-	"recovery": func(f *fleet, dir, _ string) { f.ctl("recover", "--all", dir, "--yes", "--force") },
+	"recovery": func(f *fleet, dir, _ string) {
+		f.ctl("recover", "--all", dir, "--yes", "--force")
+	},
 }
 
 func TestARepairAndHealUseTheSpaceOfTheHistory(t *testing.T) {
@@ -32,7 +34,8 @@ func TestARepairAndHealUseTheSpaceOfTheHistory(t *testing.T) {
 				f.snapshot(0, 1, 2)
 				f.stop(2)
 				p := f.processes[2]
-				snapshots := must(filepath.Glob(filepath.Join(p.Options.Dir, "snapshots", "*.snap")))(t)
+				snapshots := must(filepath.Glob(filepath.Join(p.Options.Dir, "snapshots",
+					"*.snap")))(t)
 				for _, path := range snapshots {
 					corrupt(t, path, 40)
 				}

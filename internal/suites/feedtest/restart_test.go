@@ -121,3 +121,23 @@ func TestAStreamWaitsForAnAbsentMemberAgainAtALaterHole(t *testing.T) {
 		}
 	})
 }
+
+func TestALearnerCoversTheHoleOfTheVoters(t *testing.T) {
+	run(t, 1, nil, func(t *testing.T, f *fleet) {
+		p := f.world.Process()
+		p.Options.Join, p.Options.Learner = f.processes[0].Address, true
+		learner := must(raftactor.Open(p.System, "n", p.Options, count))(t)
+		defer learner.Close(context.Background())
+		last, cursor, err := total.GetWithCursor(f.within(time.Minute), learner, 0)
+		check(t, err)
+		f.propose(1, 1)
+		must(total.Get(f.within(time.Minute), learner, 0))(t)
+		f.snapshot(0)
+		f.stop(0)
+		check(t, os.RemoveAll(filepath.Join(f.processes[0].Options.Dir, "history")))
+		f.start(0)
+		f.await(0)
+		check(t, f.follow(f.client, cursor, last))
+		check(t, f.follow(f.members[0], cursor, last))
+	})
+}

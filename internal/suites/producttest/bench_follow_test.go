@@ -31,7 +31,8 @@ func BenchmarkFollow(b *testing.B) {
 		commands := 8 << 20 / (bytes/10 + 16)
 		submitTexts(b, members[0], commands, bytes)
 		for k, v := range []*textsValue{members[0], client} {
-			b.Run(fmt.Sprintf("%dB/%s", bytes, []string{"member", "client"}[k]), func(b *testing.B) {
+			name := fmt.Sprintf("%dB/%s", bytes, []string{"member", "client"}[k])
+			b.Run(name, func(b *testing.B) {
 				b.ReportAllocs()
 				for left := b.N; left > 0; left -= commands {
 					followTexts(b, v, min(left, commands))

@@ -263,7 +263,8 @@ func TestGetWithCursorReturnsACursorWithACommandError(t *testing.T) {
 	atMemberAndClient(t, func(t *testing.T, _ *simtest.World, v *sumValue) {
 		add(t, v, 1)
 		_, cursor, err := refusedSum.GetWithCursor(patient(t), v, false)
-		if _, ok := errors.AsType[*raftactor.CommandError](err); !ok || !errors.Is(err, errNegative) {
+		if _, ok := errors.AsType[*raftactor.CommandError](err); !ok || !errors.Is(err,
+			errNegative) {
 			t.Fatalf("got %v, want the CommandError of the query", err)
 		}
 		expectNextTotal(t, v, cursor, add(t, v, 1))
@@ -291,7 +292,8 @@ func TestGetWithCursorWorksWithAnAmbiguousName(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Founder()
 		member := openSum(t, p)[0]
-		other, err := raftactor.Connect(w.System(), "sum", p.Address, raftactor.Options{Insecure: true},
+		other, err := raftactor.Connect(w.System(), "sum", p.Address,
+			raftactor.Options{Insecure: true},
 			func(total *otherTotal, n int) (int, error) { return addUp((*int)(total), n) })
 		must(t, err)
 		defer other.Close(context.Background())

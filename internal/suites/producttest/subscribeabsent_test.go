@@ -83,7 +83,10 @@ func TestAPlainSubscriberOfARestoringMemberMissesNoResult(t *testing.T) {
 		p.Restart()
 		codec.isSlow.Store(true)
 		v = openSumIn(t, p, addUp)
-		subscriber := subscribePlainly(p.System, v, &raft.Subscribe{FromIndex: 1, WithResults: true})
+		subscriber := subscribePlainly(p.System, v, &raft.Subscribe{
+			FromIndex:   1,
+			WithResults: true,
+		})
 		time.Sleep(100 * time.Millisecond)
 		if s := statusOf(t, v); s.Subscribers != 1 || s.AppliedIndex != 0 {
 			t.Fatalf("got %v, want a subscriber at a member that restores its snapshot", s)
@@ -93,7 +96,8 @@ func TestAPlainSubscriberOfARestoringMemberMissesNoResult(t *testing.T) {
 		nextOf[*raft.SubscriptionStarted](t, subscriber.got)
 		messages := raftactor.Messages[int, int]{Codec: codec}
 		for want := 1; want <= 4; want++ {
-			if got, err := messages.AppliedResult(nextOf[*raft.Applied](t, subscriber.got)); got != want {
+			if got, err := messages.AppliedResult(nextOf[*raft.Applied](t,
+				subscriber.got)); got != want {
 				t.Fatalf("got %d, %v, want %d", got, err, want)
 			}
 		}

@@ -49,7 +49,8 @@ func TestClientSubscribeSendsTheMessagesOfAMemberAndCopiesTheirBytes(t *testing.
 			plain, served := subscribePlainly(p.System, v, m), newProbe(p.System)
 			served.subscribeThrough(client, m)
 			for _, n := range []int{1, 2, 3} {
-				got, want := nextOf[proto.Message](t, served.got), nextOf[proto.Message](t, plain.got)
+				got, want := nextOf[proto.Message](t, served.got), nextOf[proto.Message](t,
+					plain.got)
 				if !proto.Equal(got, want) {
 					t.Fatalf("got %v, want %v", got, want)
 				}

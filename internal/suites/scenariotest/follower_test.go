@@ -122,7 +122,8 @@ func (r *replica) followInLoop(ctx context.Context, cursor string, take func(*ap
 		}
 		c, errCommand := record.Command()
 		if err = errors.Join(err, errCommand); err != nil || !record.Time.Equal(c.Time) {
-			r.program.scenario.report("streams: Follow of %v has the time %v and the error %v for %+v",
+			r.program.scenario.report(
+				"streams: Follow of %v has the time %v and the error %v for %+v",
 				r, record.Time, err, c.Meta)
 			return err
 		}

@@ -15,7 +15,8 @@ import (
 
 // A fakeArchive keeps copies of its blocks. It is its own storage.
 type fakeArchive struct {
-	// accept runs before each write, and returns how many of the blocks succeed. If it is nil, all do.
+	// accept runs before each write, and returns how many of the blocks succeed. If it is nil, all
+	// do.
 	accept func(count int) int
 	// isForgetting makes the archive drop each block at once, as it does on a small volume.
 	isForgetting bool

@@ -12,11 +12,11 @@ import (
 // block while a reader or a working archive has yet to take it, so that no result is too large to
 // be kept. That includes a stored block, because a small archive drops it at once.
 type usage struct {
-	// spare is the size of the blocks that the archive has stored. Without an archive, it is the size
-	// of the blocks that no open reader needs. Dropping them harms no open reader.
+	// spare is the size of the blocks that the archive has stored. Without an archive, it is the
+	// size of the blocks that no open reader needs. Dropping them harms no open reader.
 	spare int64
-	// due is the size of the blocks that wait for the archive or, without one, for a reader. Dropping
-	// them causes a hole.
+	// due is the size of the blocks that wait for the archive or, without one, for a reader.
+	// Dropping them causes a hole.
 	due int64
 	// writing is the size of the running write, up to writeBytes. Its blocks cannot be dropped.
 	writing int64

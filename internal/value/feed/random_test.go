@@ -78,7 +78,10 @@ func newModel(t *testing.T, b *Budget, random *rand.Rand) *model {
 			size = 3 * blockBytes
 		}
 		index += 1 + node.Index(random.IntN(5)/3)
-		m.commands = append(m.commands, modelCommand{applied(index, 1+random.IntN(size)), skips > 0})
+		m.commands = append(m.commands, modelCommand{
+			applied(index, 1+random.IntN(size)),
+			skips > 0,
+		})
 	}
 	if random.IntN(4) > 0 {
 		m.archive = &fakeArchive{accept: func(count int) int {
@@ -134,7 +137,8 @@ func (m *model) read(random *rand.Rand) {
 			pause(random, oneIn) // the command must stay valid meanwhile
 			want := m.after(after)[0]
 			if !reflect.DeepEqual(a.Command, want.Command) || !bytes.Equal(a.Result, want.Result) {
-				m.t.Errorf("after %d: got %v, want %v with its result", after, a.Command, want.Command)
+				m.t.Errorf("after %d: got %v, want %v with its result", after, a.Command,
+					want.Command)
 			}
 			after = a.Command.Index
 		case hooks.NotYetApplied:

@@ -13,7 +13,8 @@ const (
 	// Subdir is the directory of a store that contains the files.
 	Subdir     = "history"
 	nameFormat = "%016x-%016x-%016x-%x.hist"
-	// countedBytesMin is the least that a file counts towards the limits, which bounds their number.
+	// countedBytesMin is the least that a file counts towards the limits, which bounds their
+	// number.
 	countedBytesMin = 16 << 10
 )
 
@@ -23,8 +24,8 @@ type name struct {
 	// first is the index of the file's first command, and time its time in nanoseconds.
 	first node.Index
 	time  uint64
-	// ownBytes is the size that the member had beside the shared budget. A store needs it before the
-	// member opens.
+	// ownBytes is the size that the member had beside the shared budget. A store needs it before
+	// the member opens.
 	ownBytes int64
 }
 

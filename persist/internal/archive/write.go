@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// A file is full at an eighth of its history, within these bounds. Deleting the oldest file then
-	// leaves a history most of its commands, however many histories share the budget.
+	// A file is full at an eighth of its history, within these bounds. Deleting the oldest file
+	// then leaves a history most of its commands, however many histories share the budget.
 	fileBytesMin, fileBytesMax = 32 << 10, 8 << 20
 	// uncachedBytesMin is the size from which a write bypasses the page cache, which halves the CPU
 	// time of a busy history.

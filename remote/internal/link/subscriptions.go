@@ -31,8 +31,8 @@ type subscription struct {
 	// lost is the rejection that arrived in place of a command that could not be delivered, or nil.
 	lost *raftpb.Rejected
 
-	// renews is true while this side renews the credit (renewal.go). toucher is nil until the credit
-	// is first used up, and used is the Number of the message that has last used it up.
+	// renews is true while this side renews the credit (renewal.go). toucher is nil until the
+	// credit is first used up, and used is the Number of the message that has last used it up.
 	renews  bool
 	toucher *async.Toucher
 	used    uint64

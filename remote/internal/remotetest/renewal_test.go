@@ -122,7 +122,7 @@ func TestOnlyOneCreditWaitsForASlowSubscriber(t *testing.T) {
 		s.subscribe(actor.PropsFromFunc(func(ctx actor.Context) {
 			switch m := ctx.Message().(type) {
 			case *actor.Touch:
-				time.Sleep(100 * time.Millisecond) // the next credit is used up before the next answer
+				time.Sleep(100 * time.Millisecond) // the credit ends before the next answer
 			case *raft.Applied:
 				if m.Number%defaultCredit == 1 {
 					<-proceed

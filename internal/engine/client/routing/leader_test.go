@@ -63,7 +63,8 @@ func TestAnEmptyMemberDoesNotMakeAClientForgetTheVoters(t *testing.T) {
 		for _, s := range []*raftpb.Status{statusOf(1, 1, 2, 3), empty} {
 			f.Discover()
 			if f.answer(s.Address, s) == 0 || len(f.Sources()) != 3 {
-				t.Fatalf("after member %d: got %v, want a request and three sources", s.Id, f.Sources())
+				t.Fatalf("after member %d: got %v, want a request and three sources", s.Id,
+					f.Sources())
 			}
 		}
 	})

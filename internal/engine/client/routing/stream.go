@@ -118,3 +118,21 @@ func (r *Router) LearnSources(
 	}
 	checks.Wait()
 }
+
+// Learners returns the learners in the status of a member. It returns none to an indirect client,
+// which may not reach the addresses that they advertise.
+func (r *Router) Learners(
+	ctx context.Context, member *actor.PID,
+	statusOf func(context.Context, *actor.PID) (*raftpb.Status, error),
+) []*actor.PID {
+	if r.isIndirect.Load() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, CheckInterval)
+	defer cancel()
+	s, err := statusOf(ctx, member)
+	if err != nil {
+		return nil
+	}
+	return r.membersOf(s, false)
+}

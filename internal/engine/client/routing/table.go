@@ -132,7 +132,9 @@ func (t *Table) withVoters(s *raftpb.Status) []*actor.PID {
 }
 
 // votersOf returns the voters in a status that this actor system can address.
-func (t *Table) votersOf(s *raftpb.Status) (members []*actor.PID) {
+func (t *Table) votersOf(s *raftpb.Status) []*actor.PID { return t.membersOf(s, true) }
+
+func (t *Table) membersOf(s *raftpb.Status, areVoters bool) (members []*actor.PID) {
 	for _, m := range s.Members {
 		member := actor.NewPID(m.Address, process.MemberName(s.Group, node.ID(m.Id)))
 		if _, exists := t.system.ProcessRegistry.GetLocal(member.Id); exists {
@@ -140,7 +142,7 @@ func (t *Table) votersOf(s *raftpb.Status) (members []*actor.PID) {
 		} else if _, exists := t.system.ProcessRegistry.Get(member); m.Address == "" || !exists {
 			continue // this actor system cannot reach the address
 		}
-		if m.Voter {
+		if m.Voter == areVoters {
 			members = append(members, member)
 		}
 	}

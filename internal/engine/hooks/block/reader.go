@@ -11,8 +11,8 @@ import (
 // A Reader decodes the records of a block. The zero value has none.
 type Reader struct {
 	header Header
-	// rest contains the unread records, which begin at offset in the block. index and time belong to
-	// the record before them.
+	// rest contains the unread records, which begin at offset in the block. index and time belong
+	// to the record before them.
 	rest   []byte
 	offset int
 	index  node.Index
@@ -24,7 +24,8 @@ type Reader struct {
 // Reset makes the reader read b from its first record.
 func (r *Reader) Reset(b *Block) {
 	*r = Reader{
-		header: b.Header, rest: b.Data[HeaderBytes:], offset: HeaderBytes, index: b.First, time: b.Time,
+		header: b.Header, rest: b.Data[HeaderBytes:], offset: HeaderBytes, index: b.First,
+		time: b.Time,
 	}
 }
 
@@ -47,7 +48,8 @@ func (r *Reader) Next(after node.Index, c *machine.Command) (result []byte, isFo
 		}
 		if r.index > after {
 			*c = machine.Command{
-				Index: r.index, Term: r.header.Term, Time: time.Unix(0, r.time).UTC(), Data: command,
+				Index: r.index, Term: r.header.Term, Time: time.Unix(0, r.time).UTC(),
+				Data:    command,
 				Version: r.header.Version,
 			}
 			return result, true

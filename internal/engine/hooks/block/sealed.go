@@ -58,7 +58,8 @@ func ParseHeader(data []byte, key node.Incarnation, bytesMax int64) (_ Header, b
 	}
 	return Header{
 		After: node.Index(at(24)), First: node.Index(at(32)), Last: node.Index(at(40)),
-		Term: node.Term(at(48)), Time: int64(at(56)), Version: binary.LittleEndian.Uint32(data[12:]),
+		Term: node.Term(at(48)), Time: int64(at(56)),
+		Version: binary.LittleEndian.Uint32(data[12:]),
 	}, HeaderBytes + int(at(16)), true
 }
 
