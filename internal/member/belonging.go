@@ -72,17 +72,14 @@ func (m *Member) setExclusion(p *raft.Problem) {
 		return
 	}
 	b.begin(m.Running())
-	end, problems := b.end, []*raft.Problem{p}
+	// Build the PID here, because Spawn may not have returned it yet.
+	self := actor.NewPID(async.Address(m.system), raft.Name(m.Name(), m.id))
+	end, cause := b.end, &raft.UnhealthyError{Member: self, Problems: []*raft.Problem{p}}
 	if p.Kind != raft.Problem_DIVERGED && p.Kind != raft.Problem_GROUP_CONFLICT {
-		b.exclusion = time.AfterFunc(exclusionDelay, func() {
-			end(&raft.UnhealthyError{Member: m.PID(), Problems: problems})
-		})
+		b.exclusion = time.AfterFunc(exclusionDelay, func() { end(cause) })
 		return
 	}
-	// The member's state may be wrong, so local reads must end at once. Build the PID here, because
-	// Spawn may not have returned it yet.
-	self := actor.NewPID(async.Address(m.system), raft.Name(m.Name(), m.id))
-	cause := &raft.UnhealthyError{Member: self, Problems: problems}
+	// The member's state may be wrong, so local reads must end at once.
 	if p.Kind == raft.Problem_DIVERGED {
 		b.outvoted.Store(cause)
 	}
