@@ -2,7 +2,8 @@
 # The defaults of all scripts in this directory. To change some, put those lines into a file
 # settings.sh beside your env and certs. The port, the name and the paths must match your units.
 
-# The hosts of the group, as both ssh and the members reach them.
+# The hosts of the group, as both ssh and the members reach them. With the shipped units, each name
+# must be the one that "uname -n" prints on its host.
 hosts='db1 db2 db3'
 # The port of the members.
 port=7001

@@ -103,6 +103,7 @@ func upgradeBesideACanary(d *drill) {
 	d.expectVariant("faulty", d.Running()...)
 	d.rollBack(d.hosts())
 	d.shell("ssh db1 cmp opt/app/app.old opt/app/app") // the faulty program is not kept for reuse
+	d.shell("cmp ../db1/opt/app/app.undone " + d.programs.Path(variantOf(d.script)))
 
 	d.shell("raftctl process drain --wait --at db2:7001") // as an interrupted upgrade leaves it
 	d.rollBack(d.hosts())
@@ -127,4 +128,28 @@ func correctAFailedGroup(d *drill) {
 	d.Site.Run("upgrade", "except=bank", "backup=no")
 	d.writeToAll()
 	d.expectEverywhere("poison")
+}
+
+// repairAfterAnUpgrade installs a program that exits at once, as a rollback does that goes too far.
+func repairAfterAnUpgrade(d *drill) {
+	const cause = "the version is too old"
+	d.AllowExits()
+	d.must(os.WriteFile(d.Path(proceduretest.Operator, "bad"),
+		[]byte("#!/bin/sh\necho "+cause+" >&2; exit 1\n"), 0o700))
+	d.expectFailure("upgrade", cause, "program=bad", "snapshot=no", "compare=no")
+	d.expectFailure("upgrade", cause, "program=bad", "snapshot=no", "compare=no")
+	d.expectVariant("", "db2", "db3")
+
+	d.offer(variantOf(d.script))
+	d.Site.Run("upgrade")
+	d.expectVariant("same", d.Running()...)
+	former := d.programs.Path("app")
+	d.shell("cd .. && cmp db1/opt/app/app.undone " + former + " &&\n" +
+		"cmp db2/opt/app/app.old " + former)
+	d.shell("cmp bad ../db1/opt/app/app.failed && ! ls ../db?/opt/app | grep -E 'pending|starting'")
+
+	d.shell("ssh db3 systemctl stop app") // on purpose, so no script may start it
+	d.expectFailure("upgrade", "the program of db3 does not run")
+	d.expectRunning("db1", "db2")
+	d.Site.Run("refill", "host=db3")
 }

@@ -13,6 +13,7 @@ import (
 // the expression, too.
 var changing = regexp.MustCompile(`(send(_[a-z]+)?|set_env|create_env|rename_in_env|certify|` +
 	`drain|take_snapshots|remove_process|back_up|record|copy_store|rewrite|mv|rm|mkdir) ["A-Z-]|` +
+	`(swap|start)_program "|hand_over "|` +
 	`send_backup$|tar -xf - -C "[$]import|lvextend -|-X POST|> ?"[$](both|summary)|` +
 	`systemctl (start|stop|restart|enable|disable)|raftctl (snapshot|restore|recover|grains skip)`)
 

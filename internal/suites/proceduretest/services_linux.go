@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/raftactor/internal/harness/proctest"
@@ -26,9 +27,10 @@ const (
 )
 
 // services stands in for systemd on all machines. It restarts nothing: the test fails if a process
-// ends by itself. It is safe for concurrent use.
+// ends by itself, unless it has called [Site.AllowExits]. It is safe for concurrent use.
 type services struct {
-	site *Site
+	site    *Site
+	mayExit atomic.Bool
 
 	mu        sync.Mutex
 	running   map[string]*proctest.Process // guarded by mu; by host
@@ -58,7 +60,19 @@ func (s *services) serve(conn net.Conn) {
 	if !isOfService {
 		command = ""
 	}
+	var output string
 	switch command {
+	case "cat":
+		output, err = s.unit()
+	case "show -p User -p DynamicUser":
+		output, err = "User=\nDynamicUser=no\n", nil
+	case "show -p ActiveState -p SubState", "show -p ActiveState -p SubState -p NRestarts":
+		output, err = s.state(host), nil
+	case "journal":
+		if p := s.process(host); p != nil {
+			output = p.Log.String()
+		}
+		err = nil
 	case "start", "enable --now":
 		err = s.start(host)
 	case "stop", "disable --now":
@@ -71,6 +85,29 @@ func (s *services) serve(conn net.Conn) {
 		}
 	}
 	fmt.Fprintln(conn, cmp.Or(err, errors.New("ok")))
+	fmt.Fprint(conn, output)
+}
+
+func (s *services) unit() (string, error) {
+	text, err := os.ReadFile(filepath.Join(Root(s.site.t), "deploy/hosts/systemd/app.service"))
+	return string(text), err
+}
+
+// state returns the properties of a service. A process that has ended waits for its restart.
+func (s *services) state(host string) string {
+	switch p := s.process(host); {
+	case p == nil:
+		return "NRestarts=0\nActiveState=inactive\nSubState=dead\n"
+	case p.HasEnded():
+		return "NRestarts=0\nActiveState=activating\nSubState=auto-restart\n"
+	}
+	return "NRestarts=0\nActiveState=active\nSubState=running\n"
+}
+
+func (s *services) process(host string) *proctest.Process {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.running[host]
 }
 
 func (s *services) checkActive(host string) error {
@@ -95,7 +132,7 @@ func (s *services) start(host string) error {
 	p := proctest.Start(t, host, cmd)
 	s.running[host] = p
 	t.Cleanup(func() {
-		if s.take(host) == p && p.HasEnded() {
+		if s.take(host) == p && p.HasEnded() && !s.mayExit.Load() {
 			t.Errorf("the service of %s has ended by itself", host)
 		}
 	})
@@ -104,12 +141,12 @@ func (s *services) start(host string) error {
 
 // command returns the process that the shipped unit describes.
 func (s *services) command(host string) (*exec.Cmd, error) {
-	unit, err := os.ReadFile(filepath.Join(Root(s.site.t), "deploy/hosts/systemd/app.service"))
+	unit, err := s.unit()
 	if err != nil {
 		return nil, err
 	}
 	cmd := &exec.Cmd{Dir: s.site.Path(host), Env: []string{}}
-	for line := range strings.Lines(string(unit)) {
+	for line := range strings.Lines(unit) {
 		key, value, _ := strings.Cut(line, "=")
 		words := strings.Fields(value)
 		for k, word := range words {
@@ -140,7 +177,7 @@ func (s *services) stop(host string) error {
 	if p == nil {
 		return nil
 	}
-	if p.HasEnded() {
+	if p.HasEnded() && !s.mayExit.Load() {
 		return fmt.Errorf("the service of %s has ended by itself", host)
 	}
 	p.Terminate()

@@ -128,6 +128,9 @@ func (s *Site) execute(dir string, env []string, program string, args ...string)
 // Running returns the machines whose service runs, in order. It is safe for concurrent use.
 func (s *Site) Running() []string { return s.services.hosts() }
 
+// AllowExits lets the services end by themselves, as a program does that cannot start.
+func (s *Site) AllowExits() { s.services.mayExit.Store(true) }
+
 // Kill ends the service of a machine as kill -9 does.
 func (s *Site) Kill(host string) { s.services.take(host).Kill() }
 

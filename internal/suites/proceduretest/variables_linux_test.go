@@ -18,6 +18,7 @@ var variations = map[string]procedure{
 	"new-hosts":    {run: restoreOntoNewHosts, modes: []string{one}},
 	"new-group":    {run: openANewGroup, variant: "orders", modes: []string{one}},
 	"canary":       {run: upgradeBesideACanary, variant: "faulty", modes: []string{one}},
+	"no-start":     {run: repairAfterAnUpgrade, variant: "same", modes: []string{one}},
 	"correction":   {run: correctAFailedGroup, variant: "corrected", modes: []string{many}},
 }
 
