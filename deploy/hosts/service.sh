@@ -97,10 +97,12 @@ fail_with_journal() {
 # not run. A start by systemctl succeeds even if the program exits at once.
 watch() (
 	announce "$(quote "${@:2}")"
+	set -m # a process group of its own, because raftctl may be a script with children
 	"${@:2}" &
 	waiter=$! tenths=0 next=20
-	trap 'kill "$waiter" 2>/dev/null' EXIT
-	trap 'exit 130' HUP INT TERM # a command in the background ignores Ctrl-C
+	set +m
+	trap 'kill -- "-$waiter" 2>/dev/null || kill "$waiter" 2>/dev/null' EXIT
+	trap 'exit 130' HUP INT TERM
 	begin_watch
 	while kill -0 "$waiter" 2>/dev/null; do
 		sleep 0.1
