@@ -110,20 +110,26 @@ func inspectOnce(fs vfs.FS, dir string, visit func(*RecordInfo) error) (*Inspect
 		})
 	}
 	for _, m := range members.sorted() {
-		file, _ := m.snapshot.Handle.(string)
-		i.Members = append(i.Members, MemberInfo{
-			MemberName: m.name, Incarnation: m.incarnation, Term: m.hard.Term, Vote: m.hard.Vote,
-			First: m.compactedIndex + 1, Last: m.last, LastTerm: m.lastTerm(),
-			Time: time.Unix(0, m.time), Commit: m.commit, Configuration: m.configuration(),
-			Snapshot: m.snapshot.Index, SnapshotFile: file, Bytes: recordBytes[m.key],
-			Founders: m.founders,
-		})
+		info := m.info()
+		info.Bytes = recordBytes[m.key]
+		i.Members = append(i.Members, info)
 		i.keys = append(i.keys, m.key)
-		if n := slices.Index(names, file); n >= 0 {
+		if n := slices.Index(names, info.SnapshotFile); n >= 0 {
 			i.Snapshots[n].Member = &m.name
 		}
 	}
 	return i, nil
+}
+
+// info describes a member, apart from its Bytes.
+func (s *state) info() MemberInfo {
+	file, _ := s.snapshot.Handle.(string)
+	return MemberInfo{
+		MemberName: s.name, Incarnation: s.incarnation, Term: s.hard.Term, Vote: s.hard.Vote,
+		First: s.compactedIndex + 1, Last: s.last, LastTerm: s.lastTerm(),
+		Time: time.Unix(0, s.time), Commit: s.commit, Configuration: s.configuration(),
+		Snapshot: s.snapshot.Index, SnapshotFile: file, Founders: s.founders,
+	}
 }
 
 func newRecordInfo(r format.Record, b *replay.Batch, offset int64, member MemberName) *RecordInfo {
