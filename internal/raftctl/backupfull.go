@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
+	"time"
 
 	"example.com/raftactor/internal/platform/oserror"
 )
@@ -39,21 +41,24 @@ func explainFullVolume(dir string, err error) error {
 // explainFullRotation is explainFullVolume for the directory of --keep. raftctl never deletes an
 // old backup to make space for a new one, because the new one may fail. The error therefore lists
 // the backups that the operator could delete.
-func explainFullRotation(dir string, err error) error {
+func explainFullRotation(p *processes, dir string, err error) error {
 	if !isVolumeFull(err) {
 		return err
 	}
-	complete, spare, _ := earlierBackups(dir, "") // on an error, list no candidates
-	ids := newBackupIDs(dir)
-	for k, old := range complete[:max(0, len(complete)-1)] {
-		if len(ids.replacedGroups(old, complete[k+1:])) == 0 {
-			spare = append(spare, old)
+	now := time.Now().UTC().Format(backupTimeLayout)
+	r, _ := readRotation(p, dir, now) // on an error, list no candidates
+	var spare []string
+	for k, old := range r.backups {
+		if old == r.newest() || k == len(r.backups)-1 { // the last run may not have ended
+			continue
+		}
+		if replaced, absent := r.lastIn(old); len(replaced)+len(absent) == 0 {
+			spare = append(spare, filepath.Base(old.path))
 		}
 	}
 	if len(spare) == 0 {
 		return explainFullVolume(dir, err)
 	}
-	slices.Sort(spare)
 	return fmt.Errorf("%w; the volume of %s is full: enlarge it, or delete some of these backups "+
 		"there, which newer ones replace: %s; a lower --keep alone frees no space, because a "+
 		"failed run deletes no complete backup", err, dir, firstNames(spare))

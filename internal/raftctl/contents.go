@@ -47,6 +47,12 @@ type contents struct {
 	// Unlisted lists the other processes that did not report their groups. The backup lacks only
 	// those of their groups that have no member elsewhere, and usually there are none.
 	Unlisted []string `json:"unlisted,omitempty"`
+	// Unchecked lists the processes that reported only their open groups, as release 0.11 does.
+	Unchecked []string `json:"unchecked,omitempty"`
+	// Missing lists the groups that the backup should contain, but that no process had open.
+	Missing []missingGroup `json:"missing,omitempty"`
+	// Excepted lists the names in --except.
+	Excepted []string `json:"excepted,omitempty"`
 }
 
 // A listedBackup describes the backup of one group in the list of contents. Index and SHA256 are
@@ -80,6 +86,14 @@ func newContents(groups []surveyed) *contents {
 	return c
 }
 
+// noteUnchecked prints a note if the backup may lack closed groups that it cannot name.
+func (c *contents) noteUnchecked(out *printer) {
+	if len(c.Unchecked) > 0 {
+		out.note("any groups that are stored but not open at %s are missing: release 0.11 does "+
+			"not report them", strings.Join(c.Unchecked, ", "))
+	}
+}
+
 // write replaces the list in a directory, durably and atomically.
 func (c *contents) write(dir string) error {
 	text, err := json.MarshalIndent(c, "", "\t")
@@ -110,6 +124,9 @@ func readContents(dir string) (*contents, error) {
 	}
 	if isMissing(name) {
 		return nil, nil
+	}
+	if err := checkRegular(name); err != nil {
+		return nil, fmt.Errorf("reading the list: %w", err)
 	}
 	var c contents
 	err := rescue.ReadUnpacked(name, c.decode)

@@ -12,13 +12,18 @@ import (
 
 type verifyBackupCommand struct {
 	File string `arg:"" help:"Backup, also in gzip, a directory of them, or - for standard input."`
+
+	// Scripts set the variable, because a raftctl of 0.11 would reject the flag.
+	AllowMissing bool `env:"RAFTCTL_ALLOW_MISSING" help:"Accept groups that are named as missing."`
 }
 
 // Help implements [kong.HelpProvider].
 func (*verifyBackupCommand) Help() string {
 	return "verify and restore also accept a gzip file, a pipe, or - for the standard input. " +
 		"They then need disk space for an unpacked copy: verify in TMPDIR, and restore at its " +
-		"target directory."
+		"target directory.\n\n" +
+		"verify fails if backup --all has named groups as missing. restore --all accepts that " +
+		"directory, and so does verify with --allow-missing."
 }
 
 func (c *verifyBackupCommand) Run(out *printer) error {
@@ -30,6 +35,10 @@ func (c *verifyBackupCommand) Run(out *printer) error {
 		backups.verify(out, os.TempDir())
 		if len(backups.problems) > 0 {
 			return errors.New(backups.summary())
+		}
+		if len(backups.missing) > 0 && !c.AllowMissing {
+			return fmt.Errorf("%s lacks %s; restore --all accepts its intact backups of %s", c.File,
+				count(len(backups.missing), "group"), count(len(backups.usable), "group"))
 		}
 		out.line("The backups of %s are intact.%s", count(len(backups.usable), "group"),
 			describeCompression(backups.files))

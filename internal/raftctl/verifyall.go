@@ -26,6 +26,9 @@ type backupSet struct {
 	usable map[string]string
 	// problems lists each way in which the directory differs from what backup --all has written.
 	problems []error
+	// missing lists the groups that backup --all has named as missing. They are not problems,
+	// because no better copy of this backup exists.
+	missing []missingGroup
 }
 
 // A backupFile is a file of a backupSet. After read, it has either an error or the other fields.
@@ -76,10 +79,8 @@ func (s *backupSet) verify(out *printer, tempDir string) {
 		out.note("cannot check that %s is complete: it has no list of its groups (%s). Either an "+
 			"older raftctl has made it, or it is a copy that lacks files", s.dir, contentsName)
 	default:
-		for _, address := range list.Unlisted {
-			out.note("any groups that ran only at %s are missing: the process did not list its "+
-				"groups for the backup", address)
-		}
+		s.missing = list.Missing
+		noteOmissions(out, list)
 	}
 	step := out.progress("verifying", len(s.files))
 	parallel.Each(len(s.files), groupsAtOnce, func(k int) {
@@ -94,6 +95,25 @@ func (s *backupSet) verify(out *printer, tempDir string) {
 	}
 	for _, problem := range s.problems {
 		out.note("%v", problem)
+	}
+}
+
+// noteOmissions prints what a list records about the groups that are not in the backup.
+func noteOmissions(out *printer, list *contents) {
+	for _, address := range list.Unlisted {
+		out.note("any groups that ran only at %s are missing: the process did not list its "+
+			"groups for the backup", address)
+	}
+	list.noteUnchecked(out)
+	if len(list.Excepted) > 0 {
+		out.note("the backup omits on purpose: %s", strings.Join(list.Excepted, ", "))
+	}
+	for _, m := range list.Missing {
+		out.note("group %q is missing: %s", m.Group, m.Reason)
+	}
+	if len(list.Missing) > 0 {
+		out.note("after a restore, a missing group is empty when the program opens it: first " +
+			"add it from an earlier backup, with raftctl restore FILE DIR --id N")
 	}
 }
 
@@ -175,8 +195,8 @@ func (f *backupFile) listedName() string {
 }
 
 func (f *backupFile) read(tempDir string, needsChecksum bool) error {
-	if info, err := os.Stat(f.path); err == nil && !info.Mode().IsRegular() {
-		return fmt.Errorf("%s is a directory, a pipe or a device: want a file", f.path)
+	if err := checkRegular(f.path); err != nil {
+		return err
 	}
 	backup, err := rescue.OpenBackup(f.path, tempDir)
 	if err != nil {
@@ -187,6 +207,15 @@ func (f *backupFile) read(tempDir string, needsChecksum bool) error {
 		f.sha256, err = checksum(f.path)
 	}
 	return cmp.Or(err, backup.Close())
+}
+
+// checkRegular returns an error if a path leads to something other than a file. Opening a pipe
+// would block.
+func checkRegular(path string) error {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("%s is a directory, a pipe or a device: want a file", path)
+	}
+	return nil
 }
 
 // compare returns an error unless the file is intact, and is the listed one.

@@ -1,0 +1,85 @@
+package raftctl
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/node"
+)
+
+// A keptBackup is the directory that one run of backup --keep has written.
+type keptBackup struct {
+	path string
+	// stamp is the time of the run, in backupTimeLayout.
+	stamp string
+	// hasFailed is true if the directory still has its temporary name.
+	hasFailed bool
+	// isComplete is true if the directory has its list, and all files in that list.
+	isComplete bool
+	// files maps the name of each group to the path of its backup.
+	files map[string]string
+	// omitted lists the groups that the list names as missing or excepted.
+	omitted []string
+	// checked caches the results of check, by group.
+	checked map[string]checkedFile
+}
+
+// A checkedFile describes the backup of one group.
+type checkedFile struct {
+	isIntact bool
+	id       node.GroupID
+}
+
+// readKeptBackup reads the list of a backup, and the names of its files.
+func readKeptBackup(path, stamp string, hasFailed bool) *keptBackup {
+	b := &keptBackup{
+		path: path, stamp: stamp, hasFailed: hasFailed, files: map[string]string{},
+		checked: map[string]checkedFile{},
+	}
+	set, err := findBackups(path)
+	if err != nil {
+		return b
+	}
+	groupIn := map[string]string{} // by the name of the file
+	list, _ := readContents(path)  // a backup with a damaged list does not count
+	if list != nil {
+		for _, listed := range list.Groups {
+			groupIn[listed.File] = listed.Group
+		}
+		b.omitted = slices.Clone(list.Excepted)
+		for _, m := range list.Missing {
+			b.omitted = append(b.omitted, m.Group)
+		}
+	}
+	for _, f := range set.files {
+		name, isListed := groupIn[f.listedName()]
+		if !isListed {
+			name = strings.TrimSuffix(f.listedName(), backupSuffix)
+		}
+		b.files[name] = f.path
+	}
+	isLacking := func(l listedBackup) bool { return l.SHA256 == "" || b.files[l.Group] == "" }
+	b.isComplete = !hasFailed && list != nil && len(list.Unreached) == 0 &&
+		!slices.ContainsFunc(list.Groups, isLacking)
+	return b
+}
+
+// groups returns the names of the groups that have a file, in order.
+func (b *keptBackup) groups() []string { return slices.Sorted(maps.Keys(b.files)) }
+
+// check reads the whole file of a group, once. The result is zero if there is no intact file.
+func (b *keptBackup) check(name string) checkedFile {
+	result, isKnown := b.checked[name]
+	if isKnown || b.files[name] == "" || checkRegular(b.files[name]) != nil {
+		return result
+	}
+	if opened, err := rescue.OpenBackup(b.files[name], filepath.Dir(b.path)); err == nil {
+		result = checkedFile{isIntact: true, id: opened.Meta.Configuration.Group}
+		_ = opened.Close() // it was only read
+	}
+	b.checked[name] = result
+	return result
+}
