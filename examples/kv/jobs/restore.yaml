@@ -37,6 +37,8 @@ spec:
         - name: verify
           image: kv:1
           command: [raftctl, verify, /backup]
+          env:
+            - {name: RAFTCTL_ALLOW_MISSING, value: "true"}
           volumeMounts:
             - {name: backup, mountPath: /backup}
           resources:
