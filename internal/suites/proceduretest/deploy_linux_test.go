@@ -59,6 +59,28 @@ func openANewGroup(d *drill) {
 	d.rollBack(d.hosts())
 }
 
+// restoreWithoutAClosedGroup rolls back a program that has opened a new group, whose data stays.
+func restoreWithoutAClosedGroup(d *drill) {
+	d.offer(variantOf(d.script))
+	d.Site.Run("upgrade", "except=orders")
+	d.await("the new group", func() error {
+		_, err := call("db2", "/append/orders", "first")
+		return err
+	})
+	d.offer("app")
+	d.Site.Run("upgrade", "except=orders", "snapshot=no", "compare=no")
+
+	d.Site.Run("backup", "backup=on-purpose", "except=orders")
+	backedUp := len(d.writes())
+	d.expectFailure("backup", `lacks "orders"`, "backup=tuesday")
+	out := d.Site.Run("restore", "backup=tuesday")
+	if !strings.Contains(out, `"orders" is missing`) {
+		d.Errorf("got\n%s\nwant the name of the missing group", out)
+	}
+	d.Site.Run("restore-start")
+	d.forget(backedUp, len(d.writes()))
+}
+
 // startCanary lets db1 lead with the variant of the drill.
 func (d *drill) startCanary() {
 	d.Helper()

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -28,8 +29,10 @@ type tillStatus struct {
 func TestTwoReleasesTreatEachOtherAsEquals(t *testing.T) {
 	programs := newTills(t).programs
 	programs.BuildAt(t, proceduretest.LastRelease, "oldctl", ".", "./cmd/raftctl")
+	programs.Build(t, "newctl", ".", "./cmd/raftctl")
 	for name, test := range map[string]func(*tills){
 		"order": expectOrder, "version": expectNoRequiredVersion, "balance": expectBalance,
+		"backup": expectBackup,
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := &tills{T: t, programs: programs}
@@ -51,6 +54,23 @@ func expectOrder(g *tills) {
 			}
 		})
 	}
+}
+
+// expectBackup wants a note about the old process, which does not report its closed groups, and a
+// backup that the old raftctl accepts.
+func expectBackup(g *tills) {
+	g.startAll([]string{"old", "new", "new"})
+	g.ask(1, "crowd")
+	dir, note := filepath.Join(g.TempDir(), "monday"), "not open at "+g.address(0)+" are missing"
+	expect := func(want, ctl string, args ...string) {
+		out, err := exec.Command(g.programs.Path(ctl), args...).CombinedOutput()
+		if err != nil || !bytes.Contains(out, []byte(want)) {
+			g.Errorf("%s %q: got %v and\n%s\nwant success with %q", ctl, args, err, out, want)
+		}
+	}
+	expect(note, "newctl", "backup", "--all", dir, "--insecure", "--at", g.address(0))
+	expect(note, "newctl", "verify", dir)
+	expect("intact", "oldctl", "verify", dir)
 }
 
 // expectNoRequiredVersion checks that the program can still be rolled back, because no command has

@@ -17,6 +17,7 @@ var variations = map[string]procedure{
 	"skip-at-once": {run: skipAtOnce, modes: []string{one}},
 	"new-hosts":    {run: restoreOntoNewHosts, modes: []string{one}},
 	"new-group":    {run: openANewGroup, variant: "orders", modes: []string{one}},
+	"closed-group": {run: restoreWithoutAClosedGroup, variant: "orders", modes: []string{one}},
 	"canary":       {run: upgradeBesideACanary, variant: "faulty", modes: []string{one}},
 	"correction":   {run: correctAFailedGroup, variant: "corrected", modes: []string{many}},
 }
