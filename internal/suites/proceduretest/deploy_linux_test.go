@@ -67,8 +67,12 @@ func restoreWithoutAClosedGroup(d *drill) {
 		_, err := call("db2", "/append/orders", "first")
 		return err
 	})
-	d.offer("app")
-	d.Site.Run("upgrade", "except=orders", "snapshot=no", "compare=no")
+	for _, host := range d.Running() { // by hand, because a drain would protect the group's quorum
+		executable := d.Path(host, d.Executable)
+		d.must(os.Rename(executable+".old", executable))
+		d.shell("ssh " + host + " systemctl restart $service")
+	}
+	d.shell("raftctl status --all --wait --timeout 2m --at db1:$port,db2:$port,db3:$port")
 
 	d.Site.Run("backup", "backup=on-purpose", "except=orders")
 	backedUp := len(d.writes())
