@@ -25,7 +25,10 @@ func cgroupLimit(root fs.FS) int64 {
 		switch {
 		case len(fields) < 3:
 		case fields[1] == "": // version 2
-			lowest = min(lowest, lowestAbove(root, "sys/fs/cgroup", fields[2], "memory.max"))
+			// Above memory.high, the kernel throttles a process until it is as good as dead.
+			for _, file := range []string{"memory.max", "memory.high"} {
+				lowest = min(lowest, lowestAbove(root, "sys/fs/cgroup", fields[2], file))
+			}
 		case slices.Contains(strings.Split(fields[1], ","), "memory"):
 			lowest = min(lowest,
 				lowestAbove(root, "sys/fs/cgroup/memory", fields[2], "memory.limit_in_bytes"))

@@ -15,7 +15,7 @@ const softLimitPercent = 80
 
 // Limits are the memory limits of a process in bytes. Zero means none.
 type Limits struct {
-	// Hard is the memory that the process can use without being killed.
+	// Hard is the memory that the process can use without being killed or throttled.
 	Hard int64
 	// Soft is the goal of the garbage collector, above which the process only gets slower.
 	Soft int64

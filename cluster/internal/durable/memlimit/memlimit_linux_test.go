@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime/debug"
+	"strings"
 	"testing"
 )
 
@@ -26,6 +27,30 @@ func TestOnlyTheSystemAndTheOptionGiveAHardLimit(t *testing.T) {
 		if got := limitsOf(c.system, c.runtime, c.option); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
+	}
+}
+
+// The child sees the files of a unit with MemoryHigh=, in a mount namespace of its own.
+func TestMemoryHighIsALimitOfTheSystem(t *testing.T) {
+	const childVariable = "DURABLE_TEST_CHILD"
+	if os.Getenv(childVariable) != "" {
+		if got, want := Apply(0), (Limits{Hard: 800_000_000, Soft: 800_000_000}); got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+		return
+	}
+	const prepare = `grep -q ^0:: /proc/self/cgroup && mount -t tmpfs none /sys/fs/cgroup &&
+		echo 1000000000 >/sys/fs/cgroup/memory.high && echo max >/sys/fs/cgroup/memory.max &&
+		echo prepared && exec "$@"`
+	child := exec.Command("unshare", "--mount", "--map-root-user", "sh", "-c", prepare, "sh",
+		os.Args[0], "-test.run=^"+t.Name()+"$")
+	child.Env = append(os.Environ(), childVariable+"=1", "GOMEMLIMIT=")
+	out, err := child.CombinedOutput()
+	if !strings.Contains(string(out), "prepared") {
+		t.Skipf("the test needs version 2 of control groups, and namespaces: %v\n%s", err, out)
+	}
+	if err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }
 
