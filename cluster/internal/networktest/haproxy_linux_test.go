@@ -99,7 +99,7 @@ func (p *proxies) startSidecar(k int) {
 		}
 		last = addresses[len(addresses)-1]
 		config += replace(p.t, p.manual.sidecar, "listen sidecar", "listen "+name,
-			"db1:7001", strings.Join(addresses, ","), "127.0.0.1:7101", port.Listen)
+			"bind :7001", "bind "+strings.Join(addresses, ","), "127.0.0.1:7101", port.Listen)
 	}
 	p.sidecars[k] = p.run("the sidecar of "+host.Name, config, last)
 }
@@ -108,7 +108,7 @@ func (p *proxies) startSidecar(k int) {
 func (p *proxies) startBalancer() *proctest.Process {
 	port := p.settings.Links[hostCount]
 	address := p.balancer.AddressFrom(p.network.Hosts[client], hosttest.Port(port))
-	pairs := []string{"bank:7001", address}
+	pairs := []string{"bind :7001", "bind " + address}
 	for k, link := range p.settings.Links[:service.MemberCount] {
 		pairs = append(pairs, fmt.Sprintf("db%d:7001", k+1),
 			p.network.Hosts[k].AddressFrom(p.balancer, hosttest.Port(link)))

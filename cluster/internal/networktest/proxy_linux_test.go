@@ -20,6 +20,7 @@ func TestBehindHAProxy(t *testing.T) {
 	if _, err := exec.LookPath("haproxy"); err != nil || !*withHAProxy {
 		t.Skip("runs only with -haproxy, and with haproxy on PATH")
 	}
+	t.Run("ordinary names", expectOrdinaryNames)
 	for name, play := range map[string]func(*proxies){
 		"a rolling restart": (*proxies).restartMembers,
 		"a rolling restart with the default retries": func(p *proxies) {
