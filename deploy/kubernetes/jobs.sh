@@ -45,7 +45,7 @@ fill_in() {
 	local file=$manifests/jobs/$1.yaml backup=${3%/} text
 	[[ -f $file ]] || fail "$file is missing"
 	text=$(cat "$file")
-	if [[ $text == *BACKUP* && (-z $backup || $backup == *[\"\\*?]*) ]]; then
+	if [[ $text == *BACKUP* && (-z $backup || $backup == *[\"\\*?\[\{]*) ]]; then
 		fail "invalid backup '$3': want a name such as 2026-12-31T030000Z"
 	fi
 	text=${text//POD/"$2"}
@@ -81,15 +81,30 @@ warnings() {
 		tail -n 3
 }
 
+# check_sidecars fails if a running pod has long outlasted the Job's own containers. The Job would
+# never end. It uses the variables of await_job.
+check_sidecars() {
+	local ended sidecars
+	ended=$(of_pod '{..containerStatuses[?(@.state.terminated)].name}')
+	[[ -z $(without "$own" "$ended") ]] || return 0
+	ended_at=${ended_at:-$SECONDS}
+	((SECONDS - ended_at > start_timeout)) || return 0
+	sidecars=$(of_pod '{..containerStatuses[?(@.state.running)].name}')
+	[[ -z $sidecars ]] || fail "the injected container $sidecars keeps the Job from ending:" \
+		'inject it as a native sidecar, or turn the injection off in backup.yaml and in all jobs'
+}
+
 # await_job sets outcome. "kubectl wait" waits for only one of the two, and shows no warnings.
 await_job() {
-	local running warning shown='' last_ran=$SECONDS
+	local own running warning shown='' last_ran=$SECONDS ended_at=''
+	own=$(field "job/$job" '.spec.template.spec.containers[*].name')
 	while true; do
 		outcome=$(field "job/$job" '.status.conditions[*].type')
 		[[ $outcome != *Complete* && $outcome != *Failed* ]] || return 0
 		running=$(of_pod '{..state.running}')
 		if [[ $running ]]; then
 			last_ran=$SECONDS
+			check_sidecars
 		elif ((SECONDS - last_ran > 2)); then
 			warning=$(warnings)
 			if [[ $warning ]] && ((SECONDS - last_ran > start_timeout)); then

@@ -15,5 +15,6 @@ manifests=$here/../../examples/kv
 data_dir=/data/kv
 # The place to which rclone uploads the backups.
 remote=offsite:kv
-# The seconds for which a Job may wait after a warning, as when a node is being added.
+# The seconds for which a Job may wait after a warning, as when a node is being added, or
+# for the end of a sidecar.
 start_timeout=120

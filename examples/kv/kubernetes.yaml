@@ -115,7 +115,7 @@ spec:
               value: "true"
             - name: RAFTACTOR_TLS
               value: /certs/$(POD_NAME).kv
-            # For "kubectl exec POD -- raftctl ...".
+            # For "kubectl exec POD -c kv -- raftctl ...".
             - name: RAFTCTL_AT
               value: $(POD_NAME).kv:7001
             # Below the memory limit, so that Go collects garbage before the kernel ends the pod.

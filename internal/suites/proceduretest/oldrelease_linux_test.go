@@ -20,7 +20,9 @@ func TestADeploymentToKubernetesRefusesTheSameReleasesAsRaftctl(t *testing.T) {
 		case $* in
 		*--json*) cat status ;;
 		*serviceName*) echo kv ;;
-		*patch*) echo "the rollout begins" && exit 1 ;;
+		*image*) echo kv:1 ;;
+		*--dry-run*) ;;
+		*apply*) echo "the rollout begins" && exit 1 ;;
 		esac`)
 	d.put("kubernetes.yaml", "")
 	for minor := 5; minor <= 20; minor++ {

@@ -58,6 +58,7 @@ func TestNoScriptTakesASnapshotOfAChangedReplay(t *testing.T) {
 				case $* in
 				*--json*) cat status ;;
 				*serviceName*) echo kv ;;
+				*image*) echo kv:1 ;;
 				*'-o name'*) echo pod/kv-1 ;;
 				*'groups list'*) echo bank ;;
 				esac`)

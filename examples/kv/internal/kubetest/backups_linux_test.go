@@ -66,6 +66,17 @@ func (o *operator) failBackups() {
 	o.kubectl("wait pvc/kv-backups --for=jsonpath={.status.capacity.storage}=3Gi --timeout=5m")
 }
 
+// misspellOffload names a backup that does not exist, for which "rclone move" succeeds.
+func (o *operator) misspellOffload() {
+	backup, kept := o.backUp(), o.keptBackups()
+	o.expectFailure("offload", "directory not found", strings.TrimSuffix(backup, "Z"))
+	o.expectFailure("offload", "invalid backup", strings.TrimSuffix(backup, "Z")+"[Z]")
+	if got := o.keptBackups(); !slices.Equal(got, kept) {
+		o.t.Errorf("got the backups %q, want %q", got, kept)
+	}
+	o.run("offload", backup)
+}
+
 // runCronJob starts a run of a CronJob, awaits its condition, and then returns its log.
 func (o *operator) runCronJob(name, condition string) string {
 	o.t.Helper()

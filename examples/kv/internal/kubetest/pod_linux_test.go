@@ -22,7 +22,8 @@ const restartPause = 2 * time.Second
 
 // A pod runs its containers one after the other, so only its last one may be a server.
 type pod struct {
-	*corev1.Pod // as it was at the start
+	*corev1.Pod // as it was at the start, without the sidecars
+	sidecars    []corev1.Container
 	node        *node
 	link        link
 	volumes     map[string]string // their directories, by name
@@ -46,9 +47,11 @@ type pod struct {
 }
 
 func newPod(n *node, object *corev1.Pod, l link, volumes map[string]string) *pod {
+	object, sidecars := splitSidecars(object)
 	p := &pod{
-		Pod: object, node: n, link: l, volumes: volumes, ended: make(chan struct{}),
+		Pod: object, sidecars: sidecars, node: n, link: l, volumes: volumes,
 		phase: corev1.PodPending, states: map[string]corev1.ContainerState{},
+		ended: make(chan struct{}),
 	}
 	p.killed, p.kill = context.WithCancel(context.Background())
 	p.stopping, p.stop = context.WithCancel(p.killed)
@@ -211,11 +214,13 @@ func (p *pod) status() corev1.PodStatus {
 	if p.isReady {
 		ready.Status = corev1.ConditionTrue
 	}
-	return corev1.PodStatus{
+	status := corev1.PodStatus{
 		Phase: p.phase, Conditions: []corev1.PodCondition{ready},
 		InitContainerStatuses: statuses(p.Spec.InitContainers),
 		ContainerStatuses:     statuses(p.Spec.Containers),
 	}
+	p.addSidecars(&status)
+	return status
 }
 
 // serves reports whether the pod is ready, and is not stopping. A nil pod does not serve.

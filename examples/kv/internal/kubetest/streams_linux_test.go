@@ -53,6 +53,9 @@ func serveLog(p *pod, w http.ResponseWriter, r *http.Request) error {
 // serveCommand runs a command without input. The client opens a stream for each of the two
 // outputs, and one for the exit code.
 func serveCommand(p *pod, w http.ResponseWriter, r *http.Request) error {
+	if name := r.PathValue("container"); p.hasSidecar(name) {
+		return fmt.Errorf("executable file not found in the container %s", name)
+	}
 	ctx, cancel := context.WithCancel(p.killed)
 	defer cancel()
 	cmd, err := p.command(ctx, r.URL.Query()["command"]...)
