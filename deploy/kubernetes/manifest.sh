@@ -25,9 +25,10 @@ check_namespaces() {
 }
 
 # read_manifest sets statefulset and other_objects, each of which has one line of JSON for an
-# object, and image. It fails unless the manifest describes the StatefulSet of the settings.
+# object. It also sets the program's image, and the StatefulSet's strategy. It fails unless the
+# manifest describes the StatefulSet of the settings.
 read_manifest() {
-	local objects partition
+	local objects
 	objects=$(query create -f "$manifest" --dry-run=client \
 		-o 'jsonpath={.kind}/{.metadata.name} {@}{"\n"}')
 	statefulset=$(sed -n "s/^StatefulSet\/$name //p" <<<"$objects")
@@ -36,8 +37,9 @@ read_manifest() {
 		fail "$manifest has no StatefulSet $name with that serviceName: set name or manifests"
 	image=$(wanted ".spec.template.spec.containers[?(@.name==\"$name\")].image")
 	[[ $image ]] || fail "the StatefulSet in $manifest has no container $name: rename the program's"
-	partition=$(wanted ..rollingUpdate.partition)
-	[[ ${partition:-0} == 0 ]] || fail 'the scripts update all pods:' \
+	strategy=$(wanted .spec.updateStrategy)
+	[[ $strategy ]] || strategy='{"type":"RollingUpdate"}'
+	[[ $strategy != *'"partition":'[1-9]* ]] || fail 'the scripts update all pods:' \
 		"remove the partition from updateStrategy in $manifest"
 }
 
@@ -78,17 +80,14 @@ apply_without_rollout() {
 # apply_on_delete FLAG... applies the manifest with the strategy OnDelete. An earlier patch would
 # not last: "kubectl apply" resets a field that the manifest has, or had at the last time.
 apply_on_delete() {
-	local changed strategy='{"type":"OnDelete","rollingUpdate":null}'
-	changed=$(kubectl patch --local -f - -o json --type=json -p "$(strategy_patch "$strategy")" \
+	local changed on_delete='{"type":"OnDelete","rollingUpdate":null}'
+	changed=$(kubectl patch --local -f - -o json --type=json -p "$(strategy_patch "$on_delete")" \
 		<<<"$statefulset")
 	kube apply -f - ${1+"$@"} <<<"$other_objects$changed"
 }
 
 # set_strategy FLAG... gives the StatefulSet the manifest's strategy.
 set_strategy() {
-	local strategy
-	strategy=$(wanted .spec.updateStrategy)
-	[[ $strategy ]] || strategy='{"type":"RollingUpdate"}'
 	kube patch statefulset "$name" --type=json -p "$(strategy_patch "$strategy")" ${1+"$@"}
 }
 
