@@ -3,7 +3,8 @@ package node
 // Recover bootstraps a new group from the log of one member, after its group has lost its quorum
 // permanently. The group id is a [GroupID.Successor] of the old one, or random. The member becomes
 // the only voter, and all entries of its log are committed. No node may use the log during the
-// call. The caller must make the writes durable atomically.
+// call. The caller must make the writes durable atomically. To use no index of the old group
+// again, the driver sends [Jump] at the next start.
 func Recover(log Log, id ID, group GroupID) error {
 	var members membership
 	if err := members.load(log); err != nil {
