@@ -35,7 +35,8 @@ func TestTokensGrowAfterTheRestoreOfAnOldBackup(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(rescue.Restore(o.Raft.Dir, 1, backup), backup.Close()); err != nil {
+		_, err = rescue.Restore(o.Raft.Dir, 1, backup)
+		if err := errors.Join(err, backup.Close()); err != nil {
 			t.Fatal(err)
 		}
 		if got := start(t, o, kind).token(t, "g"); got <= highest {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/raftactor/internal/engine/jump"
 	"example.com/raftactor/node"
 )
 
@@ -23,9 +24,9 @@ type Stored struct {
 	IsJustRestored bool
 	// IsJustRecovered is true if the member has been alone in its group since a recovery.
 	IsJustRecovered bool
-	// Predecessor is the last configuration of the group that the member was recovered from. It is
-	// zero once the member has accepted a command. After several recoveries without a command between
-	// them, it describes the group before the first.
+	// Predecessor is the last configuration of the group that the member was recovered or
+	// restored from. It is zero once the member has accepted a command. After several recoveries
+	// without a command between them, it describes the group before the first.
 	Predecessor node.Configuration
 }
 
@@ -78,19 +79,14 @@ func whileInUse(patience time.Duration, try func() error) error {
 }
 
 func describe(log node.Log) Stored {
-	snapshot := log.Snapshot()
+	snapshot, lastJump := log.Snapshot(), jump.Read(log)
 	s := Stored{
 		Founders: log.Founders().Members, LastIndex: log.LastIndex(),
 		Incarnation: log.Incarnation(), SnapshotGroup: snapshot.Configuration.Group,
 	}
-	configurations := []node.Configuration{snapshot.Configuration}
-	entries, _ := log.Configurations() // starting the member reports any error
-	for _, e := range entries {
-		c, _ := node.DecodeConfiguration(e.Data)
-		configurations = append(configurations, c)
-	}
+	lineage := jump.LineageOf(log, lastJump)
 	isAlone := false // whether the newest group has had only one member so far
-	for _, c := range configurations {
+	for _, c := range lineage {
 		if c.Group != 0 && !slices.Contains(s.Groups, c.Group) {
 			s.Groups, isAlone = append(s.Groups, c.Group), true
 		}
@@ -98,35 +94,19 @@ func describe(log node.Log) Stored {
 	}
 	s.IsJustRecovered = isAlone && len(s.Groups) > 1
 	if s.IsJustRecovered {
-		s.Predecessor = predecessorOf(log, configurations, entries)
+		s.Predecessor = lineage.Predecessor(log)
 	}
 	if isAlone && len(s.Groups) == 1 && s.SnapshotGroup != 0 {
 		// Each start of the member adds one term with one empty entry. Any entries beyond these and the
 		// configurations are commands.
 		starts := uint64(log.HardState().Term - snapshot.Term)
 		s.IsJustRestored = snapshot.Configuration.Members[0].Address == "" &&
-			uint64(s.LastIndex-snapshot.Index) <= starts+uint64(len(entries))
+			uint64(s.LastIndex-snapshot.Index) <= starts+uint64(len(lineage)-1)
+	}
+	if s.IsJustRestored && lastJump.IsRestore {
+		s.Predecessor = lastJump.Predecessor
 	}
 	return s
-}
-
-// predecessorOf returns [Stored.Predecessor] for a log that was just recovered. configurations
-// contains the snapshot's configuration, followed by one for each of entries.
-func predecessorOf(
-	log node.Log, configurations []node.Configuration, entries []node.Entry,
-) (old node.Configuration) {
-	for k, e := range slices.Backward(entries) {
-		before, after := configurations[k], configurations[k+1]
-		if len(after.Members) > 1 {
-			break
-		}
-		starts, changes := uint64(log.HardState().Term-e.Term), uint64(len(entries)-k-1)
-		isUnused := uint64(log.LastIndex()-e.Index) <= starts+changes
-		if isUnused && before.Group != 0 && before.Group != after.Group {
-			old = before
-		}
-	}
-	return old
 }
 
 // NewSuccessor returns the ID of the group's member in the directory, if it is the only one and was

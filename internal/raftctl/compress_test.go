@@ -48,7 +48,9 @@ func TestTheGoldenCompressedGroupOpensWhole(t *testing.T) {
 				store: compressedItems, restored: compressedItems[:2],
 			} {
 				o := raftactor.Options{Dir: dir, Address: freeAddress(t), Compress: compress}
-				expectList(t, openList(t, o), want...)
+				v := openList(t, o)
+				expectList(t, v, want...)
+				must(t, v.Close(t.Context())) // restored data does not start beside its group
 			}
 		})
 	}

@@ -56,7 +56,7 @@ func testGoldenCursors(t *testing.T, release string) {
 		}
 		dir := t.TempDir()
 		expectOutput(t, exitOK, "as of index", "restore", archive+"/backup", dir)
-		restored := openList(t, raftactor.Options{Dir: dir, Address: freeAddress(t)})
+		restored := openList(t, raftactor.Options{Dir: dir}) // a rehearsal beside the group
 		expectList(t, restored, cursorItems[:2]...)
 		cursors, err := os.ReadFile(archive + "/cursors.txt")
 		must(t, err)

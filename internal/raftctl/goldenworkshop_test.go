@@ -161,7 +161,10 @@ func TestTheGoldenWorkshopIsReadWhole(t *testing.T) {
 }
 
 func TestTheGoldenBackupsOfAllGroupsAreRestoredWhole(t *testing.T) {
-	t.Parallel()
+	simulate(t, testGoldenBackupsOfAllGroups) // a restored member dials the stored addresses
+}
+
+func testGoldenBackupsOfAllGroups(t *testing.T) {
 	backups := unpackGolden(t, "065d517/workshop.zip", "backups")
 	o := loneFounder(t, filepath.Join(t.TempDir(), "restored"))
 	expectOutput(t, exitOK, "2 groups are intact", "verify", backups)

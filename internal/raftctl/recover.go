@@ -14,6 +14,10 @@ import (
 	"example.com/raftactor/persist"
 )
 
+// jumpNote follows the result of a recovery or a salvage.
+const jumpNote = "At the first start, the program takes a snapshot by which the indices jump, so " +
+	"that none is issued twice. A program with raftactor 0.11 does not jump."
+
 type recoverCommand struct {
 	Dirs      []string `arg:"" name:"dir" help:"Directories of the stopped, surviving members."`
 	selection `embed:""`
@@ -31,8 +35,9 @@ func (*recoverCommand) Help() string {
 		"command bootstraps a new group with one member: the surviving one with the newest log. " +
 		"The other groups in the directories stay as they are. --all does so for each group " +
 		"without a quorum in the directories. The command first asks the other members, and " +
-		"leaves a group alone that still works. If they use TLS, it needs --tls for that. It " +
-		"cannot check a group over Proto.Actor's remoting.\n\n" +
+		"leaves a group alone that still works. If they use TLS, it needs --tls for that, " +
+		"and fails if they refuse the connection. It cannot check a " +
+		"group over Proto.Actor's remoting.\n\n" +
 		"With --into, the directories may be corrupted, or the former files of a repair. The " +
 		"command only reads them, and combines their intact snapshots and entries. NEW-DIR may " +
 		"be a new volume with lost+found, or may hold other groups. If root runs the command, " +
@@ -143,7 +148,11 @@ func (c *recoverCommand) recoverInPlace(
 	if err != nil {
 		return err
 	}
-	if fate := c.askGroups(out, plan)[c.Group]; fate.Leader != nil {
+	fates, err := c.askGroups(out, plan)
+	if err != nil {
+		return err
+	}
+	if fate := fates[c.Group]; fate.Leader != nil {
 		return fmt.Errorf("the group %q %s: %s", c.Group, describeWorking(fate), rejoinAdvice)
 	}
 	out.describePlan(plan)
@@ -166,7 +175,7 @@ func (c *recoverCommand) recoverInPlace(
 	for _, other := range deleted {
 		out.line("The old member %d is deleted from %s.", other.ID, other.Dir)
 	}
-	out.line("Member %d is the only member of the new group.\n\n"+nextSteps+
+	out.line("Member %d is the only member of the new group.\n"+jumpNote+"\n\n"+nextSteps+
 		"\n1. Start member %d as before.", newest.ID, newest.ID)
 	out.describeJoining(newest.ID, newest.Configuration)
 	return nil

@@ -37,7 +37,8 @@ func withDeadline(t *testing.T) context.Context {
 // openList starts a member of a replicated list in an actor system of its own.
 func openList(t *testing.T, o raftactor.Options) *list {
 	t.Helper()
-	o.Insecure, o.InMemory = true, o.Dir == "" && o.Store == nil
+	o.Insecure = o.Address != "" || o.Founders != "" || o.Join != ""
+	o.InMemory = o.Dir == "" && o.Store == nil
 	v, err := raftactor.Open(newSystem(), "list", o, add)
 	must(t, err)
 	t.Cleanup(func() { _ = v.Close(context.Background()) })

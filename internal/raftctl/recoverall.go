@@ -26,7 +26,10 @@ func (c *recoverCommand) recoverAll(
 		return errors.New("the directories have no entries of any group; after a repair, name " +
 			"their former files old-NUMBER instead, and add --into NEW-DIR")
 	}
-	fates := c.askGroups(out, all.plans()...)
+	fates, err := c.askGroups(out, all.plans()...)
+	if err != nil {
+		return err
+	}
 	plans, failures := c.planAll(out, all, fates)
 	working := 0
 	for _, fate := range fates {
@@ -130,8 +133,8 @@ func (c *recoverCommand) planAll(
 
 // describeRecovered prints the next steps after the recovery of all groups.
 func (c *recoverCommand) describeRecovered(out *printer, groups, deleted int) {
-	out.line("Recovered: %s. Old members deleted: %d.\n\n"+nextSteps+"\n1. Start the processes "+
-		"of these directories.", count(groups, "group"), deleted)
+	out.line("Recovered: %s. Old members deleted: %d.\n"+jumpNote+"\n\n"+nextSteps+
+		"\n1. Start the processes of these directories.", count(groups, "group"), deleted)
 	if len(c.Dirs) > 1 {
 		out.line("   Each group is now in only one of them. First add the others' addresses to " +
 			"the Options.Join of each, unless its Options.Founders has them. Without Founders, " +

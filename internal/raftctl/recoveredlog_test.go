@@ -1,27 +1,25 @@
 package raftctl
 
-import (
-	"testing"
-
-	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/harness/simtest"
-)
+import "testing"
 
 func TestEachMemberOfARecoveredGroupStreamsFromTheStart(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		b := &boxOffice{t: t, p: simtest.Of(t).Processes(3)}
-		b.start(0, 1, 2)
-		b.sell(0) // a replay gives the same state
-		b.recoverFromThird()
-		for k, v := range b.members {
-			client := raft.NewClient(b.p[k].System, v.PID())
-			for _, err := range client.Applied(withDeadline(t), 1) {
-				if err != nil {
-					t.Errorf("member %d: got %v, want the first command", k+1, err)
-				}
-				break
+		p, lists := securedLists(t)
+		for _, v := range lists {
+			must(t, v.Close(t.Context()))
+		}
+		mustCtl(t, "recover", "--all", p[0].Options.Dir, "--yes")
+		for k := range p {
+			if k > 0 {
+				p[k].Options.Dir = t.TempDir()
 			}
-			client.Close()
+			lists[k] = reopenList(t, p[k])
+		}
+		for k, v := range lists {
+			expectList(t, v, "a")
+			if got, err := itemsAfter(p[k].System, v, 0, 1); got != "a" {
+				t.Errorf("member %d: got %q and %v, want the first command", k+1, got, err)
+			}
 		}
 	})
 }

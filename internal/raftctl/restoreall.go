@@ -3,6 +3,8 @@ package raftctl
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"example.com/raftactor/internal/host/rescue"
 )
@@ -23,11 +25,13 @@ func (c *restoreCommand) restoreAll(out *printer) error {
 		return fmt.Errorf("%s; nothing was restored: get a complete copy, or add --partial to "+
 			"restore only the usable backups", backups.summary())
 	}
-	err = rescue.RestoreAll(c.Dir, c.ID, groups, out.progress("restoring", len(groups)))
+	indices, err := rescue.RestoreAll(c.Dir, c.ID, groups, out.progress("restoring", len(groups)))
 	if err != nil {
 		return err
 	}
 	out.line("Restored: %s, each with member %d in %s.", count(len(groups), "group"), c.ID, c.Dir)
+	out.line("Each continues after index %d or a higher one, so that no index is issued twice.",
+		slices.Min(slices.Collect(maps.Values(indices))))
 	if len(backups.problems) > 0 {
 		out.line("A group that was left out is empty when the program opens it. If you have "+
 			"another backup of it, add that first: raftctl restore FILE %s --id %d", c.Dir, c.ID)

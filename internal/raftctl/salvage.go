@@ -81,7 +81,7 @@ func (c *recoverCommand) describeSalvage(
 func (c *recoverCommand) concludeSalvage(out *printer, all *rescue.Salvages, _ int) {
 	survivors := all.Survivors(c.Group)
 	id := rescue.FirstID(survivors)
-	out.line("\nMember %d in %s is the only member of the new group.\n\n"+nextSteps+
+	out.line("\nMember %d in %s is the only member of the new group.\n"+jumpNote+"\n\n"+nextSteps+
 		"\n1. Start member %[1]d on this directory, with its usual options.", id, c.Into)
 	var old node.Configuration
 	for _, v := range survivors {

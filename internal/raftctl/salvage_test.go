@@ -106,6 +106,7 @@ func TestSalvageContinuesASnapshot(t *testing.T) {
 		v, backup := foundList(t, raftactor.Options{Address: freeAddress(t)}), &bytes.Buffer{}
 		propose(t, v, "first")
 		must(t, v.Backup(withDeadline(t), backup))
+		must(t, v.Close(t.Context()))
 		must(t, os.WriteFile(file, backup.Bytes(), 0o600))
 		expectOutput(t, exitOK, "", "restore", file, dir)
 		v = openList(t, raftactor.Options{Dir: dir, Address: freeAddress(t)})

@@ -57,7 +57,8 @@ func (c *recoverCommand) describeSalvages(
 
 // concludeSalvages prints the next steps after the salvage of all groups.
 func (c *recoverCommand) concludeSalvages(out *printer, _ *rescue.Salvages, founded int) {
-	out.line("\nBootstrapped in %s: %s.\n\n"+nextSteps+"\n1. Start the process of %s on "+
-		"this directory, with its usual options.", c.Into, count(founded, "group"), c.Dirs[0])
+	out.line("\nBootstrapped in %s: %s.\n"+jumpNote+"\n\n"+nextSteps+
+		"\n1. Start the process of %s on this directory, with its usual options.",
+		c.Into, count(founded, "group"), c.Dirs[0])
 	out.describeJoiningAll()
 }

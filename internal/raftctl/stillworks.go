@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/parallel"
@@ -22,8 +24,11 @@ const rejoinAdvice = "a recovery would lose the newer commands, so nothing has b
 
 // askGroups asks the other members whether the groups that the plans would replace still work, or
 // were deleted. It returns the answers by name, and the zero Fate for a group that it cannot ask.
-// That is safe, because the recovered member asks again when it starts.
-func (c *recoverCommand) askGroups(out *printer, plans ...recoveryPlan) map[string]group.Fate {
+// That is safe, because the recovered member asks again when it starts. But a process that refuses
+// the connection is not lost, so askGroups returns an error for it.
+func (c *recoverCommand) askGroups(
+	out *printer, plans ...recoveryPlan,
+) (map[string]group.Fate, error) {
 	var traces []group.Trace
 	var asked []recoveryPlan
 	for _, plan := range plans {
@@ -33,16 +38,25 @@ func (c *recoverCommand) askGroups(out *printer, plans ...recoveryPlan) map[stri
 		}
 	}
 	if c.Force || len(traces) == 0 {
-		return nil
+		return nil, nil
 	}
 	to := connection{
 		At: traces[0].Addresses, Timeout: time.Minute, credentials: c.credentials,
 		newSystem: c.newSystem,
 	}
-	to.Insecure = !c.tls().IsSet() // safe: the requests carry no data of the groups
+	if _, err := to.tls().Load(); err != nil { // from the environment: see checkTLSFlags
+		out.note("asking the other members without TLS: %v", err)
+		to.credentials = credentials{}
+	}
+	to.Insecure = !to.tls().IsSet() // safe: the requests carry no data of the groups
 	fates := make([]group.Fate, len(traces))
+	var refusal error
 	err := to.connect(func(p *processes) error {
-		out.describeSilence(group.DropSilent(context.Background(), p.system, traces), to.Insecure)
+		silent := group.DropSilent(context.Background(), p.system, traces)
+		if refusal = checkRefusals(silent, to.Insecure); refusal != nil {
+			return nil
+		}
+		out.describeSilence(silent)
 		parallel.Each(len(traces), statusesAtOnce, func(k int) {
 			fate := traces[k].AskAfterElection(context.Background(), p.system)
 			if fate.Leader == nil || !asked[k].hasRunningOriginals(p.system, fate.Leader) {
@@ -58,7 +72,7 @@ func (c *recoverCommand) askGroups(out *printer, plans ...recoveryPlan) map[stri
 	for k, trace := range traces {
 		byName[trace.Name] = fates[k]
 	}
-	return byName
+	return byName, refusal
 }
 
 // checkTLSFlags returns an error if the command line names unusable certificate files. Files that
@@ -74,20 +88,34 @@ func (c *recoverCommand) checkTLSFlags() error {
 	return nil
 }
 
-// describeSilence prints why each process could not be asked. The cause matters: a process that
-// rejects the connection is not lost.
-func (p *printer) describeSilence(silent map[string]error, isInsecure bool) {
-	if len(silent) == 0 {
-		return
-	}
+// checkRefusals returns an error if a process that could not be asked has refused the connection.
+func checkRefusals(silent map[string]error, isInsecure bool) error {
+	var reasons []string
 	for _, address := range slices.Sorted(maps.Keys(silent)) {
-		p.line("%s could not be asked: %v", address, silent[address])
+		if rafterr.IsRefusal(silent[address]) {
+			reasons = append(reasons, fmt.Sprintf("%s: %v", address, silent[address]))
+		}
 	}
-	remedy := "check the certificate"
+	if len(reasons) == 0 {
+		return nil
+	}
+	remedy := "correct the flags for TLS"
 	if isInsecure {
 		remedy = "add --tls with a valid certificate"
 	}
-	p.line("If TLS is the cause, the groups may still work: %s.\n", remedy)
+	return fmt.Errorf("other members still run, and may work: %s; nothing has been changed: %s. "+
+		"To recover all the same, stop those processes, or add --force",
+		strings.Join(reasons, "; "), remedy)
+}
+
+// describeSilence prints why each process could not be asked.
+func (p *printer) describeSilence(silent map[string]error) {
+	for _, address := range slices.Sorted(maps.Keys(silent)) {
+		p.line("%s could not be asked: %v", address, silent[address])
+	}
+	if len(silent) > 0 {
+		p.line("")
+	}
 }
 
 // hasOriginal reports whether the plan changes a member's own directory, and not only copies.

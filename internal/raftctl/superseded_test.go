@@ -61,7 +61,10 @@ func TestASuccessorStopsTheOldGroupOnlyInThePlaceOfAMember(t *testing.T) {
 				return raftactor.Options{ID: 1, Dir: dir, Founders: founders[name]}
 			}
 
-			drill := openList(t, at(freeAddress(t)))
+			// Restored data would refuse an address from which it reaches the working group.
+			drill := openList(t, map[string]raftactor.Options{
+				"recover": at(freeAddress(t)), "restore": {Dir: dir},
+			}[name])
 			propose(t, drill, "drill")
 			propose(t, members[2], "b")
 			must(t, drill.Close(t.Context()))

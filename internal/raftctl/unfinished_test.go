@@ -17,9 +17,10 @@ import (
 func interruptRestore(t *testing.T, backups, dir string) {
 	marker := filepath.Join(dir, "raftctl-unfinished")
 	read := sync.OnceValues(func() ([]byte, error) { return os.ReadFile(marker) })
-	must(t, rescue.RestoreAll(dir, 1, map[string]string{
+	_, err := rescue.RestoreAll(dir, 1, map[string]string{
 		"a": filepath.Join(backups, "a.backup"), "b": filepath.Join(backups, "b.backup"),
-	}, func() { _, _ = read() }))
+	}, func() { _, _ = read() })
+	must(t, err)
 	content, err := read()
 	must(t, err)
 	must(t, rescue.WithStore(dir, func(s *persist.Store) error { return s.Delete("b", 1) }))

@@ -51,4 +51,25 @@ type HistoryReader interface {
 	// the snapshot's last entry, and an index after which the snapshot contains no command. A
 	// Restore that BeforeRestore has not announced only undoes a failed command.
 	BeforeRestore(last Position)
+	// SetBridge is called if the member has jumped after a recovery: at the jump, and at each
+	// start.
+	SetBridge(Bridge)
+}
+
+// A Bridge leads subscribers over the indices that a recovered member has skipped. A subscriber
+// that has handled the last command of the recovered log misses nothing. A subscriber at a skipped
+// index has handled commands that the group has lost, and must not continue.
+type Bridge struct {
+	// IdleFrom to From are the entries without commands at the end of the recovered log. The log
+	// continues after To.
+	IdleFrom, From, To node.Index
+}
+
+// Cross returns To if the next command after an index lies beyond the bridge. Otherwise it returns
+// the index.
+func (b Bridge) Cross(after node.Index) node.Index {
+	if b.IdleFrom <= after+1 && after <= b.From {
+		return max(after, b.To)
+	}
+	return after
 }

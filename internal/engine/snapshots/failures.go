@@ -26,7 +26,7 @@ func (s *ownSnapshots) onFailed(m *apply.SnapshotEnded) {
 	// Retry replacing a damaged snapshot with backoff: each failure doubles the number of entries
 	// to wait for.
 	if s.damaged.err != nil {
-		s.dueAt = 2*m.Meta.Index - s.damaged.index
+		s.dueAt = 2*s.stateIndex(m.Meta) - s.damaged.index
 	}
 	rejected := reject.New(raftpb.Code_FAILED_PRECONDITION, raftpb.Outcome_NOT_APPLIED, "%v", m.Err)
 	if isStreamed || oserror.IsFull(m.Err) {
@@ -38,6 +38,9 @@ func (s *ownSnapshots) onFailed(m *apply.SnapshotEnded) {
 	}
 	s.requests = nil
 	s.feed.SetSnapshotAwaited(false)
+	if m.Meta.Index == s.jump.To && !isStreamed {
+		s.giveUpJump(s.lastFailure)
+	}
 }
 
 func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {

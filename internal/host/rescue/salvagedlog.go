@@ -3,6 +3,7 @@ package rescue
 import (
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 
@@ -73,7 +74,9 @@ func (s *Salvage) write(m node.Storage, id node.ID, entries []node.Entry) error 
 	log := m.Log()
 	err := log.SetHardState(node.HardState{Term: max(s.newest.term, s.base.term)})
 	if err == nil && s.snapshot != nil {
-		err = installSnapshot(m, s.snapshot.Meta, s.snapshot)
+		err = installSnapshot(m, s.snapshot.Meta, func(w io.Writer) error {
+			return copyStored(w, s.snapshot)
+		})
 	}
 	for part := range slices.Chunk(entries, 256) { // the size of a batch is limited
 		if err == nil {

@@ -29,6 +29,8 @@ func recoverLog(log node.Log, id node.ID) error {
 // majority's (it is outvoted), so that members that join receive its snapshot. If they replayed the
 // complete log, they would compute the former majority's state, and outvote the survivor again. Any
 // other survivor keeps its log, because subscribers on any member may need it from the start.
+// This matters only if the member does not jump (see package jump), because a jump replaces the
+// log.
 func preventReplay(log node.Log, id node.ID) error {
 	const foundingEnd = 2 // the founders, and the first leader's entry
 	if log.FirstIndex() > foundingEnd || log.Snapshot().Index < foundingEnd ||

@@ -37,6 +37,7 @@ func (h *History) ReaderAfter(index node.Index) *Reader {
 
 // Next implements [hooks.ResultReader].
 func (r *Reader) Next(after node.Index, a *hooks.Applied) hooks.Presence {
+	after = r.history.cross(after)
 	for {
 		if uint64(after) < r.history.trustedAfter.Load() {
 			return hooks.NotInMemory
@@ -61,7 +62,7 @@ func (r *Reader) refill(after node.Index) (_ hooks.Presence, hasFreed bool) {
 	h := r.history
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if after >= h.end.Index {
+	if after = h.cross(after); after >= h.end.Index { // the jump may have happened just now
 		return hooks.NotYetApplied, h.tail == nil && r.moveTo(h.end.Index)
 	}
 	b := h.search(after)
@@ -78,6 +79,7 @@ func (r *Reader) refill(after node.Index) (_ hooks.Presence, hasFreed bool) {
 
 // Fetch implements [hooks.ResultReader].
 func (r *Reader) Fetch(after node.Index) (missingThrough node.Index) {
+	after = r.history.cross(after)
 	if floor := max(r.forgotten, node.Index(r.history.trustedAfter.Load())); after < floor {
 		return floor
 	}
@@ -134,7 +136,7 @@ func (r *Reader) leave() (wasLast bool) {
 func (h *History) Floor(after node.Index) hooks.Position {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if b := h.search(after); b != nil {
+	if b := h.search(h.cross(after)); b != nil {
 		return b.after
 	}
 	return h.end
@@ -159,7 +161,7 @@ func (h *History) Wait(ctx context.Context, after node.Index) error {
 func (h *History) changedAfter(index node.Index) <-chan struct{} {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if index < h.end.Index {
+	if h.cross(index) < h.end.Index {
 		return nil
 	}
 	if h.changed == nil {

@@ -8,12 +8,14 @@ import (
 	"net"
 	"strings"
 	"time"
+
+	"example.com/raftactor/internal/engine/rafterr"
 )
 
 // A RefusedError is the reason why one of two systems refuses a connection.
 type RefusedError struct{ Reason string }
 
-func (e *RefusedError) Error() string { return "connection refused by the protocol: " + e.Reason }
+func (e *RefusedError) Error() string { return rafterr.RefusalPrefix + e.Reason }
 
 func refuse(format string, args ...any) error {
 	return &RefusedError{Reason: shorten(fmt.Sprintf(format, args...))}

@@ -2,10 +2,12 @@ package replay
 
 import (
 	"math"
+	"slices"
 	"sync/atomic"
 
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/engine/apply"
+	"example.com/raftactor/internal/engine/jump"
 	"example.com/raftactor/internal/engine/shared/catchup"
 	"example.com/raftactor/internal/engine/shared/core"
 	"example.com/raftactor/node"
@@ -46,7 +48,8 @@ func (t Testimony) covers(index node.Index) bool {
 func New(m *core.Member, catchUp *catchup.Tracker) *Check {
 	log := m.Storage.Log()
 	c := &Check{Member: m, catchUp: catchUp, startIndex: log.LastIndex()}
-	if last := decodeRecord(m.Node.DriverMemo()); last.isOf(log) {
+	_, memo := jump.Split(m.Node.DriverMemo())
+	if last := decodeRecord(memo); last.isOf(log) {
 		c.last = last
 		c.isPending = last.isComparable(log.Snapshot().Index, m.Config.Version, m.Config.Skip)
 	}
@@ -113,7 +116,7 @@ func (c *Check) OnSnapshotSaved(index node.Index) { c.accept(index, "a requested
 func (c *Check) OnEqualState(index node.Index, peer Testimony) {
 	if c.Differs() && index >= c.last.Through && peer.covers(c.last.Through) {
 		c.accept(index, "a peer with the same state")
-		c.Step(&node.DriverMemo{})
+		c.Step(c.memoWith(nil))
 	}
 }
 
@@ -172,5 +175,11 @@ func (c *Check) Save(end *apply.RunEnd) {
 		}
 	}
 	// Member.Step does nothing after the stop. If the log has failed, the next run is not checked.
-	_, _ = c.Node.Step(&node.DriverMemo{Data: r.encode()})
+	_, _ = c.Node.Step(c.memoWith(r.encode()))
+}
+
+// memoWith returns the event that replaces the record, and keeps the memo's other part.
+func (c *Check) memoWith(record []byte) *node.DriverMemo {
+	other, _ := jump.Split(c.Node.DriverMemo())
+	return &node.DriverMemo{Data: slices.Concat(other, record)}
 }
