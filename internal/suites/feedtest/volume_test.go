@@ -76,15 +76,19 @@ func TestTheHistoryGivesWayOnAVolumeThatFillsAndComesBack(t *testing.T) {
 	run(t, 1, withLargeHistory, func(t *testing.T, f *fleet) {
 		f.write(5)
 		f.snapshot(0)
-		for range 5 { // another program takes all that becomes free
+		// Another program takes all that becomes free. The log gives way first, for a varying
+		// number of rounds.
+		for range 10 {
 			if _, bytes := f.files(0); bytes > 0 {
 				f.processes[0].Disk.Fill(0)
 				time.Sleep(3 * time.Second)
 			}
 		}
 		f.expectFiles(0, 0, 0)
+		f.processes[0].Disk.Fill(3 << 18) // enough for the log alone
 		last, cursor := f.present()
 		f.write(3)
+		f.expectFiles(0, 0, 0)
 		check(t, f.follow(f.client, cursor, last)) // from memory
 
 		f.processes[0].Disk.SetSize(volumeBytes)
