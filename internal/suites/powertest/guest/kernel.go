@@ -77,3 +77,9 @@ func disableFsync() {
 		fatalf("installing the seccomp filter: %v", errno)
 	}
 }
+
+// takeKernelLog returns the kernel's latest messages since the last call.
+func takeKernelLog() []byte {
+	log := make([]byte, 16<<10)
+	return log[:must(unix.Klogctl(unix.SYSLOG_ACTION_READ_CLEAR, log))]
+}

@@ -175,8 +175,9 @@ func (r *runner) verify(cut disk.Cut, j job) error {
 func (r *runner) powerOn() error {
 	r.boots++
 	setBootID(r.boots)
+	takeKernelLog()
 	if err := unix.Mount(dataDevice, mountPoint, r.fileSystem, 0, ""); err != nil {
-		return fmt.Errorf("mounting %s: %w", r.fileSystem, err)
+		return fmt.Errorf("mounting %s: %w\n%s", r.fileSystem, err, takeKernelLog())
 	}
 	return nil
 }
