@@ -7,6 +7,7 @@
 package disk
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"maps"
@@ -150,8 +151,7 @@ func (c Cut) survivors(unflushed []write) (pieces []write) {
 	share := 0.3 + 0.7*random.Float64() // a write that lacks only one piece is hardest to detect
 	for _, w := range unflushed {
 		size := c.PieceBytes
-		// The superblock of ext4 has one checksum for two sectors, so it must not tear.
-		if w.offset < BlockBytes {
+		if w.mustNotTear() {
 			size = max(size, BlockBytes)
 		}
 		offset := w.offset
@@ -163,4 +163,13 @@ func (c Cut) survivors(unflushed []write) (pieces []write) {
 		}
 	}
 	return pieces
+}
+
+// commitMagic begins a commit block in the journal of ext4.
+const commitMagic = "\xc0\x3b\x39\x98\x00\x00\x00\x02"
+
+// mustNotTear reports whether the write is the superblock of ext4 or a commit block of its journal.
+// Each has one checksum for several sectors, and Linux 6.1 refuses the mount if that is wrong.
+func (w write) mustNotTear() bool {
+	return w.offset < BlockBytes || bytes.HasPrefix(w.data, []byte(commitMagic))
 }

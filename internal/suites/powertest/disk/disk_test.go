@@ -93,6 +93,18 @@ func TestTheSuperblockDoesNotTear(t *testing.T) {
 	}
 }
 
+func TestACommitBlockDoesNotTear(t *testing.T) {
+	block := append([]byte(commitMagic), make([]byte, BlockBytes-len(commitMagic))...)
+	for seed := range uint64(20) {
+		cut := Cut{PieceBytes: sector, Seed: seed}
+		for _, w := range cut.survivors([]write{{BlockBytes, block}}) {
+			if len(w.data) != BlockBytes {
+				t.Fatalf("got a piece of %d bytes, want the whole block", len(w.data))
+			}
+		}
+	}
+}
+
 func TestAReadSeesAnUnflushedWriteAcrossBlocks(t *testing.T) {
 	d := newDisk(t)
 	fill(t, d, BlockBytes-sector, "ab")
