@@ -21,18 +21,22 @@ import (
 // Text replaces each invisible character, except line breaks and tabs, by an escape such as \u202e.
 // The escapes use JSON's syntax, so a text that is JSON keeps its meaning.
 func Text(text string) string {
-	var out strings.Builder
-	out.Grow(len(text))
+	out := make([]byte, 0, len(text))
 	for _, r := range text { // U+FFFD replaces invalid UTF-8
-		if !isInvisible(r) {
-			out.WriteRune(r)
-			continue
-		}
-		for _, unit := range utf16.AppendRune(nil, r) {
-			fmt.Fprintf(&out, `\u%04x`, unit)
-		}
+		out = AppendRune(out, r)
 	}
-	return out.String()
+	return string(out)
+}
+
+// AppendRune is [Text] for one character.
+func AppendRune(b []byte, r rune) []byte {
+	if !isInvisible(r) {
+		return utf8.AppendRune(b, r)
+	}
+	for _, unit := range utf16.AppendRune(nil, r) {
+		b = fmt.Appendf(b, `\u%04x`, unit)
+	}
+	return b
 }
 
 // Line is like [Text], but also escapes line breaks and tabs, for a text that must stay within its

@@ -39,20 +39,25 @@ func (d *decoder) note(opener note) (text []byte, err error) {
 	if !d.rules.isState || !d.followsAll(string(opener)) {
 		return nil, nil
 	}
-	d.next += len(opener)
+	return d.noteText(opener)
+}
+
+// noteText consumes the note that is next, and returns its text.
+func (s *scanner) noteText(opener note) (text []byte, err error) {
+	s.next += len(opener)
 	bits := 0
-	for ; d.follows(' ') || d.follows('\t'); bits, d.next = bits+1, d.next+1 {
+	for ; s.follows(' ') || s.follows('\t'); bits, s.next = bits+1, s.next+1 {
 		if bits%8 == 0 {
 			text = append(text, 0)
 		}
-		if d.follows('\t') {
+		if s.follows('\t') {
 			text[bits/8] |= 0x80 >> (bits % 8)
 		}
 	}
-	if bits == 0 || bits%8 != 0 || !d.follows('\n') {
+	if bits == 0 || bits%8 != 0 || !s.follows('\n') {
 		return nil, errors.New("incomplete note after a value")
 	}
-	d.next++
+	s.next++
 	return text, nil
 }
 

@@ -108,21 +108,28 @@ func PlainLen(data []byte) (n int) {
 // Unicode becomes the replacement character.
 func AppendUnescaped(b, text []byte) ([]byte, error) {
 	for len(text) > 0 {
-		r, size := utf8.DecodeRune(text)
-		if r == '\\' {
-			if r, size = escaped(text); size == 0 {
-				return nil, fmt.Errorf("invalid escape sequence at %.6q", string(text))
-			}
-		}
-		if utf16.IsSurrogate(r) {
-			low, lowSize := escaped(text[size:])
-			if r = utf16.DecodeRune(r, low); r != utf8.RuneError {
-				size += lowSize
-			}
+		r, size := DecodeCharacter(text)
+		if size == 0 {
+			return nil, fmt.Errorf("invalid escape sequence at %.6q", string(text))
 		}
 		b, text = utf8.AppendRune(b, r), text[size:]
 	}
 	return b, nil
+}
+
+// DecodeCharacter returns the first character of the contents of a string, or a size of 0 for an
+// invalid escape sequence. Invalid Unicode becomes the replacement character.
+func DecodeCharacter(text []byte) (r rune, size int) {
+	if r, size = utf8.DecodeRune(text); r != '\\' {
+		return r, size
+	}
+	if r, size = escaped(text); utf16.IsSurrogate(r) {
+		low, lowSize := escaped(text[size:])
+		if r = utf16.DecodeRune(r, low); r != utf8.RuneError {
+			size += lowSize
+		}
+	}
+	return r, size
 }
 
 // escaped returns the character of the escape sequence that a text starts with, or a size of 0.
