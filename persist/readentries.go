@@ -56,19 +56,24 @@ func (m *member) readEntries(
 func (m *member) findRun(i node.Index) (r run, last node.Index, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	entries, last := m.state.entries, m.durableLast()
-	n := entries.upTo(i)
-	if n == 0 || i <= m.state.compactedIndex || i > last {
+	return m.state.findRun(i, m.durableLast())
+}
+
+// findRun returns the run with the entry i and the index of its last entry, in a log that ends with
+// the index end.
+func (s *state) findRun(i, end node.Index) (r run, last node.Index, ok bool) {
+	n := s.entries.upTo(i)
+	if n == 0 || i <= s.compactedIndex || i > end {
 		return run{}, 0, false
 	}
-	if n < len(entries) {
-		last = min(last, entries[n].first-1)
+	if last = end; n < len(s.entries) {
+		last = min(last, s.entries[n].first-1)
 	}
-	return entries[n-1], last, true
+	return s.entries[n-1], last, true
 }
 
 // readRun reads the entries lo to last of a run, or none if the segment has been released.
-func (m *member) readRun(r run, lo, last node.Index) (entries []node.Entry, err error) {
+func (m *member) readRun(r run, lo, last node.Index) ([]node.Entry, error) {
 	g := r.segment
 	g.mu.RLock()
 	defer g.mu.RUnlock()
@@ -80,6 +85,14 @@ func (m *member) readRun(r run, lo, last node.Index) (entries []node.Entry, err 
 		return nil, fmt.Errorf("persist: reading entries %d to %d of member %v: %w", lo, last,
 			m.state.name, err)
 	}
+	return m.state.decodeRun(m.store.dir, r, data, lo, last)
+}
+
+// decodeRun returns the entries lo to last in the data of a run. dir is the store's directory.
+func (s *state) decodeRun(
+	dir string, r run, data []byte, lo, last node.Index,
+) (entries []node.Entry, err error) {
+	g := r.segment
 	for i, rest := r.first, data; i <= last; i++ {
 		record, after, err := format.Next(rest)
 		record.IsEarly = g.isEarly
@@ -87,14 +100,14 @@ func (m *member) readRun(r run, lo, last node.Index) (entries []node.Entry, err 
 		if err == nil {
 			e, err = record.Entry()
 		}
-		entry := record.Kind == format.KindEntry && record.Key == m.state.key
+		entry := record.Kind == format.KindEntry && record.Key == s.key
 		if err == nil && (!entry || e.Index != i || e.Term != r.term) {
 			err = fmt.Errorf("got a %v with index %d and term %d", record.Kind, e.Index, e.Term)
 		}
 		if err != nil {
 			return nil, &DamageError{
-				Dir: m.store.dir, File: g.name, Offset: r.offset + int64(len(data)-len(rest)),
-				Detail: fmt.Sprintf("entry %d: %v", i, err), Members: []MemberName{m.state.name},
+				Dir: dir, File: g.name, Offset: r.offset + int64(len(data)-len(rest)),
+				Detail: fmt.Sprintf("entry %d: %v", i, err), Members: []MemberName{s.name},
 			}
 		}
 		if i >= lo {

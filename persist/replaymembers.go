@@ -160,6 +160,11 @@ func (m *recoveredMembers) faults(log *replay.Log, snapshots *snapshot.Dir, all 
 			}
 		}
 	}
+	return m.describeFaults(log, faults)
+}
+
+// describeFaults adds the names of the affected members to the damage among faults.
+func (m *recoveredMembers) describeFaults(log *replay.Log, faults []error) []error {
 	for i, err := range faults {
 		if d := (*replay.Damage)(nil); errors.As(err, &d) {
 			faults[i] = newDamageError(log.Dir, d, m.names)

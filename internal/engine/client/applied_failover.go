@@ -89,12 +89,13 @@ func (s *appliedStream) endRound() {
 }
 
 // waitsForAbsent reports whether a round that has ended with a gap must be repeated, because a
-// member that has not answered may have the next result.
+// member that has not answered may have the next result. The reader of a [Range] does not wait.
 func (s *appliedStream) waitsForAbsent() bool {
 	if s.patientUntil.IsZero() {
 		s.patientUntil = time.Now().Add(absencePatience)
 	}
-	return s.withResults && s.lacking < len(s.tried) && time.Now().Before(s.patientUntil)
+	return s.withResults && s.last == 0 && s.lacking < len(s.tried) &&
+		time.Now().Before(s.patientUntil)
 }
 
 // staysAfter reports whether the stream stays with its member after a health check has recommended

@@ -63,13 +63,37 @@ func findTable(snapshot io.ReaderAt, size int64) (*io.SectionReader, error) {
 	if size < int64(headerBytes) {
 		return nil, errHeader
 	}
-	var header [headerBytes]byte
-	if _, err := io.ReadFull(io.NewSectionReader(snapshot, 0, size), header[:]); err != nil {
-		return nil, fmt.Errorf("raft: reading the header of a snapshot: %w", err)
+	n, err := readTableBytes(io.NewSectionReader(snapshot, 0, size))
+	if err != nil {
+		return nil, err
 	}
-	n := binary.BigEndian.Uint64(header[len(headerMagic):])
-	if string(header[:len(headerMagic)]) != headerMagic || n > uint64(size-int64(headerBytes)) {
+	if n > size-int64(headerBytes) {
 		return nil, errHeader
 	}
-	return io.NewSectionReader(snapshot, int64(headerBytes), int64(n)), nil
+	return io.NewSectionReader(snapshot, int64(headerBytes), n), nil
+}
+
+// SkipHeader reads a snapshot up to the state machine's data.
+func SkipHeader(snapshot io.Reader) error {
+	n, err := readTableBytes(snapshot)
+	if err != nil {
+		return err
+	}
+	if _, err := io.CopyN(io.Discard, snapshot, n); err != nil {
+		return fmt.Errorf("raft: reading the sessions of a snapshot: %w", err)
+	}
+	return nil
+}
+
+// readTableBytes reads a snapshot up to its table, and returns the length of the table.
+func readTableBytes(snapshot io.Reader) (int64, error) {
+	var header [headerBytes]byte
+	if _, err := io.ReadFull(snapshot, header[:]); err != nil {
+		return 0, fmt.Errorf("raft: reading the header of a snapshot: %w", err)
+	}
+	n := int64(binary.BigEndian.Uint64(header[len(headerMagic):]))
+	if string(header[:len(headerMagic)]) != headerMagic || n < 0 {
+		return 0, errHeader
+	}
+	return n, nil
 }

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"iter"
 	"sort"
 
 	"example.com/raftactor/internal/engine/hooks"
@@ -67,6 +68,35 @@ func (a *Archive) readFile(f *file, size int64, after node.Index) (b *block.Bloc
 			"from other members", "file", f.path)
 	}
 	return b
+}
+
+// Blocks yields the undamaged blocks of a member with commands after an index. The store in the
+// directory need not be open.
+func Blocks(
+	fs vfs.FS, store string, key node.Incarnation, after node.Index,
+) iter.Seq[*block.Block] {
+	return func(yield func(*block.Block) bool) {
+		for _, f := range list(fs, store) {
+			if f.key == key && !f.yieldBlocks(fs, after, yield) {
+				return
+			}
+		}
+	}
+}
+
+func (f *file) yieldBlocks(fs vfs.FS, after node.Index, yield func(*block.Block) bool) bool {
+	opened, err := fs.Open(f.path)
+	if err != nil {
+		return true // the next block shows the hole
+	}
+	defer opened.Close()
+	s := scanner{key: f.key, size: f.size}
+	for b := s.next(opened, after); b != nil; b = s.next(opened, after) {
+		if !yield(b) {
+			return false
+		}
+	}
+	return true
 }
 
 // A scanner reads the blocks of a file in order.
