@@ -40,7 +40,8 @@ func MarshalState[S any](state *S) ([]byte, error) {
 }
 
 // UnmarshalState replaces a state with one that [MarshalState] has encoded. An unknown field is an
-// error unless it is zero, so that an older program never drops data.
+// error unless it is zero, so that an older program never drops data. For a backup, use
+// [ReadBackup].
 func UnmarshalState[S any](data []byte, state *S) error {
 	*state = *new(S)
 	if _, err := stateSettings.Decode(bytes.NewReader(data), state, false); err != nil {

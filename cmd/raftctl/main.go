@@ -1,6 +1,6 @@
-// Command raftctl is for operators. It administers running groups, inspects and repairs the
-// directory of a store, and bootstraps a group again after the loss of its quorum. It also creates
-// certificates.
+// Command raftctl is for operators. It administers running groups, prints their states and
+// commands, inspects and repairs the directory of a store, and bootstraps a group again after the
+// loss of its quorum. It also creates certificates.
 //
 // # JSON output
 //
@@ -10,6 +10,10 @@
 //   - status --all: {"groups":2,"verdict":{...}}, and then
 //     {"group":"a","verdict":{...},"members":[...]} for each group.
 //   - events: {"member":1,"event":{...}} for each event.
+//   - log: {"index":7,"time":"2027-01-04T09:11:02.318Z","command":{...},"result":490} for each
+//     command. A refused command has the text "error" instead of "result", and a command without a
+//     known result has neither. Data that is not JSON is in "commandBase64" or "resultBase64". The
+//     last commands in a directory may have "unconfirmed":true.
 //   - members list: {"id":1,"address":"db1:7001","voter":true,"leader":true} for each member.
 //   - snapshot, and backup to a file: {"member":1,"index":42}. With --all, each group has a line
 //     that also contains "group".

@@ -39,8 +39,9 @@ var doubts = []struct {
 	},
 }
 
-// warnOfDoubts names the backups, if any, that may contain the wrong one of several states.
-func warnOfDoubts(out *printer, backups ...copied) {
+// warnOfDoubts names the backups, if any, that may contain the wrong one of several states. subject
+// is their name in the warning.
+func warnOfDoubts(out *printer, subject string, backups ...copied) {
 	for _, doubt := range doubts {
 		var names []string
 		for _, b := range backups {
@@ -50,8 +51,8 @@ func warnOfDoubts(out *printer, backups ...copied) {
 			}
 		}
 		if len(names) > 0 {
-			out.note("members report %v in %s, so a backup %s: %s; %s", doubt.kind,
-				count(len(names), "group"), doubt.effect, firstNames(names), doubt.remedy)
+			out.note("members report %v in %s, so %s %s: %s; %s", doubt.kind,
+				count(len(names), "group"), subject, doubt.effect, firstNames(names), doubt.remedy)
 		}
 	}
 }

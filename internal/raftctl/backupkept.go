@@ -4,7 +4,6 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/node"
@@ -43,24 +42,14 @@ func readKeptBackup(path, stamp string, hasFailed bool) *keptBackup {
 	if err != nil {
 		return b
 	}
-	groupIn := map[string]string{} // by the name of the file
-	list, _ := readContents(path)  // a backup with a damaged list does not count
+	list, _ := readContents(path) // a backup with a damaged list does not count
 	if list != nil {
-		for _, listed := range list.Groups {
-			groupIn[listed.File] = listed.Group
-		}
 		b.omitted = slices.Clone(list.Excepted)
 		for _, m := range list.Missing {
 			b.omitted = append(b.omitted, m.Group)
 		}
 	}
-	for _, f := range set.files {
-		name, isListed := groupIn[f.listedName()]
-		if !isListed {
-			name = strings.TrimSuffix(f.listedName(), backupSuffix)
-		}
-		b.files[name] = f.path
-	}
+	b.files = set.byGroup(list)
 	isLacking := func(l listedBackup) bool { return l.SHA256 == "" || b.files[l.Group] == "" }
 	b.isComplete = !hasFailed && list != nil && len(list.Unreached) == 0 &&
 		!slices.ContainsFunc(list.Groups, isLacking)

@@ -23,7 +23,13 @@ type printer struct {
 const bufferBytes = 64 << 10
 
 func (p *printer) line(format string, args ...any) {
-	fmt.Fprintln(&p.buf, printable.Text(fmt.Sprintf(format, args...)))
+	p.escapedLine([]byte(printable.Text(fmt.Sprintf(format, args...))))
+}
+
+// escapedLine prints a line that contains no invisible character.
+func (p *printer) escapedLine(line []byte) {
+	p.buf.Write(line)
+	p.buf.WriteByte('\n')
 	if p.buf.Len() > bufferBytes {
 		_ = p.flush()
 	}

@@ -61,6 +61,8 @@ type commands struct {
 	Snapshot snapshotCommand `cmd:"" help:"Make a member take a snapshot now."`
 	Backup   backupCommand   `cmd:"" help:"Copy the state of a running group to a file."`
 	Events   eventsCommand   `cmd:"" help:"Show the latest events of all members."`
+	Show     showCommand     `cmd:"" help:"Print the state of a value as JSON."`
+	Log      logCommand      `cmd:"" help:"Print the commands of a group, with their results."`
 	Recover  recoverCommand  `cmd:"" help:"Bootstrap a group again after the loss of a quorum."`
 	Restore  restoreCommand  `cmd:"" help:"Bootstrap a group from a backup."`
 	Certs    certsCommand    `cmd:"" help:"Create or renew certificates, and their CA."`

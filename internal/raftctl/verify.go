@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/compress"
+	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
 
@@ -40,6 +42,9 @@ func (c *verifyBackupCommand) Run(out *printer) error {
 			return fmt.Errorf("%s lacks %s; restore --all accepts its intact backups of %s", c.File,
 				count(len(backups.missing), "group"), count(len(backups.usable), "group"))
 		}
+		for _, f := range backups.files {
+			out.line("%s: %s", f.group, describeMoment(f.meta))
+		}
 		out.line("The backups of %s are intact.%s", count(len(backups.usable), "group"),
 			describeCompression(backups.files))
 		return nil
@@ -55,9 +60,19 @@ func (c *verifyBackupCommand) Run(out *printer) error {
 	if isCompressed(backup) {
 		compression = " It is compressed."
 	}
-	out.line("The backup is intact. It has the group %q up to index %d, in %s.%s", backup.Group,
-		backup.Meta.Index, count(backup.Size(), "byte"), compression)
+	out.line("The backup is intact. It has the group %q %s, in %s.%s", backup.Group,
+		describeMoment(backup.Meta), count(backup.Size(), "byte"), compression)
 	return backup.Close()
+}
+
+// describeMoment returns the index and the time of a snapshot's last entry, and the group's version
+// there. Release 0.1 has stored no time.
+func describeMoment(meta node.SnapshotMeta) string {
+	at := "no time"
+	if meta.Time != 0 {
+		at = "last entry at " + time.Unix(0, meta.Time).UTC().Format(time.RFC3339)
+	}
+	return fmt.Sprintf("up to index %d (%s, version %d)", meta.Index, at, meta.Configuration.Version)
 }
 
 // isCompressed reports whether a member has compressed the state in a backup. gzip does not count.

@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"strings"
 
-	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/node"
 )
 
 // A backupSet is a directory of backups.
@@ -36,7 +36,7 @@ type backupFile struct {
 	path   string
 	err    error
 	group  string
-	index  raft.Index
+	meta   node.SnapshotMeta
 	sha256 string
 
 	isCompressed bool
@@ -65,6 +65,23 @@ func findBackups(dir string) (*backupSet, error) {
 		return nil, fmt.Errorf("%s has no backups (*%s)", dir, backupSuffix)
 	}
 	return s, nil
+}
+
+// byGroup returns the path of each group's file, without reading it. A file belongs to the group of
+// its name, unless the list, which may be nil, names a different one.
+func (s *backupSet) byGroup(list *contents) map[string]string {
+	groupIn := map[string]string{} // by the name of the file
+	if list != nil {
+		for _, listed := range list.Groups {
+			groupIn[listed.File] = listed.Group
+		}
+	}
+	paths := map[string]string{}
+	for _, f := range s.files {
+		name := f.listedName()
+		paths[cmp.Or(groupIn[name], strings.TrimSuffix(name, backupSuffix))] = f.path
+	}
+	return paths
 }
 
 // verify reads all files, and prints each problem. It unpacks gzip files in tempDir.
@@ -202,7 +219,7 @@ func (f *backupFile) read(tempDir string, needsChecksum bool) error {
 	if err != nil {
 		return err
 	}
-	f.group, f.index, f.isCompressed = backup.Group, backup.Meta.Index, isCompressed(backup)
+	f.group, f.meta, f.isCompressed = backup.Group, backup.Meta, isCompressed(backup)
 	if needsChecksum {
 		f.sha256, err = checksum(f.path)
 	}
@@ -227,7 +244,7 @@ func (f *backupFile) compare(listed listedBackup) error {
 		return fmt.Errorf("%s has the group %q instead", f.path, f.group)
 	case listed.SHA256 != "" && f.sha256 != listed.SHA256:
 		return fmt.Errorf("%s is from another backup: it has index %d, and the list has index %d "+
-			"and another checksum", f.path, f.index, listed.Index)
+			"and another checksum", f.path, f.meta.Index, listed.Index)
 	}
 	return nil
 }

@@ -1,0 +1,132 @@
+package raftctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/node"
+)
+
+// runningCommands is the [commandSource] for a running group. It prefers the members' histories,
+// which have the results, and fills their holes from the members' logs.
+type runningCommands struct {
+	client *groupClient
+	// group is the last survey that has succeeded. id is the group's ID in the first one.
+	group *verdict.Group
+	id    uint64
+}
+
+func newRunningCommands(c *groupClient) (*runningCommands, error) {
+	r := &runningCommands{client: c}
+	if err := r.survey(); err != nil {
+		return nil, fmt.Errorf("%w\nWhile no member runs, raftctl log DIR reads a member's "+
+			"directory.", err)
+	}
+	r.id = r.group.Best.GroupId
+	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout)
+	defer cancel()
+	member := c.member(c.routes.To(r.group.Best.Address), r.group.Best.Id)
+	if err := r.engine().CheckBackupRights(ctx, member); err != nil {
+		return nil, fmt.Errorf("checking the rights of a backup, which log needs: %w", err)
+	}
+	return r, nil
+}
+
+func (r *runningCommands) engine() *client.Client { return (*client.Client)(r.client.Client) }
+
+func (r *runningCommands) survey() error {
+	g, err := r.client.statuses(context.Background())
+	if err == nil {
+		r.group = g
+	}
+	return err
+}
+
+// oldest returns the first index in any log or history.
+func (r *runningCommands) oldest() node.Index {
+	oldest := uint64(math.MaxUint64)
+	for _, s := range r.group.Answers {
+		oldest = min(oldest, s.FirstIndex, cmp.Or(s.HistoryFirstIndex, oldest))
+	}
+	return node.Index(max(oldest, 1))
+}
+
+// newest returns the highest index that a member knows to be committed.
+func (r *runningCommands) newest() (newest node.Index) {
+	for _, s := range r.group.Answers {
+		newest = max(newest, node.Index(s.CommitIndex))
+	}
+	return newest
+}
+
+func (r *runningCommands) hasHistory() bool {
+	for _, s := range r.group.Answers {
+		if s.HistoryFirstIndex != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *runningCommands) read(first, last node.Index, visit func(loggedCommand) error) error {
+	for first <= last {
+		err := r.readRange(client.Range{First: first, Last: last, WithResults: true}, visit)
+		hole, ok := errors.AsType[*goneError](err)
+		if !ok {
+			return err
+		}
+		rest := client.Range{First: hole.first, Last: last}
+		if r.hasHistory() { // otherwise each new command would be a hole of its own
+			rest.Last = min(last, hole.next-1)
+		}
+		err = r.readRange(rest, visit)
+		if gone, ok := errors.AsType[*goneError](err); ok && hole.next > gone.first {
+			gone.next = min(gone.next, hole.next)
+		}
+		if err != nil || rest.Last == last {
+			return err
+		}
+		first = rest.Last + 1
+	}
+	return nil
+}
+
+// readRange reads from one kind of source. The timeout applies to each wait for a command.
+func (r *runningCommands) readRange(indices client.Range, visit func(loggedCommand) error) error {
+	ctx, cancel := context.WithCancelCause(context.Background())
+	defer cancel(nil)
+	silence := time.AfterFunc(r.client.Timeout, func() {
+		cancel(fmt.Errorf("the group %w for %v: see raftctl status, or raise --timeout",
+			errSentNothing, r.client.Timeout))
+	})
+	defer silence.Stop()
+	indices.Group = r.id
+	var failure error
+	err := r.engine().ReadRange(ctx, indices, func(a hooks.Applied) bool {
+		silence.Stop()
+		defer silence.Reset(r.client.Timeout)
+		c := loggedCommand{index: a.Command.Index, time: a.Command.Time.UnixNano()}
+		if c.command = a.Command.Data; indices.WithResults {
+			c.result = a.Result
+		}
+		failure = visit(c)
+		return failure == nil
+	})
+	switch compacted, isCompacted := errors.AsType[*raft.CompactedError](err); {
+	case err == nil:
+		return failure
+	case isCompacted:
+		return &goneError{compacted.Requested, compacted.FirstAvailable}
+	case errors.Is(err, raft.ErrCompacted):
+		return errors.New("the group was restored or recovered: run raftctl log again")
+	}
+	return cmp.Or(context.Cause(ctx), err)
+}
