@@ -13,9 +13,9 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// ReadBackup returns the state in the backup of a [Value], which "raftctl backup" or the status page
-// has written. It needs no running group. The [Meta] has the index of the last entry that the state
-// includes, the time of that entry, and the group's version there.
+// ReadBackup returns the state in the backup of a [Value], which "raftctl backup" or the status
+// page has written. It needs no running group. The [Meta] has the index of the last entry that the
+// state includes, the time of that entry, and the group's version there.
 //
 // Pass the options of the members, of which only Codec and TimeZones matter. ReadBackup verifies
 // the whole file first. It unpacks a file in gzip format in the temporary directory. A field that S

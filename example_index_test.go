@@ -26,8 +26,8 @@ type Purchase struct {
 }
 
 // key sorts the purchases of a customer by their time, and those of one instant by their ID. Keys
-// compare as text, so the time has a fixed width and zone. Unlike a binary key, this one is readable
-// in "raftctl show", and can be sent in a query.
+// compare as text, so the time has a fixed width and zone. Unlike a binary key, this one is
+// readable in "raftctl show", and can be sent in a query.
 func (p Purchase) key() string {
 	const fixedWidth = "2006-01-02T15:04:05.000000000Z"
 	return prefixOf(p.Customer) + p.Placed.UTC().Format(fixedWidth) + "/" + p.ID.String()
@@ -60,8 +60,8 @@ type Page struct {
 
 const pageSize = 2
 
-// A page begins at a key, and not at an offset. Commands between two pages therefore make the caller
-// neither miss nor repeat a purchase that keeps its key.
+// A page begins at a key, and not at an offset. Commands between two pages therefore make the
+// caller neither miss nor repeat a purchase that keeps its key.
 var purchasesOf = raftactor.NewQuery("purchases-of", func(o *Orders, r PageRequest) (Page, error) {
 	var page Page
 	prefix := prefixOf(r.Customer)

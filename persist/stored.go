@@ -100,8 +100,8 @@ type HistoryRecord struct {
 	Command, Result []byte
 }
 
-// History yields the commands after an index that are in the member's history files. Those files may
-// lack the newest commands. A damaged file is a hole.
+// History yields the commands after an index that are in the member's history files. Those files
+// may lack the newest commands. A damaged file is a hole.
 func (m *StoredMember) History(after node.Index) iter.Seq[HistoryRecord] {
 	return func(yield func(HistoryRecord) bool) {
 		var r block.Reader

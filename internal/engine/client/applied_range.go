@@ -12,8 +12,8 @@ import (
 
 // A range may end with entries that are not commands, of which a subscriber hears nothing. But the
 // reply to an Unsubscribe has the first index that the member has not handled. So a stream with an
-// end unsubscribes when its member falls silent. If the end is not reached yet, it subscribes again,
-// and waits twice as long the next time.
+// end unsubscribes when its member falls silent. If the end is not reached yet, it subscribes
+// again, and waits twice as long the next time.
 
 // probeWaitMin is the first silence after which a stream asks for its member's position.
 const probeWaitMin = 20 * time.Millisecond

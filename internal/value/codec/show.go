@@ -29,8 +29,8 @@ const heldBytes = 1 << 20
 type shower struct {
 	scanner
 	out []byte
-	// sink receives out whenever that has heldBytes. It is nil in a key, a command and a result, which
-	// stay in out, and contain no references.
+	// sink receives out whenever that has heldBytes. It is nil in a key, a command and a result,
+	// which stay in out, and contain no references.
 	sink    io.Writer
 	sinkErr error
 	paths   labelPaths
@@ -61,7 +61,8 @@ func Show(w io.Writer, state io.Reader) error {
 	return err
 }
 
-// AppendShown is like [Show] for a command or a result. If that is not JSON, it returns b and false.
+// AppendShown is like [Show] for a command or a result. If that is not JSON, it returns b and
+// false.
 func AppendShown(b, data []byte) (_ []byte, ok bool) {
 	s := shower{scanner: scanner{buf: data}, out: b, depthMax: commandDepthMax}
 	s.isExtended = s.follows(signWhole)

@@ -8,8 +8,8 @@ import (
 // labelPaths remembers where a [shower] has seen the values with labels, so that it can spell a
 // reference as a path. A label follows its value, which is already written then.
 //
-// Most states with labels contain no reference, and a state may have millions of labels. So labelPaths
-// keeps only those that were recently seen or referred to.
+// Most states with labels contain no reference, and a state may have millions of labels. So
+// labelPaths keeps only those that were recently seen or referred to.
 type labelPaths struct {
 	// levels is the path of the current value.
 	levels []level
@@ -33,7 +33,8 @@ type level struct {
 	path *jsonPath
 }
 
-// A jsonPath is given by its last step, as JSON, and shares the other steps. nil is the whole state.
+// A jsonPath is given by its last step, as JSON, and shares the other steps. nil is the whole
+// state.
 type jsonPath struct {
 	parent *jsonPath
 	step   string
