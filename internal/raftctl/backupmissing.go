@@ -20,7 +20,7 @@ import (
 // names those groups in its list, and fails. The directory still gets its final name, because one
 // closed group would otherwise end the rotation and the uploads of all others.
 
-// A missingGroup is a group that exists, but that no reachable process has open.
+// A missingGroup is a group that exists, but that too few of the reachable processes have open.
 type missingGroup struct {
 	Group  string `json:"group"`
 	Reason string `json:"reason"`
@@ -46,6 +46,55 @@ func cutClosed(address string, list *raftpb.GroupList) (closed []sighting) {
 		}
 	}
 	return closed
+}
+
+// cutHalfOpen removes the groups that cannot be copied because some of their processes run without
+// them, and returns those as missing. A partition of durable grains stays, and fails the backup:
+// see [withAllPartitions].
+func (p *processes) cutHalfOpen(groups []surveyed) (rest []surveyed, missing []missingGroup) {
+	for _, g := range groups {
+		at := p.withholding(g)
+		if len(at) == 0 || partitionName.MatchString(g.name) {
+			rest = append(rest, g)
+			continue
+		}
+		reason := "it has no quorum, and is not open at " + strings.Join(at, ", ")
+		missing = append(missing, missingGroup{g.name, reason})
+	}
+	return rest, missing
+}
+
+// withholding returns the reachable processes that lack their voter of a group. It returns none if
+// the group can be copied without them, or if a member has failed, which the backup must report.
+func (p *processes) withholding(g surveyed) (at []string) {
+	if g.err != nil {
+		return nil
+	}
+	voters := 0
+	for _, m := range g.Best.Members {
+		if g.HasFailed(m.Id) {
+			return nil
+		}
+		if !m.Voter {
+			continue
+		}
+		voters++
+		if address := g.routes.To(m.Address); g.Answers[m.Id] == nil && p.lacks(address, g.name) {
+			at = append(at, address)
+		}
+	}
+	// For an election timeout, the open members still name a leader that has no quorum.
+	if _, err := g.backupSources(); err == nil && voters-len(at) > voters/2 {
+		return nil
+	}
+	return at
+}
+
+// lacks reports whether a process has listed its open groups, and a name is not among them.
+func (p *processes) lacks(address, name string) bool {
+	list, err := p.list(address)
+	_, isListed := slices.BinarySearch(list.GetNames(), name)
+	return err == nil && !isListed
 }
 
 // missingGroups returns the groups that a reachable process knows, apart from the deleted ones and

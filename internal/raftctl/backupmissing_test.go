@@ -240,3 +240,43 @@ func TestABackupNamesClosedGroupsOnAllPagesOfTheList(t *testing.T) {
 		backUpAt(t, p, exitFailed, "has backups of 1 group, and lacks 1001 groups")
 	})
 }
+
+func TestAGroupThatIsOpenInTooFewProcessesIsMissing(t *testing.T) {
+	closeAll := func(t *testing.T, members ...*list) {
+		for _, v := range members {
+			must(t, v.Close(t.Context()))
+		}
+	}
+	for name, prepare := range map[string]func(*testing.T, []*simtest.Process){
+		"just closed in two": func(t *testing.T, all []*simtest.Process) {
+			closeAll(t, openFilled(t, "eve", all...)[1:]...)
+		},
+		"long closed in two": func(t *testing.T, all []*simtest.Process) {
+			closeAll(t, openFilled(t, "eve", all...)[1:]...)
+			time.Sleep(time.Minute)
+		},
+		"closed in one, and one is down": func(t *testing.T, all []*simtest.Process) {
+			closeAll(t, openFilled(t, "eve", all...)[1])
+			all[2].Kill()
+			time.Sleep(time.Minute)
+		},
+		"opened by one founder": func(t *testing.T, all []*simtest.Process) {
+			openAs(t, all[0], "eve", all[0].Options)
+		},
+	} {
+		simulateAs(t, name, func(t *testing.T) {
+			all := simtest.Of(t).Processes(3)
+			openFilled(t, "ann", all...)
+			prepare(t, all)
+			for _, p := range all[:2] {
+				dir := backUpAt(t, p, exitFailed,
+					`"eve": it has no quorum, and is not open at `+all[1].Address)
+				restored := t.TempDir()
+				timed(t, exitOK, `group "eve" is missing`, "restore", "--all", dir, restored)
+				expectStored(t, restored, "ann")
+			}
+			backUpAt(t, all[0], exitOK, "1 group", "--except=eve")
+			backUpAt(t, all[0], exitFailed, "no group can be copied", "--except=ann")
+		})
+	}
+}

@@ -44,7 +44,7 @@ func openANewGroup(d *drill) {
 	d.offer(variantOf(d.script))
 	d.Site.Run("upgrade", "hosts=db1", "except=orders")
 	d.expectVariant("orders", "db1")
-	d.expectFailure("backup", "orders")
+	d.expectFailure("backup", `lacks "orders"`, "backup=sunday")
 	d.shell(deletion + " --force")
 	d.rollBack("hosts=db1")
 
