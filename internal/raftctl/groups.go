@@ -2,15 +2,18 @@ package raftctl
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/persist"
+	"example.com/raftactor/raftpb"
 )
 
 type listGroupsCommand struct {
@@ -91,6 +94,7 @@ func (*deleteCommand) Help() string {
 
 func (c *deleteCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
+		p.scope = raftpb.ListGroups_STORED // for explainClosed
 		choose := p.chooseGroup
 		if c.Force {
 			choose = p.chooseForcedDeletion
@@ -104,11 +108,11 @@ func (c *deleteCommand) Run(out *printer) error {
 		member := p.connectTo(c.Group, at)
 		defer member.Disconnect()
 		if !c.Yes {
-			return c.describe(ctx, out, member)
+			return c.explainClosed(p, c.describe(ctx, out, member))
 		}
 		missed, err := member.Delete(ctx, c.Force)
 		if err != nil {
-			return err
+			return c.explainClosed(p, err)
 		}
 		out.line("The group %q is deleted.", c.Group)
 		for _, m := range missed {
@@ -117,6 +121,26 @@ func (c *deleteCommand) Run(out *printer) error {
 		}
 		return nil
 	})
+}
+
+// explainClosed adds the remedy to an error, if processes in --at have closed the group. Only a
+// running member can delete its data.
+func (c *deleteCommand) explainClosed(p *processes, err error) error {
+	if !errors.Is(err, raft.ErrStopped) {
+		return err
+	}
+	_, _ = p.groupsAt(p.At) // a process that does not answer has no sightings
+	var at []string
+	for _, s := range p.sightings() {
+		if s.name == c.Group && !s.hasLeft {
+			at = append(at, s.address)
+		}
+	}
+	if len(at) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w; the group is stored at %s, but not open: let the program open it, and "+
+		"then delete it", err, strings.Join(at, ", "))
 }
 
 // describe prints what --yes would delete.
