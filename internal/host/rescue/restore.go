@@ -57,6 +57,26 @@ func RestoreAll(
 	return indices, createAll(dir, members, progress)
 }
 
+// CommonID returns the ID of the members with data in a directory. It returns zero if there are
+// none, or if their IDs differ.
+func CommonID(dir string) (id node.ID) {
+	found, err := persist.Inspect(dir)
+	if err != nil {
+		return 0 // the store is new or damaged
+	}
+	unfinished := unfinishedGroups(dir)
+	for _, m := range found.Members {
+		if !HasEntries(m) || slices.Contains(unfinished, m.Group) {
+			continue
+		}
+		if id != 0 && id != m.ID {
+			return 0
+		}
+		id = m.ID
+	}
+	return id
+}
+
 // checkNew returns an error if a directory has data of a group that is to be restored.
 func checkNew(dir string, isRestored func(group string) bool) error {
 	found, err := persist.Inspect(dir)
