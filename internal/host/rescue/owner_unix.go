@@ -15,11 +15,29 @@ import (
 // gives the new files to the directory's owner, even after an error. Otherwise the member could not
 // open them. A new directory gets the owner of its parent.
 func KeepOwner(dir string, change func() error) error {
-	base := nearestExisting(dir)
-	owner := ownerOf(base, dir)
+	return giveNewFiles(dir, ownerOf(nearestExisting(dir), dir), change)
+}
+
+// inheritOwner calls create, which creates a store in dir from the data in source. If [KeepOwner]
+// would leave that store to root, as on a new volume, it goes to the owner of source instead.
+func inheritOwner(dir, source string, create func() error) error {
+	owner := ownerOf(source, source)
+	hasOwner := HasStore(dir) || ownerOf(nearestExisting(dir), dir) != nil
+	if os.Geteuid() != 0 || owner == nil || hasOwner {
+		return create()
+	}
+	if err := giveNewFiles(dir, owner, create); err != nil {
+		return err
+	}
+	return os.Chown(dir, int(owner.Uid), int(owner.Gid)) // it may have existed, without data
+}
+
+// giveNewFiles is [KeepOwner] for a given owner, which may be nil.
+func giveNewFiles(dir string, owner *syscall.Stat_t, change func() error) error {
 	if os.Geteuid() != 0 || owner == nil {
 		return change()
 	}
+	base := nearestExisting(dir)
 	root, err := os.OpenRoot(base) // does not follow links out of base
 	if err != nil {
 		return change() // change reports the cause

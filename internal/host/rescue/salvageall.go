@@ -22,6 +22,8 @@ type Salvages struct {
 	survivors map[string][]Survivor
 	// named are all groups that the logs name.
 	named map[string]bool
+	// first is the directory that was read first. Its host runs the new groups.
+	first string
 }
 
 // Read adds the intact data of groups in a directory, except the skipped groups. If groups is
@@ -30,7 +32,7 @@ type Salvages struct {
 func (all *Salvages) Read(dir string, groups []string, isSkipped func(group string) bool) error {
 	if all.salvages == nil {
 		all.salvages, all.survivors = map[string]*Salvage{}, map[string][]Survivor{}
-		all.named = map[string]bool{}
+		all.named, all.first = map[string]bool{}, dir
 	}
 	isSelected := len(groups) > 0
 	groups = slices.DeleteFunc(slices.Clone(groups), isSkipped)
@@ -123,7 +125,7 @@ func (all *Salvages) Found(dir string, logs []*SalvagedLog, progress func()) err
 			return l.salvage.write(m, id, l.entries)
 		}})
 	}
-	return createAll(dir, members, progress)
+	return inheritOwner(dir, all.first, func() error { return createAll(dir, members, progress) })
 }
 
 // Close closes the snapshots.
