@@ -1,7 +1,10 @@
 package raftctl
 
 import (
+	"errors"
+	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -33,18 +36,22 @@ type checkedFile struct {
 	id       node.GroupID
 }
 
-// readKeptBackup reads the list of a backup, and the names of its files.
-func readKeptBackup(path, stamp string, hasFailed bool) *keptBackup {
+// readKeptBackup reads the list of a backup, and the names of its files. It returns an error if it
+// cannot open a file, as when another user has written the backup, which may then be intact.
+func readKeptBackup(path, stamp string, hasFailed bool) (*keptBackup, error) {
 	b := &keptBackup{
 		path: path, stamp: stamp, hasFailed: hasFailed, files: map[string]string{},
 		checked: map[string]checkedFile{},
 	}
 	set, err := findBackups(path)
 	if err != nil {
-		return b
+		return b, readFailure(err)
+	}
+	list, err := readContents(path) // a backup with a damaged list does not count
+	if err := readFailure(err); err != nil {
+		return b, err
 	}
 	groupIn := map[string]string{} // by the name of the file
-	list, _ := readContents(path)  // a backup with a damaged list does not count
 	if list != nil {
 		for _, listed := range list.Groups {
 			groupIn[listed.File] = listed.Group
@@ -55,6 +62,9 @@ func readKeptBackup(path, stamp string, hasFailed bool) *keptBackup {
 		}
 	}
 	for _, f := range set.files {
+		if err := readFailure(tryOpening(f.path)); err != nil {
+			return b, err
+		}
 		name, isListed := groupIn[f.listedName()]
 		if !isListed {
 			name = strings.TrimSuffix(f.listedName(), backupSuffix)
@@ -64,7 +74,27 @@ func readKeptBackup(path, stamp string, hasFailed bool) *keptBackup {
 	isLacking := func(l listedBackup) bool { return l.SHA256 == "" || b.files[l.Group] == "" }
 	b.isComplete = !hasFailed && list != nil && len(list.Unreached) == 0 &&
 		!slices.ContainsFunc(list.Groups, isLacking)
-	return b
+	return b, nil
+}
+
+// readFailure returns err if the system has failed to read a file that exists, and otherwise nil.
+func readFailure(err error) error {
+	_, isOfFile := errors.AsType[*fs.PathError](err)
+	if !isOfFile || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+func tryOpening(path string) error {
+	if err := checkRegular(path); err != nil {
+		return err
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return file.Close()
 }
 
 // groups returns the names of the groups that have a file, in order.
