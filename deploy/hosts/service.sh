@@ -26,6 +26,24 @@ hand_over() {
 	if [[ $user ]] && succeeds "$1" test -d "$2"; then on "$1" chown -R "$user" "$2/."; fi
 }
 
+# prepare_store HOST gives the service's user the directory of a new store, which that user cannot
+# create on a new volume. It creates only a path that the unit or env names, because check_data_dir
+# takes an existing directory for the right one.
+prepare_store() {
+	local user unit
+	user=$(user_on "$1")
+	[[ $user ]] || return 0
+	unit=$(on "$1" systemctl cat "$service")
+	[[ ! -f $workdir/env ]] || unit+=$'\n'$(cat "$workdir/env")
+	if [[ "$unit " == *"${data_dir%/}"[[:space:]/\"\']* ]]; then
+		on "$1" umask 022 '&&' mkdir -p "$(dirname "$data_dir")" '&&' mkdir -p -m 700 "$data_dir"
+	fi
+	# shellcheck disable=SC2016 # the host expands it
+	if shell_on "$1" '[ -d "$1" ] && ! ls "$1/" | grep -qvxF lost+found' "$data_dir"; then
+		on "$1" chown "$user" "$data_dir/."
+	fi
+}
+
 # check_names HOSTS fails if a unit is missing, or if it takes its address or its certificate from
 # a host name that differs from the one in the scripts' certificates and in env.
 check_names() {

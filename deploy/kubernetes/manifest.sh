@@ -10,9 +10,7 @@ check_namespaces() {
 	local used="StatefulSet/$name CronJob/$name-backup Job/$name-rescue Job/$name-offload"
 	for file in "$manifest" "$manifests/backup.yaml" "$manifests/jobs"; do
 		grep -qrs namespace "$file" || continue
-		# Unlike "kubectl config", this also finds the namespace of a pod that runs the script.
-		own=$(query create -f - --dry-run=client -o 'jsonpath={.metadata.namespace}' \
-			<<<'{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"any"}}')
+		own=$(own_namespace)
 		found=$(kubectl patch --local -f "$file" --type=merge -p '{}' \
 			-o 'jsonpath={.kind}/{.metadata.name} {.metadata.namespace}{"\n"}')
 		while read -r object place; do

@@ -31,7 +31,9 @@ func newDesk(t *testing.T) desk {
 	for name, code := range printingTools {
 		d.write(filepath.Join(d.tools, name), "#!/bin/sh\n"+code+"\n")
 	}
-	for _, file := range []string{"certs/ca.crt", "monday/a", "app"} {
+	for _, file := range []string{
+		"certs/ca.crt", "certs/admin.crt", "certs/admin.key", "monday/a", "app",
+	} {
 		d.write(filepath.Join(d.dir, file), "")
 	}
 	for _, host := range proceduretest.Hosts {

@@ -16,6 +16,7 @@ var variations = map[string]procedure{
 	"late-backup":  {run: catchUpOnABackup, modes: []string{many}},
 	"skip-at-once": {run: skipAtOnce, modes: []string{one}},
 	"new-hosts":    {run: restoreOntoNewHosts, modes: []string{one}},
+	"left-behind":  {run: startAHostWithFormerData, modes: []string{one}},
 	"new-group":    {run: openANewGroup, variant: "orders", modes: []string{one}},
 	"closed-group": {run: restoreWithoutAClosedGroup, variant: "orders", modes: []string{one}},
 	"canary":       {run: upgradeBesideACanary, variant: "faulty", modes: []string{one}},
@@ -70,6 +71,7 @@ func giveWrongInputs(d *drill) {
 			"bootstrap renew add remove replace replace-all move recover-start") {
 			d.expectFailure(script, "ca.crt")
 		}
+		d.expectFailure("restore", "ca.crt")
 	}
 	d.expectFailure("restore", "db1 does not trust") // a rehearsal that has not set its hosts
 	d.shell("rm -r certs && mv kept certs")
@@ -122,6 +124,22 @@ func restoreOntoNewHosts(d *drill) {
 	for _, script := range []string{"bootstrap", "restore", "restore-start"} {
 		d.Site.Run(script, "hosts=db4 db5 db6")
 	}
+	d.forget(backedUp, len(d.writes()))
+}
+
+// startAHostWithFormerData restores a backup without db3, and follows the errors of restore-start.
+func startAHostWithFormerData(d *drill) {
+	backedUp := len(d.writes())
+	d.Site.Run("backup")
+	d.Kill("db3")
+	d.Site.Run("restore", "hosts=db1 db2")
+	d.shell("raftctl certs foreign admin")
+	d.expectFailure("restore-start", "each other's certificates", "RAFTACTOR_TLS=foreign/admin")
+	d.shell("cp certs/ca.crt foreign")
+	d.expectFailure("restore-start", "each other's certificates", "RAFTACTOR_TLS=foreign/admin")
+	d.expectFailure("restore-start", "db3 reports SUPERSEDED")
+	d.shell("ssh db3 'systemctl stop app && raftctl wal set-aside /var/lib/app/data --yes'")
+	d.Site.Run("restore-start")
 	d.forget(backedUp, len(d.writes()))
 }
 
