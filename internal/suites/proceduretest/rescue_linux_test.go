@@ -183,7 +183,7 @@ func TestAStartAfterARecoveryEndsWithTheReportOfAFailedJump(t *testing.T) {
 		d.put("status", `{"group":"ann","verdict":{}}`+"\n"+
 			`{"group":"bob","verdict":{"detail":"`+report+`: \"a\" fails"},"members":[]}`+"\n")
 		got := d.run(script, script.Example(t)...)
-		want := "\nWARNING: group bob: " + report + `: \"a\" fails` + "\n"
+		want := "\nWARNING: group bob: " + report + `: "a" fails` + "\n"
 		if got.code != 0 || !strings.HasSuffix(got.out, want) {
 			t.Errorf("got\n%swant %q at the end", got.out, want)
 		}
