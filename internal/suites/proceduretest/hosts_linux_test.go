@@ -85,7 +85,7 @@ func TestAReplacedFileKeepsItsOwnerAndMode(t *testing.T) {
 	}
 	want["installed.old"] = want["installed"]
 	d.put("app", "new")
-	for _, name := range []string{"ca.crt", "db1.crt", "db1.key"} {
+	for _, name := range []string{"ca.crt", "db1.crt", "db1.key", "admin.crt", "admin.key"} {
 		d.put("new-certs/"+name, "new")
 	}
 	d.succeed("upgrade", "backup=no")
