@@ -39,9 +39,12 @@ type Interruption struct {
 func (i Interruption) String() string { return fmt.Sprintf("line-%d-pass-%d", i.Line, i.Pass) }
 
 // ChangingLines returns the numbers of the lines of a script after which an interruption leaves
-// work undone.
+// work undone. A last line that only reports a failure is no work.
 func ChangingLines(script string) (numbers []int) {
 	lines := strings.Split(strings.TrimSpace(script), "\n")
+	if last := lines[len(lines)-1]; strings.Contains(last, "|| fail ") && !changing.MatchString(last) {
+		lines = lines[:len(lines)-1]
+	}
 	isInFunction := false // a call of the function counts instead
 	for k, line := range lines {
 		isInFunction = strings.HasSuffix(line, "() {") || isInFunction && line != "}"
