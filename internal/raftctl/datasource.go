@@ -37,11 +37,8 @@ func (s *dataSource) AfterApply(newSystem SystemFactory) error {
 
 // check returns an error unless the command line names one source. A path overrides RAFTCTL_AT.
 func (s *dataSource) check(line *kong.Context) error {
-	hasAt := slices.ContainsFunc(line.Path, func(p *kong.Path) bool {
-		return p.Flag != nil && p.Flag.Name == "at"
-	})
 	switch {
-	case s.Path != "" && hasAt:
+	case s.Path != "" && hasFlag(line, "at"):
 		return fmt.Errorf("use either the path %q or --at; name a group with --group", s.Path)
 	case s.Path != "":
 		return nil

@@ -41,7 +41,8 @@ func (*recoverCommand) Help() string {
 		"With --into, the directories may be corrupted, or the former files of a repair. The " +
 		"command only reads them, and combines their intact snapshots and entries. NEW-DIR may " +
 		"be a new volume with lost+found, or may hold other groups. If root runs the command, " +
-		"new files get the owner of the directory, or of its parent if the directory is new."
+		"new files get the owner of the directory, or of its parent if the directory is new. If " +
+		"that is root, they get the owner of the first DIR."
 }
 
 func (c *recoverCommand) Run(out *printer, newSystem SystemFactory) error {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -148,6 +149,13 @@ func explainUsage(w io.Writer, wrong *kong.ParseError) {
 	default:
 		fmt.Fprintf(w, "raftctl: %s; see %s --help\n", reason, command.FullPath())
 	}
+}
+
+// hasFlag reports whether the command line sets a flag, and not its default or a variable.
+func hasFlag(line *kong.Context, name string) bool {
+	return slices.ContainsFunc(line.Path, func(p *kong.Path) bool {
+		return p.Flag != nil && p.Flag.Name == name
+	})
 }
 
 // version returns the release, and the versions of the module and of Go.
