@@ -97,29 +97,6 @@ func (g *Group) describeLinks() string {
 		"the followers.", leastConnected.Id)
 }
 
-// describeSilence describes the silent members. It distinguishes those that do not answer this
-// process from those that answer, but are cut off from the leader.
-func (g *Group) describeSilence(silent []uint64) string {
-	var absent, cutOff, sentences []string
-	for _, id := range silent {
-		if g.Answers[id] == nil {
-			absent = append(absent, fmt.Sprint(id))
-		} else {
-			cutOff = append(cutOff, fmt.Sprint(id))
-		}
-	}
-	say := func(ids []string, ofOne, ofMany string) {
-		if len(ids) == 1 {
-			sentences = append(sentences, "Member "+ids[0]+ofOne)
-		} else if len(ids) > 1 {
-			sentences = append(sentences, "Members "+strings.Join(ids, " and ")+ofMany)
-		}
-	}
-	say(absent, " does not answer.", " do not answer.")
-	say(cutOff, " is up, but cut off from the leader.", " are up, but cut off from the leader.")
-	return strings.Join(sentences, " ")
-}
-
 // MayBeOutdated reports whether the verdict that the group works relies on voters that the leader
 // considers reachable, but that have not answered this process. A later status of the leader
 // settles the question.

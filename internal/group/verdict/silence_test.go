@@ -8,10 +8,12 @@ import (
 )
 
 func TestAMemberThatAnswersOnlyThisProcessIsNotCalledSilent(t *testing.T) {
+	const start = " Start those that are down, or repair the network. Replace only a member that " +
+		"is lost for good."
 	for want, answering := range map[string][]uint64{
-		"Members 4 and 5 do not answer.":                                         {},
-		"Member 5 does not answer. Member 4 is up, but cut off from the leader.": {4},
-		"Members 4 and 5 are up, but cut off from the leader.":                   {4, 5},
+		"Members 4 and 5 do not answer." + start:                                         {},
+		"Member 5 does not answer. Member 4 is up, but cut off from the leader." + start: {4},
+		"Members 4 and 5 are up, but cut off from the leader. Repair the network.":       {4, 5},
 	} {
 		leader := &raft.Status{Id: 1, Role: raft.Status_LEADER}
 		answers := map[uint64]*raft.Status{1: leader}

@@ -162,8 +162,26 @@ func Disconnected(isClosed bool, cause error) Verdict {
 	return v
 }
 
-// Verdict returns the verdict. Own must not be nil.
-func (g *Group) Verdict() Verdict {
+// Verdict returns the verdict. It believes the leader about voters that have not answered this
+// process, so ask again later if [Group.MayBeOutdated]. Own must not be nil.
+func (g *Group) Verdict() Verdict { return g.verdict(raftstatus.Rank(g.Best, g.Answers).Tally()) }
+
+// ConfirmedVerdict is like Verdict, but relies only on the voters that have answered this process.
+// It suits a live display, which cannot wait until the leader has noticed a loss.
+func (g *Group) ConfirmedVerdict() Verdict { return g.verdict(g.confirmed().Tally()) }
+
+// AfterRemoval counts the voters that remain without a member. Only those that have answered this
+// process count as working.
+func (g *Group) AfterRemoval(id uint64) raftstatus.Tally {
+	return g.confirmed().Without(id).Tally()
+}
+
+func (g *Group) confirmed() raftstatus.Ranking {
+	return raftstatus.Rank(g.Best, g.Answers).Confirmed()
+}
+
+// verdict returns the verdict. A claim that the group works relies only on the voters in trusted.
+func (g *Group) verdict(trusted raftstatus.Tally) Verdict {
 	tally, lost, silent := g.count()
 	v := Verdict{Level: bad, Title: doesNotWork, Problems: g.problems(), Notes: g.notes()}
 	isReported := func(kind raft.Problem_Kind) bool {
@@ -211,8 +229,12 @@ func (g *Group) Verdict() Verdict {
 	case !isReadyExceptFor(g.Leader, isMissingDisk) &&
 		!(isIdleOnStalledDisk(g.Leader) && g.hasSuccessor()):
 		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)
+	case trusted.Storing < trusted.Needed():
+		v.Level, v.Title = warning, "The group may not work."
+		v.Reason = fmt.Sprintf("It needs %d of its %d voters, and this process sees %d at work. %s",
+			trusted.Needed(), trusted.Voters, trusted.Storing, g.explainSilence(silent))
 	default:
-		v.Works, v.spare = true, max(tally.Spare(), 0) // negative during a slow command
+		v.Works, v.spare = true, max(trusted.Spare(), 0) // negative during a slow command
 		v.Title = "The group works, " + tolerance(v.spare, v.spare < tally.Voters-tally.Needed())
 		v.Level, v.Reason = g.working(lost, silent, v.Problems)
 	}
@@ -319,7 +341,7 @@ func (g *Group) working(
 		return warning, fmt.Sprintf("Members %s do not answer this process, but the leader has "+
 			"noticed no loss.", strings.Join(unconfirmed, " and "))
 	case len(silent) > 0:
-		return warning, g.describeSilence(silent)
+		return warning, g.explainSilence(silent)
 	case len(lost) > 0 && g.FaultOf(lost[0]) == raftstatus.DiskFull:
 		return warning, fmt.Sprintf(makeRoom, fmt.Sprint(lost[0].Id))
 	case len(lost) > 0 && g.FaultOf(lost[0]) == raftstatus.LogBehind:
