@@ -146,11 +146,11 @@ func protect(next http.Handler) http.Handler {
 		header := w.Header()
 		header.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; "+
 			"style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; "+
-			"form-action 'self'; frame-ancestors 'none'")
+			"form-action 'none'; frame-ancestors 'none'")
 		header.Set("X-Frame-Options", "DENY")
 		header.Set("X-Content-Type-Options", "nosniff")
 		header.Set("Cross-Origin-Resource-Policy", "same-origin")
-		// Do not use no-referrer. Forms would then be sent with the origin null, and over plain
+		// Do not use no-referrer. Requests may then be sent with the origin null, and over plain
 		// HTTP the origin is the only evidence for the cross-origin check.
 		header.Set("Referrer-Policy", "same-origin")
 		header.Set("Cache-Control", "no-cache")

@@ -151,7 +151,8 @@ func TestStatusAndProbes(t *testing.T) {
 
 		_ = members[2].Close(t.Context())
 		s = await(t, url, func(s status) bool { return s.Verdict.Level == "warning" })
-		if s.Members[2].IsAnswering || s.Verdict.Reason != "Member 3 does not answer." {
+		if s.Members[2].IsAnswering ||
+			!strings.HasPrefix(s.Verdict.Reason, "Member 3 does not answer. Start it") {
 			t.Errorf("got %+v", s)
 		}
 		_ = members[1].Close(t.Context())
@@ -392,7 +393,7 @@ func TestRequestsNameOneGroup(t *testing.T) {
 	})
 }
 
-// On plain HTTP, a browser sends no Sec-Fetch-Site. The button's form then has only its origin,
+// On plain HTTP, a browser sends no Sec-Fetch-Site. The button's request then has only its origin,
 // and only if the page's policy for referrers allows that.
 func TestTheBackupButtonWorksOnPlainHTTP(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {

@@ -5,18 +5,19 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"time"
 )
-
-// changeTimeout limits the time of a change. A new voter has to catch up within it.
-const changeTimeout = 20 * time.Second
 
 // change returns a handler that changes a group if the request is authorized for it.
 func (h *handler) change(
 	action Action, do func(context.Context, Group, *http.Request) error,
 ) http.HandlerFunc {
 	return h.allow(action, func(w http.ResponseWriter, r *http.Request, g Group) {
-		ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
+		deadline, err := deadlineOf(r)
+		if err != nil {
+			replyError(w, err)
+			return
+		}
+		ctx, cancel := context.WithDeadline(r.Context(), deadline)
 		defer cancel()
 		if err := do(ctx, g, r); err != nil {
 			h.fail(w, r, g, action, err)

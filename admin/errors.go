@@ -14,11 +14,21 @@ func (h *handler) fail(w http.ResponseWriter, r *http.Request, g Group, action A
 	if !h.showsDetails(r, g.Name()) {
 		err = redactFailure(action, err)
 	}
-	text := err.Error()
+	replyError(w, err)
+}
+
+// replyError replies with an error that the request may read.
+func replyError(w http.ResponseWriter, err error) {
+	text, code := err.Error(), statusCode(err)
 	if rejected := (*raft.RejectedError)(nil); errors.As(err, &rejected) {
 		text = cmp.Or(rejected.Detail, text) // the human-readable part
 	}
-	http.Error(w, printable.Text(text), statusCode(err))
+	outcome := raft.Outcome_NOT_APPLIED
+	if code == http.StatusGatewayTimeout {
+		outcome = raft.Outcome_UNKNOWN
+	}
+	w.Header().Set("Raftactor-Outcome", outcome.String()) // a proxy uses the same codes
+	http.Error(w, printable.Text(text), code)
 }
 
 // errParameter is the error of a request with an invalid parameter.

@@ -92,7 +92,7 @@ func (s statuses) verdict(of Group) verdict.Verdict {
 	if s.Own == nil {
 		return verdict.Disconnected(isClosed(of.Done()), s.ownErr)
 	}
-	return s.Verdict()
+	return s.ConfirmedVerdict()
 }
 
 // self returns the id of the member in this process, or 0.

@@ -14,7 +14,7 @@ import (
 type stream struct {
 	w       http.ResponseWriter
 	control *http.ResponseController
-	// tables is the data of the last event "tables".
+	// tables is the data of the last event "tables", or nil before the first.
 	tables []byte
 }
 
@@ -26,9 +26,10 @@ func (h *handler) stream(w http.ResponseWriter, r *http.Request, update func(*st
 			server.RegisterOnShutdown(h.stop)
 		}
 	}
-	s := &stream{w: w, control: http.NewResponseController(w), tables: []byte("[]")}
+	s := &stream{w: w, control: http.NewResponseController(w)}
 	_ = s.control.SetReadDeadline(time.Time{}) // the server's deadline would end the request
 	w.Header().Set("Content-Type", "text/event-stream")
+	w.Header().Set("X-Accel-Buffering", "no") // nginx would hold the events back
 	ticker := time.NewTicker(updateInterval)
 	defer ticker.Stop()
 	for update(s) && s.control.Flush() == nil {
@@ -47,7 +48,7 @@ func (s *stream) send(event string, data []byte) {
 	fmt.Fprintf(s.w, "event: %s\ndata: %s\n\n", event, data)
 }
 
-// sendTables sends the tables if they have changed.
+// sendTables sends the tables at first, and then if they have changed.
 func (s *stream) sendTables(tables []Table) {
 	if data := marshal(tables); !bytes.Equal(data, s.tables) {
 		s.tables = data

@@ -28,6 +28,16 @@ type memberView struct {
 	AnsweredUnixMs int64           `json:"answered_unix_ms"` // 0: never
 	LeaderView     json.RawMessage `json:"leader_view"`      // a MemberInfo
 	Status         json.RawMessage `json:"status"`           // a Status, without members and events
+	// CauseOfSilence is the reason why the member does not answer, if it is known. It is a detail.
+	CauseOfSilence string `json:"cause_of_silence"`
+	AfterRemoval   tally  `json:"after_removal"`
+}
+
+// A tally counts the voters of a group. Voters is 0 if no member answers.
+type tally struct {
+	Voters  int `json:"voters"`
+	Working int `json:"working"` // the voters that answer, and count for a quorum
+	Spare   int `json:"spare"`   // how many of them the group may lose; negative if it cannot work
 }
 
 // A leadership is the period of one leader. It ends when the next one begins.

@@ -84,6 +84,11 @@ func (w *watcher) update(now time.Time, all statuses) redactable[*view] {
 	w.addLeaders(all.Own.GetEvents())
 	best, leader, result := all.Best, all.Leader, all.verdict(w.group)
 	redactedResult := all.redacted().verdict(w.group)
+	afterRemoval := map[uint64]tally{}
+	for _, m := range best.GetMembers() { // before updateMembers, which clears this list
+		rest := all.AfterRemoval(m.Id)
+		afterRemoval[m.Id] = tally{rest.Voters, rest.Storing, rest.Spare()}
+	}
 	w.updateMembers(now, best, leader != nil, all.Answers)
 	members := slices.SortedFunc(maps.Values(w.members), func(a, b *member) int {
 		return cmp.Compare(a.id, b.id)
@@ -100,9 +105,10 @@ func (w *watcher) update(now time.Time, all statuses) redactable[*view] {
 		shown := memberView{
 			ID: m.id, IsAnswering: m.isAnswering, AnsweredUnixMs: m.answeredMs,
 			LeaderView: encode(m.info), Status: encode(m.status),
+			CauseOfSilence: all.CauseOfSilence(m.id), AfterRemoval: afterRemoval[m.id],
 		}
 		v.Members = append(v.Members, shown)
-		shown.Status = encode(redactStatus(m.status))
+		shown.Status, shown.CauseOfSilence = encode(redactStatus(m.status)), ""
 		redacted.Members = append(redacted.Members, shown)
 	}
 	return redactable[*view]{v, &redacted}

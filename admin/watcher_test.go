@@ -96,8 +96,11 @@ bad: This member has no data and no leader. It waits for its group. Ask another 
 good: The group works, but may lose no members. It has only one.
 good: The group works, but may lose no members. Member 1 leads, and all 2 answer.
 good: The group works, and may lose 2 members. Member 1 leads, and all 5 answer.
-warning: The group works, and may lose 1 more member. Member 5 does not answer.
-warning: The group works, but may lose no more members. Members 4 and 5 do not answer.
+warning: The group works, and may lose 1 more member. Member 5 does not answer. Start it, ` +
+		`or repair the network. Replace it only if it is lost for good.
+warning: The group works, but may lose no more members. Members 4 and 5 do not answer. ` +
+		`Start those that are down, or repair the network. Replace only a member that is lost ` +
+		`for good.
 bad: The group does not work. It needs 2 of its 3 voters, and has 1. Bring back member 2 or 3, ` +
 		`or repair the network.
 bad: The group does not work. It has no leader. An election is in progress, or the voters do not reach each other.
