@@ -1,6 +1,7 @@
 // The charts of the last minutes: leaders, commits and latencies.
 
-import { clock, count, duration, find, make, latency, put } from './format.js';
+import { find, make, put } from './elements.js';
+import { clock, count, latency } from './format.js';
 
 const width = 300, height = 64;
 const top = 14; // leaves room for the label
@@ -25,7 +26,7 @@ function drawLeaders(status, time) {
 		.filter((l) => l.end > time.from);
 	const lanes = status.members.map((m) => [m.id, `Member ${m.id}`]);
 	if (leaders.some((r) => !r.leader)) lanes.push([0, 'No leader']);
-	find('leaders').replaceChildren(...lanes.map(([id, name]) => {
+	put(find('leaders'), ...lanes.map(([id, name]) => {
 		const bars = leaders.filter((r) => r.leader === id).map((r) => {
 			const x = position(r.since_unix_ms, time);
 			return make('rect', { x, width: Math.max(1, position(r.end, time) - x), height });
@@ -42,7 +43,7 @@ function drawLeaders(status, time) {
 }
 
 // linear and logarithmic return a part of the height. Latencies begin at 0.1 ms.
-const linear = (value, max) => value / max;
+const linear = (value, max) => value / Math.max(max, 1);
 const logarithmic = (us, max) =>
 	Math.log(Math.max(us, 100) / 100) / Math.log(Math.max(max, 101) / 100);
 
@@ -64,8 +65,8 @@ function line(samples, value, scale, max, time) {
 }
 
 function chart(title, samples, time, series, scale, format) {
-	const values = series.flatMap(({ value }) => samples.map(value));
-	const max = Math.max(...values, 1);
+	const values = series.flatMap(({ value }) => samples.map(value)).filter((v) => v !== null);
+	const max = Math.max(...values, 0), label = values.length ? `max ${format(max)}` : 'no data';
 	const figures = series.map(({ name, value }, i) => {
 		const last = samples.map(value).findLast((v) => v !== null);
 		return make('p', { class: `figure series${i}` },
@@ -75,7 +76,7 @@ function chart(title, samples, time, series, scale, format) {
 		viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'none', 'aria-hidden': true,
 	}, ...series.map(({ value }, i) =>
 		make('path', { class: `series${i}`, d: line(samples, value, scale, max, time) })));
-	const plot = make('div', { class: 'plot' }, make('span', {}, `max ${format(max)}`), drawing);
+	const plot = make('div', { class: 'plot' }, make('span', {}, label), drawing);
 	return make('section', { 'aria-label': title }, make('h2', {}, title),
 		make('div', { class: 'figures' }, ...figures), plot, axis(time));
 }
@@ -90,7 +91,7 @@ export function drawCharts(status, samples) {
 	const latencyChart = (title, key) =>
 		chart(title, shown, time, latencies(key), logarithmic, latency);
 	drawLeaders(status, time);
-	find('charts').replaceChildren(
+	put(find('charts'),
 		chart('Commits', shown, time, rate, linear, count), latencyChart('Proposals', 'proposals'),
 		latencyChart('Disk syncs of the leader', 'syncs'));
 }

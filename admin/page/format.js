@@ -1,4 +1,4 @@
-// Numbers and times for people, and elements.
+// Numbers and times for people, and parameters for the server.
 
 const number = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 
@@ -24,26 +24,6 @@ export function bytes(text) {
 }
 
 export const clock = (ms) => new Date(ms).toLocaleTimeString('en-GB');
-
-export const find = (id) => document.getElementById(id);
-
-// put changes the text of an element. An equal text is left alone, so that a screen reader does not
-// repeat it.
-export function put(element, text) {
-	if (element.textContent !== String(text)) element.textContent = text;
-	return element;
-}
-
-// make returns an element. Strings among the children become text, never HTML.
-export function make(tag, attributes = {}, ...children) {
-	const isDrawing = ['svg', 'path', 'rect', 'line'].includes(tag);
-	const element = isDrawing
-		? document.createElementNS('http://www.w3.org/2000/svg', tag)
-		: document.createElement(tag);
-	for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
-	element.append(...children);
-	return element;
-}
 
 // query returns the parameters of the page, with further ones.
 export const query = (more = {}) =>

@@ -1,15 +1,15 @@
 // The page of all groups. The server sends each new overview, with the worst group first.
 
 import { connect } from './connection.js';
-import { clock, count, find, make, put, query } from './format.js';
+import { find, keepFocus, make, put } from './elements.js';
+import { clock, count, query } from './format.js';
 import { showTables } from './tables.js';
-import { showVerdict } from './verdict.js';
 
 const rowsAtFirst = 15, rowsPerClick = 100;
 const states = { bad: 'Down', warning: 'Warning', good: 'Works' };
 const names = new Intl.Collator('en', { numeric: true }); // shard-2 before shard-10
 
-let last, groups = [], rowsMax = rowsAtFirst;
+let groups = [], rowsMax = rowsAtFirst;
 
 // The filter is in the URL, so it survives the way to a group and back, and can be shared.
 const filter = { search: '', level: '' };
@@ -20,7 +20,7 @@ function setFilter(change) {
 	const hash = new URLSearchParams(Object.entries(filter).filter(([, value]) => value));
 	history.replaceState(null, '', hash.size ? `#${hash}` : location.pathname + location.search);
 	rowsMax = rowsAtFirst;
-	showGroups();
+	keepFocus(showGroups);
 }
 
 // detail returns what a row has to say beyond its state.
@@ -101,7 +101,7 @@ function showGroups() {
 function showLeaders() {
 	const led = Map.groupBy(groups.filter((g) => g.leader_address), (g) => g.leader_address);
 	find('spread').hidden = !led.size;
-	find('leaders').replaceChildren(...[...led.keys()].sort(names.compare).flatMap((address) => {
+	put(find('leaders'), ...[...led.keys()].sort(names.compare).flatMap((address) => {
 		const own = led.get(address), place = own[0].leader === own[0].self ? 'this process' : '';
 		const drawing = make('svg', {
 			viewBox: `0 0 ${groups.length} 1`, preserveAspectRatio: 'none', 'aria-hidden': true,
@@ -112,9 +112,7 @@ function showLeaders() {
 }
 
 function onGroups(overview) {
-	[last, groups] = [overview, sorted(overview.groups)];
-	document.title = overview.verdict.title;
-	showVerdict(overview.verdict);
+	groups = sorted(overview.groups);
 	put(find('checked'), `As of ${clock(overview.time_unix_ms)}`);
 	showGroups();
 	showLeaders();
@@ -135,11 +133,9 @@ find('find').onsubmit = (event) => { // Enter opens the group of that name, or t
 };
 find('more').onclick = () => {
 	rowsMax += rowsPerClick;
-	showGroups();
+	keepFocus(showGroups);
 };
 connect({
 	url: () => `groups/events${location.search}`,
-	last: () => last,
-	onOpen: () => showTables([]),
 	events: { groups: onGroups, tables: showTables, alive() {} },
 });

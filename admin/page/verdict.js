@@ -1,6 +1,6 @@
-// The verdict at the top of a page, and in its icon.
+// The verdict at the top of a page, and in the title and the icon of its tab.
 
-import { find, put } from './format.js';
+import { find, put } from './elements.js';
 
 const icons = {
 	good: 'M6 12.5l4 4L18 8',
@@ -10,7 +10,9 @@ const icons = {
 };
 const colours = { good: '#18794e', warning: '#ffc53d', bad: '#ce2c31', lost: '#60656c' };
 
-export function showVerdict({ level, title, reason }) {
+// showVerdict shows the verdict on a group, or without one the verdict on all groups.
+export function showVerdict({ level, title, reason }, group) {
+	document.title = group ? `${group}: ${title}` : title;
 	find('verdict').dataset.level = level;
 	find('icon').setAttribute('d', icons[level]);
 	put(find('title'), title);
