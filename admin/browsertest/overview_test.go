@@ -123,6 +123,8 @@ func TestOverviewOfAThousandGroups(t *testing.T) {
 	b.click("#levels [data-level=warning]")
 	b.expectRows(1)
 	b.click("#levels [data-level='']")
+	b.selectText("#leaders span")
+	b.expectSelectionToStay("#checked")
 
 	// A search leads to the page of a group, and is still there after the way back.
 	b.search("no such group")
@@ -132,9 +134,12 @@ func TestOverviewOfAThousandGroups(t *testing.T) {
 	b.click("#groups a")
 	b.expect("tr[data-id='3']", "No answer")
 	b.expect("#group", "shard-42")
+	b.expect("#charts [aria-label=Proposals] .plot", "no data")
+	b.expect("#charts [aria-label=Commits] .plot", "max 0")
 	b.checkLayout("group")
 	processes[0].toggle(t, "shard-42")
 	b.expect("#verdict", "This process does not have the group.")
+	b.expect("title", "This process does not have the group.")
 	b.do("back", "!location.search || setTimeout(() => history.back())")
 	b.expectRows(10)
 
@@ -146,9 +151,9 @@ func TestOverviewOfAThousandGroups(t *testing.T) {
 	b.expectRows(11)
 	processes[2].Kill()
 	b.expect("#verdict", "999 groups")
-	b.expect("#verdict", "Member 3 does not answer.")
+	b.expect("#verdict", "Member 3 does not answer. Start it")
 	b.checkLayout("warning")
 
 	processes[0].Kill()
-	b.expect("#verdict", "This process does not answer.")
+	b.expectStale()
 }
