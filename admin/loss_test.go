@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/harness/simtest"
 )
@@ -78,6 +79,29 @@ func TestTheStatusCountsTheVotersAfterEachRemoval(t *testing.T) {
 			if got := got.Members[i].AfterRemoval; got != want {
 				t.Errorf("without member %d: got %+v, want %+v", i+1, got, want)
 			}
+		}
+	})
+}
+
+// In a refusing group, member 3 rejects the requests for its status.
+type refusing struct{ admin.Group }
+
+func (g refusing) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
+	if id == 3 {
+		return nil, &raft.RejectedError{Detail: personal}
+	}
+	return g.Group.MemberStatus(ctx, id)
+}
+
+func TestTheCauseOfASilenceNeedsPermission(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		g := refusing{openGroup(t, "bank")[0]}
+		expect(t, "GET", serve(t, admin.Options{Authorize: anyone}, g)+"status", http.StatusOK,
+			`"cause_of_silence":"`+personal)
+		body := expect(t, "GET", serve(t, admin.Options{}, g)+"status", http.StatusOK,
+			"Member 3 does not answer. Start it")
+		if strings.Contains(body, personal) {
+			t.Errorf("got the cause without ReadDetails: %.500s", body)
 		}
 	})
 }

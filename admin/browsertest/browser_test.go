@@ -159,15 +159,6 @@ func (b browser) expectStale() {
 		.every(section => getComputedStyle(section).opacity < 1)`)
 }
 
-// selectText selects the text of an element, as a reader does to copy it.
-func (b browser) selectText(selector string) {
-	b.Helper()
-	b.do("selecting "+selector, fmt.Sprintf(`(element => {
-		getSelection().selectAllChildren(element);
-		return window.selected = getSelection().toString();
-	})(document.querySelector(%q))`, selector))
-}
-
 // awaitUpdates waits until the text of an element has changed twice.
 func (b browser) awaitUpdates(selector string) {
 	b.Helper()
@@ -178,11 +169,15 @@ func (b browser) awaitUpdates(selector string) {
 	}
 }
 
-// expectSelectionToStay checks the selection after some updates of another element.
-func (b browser) expectSelectionToStay(changing string) {
+// expectSelectionToStay selects the text of an element, as a reader does to copy it, and checks the
+// selection after some updates of the element changing.
+func (b browser) expectSelectionToStay(selector, changing string) {
 	b.Helper()
+	element := fmt.Sprintf("document.querySelector(%q)", selector)
+	b.do("selecting "+selector, fmt.Sprintf(`(({ firstChild: first, lastChild: last }) =>
+		getSelection().setBaseAndExtent(first, 0, last, last.length) ?? true)(%s)`, element))
 	b.awaitUpdates(changing)
-	b.do("the same selection", "getSelection().toString() === window.selected")
+	b.do("the same selection", "getSelection().toString().trim() === "+element+".textContent")
 }
 
 const phoneWidth = 360

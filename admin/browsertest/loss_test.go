@@ -50,8 +50,9 @@ func TestThePageKnowsADeadMember(t *testing.T) {
 		remove.getBoundingClientRect().left - lead.getBoundingClientRect().right >= 44
 	)(document.querySelectorAll("tr[data-id='2'] button"))`)
 
-	b.selectText("#problems li")
-	b.expectSelectionToStay("tr[data-id='1'] [data-name='Log position']")
+	const lease = "#tables tr:last-child [data-name=Lease] span" // its text changes
+	b.expectSelectionToStay("#problems li", lease)
+	b.expectSelectionToStay(lease, lease)
 
 	b.click(removeButton(3))
 	b.expect("dialog[open]", "Member 3 does not answer. If it is only stopped or cut off, bring "+

@@ -62,10 +62,11 @@ func runShards(address, count string) error {
 }
 
 func leases(context.Context) []admin.Table {
+	validity := fmt.Sprintf("valid for %d s", time.Now().Second())
 	return []admin.Table{{
 		Title: "Leases", Columns: []string{"Process", "Lease", "Shards"},
 		Rows: []admin.Row{
-			{Cells: []string{"db1:7001", "valid for 4 s", "512"}},
+			{Cells: []string{"db1:7001", validity, "512"}},
 			{Cells: []string{"<img src=x>", "ended 2 s ago", "0"}, IsProblem: true},
 		},
 	}}
@@ -123,8 +124,7 @@ func TestOverviewOfAThousandGroups(t *testing.T) {
 	b.click("#levels [data-level=warning]")
 	b.expectRows(1)
 	b.click("#levels [data-level='']")
-	b.selectText("#leaders span")
-	b.expectSelectionToStay("#checked")
+	b.expectSelectionToStay("#groups tr:nth-child(2) .state small", "#checked")
 
 	// A search leads to the page of a group, and is still there after the way back.
 	b.search("no such group")
