@@ -1,7 +1,7 @@
 // Package browsertest opens the status page in a browser. The members are processes.
 //
 // The browser is Chromium, or Firefox with -firefox. The test of TLS needs openssl and NSS's
-// certutil and pk12util. The test with HAProxy runs only with -haproxy.
+// certutil and pk12util. The slowest tests, and the one that needs HAProxy, run only with -long.
 package browsertest
 
 import (
@@ -17,7 +17,14 @@ import (
 var (
 	screenshots = flag.String("screenshots", "", "a directory for pictures of the pages")
 	useFirefox  = flag.Bool("firefox", false, "use Firefox instead of Chromium")
+	isLong      = flag.Bool("long", false, "also run the slowest tests, and the one with HAProxy")
 )
+
+func skipUnlessLong(t *testing.T) {
+	if !*isLong {
+		t.Skip("it needs -long")
+	}
+}
 
 // pageHost is a name for the loopback address. Browsers treat localhost like HTTPS.
 const pageHost = "page.test"

@@ -30,6 +30,7 @@ func (b browser) setClock(offset time.Duration) {
 // The process freezes at the worst moment: between the page's check and its request. That request
 // then waits in the socket, and nothing closes its connection.
 func TestARequestInTheSocketOfAFrozenProcessExpires(t *testing.T) {
+	skipUnlessLong(t)
 	t.Parallel()
 	p := startGroup(t)[0]
 	p.await(t)
@@ -101,6 +102,7 @@ func (b browser) openMore(url string, count int, inWindow bool) (opened []browse
 
 // Over HTTP/1.1, a browser has six connections to a server.
 func TestAnActionHasAResultInTheSixthTabAndAnErrorInTheSixthWindow(t *testing.T) {
+	skipUnlessLong(t)
 	t.Parallel()
 	p := startGroup(t)[0]
 	tabs := openPage(t, p).openMore(p.url(), 5, false)

@@ -1,7 +1,6 @@
 package browsertest
 
 import (
-	"flag"
 	"io"
 	"log"
 	"net"
@@ -18,8 +17,6 @@ import (
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
 )
-
-var useHAProxy = flag.Bool("haproxy", false, "also test the page behind HAProxy")
 
 // startProxy starts a reverse proxy for a process, and returns the URL of the page. The requests
 // that match a pattern go to intercept instead.
@@ -69,9 +66,7 @@ func TestThePageWorksBehindAReverseProxy(t *testing.T) {
 }
 
 func TestThePageWorksBehindTheHAProxyOfTheManual(t *testing.T) {
-	if !*useHAProxy {
-		t.Skip("it needs -haproxy")
-	}
+	skipUnlessLong(t)
 	t.Parallel()
 	p, dir, address := startGroup(t)[0], writeCerts(t), proxytest.FreeAddress(t)
 	manual, err := os.ReadFile("../../docs/operating/proxies.md")
