@@ -1,6 +1,7 @@
 package raftactor
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -36,6 +37,9 @@ func readBackup(file string, o Options, state any) (Meta, error) {
 	}
 	if err != nil {
 		return Meta{}, err
+	}
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		return Meta{}, errors.New("it is a directory: name a file in it, such as GROUP.backup")
 	}
 	backup, err := rescue.OpenBackup(file, os.TempDir())
 	if err != nil {

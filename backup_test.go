@@ -88,6 +88,10 @@ func TestReadBackupReturnsNoPartOfAState(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), `the Codec of the group "bank"`) {
 		t.Errorf("got %v without the Codec", err)
 	}
+	_, _, err = raftactor.ReadBackup[ledger](filepath.Dir(file), none)
+	if err == nil || !strings.Contains(err.Error(), "GROUP.backup") {
+		t.Errorf("got %v for a directory", err)
+	}
 	check(os.Truncate(file, 150))
 	if _, _, err = raftactor.ReadBackup[ledger](file, none); !errors.Is(err, persist.ErrDamaged) {
 		t.Errorf("got %v, want ErrDamaged", err)

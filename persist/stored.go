@@ -20,6 +20,8 @@ import (
 // A StoredMember reads the data of a member without opening its store. It holds no resources.
 type StoredMember struct {
 	MemberInfo
+	// Memo is the result of [node.MemoLog.Memo].
+	Memo []byte
 
 	fs        vfs.FS
 	dir       string
@@ -47,7 +49,7 @@ func ReadMembers(dir string) ([]*StoredMember, error) {
 	snapshots := snapshot.NewDir(fs, filepath.Join(dir, snapshotsDir), log.StoreID, nil)
 	var all []*StoredMember
 	for _, s := range members.sorted() {
-		all = append(all, &StoredMember{s.info(), fs, dir, s, snapshots})
+		all = append(all, &StoredMember{s.info(), s.memo, fs, dir, s, snapshots})
 	}
 	return all, nil
 }
@@ -96,7 +98,9 @@ type HistoryRecord struct {
 	// the previous record, the history has a hole.
 	Previous node.Index
 	// Time is in nanoseconds since 1970.
-	Time            int64
+	Time int64
+	// Version is the version with which the command was applied.
+	Version         uint32
 	Command, Result []byte
 }
 
@@ -113,7 +117,7 @@ func (m *StoredMember) History(after node.Index) iter.Seq[HistoryRecord] {
 				if !isFound {
 					break
 				}
-				record := HistoryRecord{c.Index, previous, c.Time.UnixNano(), c.Data, result}
+				record := HistoryRecord{c.Index, previous, c.Time.UnixNano(), c.Version, c.Data, result}
 				if c.Index > after && !yield(record) {
 					return
 				}

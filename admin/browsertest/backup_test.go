@@ -2,6 +2,7 @@ package browsertest
 
 import (
 	"net/http"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -34,6 +35,9 @@ func TestABackupAtADivergedMemberHasAWarning(t *testing.T) {
 	t.Parallel()
 	b := openPage(t, startGroup(t, wrongMember+"=1")[0])
 	b.expect("#problems", "DIVERGED")
+	b.do("Make leader, but not for the outvoted member", fmt.Sprintf(
+		"[...document.querySelectorAll(%q)].map((b) => b.ariaLabel.at(-1)).join().match(/^[23]$/)",
+		makeLeader))
 	b.backUp("warning")
 	b.expectNotice("warning", "need not be the member in this process")
 	b.checkLayout("diverged")

@@ -63,13 +63,17 @@ function afterRemoval(m, status) {
 	return m.leader_view.voter ? `${own} ${remainingVoters(m, status)}` : own;
 }
 
+// Any other DIVERGED names a peer, and does not show which state is right.
+const isOutvoted = ({ status: { problems = [] } }) =>
+	problems.some((p) => p.kind === 'DIVERGED' && !Number(p.member));
+
 // An action with a dialog has a question. The functions get a member and the status.
 const actions = [
 	{
 		name: 'Make leader', permission: 'transfer',
 		isOffered: (m, { leader }) =>
 			leader && leader !== m.id && m.is_answering && m.leader_view.voter &&
-			m.status.priority !== -1, // it never leads
+			m.status.priority !== -1 && !isOutvoted(m), // neither can lead
 		question: ({ id }) => ({
 			question: `Make member ${id} the leader?`, confirm: 'Make leader',
 		}),

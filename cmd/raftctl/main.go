@@ -13,7 +13,8 @@
 //   - log: {"index":7,"time":"2027-01-04T09:11:02.318Z","command":{...},"result":490} for each
 //     command. A refused command has the text "error" instead of "result", and a command without a
 //     known result has neither. Data that is not JSON is in "commandBase64" or "resultBase64". The
-//     last commands in a directory may have "unconfirmed":true.
+//     last commands in a directory may have "unconfirmed":true. "version" is the group's version at
+//     the command, unless it is zero.
 //   - members list: {"id":1,"address":"db1:7001","voter":true,"leader":true} for each member.
 //   - snapshot, and backup to a file: {"member":1,"index":42}. With --all, each group has a line
 //     that also contains "group".

@@ -28,7 +28,7 @@ var doubts = []struct {
 	effect, remedy string
 }{
 	{
-		raft.Problem_DIVERGED, "has the state of only one member",
+		raft.Problem_DIVERGED, "has the data of only one member",
 		"raftctl status names the members that differ",
 	},
 	{

@@ -63,6 +63,16 @@ func (c *groupClient) readSnapshot(
 	return nil
 }
 
+// checkBackupRights returns an error unless a member would send raftctl a backup.
+func (c *groupClient) checkBackupRights(member *actor.PID) error {
+	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout)
+	defer cancel()
+	if err := (*client.Client)(c.Client).CheckBackupRights(ctx, member); err != nil {
+		return fmt.Errorf("checking the rights of a backup, which this command needs: %w", err)
+	}
+	return nil
+}
+
 // A timedReader runs a timer during each read.
 type timedReader struct {
 	from    io.Reader

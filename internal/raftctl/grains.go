@@ -32,45 +32,45 @@ type oneGrain struct {
 
 type listGrainsCommand struct {
 	Kind        string `arg:"" help:"Kind of the grains."`
-	paging      `embed:""`
+	pageFlags   `embed:""`
 	grainsFlags `embed:""`
 }
 
 func (c *listGrainsCommand) Run(out *printer) error {
 	return c.use(out, func(p *partitions, out grainPrinter) error {
 		i := grainadmin.Inspection{Subject: grainadmin.Grains, Kind: c.Kind}
-		return out.list(p, i, c.paging)
+		return out.list(p, i, c.pageFlags)
 	})
 }
 
 type brokenGrainsCommand struct {
-	paging      `embed:""`
+	pageFlags   `embed:""`
 	grainsFlags `embed:""`
 }
 
 func (c *brokenGrainsCommand) Run(out *printer) error {
 	return c.use(out, func(p *partitions, out grainPrinter) error {
-		return out.list(p, grainadmin.Inspection{Subject: grainadmin.BrokenGrains}, c.paging)
+		return out.list(p, grainadmin.Inspection{Subject: grainadmin.BrokenGrains}, c.pageFlags)
 	})
 }
 
 type listMessagesCommand struct {
 	Kind        string `arg:"" optional:"" help:"Only those for the grains of this kind."`
 	Failing     bool   `help:"Only those that have failed, or hang."`
-	paging      `embed:""`
+	pageFlags   `embed:""`
 	grainsFlags `embed:""`
 }
 
 func (c *listMessagesCommand) Run(out *printer) error {
 	i := grainadmin.Inspection{Subject: grainadmin.Messages, Kind: c.Kind, OnlyFailing: c.Failing}
 	return c.use(out, func(p *partitions, out grainPrinter) error {
-		return out.list(p, i, c.paging)
+		return out.list(p, i, c.pageFlags)
 	})
 }
 
 type showGrainCommand struct {
 	oneGrain    `embed:""`
-	paging      `embed:""`
+	pageFlags   `embed:""`
 	grainsFlags `embed:""`
 }
 
@@ -85,7 +85,7 @@ func (c *showGrainCommand) Run(out *printer) error {
 			out.report(report)
 		}
 		i.Subject = grainadmin.Messages
-		return out.list(p, i, c.paging)
+		return out.list(p, i, c.pageFlags)
 	})
 }
 

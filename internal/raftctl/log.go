@@ -81,7 +81,7 @@ func (c *logCommand) logStored(out *printer) error {
 	if err != nil {
 		return err
 	}
-	l := c.newListing(out, commands, 1)
+	l := c.newListing(out, commands)
 	l.elsewhere = "another member may have them"
 	if err := l.printUpTo(cmp.Or(c.To, math.MaxUint64)); err != nil {
 		return err
@@ -94,10 +94,8 @@ func (c *logCommand) logRunning(out *printer, client *groupClient) error {
 	if err != nil {
 		return err
 	}
-	l, newest := c.newListing(out, commands, commands.oldest()), commands.newest()
-	if len(commands.group.Errors) > 0 {
-		l.elsewhere = "a member that does not answer may have them"
-	}
+	commands.warn(out)
+	l, newest := c.newListing(out, commands), commands.newest()
 	last := cmp.Or(c.To, math.MaxUint64)
 	if err := l.printUpTo(min(last, newest)); err != nil {
 		return err
@@ -124,11 +122,8 @@ type listing struct {
 	printed, withoutResult, unconfirmed int
 }
 
-func (c *logCommand) newListing(out *printer, source commandSource, oldest node.Index) *listing {
-	first := cmp.Or(c.From, oldest)
-	if c.To != 0 {
-		first = min(first, c.To)
-	}
+func (c *logCommand) newListing(out *printer, source commandSource) *listing {
+	first := max(c.From, 1)
 	return &listing{logCommand: c, out: out, source: source, first: first, next: first}
 }
 

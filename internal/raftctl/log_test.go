@@ -90,8 +90,9 @@ func TestLogWorksWhileMembersFail(t *testing.T) {
 				defer p.Heal()
 				expectLog(t, lines, "", at(all, "log")...)
 				time.Sleep(time.Minute)
-				expectLog(t, lines, "", at(all, "log")...)
+				expectLog(t, lines, "member 1 does not answer", at(all, "log")...)
 			}
+			expectLog(t, lines, "the newest commands may be missing", at(all, "log")...)
 		})
 	}
 }
@@ -122,6 +123,9 @@ func TestLogJoinsTheHistoryAndTheLog(t *testing.T) {
 		compactEach(t, all, "shop")
 		buy(t, members[0], items[1990:]...)
 		expectLog(t, lines, "", at(all, "log", "--from", "1")...)
+		if _, _, notes := ctl(at(all, "log")...); notes != "" {
+			t.Errorf("got %s for a complete history", notes)
+		}
 
 		all[0].Kill() // the history files lack the commands after the snapshot
 		stored := append(lines[:1990:1990], withoutResults(lines[1990:])...)
@@ -151,7 +155,7 @@ func TestLogNamesTheOldestIndexOfARangeThatIsGone(t *testing.T) {
 		buy(t, members[0], items[3:]...)
 		time.Sleep(time.Minute)
 		must(t, members[0].Close(t.Context()))
-		gone := fmt.Sprintf("are gone: the oldest available index after them is %d; ", oldest)
+		gone := fmt.Sprintf("are gone: the oldest available index after them is %d", oldest)
 		for _, source := range [][]string{at(all, "log"), {"log", all[0].Options.Dir}} {
 			start := time.Now()
 			expectOutput(t, exitFailed, gone, append(source, "--from", "4")...)
@@ -163,6 +167,39 @@ func TestLogNamesTheOldestIndexOfARangeThatIsGone(t *testing.T) {
 		before := fmt.Sprintf("before index %d are gone", oldest)
 		expectLog(t, lines[3:], before, at(all, "log")...)
 		expectLog(t, withoutResults(lines[3:]), before, "log", all[0].Options.Dir)
+		all[1].Freeze()
+		defer all[1].Heal()
+		expectLog(t, lines[3:], before, at(all, "log")...)
+	})
+}
+
+func TestLogCrossesTheJumpOfARecoveryAndShowsVersions(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		all := simtest.Of(t).Processes(3)
+		for version := range uint32(3) {
+			for _, p := range all {
+				p.Restart()
+				p.Options.Version = version + 1
+			}
+			members := openShops(t, all...)
+			buy(t, members[0], item{"a", 1})
+			time.Sleep(time.Minute)
+			for _, m := range members {
+				must(t, m.Close(t.Context()))
+			}
+			if all = all[:1]; version == 0 {
+				mustCtl(t, "recover", all[0].Options.Dir, "--all", "--yes")
+			}
+		}
+		want := regexp.MustCompile(`^{"index":\d,.*"version":1,.*\n{"index":\d{15},.*"version":2,.*` +
+			`\n.*"version":3,.*\n$`)
+		_, stored, notes := ctl("log", all[0].Options.Dir, "--from", "1", "--json")
+		all[0].Restart()
+		openShops(t, all...)
+		_, running, _ := ctl(at(all, "log", "--from", "1", "--json")...)
+		if !want.MatchString(stored) || !want.MatchString(running) {
+			t.Errorf("got\n%s%sand\n%swant %v", stored, notes, running, want)
+		}
 	})
 }
 
@@ -212,10 +249,14 @@ func TestLogOfAStateMachineOmitsRepeatedCommands(t *testing.T) {
 		proposeTwice(2, `{"set": 2}`)
 		lines := []string{`bytes:"set \x1b[2J\xff"`, `{"set":2}`}
 		expectLog(t, lines, "no history has the result of 2 commands", at(all, "log")...)
+		time.Sleep(time.Minute) // the member records that they are committed
 		must(t, m.Close(t.Context()))
 		expectLog(t, lines, "no history has the result of 2 commands", "log", dir)
 		expectOutput(t, exitOK, "it lacks 1 later command in", "show", dir)
 		expectOutput(t, exitOK, `Z","commandBase64":"c2V0IBtbMkr/"}`, "log", dir, "--json")
+		all[0].Restart()
+		openLines(t, all[0].System, all[0].Options)
+		expectOutput(t, exitOK, `,"{\"set\": 2}"]`, at(all, "show")...)
 	})
 }
 

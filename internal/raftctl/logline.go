@@ -18,6 +18,7 @@ type loggedCommand struct {
 	index node.Index
 	// time is in nanoseconds since 1970. It is zero in data of release 0.1.
 	time    int64
+	version uint32
 	command []byte
 	// result has the form of package result. It is nil if it is unknown.
 	result []byte
@@ -71,6 +72,9 @@ func (c loggedCommand) appendJSON(b []byte) []byte {
 	if c.time != 0 {
 		b = time.Unix(0, c.time).UTC().AppendFormat(append(b, `,"time":"`...), time.RFC3339Nano)
 		b = append(b, '"')
+	}
+	if c.version != 0 {
+		b = strconv.AppendUint(append(b, `,"version":`...), uint64(c.version), 10)
 	}
 	b = appendField(b, "command", c.command)
 	switch {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -27,20 +26,12 @@ type runningCommands struct {
 func newRunningCommands(c *groupClient) (*runningCommands, error) {
 	r := &runningCommands{client: c}
 	if err := r.survey(); err != nil {
-		return nil, fmt.Errorf("%w\nWhile no member runs, raftctl log DIR reads a member's "+
-			"directory.", err)
+		return nil, withDirectoryAdvice(err, "raftctl log DIR prints the commands there")
 	}
-	r.id = r.group.Best.GroupId
-	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout)
-	defer cancel()
-	member := c.member(c.routes.To(r.group.Best.Address), r.group.Best.Id)
-	if err := r.engine().CheckBackupRights(ctx, member); err != nil {
-		return nil, fmt.Errorf("checking the rights of a backup, which log needs: %w", err)
-	}
-	return r, nil
+	best := r.group.Best
+	r.id = best.GroupId
+	return r, c.checkBackupRights(c.member(c.routes.To(best.Address), best.Id))
 }
-
-func (r *runningCommands) engine() *client.Client { return (*client.Client)(r.client.Client) }
 
 func (r *runningCommands) survey() error {
 	g, err := r.client.statuses(context.Background())
@@ -50,13 +41,17 @@ func (r *runningCommands) survey() error {
 	return err
 }
 
-// oldest returns the first index in any log or history.
-func (r *runningCommands) oldest() node.Index {
-	oldest := uint64(math.MaxUint64)
-	for _, s := range r.group.Answers {
-		oldest = min(oldest, s.FirstIndex, cmp.Or(s.HistoryFirstIndex, oldest))
+// warn explains why the commands or their results may not be those that callers have seen.
+func (r *runningCommands) warn(out *printer) {
+	for _, m := range r.group.Best.Members {
+		if r.group.Answers[m.Id] == nil {
+			out.note("member %d does not answer, and may have commands that the others lack", m.Id)
+		}
 	}
-	return node.Index(max(oldest, 1))
+	if r.group.Leader == nil {
+		out.note("no leader answers, so the newest commands may be missing")
+	}
+	warnOfDoubts(out, "the output", copied{name: r.client.group, source: r.group.Best, group: r.group})
 }
 
 // newest returns the highest index that a member knows to be committed.
@@ -110,11 +105,14 @@ func (r *runningCommands) readRange(indices client.Range, visit func(loggedComma
 	defer silence.Stop()
 	indices.Group = r.id
 	var failure error
-	err := r.engine().ReadRange(ctx, indices, func(a hooks.Applied) bool {
+	err := (*client.Client)(r.client.Client).ReadRange(ctx, indices, func(a hooks.Applied) bool {
 		silence.Stop()
 		defer silence.Reset(r.client.Timeout)
-		c := loggedCommand{index: a.Command.Index, time: a.Command.Time.UnixNano()}
-		if c.command = a.Command.Data; indices.WithResults {
+		c := loggedCommand{
+			index: a.Command.Index, time: a.Command.Time.UnixNano(), version: a.Command.Version,
+			command: a.Command.Data,
+		}
+		if indices.WithResults {
 			c.result = a.Result
 		}
 		failure = visit(c)

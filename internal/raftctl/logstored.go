@@ -3,6 +3,8 @@ package raftctl
 import (
 	"fmt"
 
+	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/engine/jump"
 	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -20,6 +22,10 @@ type storedCommands struct {
 	// first is the first index from which the log tells which commands had an effect. The sessions
 	// have seen the entries before checked.
 	first, checked node.Index
+	// version is the group's version before checked. It applies from first on.
+	version uint32
+	// bridge crosses the indices that a recovery has skipped. It may be zero.
+	bridge hooks.Bridge
 }
 
 func newStoredCommands(m *persist.StoredMember) (*storedCommands, error) {
@@ -30,11 +36,15 @@ func newStoredCommands(m *persist.StoredMember) (*storedCommands, error) {
 			return nil, err
 		}
 		defer snapshot.Close()
+		s.version = snapshot.Meta.Configuration.Version
 		if s.sessions, _, err = session.ReadHeader(snapshot, snapshot.Size()); err != nil {
 			return nil, err
 		}
 	}
 	s.first = max(m.First, s.sessions.Suppressed.From)
+	if j := jump.InMemo(m.Memo); !j.IsRestore {
+		s.bridge = hooks.Bridge{IdleFrom: j.IdleFrom, From: j.From, To: j.To}
+	}
 	return s, nil
 }
 
@@ -43,7 +53,9 @@ func (s *storedCommands) read(first, last node.Index, visit func(loggedCommand) 
 		if err := s.readLog(first, min(r.Previous, last), visit); err != nil || r.Index > last {
 			return err
 		}
-		err := visit(loggedCommand{index: r.Index, time: r.Time, command: r.Command, result: r.Result})
+		err := visit(loggedCommand{
+			index: r.Index, time: r.Time, version: r.Version, command: r.Command, result: r.Result,
+		})
 		if first = r.Index + 1; err != nil || first > last {
 			return err
 		}
@@ -52,7 +64,7 @@ func (s *storedCommands) read(first, last node.Index, visit func(loggedCommand) 
 }
 
 func (s *storedCommands) readLog(first, last node.Index, visit func(loggedCommand) error) error {
-	last = min(last, s.member.Last)
+	first, last = s.bridge.Cross(first-1)+1, min(last, s.member.Last)
 	if first > last {
 		return nil
 	}
@@ -68,7 +80,7 @@ func (s *storedCommands) readLog(first, last node.Index, visit func(loggedComman
 			command, isApplied, err := s.commandOf(e)
 			if isApplied && e.Index >= first {
 				err = visit(loggedCommand{
-					index: e.Index, time: e.Time, command: command,
+					index: e.Index, time: e.Time, version: s.version, command: command,
 					isUnconfirmed: e.Index > s.member.Commit,
 				})
 			}
@@ -91,6 +103,11 @@ func (s *storedCommands) nextAvailable(index node.Index) node.Index {
 // commandOf returns the command in an entry, and reports whether the state machine gets it.
 func (s *storedCommands) commandOf(e node.Entry) (command []byte, isApplied bool, _ error) {
 	s.checked = max(s.checked, e.Index+1)
+	if e.Kind == node.EntryConfiguration && e.Index > s.member.Snapshot {
+		c, err := node.DecodeConfiguration(e.Data)
+		s.version = c.Version
+		return nil, false, err
+	}
 	if e.Kind != node.EntryCommand || s.sessions.Suppressed.Contains(e.Index) {
 		return nil, false, nil
 	}

@@ -22,7 +22,7 @@ type grainPrinter struct {
 	isJSON bool
 }
 
-func (out grainPrinter) list(p *partitions, i grainadmin.Inspection, pages paging) error {
+func (out grainPrinter) list(p *partitions, i grainadmin.Inspection, pages pageFlags) error {
 	rows := 0
 	next, err := p.list(i, pages, func(r grainadmin.Report) {
 		rows += len(r.Grains) + len(r.Messages)

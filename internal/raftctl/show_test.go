@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"os"
@@ -85,6 +86,9 @@ func TestShowPrintsTheStateFromEachSource(t *testing.T) {
 			buy(t, members[0], item{"a\x1b[2J\u202e", 1}, huge, huge)
 			const state = `{"Totals":{"a\u001b[2J\u202e":1,"b":"+Inf"}}` + "\n"
 			expectPrinted(t, state, `has the group "shop" up to index`, at(all[:1], "show")...)
+			if index := membersOf(t, dir)["shop/1"].Snapshot; index != 0 {
+				t.Errorf("show has left a snapshot at index %d", index)
+			}
 
 			mustCtl(t, at(all, "backup", "--all", backups)...)
 			file := filepath.Join(backups, "shop.backup")
@@ -97,6 +101,7 @@ func TestShowPrintsTheStateFromEachSource(t *testing.T) {
 
 			mustCtl(t, at(all[:1], "snapshot", "--group", "shop")...)
 			buy(t, members[0], item{"c", 1}, item{"c", 2})
+			time.Sleep(time.Minute) // the member records that they are committed
 			must(t, members[0].Close(t.Context()))
 			before := snapshotOf(t, dir)
 			t.Setenv("RAFTCTL_AT", all[1].Address)
@@ -127,6 +132,7 @@ func TestShowExplainsWhatItCannotPrint(t *testing.T) {
 		members, dir := openShops(t, all...), all[0].Options.Dir
 		buy(t, members[0], item{"a", 1})
 		openIn(t, all[0], "other")
+		time.Sleep(time.Minute) // the members record that it is committed
 		for _, m := range members[1:] {
 			must(t, m.Close(t.Context()))
 		}
@@ -139,6 +145,9 @@ func TestShowExplainsWhatItCannotPrint(t *testing.T) {
 		expectOutput(t, exitFailed, "has no snapshot, and only its program can compute the state "+
 			"from 1 command:", "show", all[1].Options.Dir)
 		expectOutput(t, exitFailed, "raftctl show DIR", at(all, "show", "--group", "shop")...)
+		if _, _, notes := ctl(at(all[:1], "show", "--group", "shpo")...); strings.Contains(notes, "DIR") {
+			t.Errorf("got %s for a misspelled group", notes)
+		}
 	})
 	damaged := makeStore(t)
 	spoil(t, damaged)
@@ -161,6 +170,39 @@ func TestShowGivesTheBytesOfOtherEncodings(t *testing.T) {
 		want, err := proto.Marshal(wrapperspb.String("ann"))
 		must(t, err)
 		expectPrinted(t, string(want), "", at(all, "show", "--raw")...)
+	})
+}
+
+func TestShowReadsAStateOfManyPages(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		all := simtest.Of(t).Processes(3)
+		openIn(t, all[0], "list")
+		openIn(t, all[1], "list")
+		large := strings.Repeat("a", 900_000)
+		propose(t, openIn(t, all[2], "list"), large, large, large)
+		want := `["` + strings.Repeat(large+`","`, 2) + large + `"]` + "\n"
+		for k := range all {
+			if _, got, notes := ctl(at(all[k:k+1], "show")...); got != want ||
+				!strings.Contains(notes, fmt.Sprintf("member %d has", k+1)) {
+				t.Errorf("member %d: got %d bytes and %s, want %d", k+1, len(got), notes, len(want))
+			}
+		}
+	})
+}
+
+func TestShowAndLogAtAnOutvotedMember(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		b := openBoxOffice(t)
+		b.stop(0, 1)
+		b.start(0, 1)
+		b.sell(0)
+		time.Sleep(30 * time.Second)
+		b.expect(0, exitOK, "members report DIVERGED", "show")
+		b.expect(0, exitOK, "members report DIVERGED", "log")
+		b.expect(2, exitFailed, "member 3 is outvoted", "backup", "-")
+		b.expect(2, exitFailed, "run raftctl snapshot at it, and raftctl show with its dir", "show")
+		b.expect(2, exitOK, "1 group", "snapshot", "--all")
+		expectPrinted(t, "1\n", "has no later command", "show", b.p[2].Options.Dir)
 	})
 }
 

@@ -289,7 +289,7 @@ func TestABackupWarnsOfDivergedMembers(t *testing.T) {
 			g.propose()
 		}
 		for _, which := range []string{"--group=g", "--all"} {
-			g.expect(exitOK, "DIVERGED in 1 group, so a backup has the state of only one member: g",
+			g.expect(exitOK, "DIVERGED in 1 group, so a backup has the data of only one member: g",
 				"backup", which, filepath.Join(t.TempDir(), "b"))
 		}
 	})

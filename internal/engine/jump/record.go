@@ -2,6 +2,7 @@ package jump
 
 import (
 	"encoding/binary"
+	"errors"
 	"math"
 	"slices"
 
@@ -82,6 +83,19 @@ func Read(log node.Log) Record {
 	}
 	return Decode(n.DriverMemo())
 }
+
+// InMemo returns the record in the memo of a [node.MemoLog], or the zero value.
+func InMemo(memo []byte) Record { return Read(memoLog{node.NewMemoryLog(1), memo}) }
+
+// A memoLog is an empty log with a fixed memo.
+type memoLog struct {
+	*node.MemoryLog
+	memo []byte
+}
+
+func (l memoLog) Memo() []byte { return l.memo }
+
+func (memoLog) SetMemo([]byte) error { return errors.ErrUnsupported }
 
 // Write stages a record in a log that no node uses.
 func Write(log node.Log, r Record) error {

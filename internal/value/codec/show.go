@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"unicode/utf8"
 
 	"example.com/raftactor/internal/platform/printable"
 	"example.com/raftactor/internal/value/codec/internal/literal"
@@ -240,9 +239,9 @@ func (s *shower) character() error {
 	switch {
 	case size == 0 || rest[0] < ' ':
 		return s.unexpected("an escape sequence")
-	case rest[0] == '\\' && r != utf8.RuneError:
+	case r < ' ' || r == '"' || r == '\\':
 		s.out = append(s.out, rest[:size]...)
-	default:
+	default: // also for the escapes of < and &, so that a search finds these characters
 		s.out = printable.AppendRune(s.out, r)
 	}
 	s.next += size

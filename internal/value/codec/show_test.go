@@ -69,7 +69,8 @@ func TestShowSpellsEachExtendedForm(t *testing.T) {
 		`"0.1"`:                             big.NewFloat(0.1),
 		`[{"a":[1]},"ew=="]`:                &[]json.RawMessage{[]byte("{\"a\":\n\r\n [1]}"), []byte("{")},
 		`"\u001b[2J\u007f\u009b\u202eé"`:    new("\x1b[2J\x7f\u009b\u202eé"),
-		"[\"\ufffd\ufffd\\ud83d\\ude00\"]":  new(json.RawMessage("[\"\xff\\ud83d\\ud83d\\ude00\"]")),
+		`"<a & b>\"\\\n"`:                   new("<a & b>\"\\\n"),
+		"[\"\ufffd\ufffd\U0001f600\"]":      new(json.RawMessage("[\"\xff\\ud83d\\ud83d\\ude00\"]")),
 
 		`"2027-03-27T13:00:00+01:00"`:     new(noon.In(berlin(t))),
 		`{"2027-03-27T13:00:00+01:00":1}`: &map[time.Time]int{noon.In(berlin(t)): 1},
