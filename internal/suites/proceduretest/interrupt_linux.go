@@ -42,14 +42,16 @@ func (i Interruption) String() string { return fmt.Sprintf("line-%d-pass-%d", i.
 // work undone. A last line that only reports a failure is no work.
 func ChangingLines(script string) (numbers []int) {
 	lines := strings.Split(strings.TrimSpace(script), "\n")
-	if last := lines[len(lines)-1]; strings.Contains(last, "|| fail ") && !changing.MatchString(last) {
+	last := lines[len(lines)-1]
+	if strings.Contains(last, "|| fail ") && !changing.MatchString(last) {
 		lines = lines[:len(lines)-1]
 	}
 	isInFunction := false // a call of the function counts instead
 	for k, line := range lines {
 		isInFunction = strings.HasSuffix(line, "() {") || isInFunction && line != "}"
 		isEnd := k == len(lines)-1 && !strings.HasSuffix(line, "done")
-		isCommand := !isInFunction && !strings.HasPrefix(line, "#") && !strings.Contains(line, "=(")
+		isDefinition := isInFunction || strings.Contains(line, "() { ") || strings.Contains(line, "=(")
+		isCommand := !isDefinition && !strings.HasPrefix(line, "#")
 		if changing.MatchString(line) && isCommand && !isEnd {
 			numbers = append(numbers, k+1)
 		}
