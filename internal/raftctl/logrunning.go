@@ -51,7 +51,8 @@ func (r *runningCommands) warn(out *printer) {
 	if r.group.Leader == nil {
 		out.note("no leader answers, so the newest commands may be missing")
 	}
-	warnOfDoubts(out, "the output", copied{name: r.client.group, source: r.group.Best, group: r.group})
+	read := copied{name: r.client.group, source: r.group.Best, group: r.group}
+	warnOfDoubts(out, "the output", read)
 }
 
 // newest returns the highest index that a member knows to be committed.

@@ -157,7 +157,7 @@ func TestVerifySaysSoundOrWhatIsDamaged(t *testing.T) {
 func TestWrongUsage(t *testing.T) {
 	dir := t.TempDir()
 	for want, args := range map[string][]string{
-		"unexpected argument log; see raftctl --help":         {"log", "ls", dir},
+		"unexpected argument disk; see raftctl --help":        {"disk", "ls", dir},
 		`did you mean "members"? See raftctl --help`:          {"member", "list"},
 		`did you mean "status"? See raftctl --help`:           {"stauts"},
 		"unknown flag --at; see raftctl --help":               {"--at", "db1:1", "status"},
