@@ -46,11 +46,15 @@ func (d *decoder) note(opener note) (text []byte, err error) {
 func (s *scanner) noteText(opener note) (text []byte, err error) {
 	s.next += len(opener)
 	bits := 0
-	for ; s.follows(' ') || s.follows('\t'); bits, s.next = bits+1, s.next+1 {
+	for ; s.has(0); bits, s.next = bits+1, s.next+1 {
+		c := s.buf[s.next]
+		if c != ' ' && c != '\t' {
+			break
+		}
 		if bits%8 == 0 {
 			text = append(text, 0)
 		}
-		if s.follows('\t') {
+		if c == '\t' {
 			text[bits/8] |= 0x80 >> (bits % 8)
 		}
 	}

@@ -19,7 +19,7 @@ type labelPaths struct {
 }
 
 const (
-	generationBytesMax = 12 << 20
+	generationBytesMax = 8 << 20
 	// overheadBytes is about the size of a step or of a label in a map, without its text.
 	overheadBytes = 48
 )
