@@ -1,8 +1,8 @@
 package browsertest
 
 import (
-	"net/http"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"testing"
