@@ -23,9 +23,10 @@ import (
 // takes a snapshot as for a backup.
 
 func (c *showCommand) showRunning(out *printer, client *groupClient) error {
+	const advice = "raftctl show DIR prints the last snapshot there"
 	sources, err := client.awaitBackupSources()
 	if err != nil {
-		return withDirectoryAdvice(err, "raftctl show DIR prints the last snapshot there")
+		return withDirectoryAdvice(err, advice)
 	}
 	source, err := group.TryBackup(sources,
 		func(s group.BackupSource) error {
@@ -35,6 +36,9 @@ func (c *showCommand) showRunning(out *printer, client *groupClient) error {
 			return c.showValue(out, client, s)
 		},
 		func(_ group.BackupSource, err error) { out.note("%v; asking the other addresses", err) })
+	if errors.As(err, new(group.UnservedError)) { // a leader may not know yet that it has no quorum
+		return withDirectoryAdvice(err, advice)
+	}
 	if err == nil {
 		g, _ := client.statuses(context.Background()) // on an error, check only the source
 		warnOfDoubts(out, "the output", copied{name: client.group, source: source.Status, group: g})
