@@ -260,16 +260,10 @@ func TestTheWorstGroupComesFirstAndKeepsNoOtherFromItsBackup(t *testing.T) {
 
 		awaitOutput(t, "g0002 bad     -", status...)
 		backups := filepath.Join(t.TempDir(), "backups")
-		timed(t, exitFailed, "failed for 1 of 3 groups",
+		timed(t, exitFailed, "has backups of 2 groups, and lacks 1 group",
 			append([]string{"backup", "--all", backups}, at...)...)
-		files, _ := filepath.Glob(backups + ".incomplete-*/*.backup")
-		if _, err := os.Stat(backups); err == nil || len(files) != 2 {
-			t.Fatalf("got %v and %v, want two files in an incomplete directory only", files, err)
-		}
-		must(t, os.Rename(filepath.Dir(files[0]), backups))
-		timed(t, exitFailed, `group "g0002": its backup has failed`, "verify", backups)
-		timed(t, exitOK, "Restored: 2 groups", "restore", "--all", "--partial", backups,
-			t.TempDir())
+		timed(t, exitFailed, `group "g0002" is missing: it has no quorum`, "verify", backups)
+		timed(t, exitOK, "Restored: 2 groups", "restore", "--all", backups, t.TempDir())
 
 		timed(t, exitOK, "Member 3 at",
 			append([]string{"groups", "delete", "--group", "g0002", "--yes", "--force"}, at...)...)
