@@ -51,7 +51,7 @@ func withDirectoryAdvice(err error, advice string) error {
 	if errors.Is(err, raft.ErrStopped) { // the process runs, so the name is probably wrong
 		return err
 	}
-	return fmt.Errorf("%w\nOr read a member's directory: %s.", err, advice)
+	return fmt.Errorf("%w\nOr read a member's directory: %s", err, advice)
 }
 
 func (c *showCommand) showSnapshot(out *printer, client *groupClient, s group.BackupSource) error {
