@@ -48,8 +48,18 @@ package main
 
 import (
 	"os"
+	"runtime/debug"
 
 	"example.com/raftactor/internal/raftctl"
 )
 
-func main() { os.Exit(raftctl.Run(raftctl.NewSystem, os.Args[1:], os.Stdout, os.Stderr)) }
+// showBytesMax is a soft limit on the memory of show, which often runs in a member's container. The
+// garbage of a fast download would otherwise double what the command needs.
+const showBytesMax = 70 << 20
+
+func main() {
+	if len(os.Args) > 1 && os.Args[1] == "show" {
+		debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), showBytesMax))
+	}
+	os.Exit(raftctl.Run(raftctl.NewSystem, os.Args[1:], os.Stdout, os.Stderr))
+}
