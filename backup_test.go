@@ -66,7 +66,8 @@ func TestReadBackupReturnsTheStateAndItsMoment(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, _ := state.Balances.Get("ann")
-		if got != balance || meta.Index == 0 || meta.Version != 3 || !meta.Time.Equal(state.Changed) {
+		if got != balance || meta.Index == 0 || meta.Version != 3 ||
+			!meta.Time.Equal(state.Changed) {
 			t.Errorf("got %v and %+v, want the balance %v", state, meta, balance)
 		}
 	}

@@ -45,8 +45,8 @@ func (c *groupClient) readSnapshot(
 	ctx, cancel := context.WithCancelCause(parent)
 	defer cancel(nil)
 	silence := time.AfterFunc(c.Timeout, func() {
-		cancel(fmt.Errorf("reading a snapshot: %s %w for %v: raise --timeout, or ask another member",
-			member.Address, errSentNothing, c.Timeout))
+		cancel(fmt.Errorf("reading a snapshot: %s %w for %v: raise --timeout, or ask another "+
+			"member", member.Address, errSentNothing, c.Timeout))
 	})
 	meta, state, err := c.openSnapshot(ctx, member, begun, form)
 	silence.Stop()

@@ -42,8 +42,8 @@ func (c *logCommand) Validate(line *kong.Context) error {
 
 // A commandSource provides the commands of a group.
 type commandSource interface {
-	// read calls visit for the commands with the indices first to last, until visit fails. At a gap,
-	// it returns a *goneError. Each call begins after the commands of the earlier ones.
+	// read calls visit for the commands with the indices first to last, until visit fails. At a
+	// gap, it returns a *goneError. Each call begins after the commands of the earlier ones.
 	read(first, last node.Index, visit func(loggedCommand) error) error
 }
 

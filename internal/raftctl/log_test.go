@@ -62,7 +62,8 @@ func TestLogPrintsARangeWithResultsAndErrors(t *testing.T) {
 		expectLog(t, lines[1:3], "",
 			at(all, "log", "--from", fmt.Sprint(last-1), "--to", fmt.Sprint(last))...)
 		expectLog(t, nil, "no command is in the range", at(all, "log", "--to", "1")...)
-		expectOutput(t, exitFailed, "but the log ends at index", at(all, "log", "--from", "1000")...)
+		expectOutput(t, exitFailed, "but the log ends at index",
+			at(all, "log", "--from", "1000")...)
 		expectOutput(t, exitUsage, "want at least --from", at(all, "log", "--from=2", "--to=1")...)
 		expectOutput(t, exitUsage, "--follow needs running", "log", "-f", all[0].Options.Dir)
 
@@ -191,8 +192,8 @@ func TestLogCrossesTheJumpOfARecoveryAndShowsVersions(t *testing.T) {
 				mustCtl(t, "recover", all[0].Options.Dir, "--all", "--yes")
 			}
 		}
-		want := regexp.MustCompile(`^{"index":\d,.*"version":1,.*\n{"index":\d{15},.*"version":2,.*` +
-			`\n.*"version":3,.*\n$`)
+		want := regexp.MustCompile(`^{"index":\d,.*"version":1,.*\n` +
+			`{"index":\d{15},.*"version":2,.*\n.*"version":3,.*\n$`)
 		_, stored, notes := ctl("log", all[0].Options.Dir, "--from", "1", "--json")
 		all[0].Restart()
 		openShops(t, all...)
@@ -239,7 +240,8 @@ func TestLogOfAStateMachineOmitsRepeatedCommands(t *testing.T) {
 		proposeTwice := func(sequence uint64, command string) {
 			for range 2 {
 				request(&raft.Propose{
-					Command: []byte(command), Session: session, Sequence: sequence, LowestUnanswered: 1,
+					Command: []byte(command), Session: session, Sequence: sequence,
+					LowestUnanswered: 1,
 				})
 			}
 		}
