@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unsafe"
 
 	"google.golang.org/protobuf/proto"
 )
@@ -20,7 +21,7 @@ func Clone[T any](v T) T {
 	clone := new(T)
 	*clone = v
 	var c cloner
-	c.detach(reflect.ValueOf(clone).Elem(), 1)
+	c.detach(layoutOf(reflect.TypeFor[T]()), reflect.ValueOf(clone).Elem(), 1)
 	return *clone
 }
 
@@ -69,7 +70,14 @@ func isFlat(t reflect.Type) bool {
 type layout struct {
 	hasReferences bool
 	form          form
-	fields        []int // the indices of a struct's fields that contain references
+	fields        []fieldLayout // the fields of a struct that contain references
+	// elem returns the layout of the elements of a pointer, a slice, an array or a map.
+	elem func() *layout
+}
+
+type fieldLayout struct {
+	index int
+	*layout
 }
 
 var layouts sync.Map // reflect.Type to *layout
@@ -79,21 +87,22 @@ func layoutOf(t reflect.Type) *layout {
 		return l.(*layout)
 	}
 	l := &layout{form: formOf(t)}
+	l.elem = sync.OnceValue(func() *layout { return layoutOf(t.Elem()) })
 	switch kind := t.Kind(); {
 	case isImmutable(t):
 	case kind == reflect.Struct:
 		for i := range t.NumField() {
-			if layoutOf(t.Field(i).Type).hasReferences {
-				l.hasReferences, l.fields = true, append(l.fields, i)
+			if field := layoutOf(t.Field(i).Type); field.hasReferences {
+				l.hasReferences, l.fields = true, append(l.fields, fieldLayout{i, field})
 			}
 		}
 	case kind == reflect.Array:
-		l.hasReferences = t.Len() > 0 && layoutOf(t.Elem()).hasReferences
+		l.hasReferences = t.Len() > 0 && l.elem().hasReferences
 	default:
 		l.hasReferences = kind > reflect.Complex128 && kind != reflect.String
 	}
-	layouts.Store(t, l)
-	return l
+	known, _ := layouts.LoadOrStore(t, l)
+	return known.(*layout)
 }
 
 // isImmutable reports whether a type refers only to memory that never changes. Clone does not copy
@@ -112,35 +121,53 @@ func isImmutable(t reflect.Type) bool {
 type cloner struct {
 	// first and firstCopy record the first copy outside the map, because most values contain only
 	// one pointer.
-	first     reference
-	firstCopy reflect.Value
-	copies    map[reference]reflect.Value
+	first     source
+	firstCopy unsafe.Pointer
+	copies    map[source]unsafe.Pointer
+	// state is nil unless the cloner copies a state for an encoder.
+	state *stateCopy
 }
 
-func (c *cloner) detach(v reflect.Value, depth int) {
-	l := layoutOf(v.Type())
+// A source identifies the memory of which a cloner makes a copy. Unlike a reference, it is quick to
+// hash.
+type source struct {
+	layout  *layout
+	address unsafe.Pointer
+	length  int
+}
+
+// addressIn returns the address with which a pointer, a slice, a map or a collection begins.
+func addressIn(v reflect.Value) *unsafe.Pointer { return pointerTo[unsafe.Pointer](v) }
+
+// detach replaces the references in v, whose layout is l.
+func (c *cloner) detach(l *layout, v reflect.Value, depth int) {
 	switch {
 	case !l.hasReferences:
 	case depth%stackDepthMax == 0:
-		c.detachOnNewStack(v, depth+1)
+		c.detachOnNewStack(l, v, depth+1)
 	case l.form == formCollection:
-		c.detachCollection(v, depth+1)
+		c.detachCollection(l, v, depth+1)
 	case l.form == formMessage:
 		cloneMessage(v, addressable(v))
 	case v.Kind() == reflect.Struct:
-		for _, i := range l.fields {
-			c.detach(fieldOf(v, i), depth+1)
+		for _, f := range l.fields {
+			c.detach(f.layout, fieldOf(v, f.index), depth+1)
 		}
 	case v.Kind() == reflect.Array:
-		c.detachElements(v, depth+1)
-	case !v.IsNil():
-		c.detachReference(v, depth+1)
+		c.detachElements(l.elem(), v, depth+1)
+	case v.IsNil():
+	case v.Kind() == reflect.Slice:
+		c.detachSlice(l, v, depth+1)
+	case v.Kind() == reflect.Map:
+		c.detachMap(l, v, depth+1)
+	default:
+		c.detachPointer(l, v, depth+1)
 	}
 }
 
-func (c *cloner) detachOnNewStack(v reflect.Value, depth int) {
+func (c *cloner) detachOnNewStack(l *layout, v reflect.Value, depth int) {
 	err := onNewStack(func() error {
-		c.detach(v, depth)
+		c.detach(l, v, depth)
 		return nil
 	})
 	if err != nil {
@@ -148,85 +175,113 @@ func (c *cloner) detachOnNewStack(v reflect.Value, depth int) {
 	}
 }
 
-func (c *cloner) detachCollection(v reflect.Value, depth int) {
+func (c *cloner) detachCollection(l *layout, v reflect.Value, depth int) {
 	s := slotOf(v)
-	original, r := s.filled(), reference{t: v.Type(), address: s.address()}
-	if r.address == 0 || c.reuse(r, v) {
+	original, o := s.filled(), source{layout: l, address: *addressIn(v)}
+	if o.address == nil || c.reuse(o, v) {
+		return
+	}
+	if c.state != nil && original != nil {
+		c.state.freeze(s)
+		c.record(o, v)
 		return
 	}
 	s.detach()
-	c.record(r, addressable(v))
-	if _, elem := s.types(); original != nil && layoutOf(elem).hasReferences {
-		copied := reflect.New(elem).Elem()
+	c.record(o, v)
+	_, t := s.types()
+	if elem := layoutOf(t); original != nil && elem.hasReferences {
+		copied := reflect.New(t).Elem()
 		for key, value := range original.Entries {
 			copied.Set(value)
-			c.detach(copied, depth)
+			c.detach(elem, copied, depth)
 			s.created().Insert(key, copied)
 		}
 	}
 }
 
-func (c *cloner) detachElements(v reflect.Value, depth int) {
-	for i := range v.Len() {
-		c.detach(v.Index(i), depth)
+func (c *cloner) detachElements(elem *layout, v reflect.Value, depth int) {
+	for i := 0; i < v.Len() && elem.hasReferences; i++ {
+		c.detach(elem, v.Index(i), depth)
 	}
 }
 
-func (c *cloner) detachReference(v reflect.Value, depth int) {
-	t, r := v.Type(), referenceOf(v)
-	elem := layoutOf(t.Elem())
+func (c *cloner) detachSlice(l *layout, v reflect.Value, depth int) {
+	o, elem := source{l, v.UnsafePointer(), v.Len()}, l.elem()
+	v.SetCap(v.Len())
+	mayBeInCycle := elem.hasReferences && v.Len() > 0
+	if mayBeInCycle && c.reuse(o, v) {
+		return
+	}
+	copied := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
+	reflect.Copy(copied, v)
+	if v.Set(copied); mayBeInCycle {
+		c.record(o, v)
+		c.detachElements(elem, copied, depth)
+	}
+}
+
+func (c *cloner) detachMap(l *layout, v reflect.Value, depth int) {
+	t, o := v.Type(), source{layout: l, address: v.UnsafePointer()}
 	switch {
-	case c.reuse(r, v):
-	case v.Kind() == reflect.Slice:
-		copied := reflect.MakeSlice(t, v.Len(), v.Len())
-		reflect.Copy(copied, v)
-		if v.Set(copied); elem.hasReferences { // without references, it cannot be in a cycle
-			c.record(r, copied)
-			c.detachElements(copied, depth)
-		}
-	case v.Kind() == reflect.Map:
-		copied := reflect.MakeMapWithSize(t, v.Len())
-		c.record(r, copied)
+	case c.reuse(o, v):
+	case c.state != nil && v.Len() >= copiedMapEntriesMin:
+		entries := entriesOf(v)
+		v.Set(c.state.standIn(t, entries))
+		c.record(o, v)
+		c.detachElements(l.elem(), entries.values, depth)
+	default:
+		original := addressable(v)
+		v.Set(reflect.MakeMapWithSize(t, v.Len()))
+		c.record(o, v)
 		key, value := reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
-		for iter := v.MapRange(); iter.Next(); {
+		for iter := original.MapRange(); iter.Next(); {
 			key.SetIterKey(iter)
 			value.SetIterValue(iter)
-			c.detach(value, depth)
-			copied.SetMapIndex(key, value)
+			c.detach(l.elem(), value, depth)
+			v.SetMapIndex(key, value)
 		}
-		v.Set(copied)
-	default:
-		copied := reflect.New(t.Elem())
-		if c.record(r, copied); elem.form == formMessage {
-			cloneMessage(copied.Elem(), v.Elem())
-		} else {
-			copied.Elem().Set(v.Elem())
-			c.detach(copied.Elem(), depth)
-		}
-		v.Set(copied)
 	}
 }
 
-// reuse sets v to the existing copy of r, and reports whether there is one.
-func (c *cloner) reuse(r reference, v reflect.Value) bool {
-	copied, ok := c.firstCopy, r == c.first
+func (c *cloner) detachPointer(l *layout, v reflect.Value, depth int) {
+	o := source{layout: l, address: v.UnsafePointer()}
+	if c.reuse(o, v) {
+		return
+	}
+	original := v.Elem()
+	v.Set(reflect.New(original.Type()))
+	if c.record(o, v); l.elem().form == formMessage {
+		cloneMessage(v.Elem(), original)
+	} else {
+		v.Elem().Set(original)
+		c.detach(l.elem(), v.Elem(), depth)
+	}
+}
+
+// reuse lets v refer to the existing copy of o, and reports whether there is one.
+func (c *cloner) reuse(o source, v reflect.Value) bool {
+	copied, ok := c.firstCopy, o == c.first
 	if !ok {
-		copied, ok = c.copies[r]
+		copied, ok = c.copies[o]
 	}
-	if ok {
-		v.Set(copied)
+	if !ok {
+		return false
 	}
-	return ok
+	if *addressIn(v) = copied; c.state != nil {
+		c.state.hasShared = true
+	}
+	return true
 }
 
-func (c *cloner) record(r reference, copied reflect.Value) {
-	switch {
-	case c.first.t == nil:
-		c.first, c.firstCopy = r, copied
+// record records that v refers to the copy of o.
+func (c *cloner) record(o source, v reflect.Value) {
+	switch copied := *addressIn(v); {
+	case c.first.layout == nil:
+		c.first, c.firstCopy = o, copied
 	case c.copies == nil:
-		c.copies = map[reference]reflect.Value{r: copied}
+		c.copies = map[source]unsafe.Pointer{o: copied}
 	default:
-		c.copies[r] = copied
+		c.copies[o] = copied
 	}
 }
 
@@ -235,7 +290,7 @@ func (c *cloner) record(r reference, copied reflect.Value) {
 func cloneMessage(to, from reflect.Value) {
 	var blanks []string
 	var err error
-	if p := planOf(from.Type()); p.hasContainers || p.isRecursive {
+	if p := planOf(from.Type()); (p.hasContainers || p.isRecursive) && !isPlainMessage(p, from) {
 		blanks, err = blanksOf(from)
 	}
 	if err != nil { // it has a cycle or is too deep, and cannot be encoded

@@ -22,8 +22,8 @@ type Collection interface {
 	// Insert stores shallow copies of the key and the value. The caller must no longer use the
 	// memory that they refer to.
 	Insert(key, value reflect.Value)
-	// Freeze returns an immutable copy-on-write view in constant time. frozen is safe for concurrent
-	// reads.
+	// Freeze returns an immutable copy-on-write view in constant time. frozen has the type of the
+	// collection, and is safe for concurrent reads.
 	//
 	// A writer may modify a value in place after getting it from the collection. Until release is
 	// called, the collection therefore protects each value that it shares with frozen. If save is nil,
@@ -79,6 +79,8 @@ type slot interface {
 	address() uintptr
 	// detach replaces the Collection by a copy.
 	detach()
+	// replace replaces the Collection by one of the same type.
+	replace(Collection)
 }
 
 func (*Slot[T, P]) types() (key, value reflect.Type) { return P(nil).Types() }
@@ -110,6 +112,8 @@ func (s *Slot[T, P]) detach() {
 		s.held = s.held.Copy().(P)
 	}
 }
+
+func (s *Slot[T, P]) replace(c Collection) { s.held = c.(P) }
 
 // hasSlot reports whether a type is a Slot, or embeds one at any depth.
 func hasSlot(t reflect.Type) bool {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 	"unsafe"
 
 	"example.com/raftactor/internal/value/codec/internal/literal"
@@ -182,7 +183,7 @@ func (d *decoder) bareValue(p *plan, v reflect.Value) error {
 		if err != nil {
 			return err
 		}
-		return d.setTime(v, text)
+		return d.SetTime(pointerTo[time.Time](v), text)
 	case p.isOwn:
 		return d.own(p, v)
 	}
@@ -216,6 +217,8 @@ func (d *decoder) structure(p *plan, v reflect.Value) error {
 	switch next := d.peek(); {
 	case next == 'n':
 		return d.null(p, v)
+	case (next == '{' || next == '[') && d.quickElement(p, v):
+		return nil
 	case p.form == formCollection || p.kind == reflect.Map:
 		return d.entries(p, v)
 	case p.form == formMessage:

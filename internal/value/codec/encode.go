@@ -59,6 +59,12 @@ type encoder struct {
 	labels   *labels     // nil unless the encoder records shared pointers
 	kept     *keptWriter // nil unless the state has unknown fields; with it, buf is never flushed
 
+	// copiedMaps is nil unless the encoder reads a copy of a state.
+	copiedMaps copiedMaps
+	// followed lists the pointers and maps that package quick has met while recordsFollowed was true.
+	followed        []uintptr
+	recordsFollowed bool
+
 	preamble  string    // white space to write before a whole state
 	summaries summaries // cached digests of large values, for modeHash
 	reach     reach     // nonzero if the encoder only measures a size
@@ -197,6 +203,9 @@ func (e *encoder) structure(p *plan, v reflect.Value) error {
 	if p.form == formCollection {
 		return e.collection(p, slotOf(v))
 	}
+	if p.kind != reflect.Pointer && !p.isBare && e.quickElement(p, v) {
+		return nil
+	}
 	switch p.kind {
 	case reflect.Struct:
 		if p.form == formMessage {
@@ -301,7 +310,7 @@ func (e *encoder) reference(p *plan, v reflect.Value) (err error) {
 	// A program that lacks a field drops it if it looks like zero, unless it is marked. An empty slice
 	// or map needs the mark only in a command, where it may mean "remove all". In a state, dropping it
 	// loses nothing.
-	if e.isAtField() && (e.mode == modeCommand || !isContainer || v.Len() > 0) {
+	if e.isAtField() && (e.mode == modeCommand || !isContainer || !e.copiedMaps.isEmpty(v)) {
 		e.markIfZero(nonZeros)
 	}
 	e.isInMap = wasInMap

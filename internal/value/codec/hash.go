@@ -19,9 +19,9 @@ func (d *digest) Write(data []byte) (int, error) {
 
 func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli) }
 
-// Hash starts hashing a state, which must not change during the call. It hashes everything outside
-// the collections, and only freezes the collections. sum then hashes and releases them: call it
-// exactly once, on any goroutine. found is as in [Settings.Capture].
+// Hash starts hashing a state, which must not change during the call. Like [Settings.Capture], it
+// leaves as much of the work as possible to sum. Call sum exactly once, on any goroutine. found is as
+// in Capture.
 //
 // The hash is the same in all processes of one program. It ignores the zones of times, whether an
 // empty map or slice is nil, and whether a pointer is shared.
@@ -30,31 +30,44 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 	if err != nil {
 		return func() (uint64, error) { return 0, err }
 	}
-	if pinned, ok := canFreeze(p, v, found); ok {
-		return startHash(p, v, func(e *encoder, p *plan, c Collection) (*frozen, error) {
-			f := e.freeze(p, c, "", found)
-			return f, f.pin(c, pinned[c], f.encodeAlone)
-		})
+	pinned, ok := canFreeze(p, v, found)
+	if !ok {
+		// Hash everything before a command can take an entry. Even a brief view would do harm during a
+		// snapshot: writers would again get clones of the entries that they have shared since its start.
+		hash, err := hashAtOnce(p, v, nil, found)
+		return func() (uint64, error) { return hash, err }
 	}
-	// Hash everything before a command can take an entry. Even a brief view would do harm during a
-	// snapshot: writers would again get clones of the entries that they have shared since its start.
-	hash, err := startHash(p, v, func(e *encoder, p *plan, c Collection) (*frozen, error) {
+	if copied := copyState(p, v, sharing{linked: linkedIn(p), pinned: pinned}, found); copied != nil {
+		return func() (uint64, error) {
+			defer copied.views.call()
+			return hashAtOnce(p, copied.value, copied.maps, nil)
+		}
+	}
+	return startHash(p, v, nil, func(e *encoder, p *plan, c Collection) (*frozen, error) {
+		f := e.freeze(p, c, "", found)
+		return f, f.pin(c, pinned[c], f.encodeAlone)
+	})
+}
+
+// hashAtOnce hashes a state whose collections do not change during the call.
+func hashAtOnce(p *plan, v reflect.Value, maps copiedMaps, found func(Collection)) (uint64, error) {
+	return startHash(p, v, maps, func(e *encoder, p *plan, c Collection) (*frozen, error) {
 		if found != nil {
 			found(c)
 		}
 		return e.unprotected(p, c, ""), nil
 	})()
-	return func() (uint64, error) { return hash, err }
 }
 
 func startHash(
-	p *plan, v reflect.Value, freeze func(*encoder, *plan, Collection) (*frozen, error),
+	p *plan, v reflect.Value, maps copiedMaps,
+	freeze func(*encoder, *plan, Collection) (*frozen, error),
 ) (sum func() (uint64, error)) {
 	var all []*frozen
 	isFrozen := map[Collection]bool{}
 	d, e := new(digest), newEncoder(modeHash, p.t.String())
 	defer e.release()
-	e.linked, e.depthMax = linkedIn(p).inHash(), writtenDepthMax
+	e.linked, e.depthMax, e.copiedMaps = linkedIn(p).inHash(), writtenDepthMax, maps
 	e.postpone = func(p *plan, c Collection) error {
 		if e.write("{...}"); isFrozen[c] {
 			return nil

@@ -36,7 +36,7 @@ func TestOnlyPlainTypesAreLossless(t *testing.T) {
 		"float keys":     {map[float64]int{}, false},
 		"own keys":       {map[folded]int{}, false},
 		"own values":     {map[int][]folded{}, false},
-		"times":          {map[int]struct{ At time.Time }{}, false},
+		"times":          {map[int]struct{ At time.Time }{}, true},
 		"raw JSON":       {map[int]json.RawMessage{}, false},
 		"messages":       {map[int]*wrapperspb.StringValue{}, false},
 		"interfaces":     {map[int]any{}, false},

@@ -68,7 +68,7 @@ func messageOf(v reflect.Value) proto.Message { return v.Addr().Interface().(pro
 // marshalMessage returns a message as protobuf. For a state, it also returns the paths of the empty
 // maps and nil elements, which protobuf does not restore.
 func marshalMessage(p *plan, v reflect.Value, m mode, l sizeLimit) (x extendedMessage, err error) {
-	if p.isRecursive || p.hasContainers && m == modeState {
+	if (p.isRecursive || p.hasContainers && m == modeState) && !isPlainMessage(p, v) {
 		if x.Blanks, err = blanksOf(v); err != nil {
 			return x, err
 		}
@@ -95,7 +95,7 @@ func unmarshalMessage(data []byte, v reflect.Value, r rules) error {
 	if err := options.Unmarshal(data, m); err != nil || options.DiscardUnknown || r.keepsUnknown {
 		return err
 	}
-	return checkFields(m.ProtoReflect())
+	return checkMessage(planOf(v.Type()), m)
 }
 
 // message encodes a message within JSON.
@@ -138,7 +138,15 @@ func (d *decoder) extendedMessage(v reflect.Value) error {
 	return restoreBlanks(v, x.Blanks)
 }
 
-// checkFields returns an error if a message, or one within it, has an unknown field.
+// checkMessage returns an error if a message, or one within it, has an unknown field.
+func checkMessage(p *plan, m proto.Message) error {
+	if isPlainMessage(p, reflect.ValueOf(m).Elem()) {
+		return nil
+	}
+	return checkFields(m.ProtoReflect())
+}
+
+// checkFields is checkMessage through package protoreflect, which can read any message.
 func checkFields(m protoreflect.Message) error {
 	if unknown := m.GetUnknown(); len(unknown) > 0 {
 		number, _, _ := protowire.ConsumeTag(unknown)

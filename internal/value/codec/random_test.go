@@ -187,7 +187,7 @@ func TestRandomStatesSurvive(t *testing.T) {
 	forValues(t, sampletest.Rounds(t, 5000), true, func(t *testing.T, state any) {
 		clone := reflect.New(reflect.TypeOf(state).Elem())
 		clone.Elem().Set(reflect.ValueOf(state).Elem())
-		new(cloner).detach(clone.Elem(), 1)
+		new(cloner).detach(layoutOf(clone.Elem().Type()), clone.Elem(), 1)
 		if again := restored(t, state); !reflect.DeepEqual(again, state) {
 			t.Fatalf("got %#v from %q", again, snapshot(t, state))
 		}

@@ -21,7 +21,7 @@ func (p *plan) plainMessage() *plan {
 // marshalPlainMessage returns the prefix followed by the encoding of a command or a result. It
 // returns false if the shortcut does not apply.
 func marshalPlainMessage(prefix []byte, p *plan, v reflect.Value, l sizeLimit) ([]byte, bool) {
-	if m := p.plainMessage(); m == nil || m.isRecursive || v.IsNil() {
+	if m := p.plainMessage(); m == nil || v.IsNil() || !isPlainMessage(m, v.Elem()) {
 		return nil, false
 	}
 	message := v.Interface().(proto.Message)
@@ -68,7 +68,7 @@ func mergeMessage(data []byte, p *plan, message proto.Message, r rules) bool {
 	case p.isFlatMessage():
 		return len(message.ProtoReflect().GetUnknown()) == 0
 	}
-	return checkFields(message.ProtoReflect()) == nil
+	return checkMessage(p, message) == nil
 }
 
 // hasNoInnerMessages reports whether messages of this type cannot contain other messages.

@@ -43,12 +43,15 @@ func (e *encoder) time(v reflect.Value) error {
 		e.buf = strconv.AppendInt(e.buf, int64(t.Nanosecond()), 10)
 		return nil
 	}
-	b, err := appendTime(append(e.buf, '"'), v, e.mode)
+	b, err := e.AppendTime(append(e.buf, '"'), t)
 	if err == nil {
 		e.buf = append(b, '"')
 		return nil
 	}
 	if e.mode != modeState {
+		return err
+	}
+	if err := checkZone(t); err != nil {
 		return err
 	}
 	_, offset := t.Zone()
@@ -62,6 +65,20 @@ func (e *encoder) time(v reflect.Value) error {
 		x.Offset = &offset
 	}
 	return e.extended(&x)
+}
+
+// checkZone returns an error if a state would restore a time in a different zone. A state stores
+// only the name of a zone that has rules, and restores the rules from the time zone database.
+func checkZone(t time.Time) error {
+	if t.Location() == time.Local || isFixed(t) {
+		return nil
+	}
+	zone, err := loadZone(t.Location().String())
+	if err == nil && !isSameZone(t, t.In(zone)) {
+		return fmt.Errorf("the time zone database has different rules for %q: use a zone from "+
+			"time.LoadLocation or time.FixedZone, or UTC", t.Location())
+	}
+	return err
 }
 
 // zonedTime writes a time, followed by a note with the name of its zone. That is a zone from the
@@ -109,11 +126,10 @@ func isFixed(t time.Time) bool {
 	return start.IsZero() && end.IsZero() && name == t.Location().String()
 }
 
-// appendTime appends a time in RFC 3339. For a state, it fails if that loses the zone.
-func appendTime(b []byte, v reflect.Value, m mode) ([]byte, error) {
-	t := *pointerTo[time.Time](v)
+// AppendTime appends a time in RFC 3339. For a state, it fails if that loses the zone.
+func (e *encoder) AppendTime(b []byte, t time.Time) ([]byte, error) {
 	plain, err := t.AppendText(b)
-	if err != nil || m != modeState || t.Location() == time.UTC {
+	if err != nil || e.mode != modeState || t.Location() == time.UTC {
 		return plain, err
 	}
 	switch name, offset := t.Zone(); {
@@ -127,8 +143,8 @@ func appendTime(b []byte, v reflect.Value, m mode) ([]byte, error) {
 	return nil, errZone
 }
 
-func (d *decoder) setTime(v reflect.Value, text []byte) error {
-	t := pointerTo[time.Time](v)
+// SetTime parses a time in RFC 3339, and chooses its zone.
+func (d *decoder) SetTime(t *time.Time, text []byte) error {
 	if err := t.UnmarshalText(text); err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
-// Package quick writes and reads the JSON of common commands and results, and accesses their fields
-// by offsets.
+// Package quick writes and reads the JSON of common commands, results and elements of states, and
+// accesses their fields by offsets.
 //
 // A write to a group of three encodes or decodes nine times. The codec's general path takes each
 // step through package reflect, and records a path for its errors. A common value needs neither: it

@@ -208,6 +208,17 @@ func (l *Layout) isCleared(p unsafe.Pointer) bool {
 // isNil reports whether a pointer, a slice or a map is nil. Each of them begins with an address.
 func isNil(p unsafe.Pointer) bool { return *(*unsafe.Pointer)(p) == nil }
 
+// isEmpty reports whether a value is a slice or a map without elements.
+func (l *Layout) isEmpty(p unsafe.Pointer) bool {
+	switch l.kind {
+	case kindBytes, kindSlice:
+		return (*sliceHeader)(p).len == 0
+	case kindMap:
+		return l.valueAt(p).Len() == 0
+	}
+	return false
+}
+
 // release clears an entry, so that it keeps no value alive, and returns it to its pool.
 func (l *Layout) release(e *entry) {
 	e.key.SetZero()

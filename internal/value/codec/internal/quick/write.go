@@ -36,8 +36,11 @@ const pooledBytesMax = 256 << 10
 // A writer appends values to its buffer. Its methods return false if the value needs the codec's
 // general path.
 type writer struct {
-	buf       []byte
-	isCommand bool
+	buf []byte
+	// marks is true for a command and for a state, whose fields get a Mark or a ZeroMark.
+	marks bool
+	// state is nil for a command and for a result.
+	state StateEncoder
 	// nonZeros counts the values so far that do not look like zero.
 	nonZeros int
 }
@@ -64,7 +67,7 @@ func (l *Layout) encode(
 	}
 	l.mustDescribe(v.Type())
 	w := writers.Get().(*writer)
-	w.buf, w.isCommand, w.nonZeros = w.buf[:0], isCommand, 0
+	w.buf, w.marks, w.nonZeros = w.buf[:0], isCommand, 0
 	ok = w.value(l, addressOf(v), false)
 	if ok {
 		data = make([]byte, 0, len(prefix)+len(w.buf)+len(suffix))
@@ -82,9 +85,9 @@ func (w *writer) writeByte(c byte) { w.buf = append(w.buf, c) }
 // fits reports whether the encoding stays below BytesLimit if bytes more are written.
 func (w *writer) fits(bytes int) bool { return bytes < BytesLimit-len(w.buf) }
 
-// value writes the value at p. If marks is true, a value that only looks like zero is followed by
-// Mark. marks is true for a field of a command, and for the target of a pointer in that field.
-func (w *writer) value(l *Layout, p unsafe.Pointer, marks bool) (ok bool) {
+// value writes the value at p. If isMarked is true, a value that only looks like zero is followed
+// by Mark. That is so for a field, if w.marks is true, and for the target of a pointer in that field.
+func (w *writer) value(l *Layout, p unsafe.Pointer, isMarked bool) (ok bool) {
 	if l == nil {
 		return false
 	}
@@ -98,9 +101,9 @@ func (w *writer) value(l *Layout, p unsafe.Pointer, marks bool) (ok bool) {
 	case kindTime:
 		ok = w.time((*time.Time)(p))
 	case kindStruct:
-		ok = w.object(l, p, marks)
+		ok = w.object(l, p, isMarked)
 	default:
-		ok = w.reference(l, p, marks)
+		ok = w.reference(l, p, isMarked)
 	}
 	return ok && w.fits(0)
 }
@@ -144,7 +147,13 @@ func (w *writer) string(s string) bool {
 }
 
 func (w *writer) time(t *time.Time) bool {
-	b, err := t.AppendText(append(w.buf, '"'))
+	b := append(w.buf, '"')
+	var err error
+	if w.state != nil {
+		b, err = w.state.AppendTime(b, *t)
+	} else {
+		b, err = t.AppendText(b)
+	}
 	if err != nil {
 		return false
 	}
@@ -153,22 +162,22 @@ func (w *writer) time(t *time.Time) bool {
 	return true
 }
 
-func (w *writer) object(l *Layout, p unsafe.Pointer, marks bool) bool {
+func (w *writer) object(l *Layout, p unsafe.Pointer, isMarked bool) bool {
 	separator := byte('{')
 	for i := range l.members {
 		m := &l.members[i]
 		field := m.in(p)
-		if (m.omitsEmpty || m.omitsZero) && m.isOmitted(field) {
+		if (m.omitsEmpty || m.omitsZero) && m.isOmitted(field, w.state != nil) {
 			continue
 		}
 		w.writeByte(separator)
 		w.write(m.prefix)
 		separator = ','
 		start := len(w.buf)
-		if !w.value(m.layout, field, w.isCommand) {
+		if !w.value(m.layout, field, w.marks) {
 			return false
 		}
-		if w.isCommand && m.layout.kind == kindTime && string(w.buf[start:]) == zeroTime {
+		if w.marks && m.layout.kind == kindTime && string(w.buf[start:]) == zeroTime {
 			w.write(ZeroMark)
 			w.nonZeros--
 		}
@@ -176,7 +185,7 @@ func (w *writer) object(l *Layout, p unsafe.Pointer, marks bool) bool {
 	switch {
 	case separator == ',':
 		w.writeByte('}')
-	case marks:
+	case isMarked:
 		w.write("{ }")
 	default:
 		w.write("{}")
@@ -184,19 +193,18 @@ func (w *writer) object(l *Layout, p unsafe.Pointer, marks bool) bool {
 	return true
 }
 
-// isOmitted reports whether omitempty or omitzero leaves out the field at p.
-func (m *member) isOmitted(p unsafe.Pointer) bool {
+// isOmitted reports whether omitempty or omitzero leaves out the field at p. A state omits
+// only a field that comes back exactly.
+func (m *member) isOmitted(p unsafe.Pointer, isState bool) bool {
 	switch l := m.layout; l.kind {
 	case kindString:
 		return *(*string)(p) == ""
 	case kindTime:
-		return m.omitsZero && (*time.Time)(p).IsZero()
+		return m.omitsZero && (*time.Time)(p).IsZero() && (!isState || l.isCleared(p))
 	case kindStruct:
 		return m.omitsZero && l.valueAt(p).IsZero()
-	case kindBytes, kindSlice:
-		return isNil(p) || m.omitsEmpty && (*sliceHeader)(p).len == 0
-	case kindMap:
-		return isNil(p) || m.omitsEmpty && l.valueAt(p).Len() == 0
+	case kindBytes, kindSlice, kindMap:
+		return isNil(p) || m.omitsEmpty && !isState && l.isEmpty(p)
 	case kindPointer:
 		return isNil(p)
 	default:
@@ -205,10 +213,14 @@ func (m *member) isOmitted(p unsafe.Pointer) bool {
 }
 
 // reference writes a value that may be nil.
-func (w *writer) reference(l *Layout, p unsafe.Pointer, marks bool) (ok bool) {
+func (w *writer) reference(l *Layout, p unsafe.Pointer, isMarked bool) (ok bool) {
 	if isNil(p) {
 		w.write("null")
 		return true
+	}
+	isShareable := l.kind == kindPointer || l.kind == kindMap
+	if w.state != nil && isShareable && !w.state.MayFollow(*(*unsafe.Pointer)(p)) {
+		return false
 	}
 	nonZeros := w.nonZeros
 	switch l.kind {
@@ -220,10 +232,11 @@ func (w *writer) reference(l *Layout, p unsafe.Pointer, marks bool) (ok bool) {
 		ok = w.entries(l, l.valueAt(p))
 	default:
 		start := len(w.buf)
-		ok = w.value(l.elem, *(*unsafe.Pointer)(p), marks)
-		ok = ok && !(w.isCommand && w.buf[start] == 'n') // the pointer would arrive as nil
+		ok = w.value(l.elem, *(*unsafe.Pointer)(p), isMarked)
+		ok = ok && !(w.marks && w.buf[start] == 'n') // the pointer would arrive as nil
 	}
-	if marks && w.nonZeros == nonZeros {
+	// A program that lacks a field of a state loses nothing if it drops an empty slice or map.
+	if isMarked && w.nonZeros == nonZeros && (w.state == nil || !l.isEmpty(p)) {
 		w.writeByte(Mark)
 		w.nonZeros++
 	}
@@ -263,6 +276,9 @@ type span struct {
 // entries writes the entries of a map in iteration order, and then sorts their text by key. Sorting
 // them first would require a copy of all values.
 func (w *writer) entries(l *Layout, m reflect.Value) bool {
+	if !w.fits(m.Len() * len(`"":0,`)) {
+		return false
+	}
 	e := l.entries.Get().(*entry)
 	defer l.release(e)
 	spans := slices.Grow(make([]span, 0, 16), m.Len())

@@ -1,0 +1,61 @@
+package quick
+
+import (
+	"reflect"
+	"time"
+	"unsafe"
+)
+
+// A state differs from a command in its times, in the fields that it omits, and in its notes. This
+// package neither writes nor reads a note: it declines each value that has one.
+
+// A StateEncoder is the codec's encoder of the state that contains a value.
+type StateEncoder interface {
+	// AppendTime appends the text of a time, or fails if the time needs more than a text.
+	AppendTime(b []byte, t time.Time) ([]byte, error)
+	// MayFollow reports whether the writer may write the target of a pointer, or the entries of a
+	// map. Otherwise the whole value is declined.
+	MayFollow(target unsafe.Pointer) bool
+}
+
+// AppendElement appends an addressable element of a slice, an array or a map in a state. nonZeros
+// is the number of its values that do not look like zero. If ok is false, the value needs the
+// codec's general path, and the result has the length of data.
+func (l *Layout) AppendElement(
+	data []byte, v reflect.Value, state StateEncoder,
+) (_ []byte, nonZeros int, ok bool) {
+	if l == nil {
+		return data, 0, false
+	}
+	l.mustDescribe(v.Type())
+	w := writer{buf: data, marks: true, state: state}
+	if !w.value(l, addressOf(v), false) {
+		return w.buf[:len(data)], 0, false
+	}
+	return w.buf, w.nonZeros, true
+}
+
+// A StateDecoder is the codec's decoder of the state that contains a value.
+type StateDecoder interface {
+	// SetTime parses the text of a time.
+	SetTime(t *time.Time, text []byte) error
+}
+
+// DecodeElement decodes the struct, the slice or the map at the start of data into an addressable
+// zero value, and returns the number of bytes that it has read. It returns 0, and leaves the value
+// unchanged, if the codec's general path is needed, or if data ends within the value.
+func (l *Layout) DecodeElement(data []byte, v reflect.Value, state StateDecoder) (read int) {
+	if l == nil || len(data) == 0 || data[0] != '{' && data[0] != '[' {
+		return 0
+	}
+	l.mustDescribe(v.Type())
+	if !l.isCleared(addressOf(v)) {
+		return 0
+	}
+	r := reader{data: data, state: state}
+	if r.value(l, addressOf(v)) {
+		return r.next
+	}
+	v.SetZero()
+	return 0
+}

@@ -1,0 +1,59 @@
+package codec
+
+import (
+	"reflect"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/descriptorpb"
+	"google.golang.org/protobuf/types/dynamicpb"
+	"google.golang.org/protobuf/types/gofeaturespb"
+	"google.golang.org/protobuf/types/known/structpb"
+	"google.golang.org/protobuf/types/known/typepb"
+)
+
+func withUnknownField[M proto.Message](m M) M {
+	m.ProtoReflect().SetUnknown([]byte{0xf8, 0x07, 0x01})
+	return m
+}
+
+func TestOnlyAMessageThatProtobufRestoresIsPlain(t *testing.T) {
+	inMap := func(v *structpb.Value) *structpb.Struct {
+		return &structpb.Struct{Fields: map[string]*structpb.Value{"a": v}}
+	}
+	cycle := inMap(nil)
+	cycle.Fields["a"] = structpb.NewStructValue(cycle)
+	manyPaths := structpb.NewNullValue()
+	for range 30 {
+		both := &structpb.ListValue{Values: []*structpb.Value{manyPaths, manyPaths}}
+		manyPaths = structpb.NewListValue(both)
+	}
+	extended := new(descriptorpb.FeatureSet)
+	proto.SetExtension(extended, gofeaturespb.E_Go, new(gofeaturespb.GoFeatures))
+	for name, c := range map[string]struct {
+		message proto.Message
+		want    bool
+	}{
+		"empty":           {new(typepb.Type), true},
+		"list":            {&typepb.Type{Fields: []*typepb.Field{{}, {}}, Oneofs: []string{"a"}}, true},
+		"map and oneof":   {inMap(structpb.NewStructValue(inMap(structpb.NewBoolValue(true)))), true},
+		"nil element":     {&typepb.Type{Fields: []*typepb.Field{{}, nil}}, false},
+		"nil in a map":    {inMap(nil), false},
+		"nil wrapper":     {&structpb.Value{Kind: (*structpb.Value_ListValue)(nil)}, false},
+		"unknown field":   {withUnknownField(new(typepb.Type)), false},
+		"unknown in list": {&typepb.Type{Fields: []*typepb.Field{withUnknownField(&typepb.Field{})}}, false},
+		"unknown in map":  {inMap(withUnknownField(new(structpb.Value))), false},
+		"extension":       {extended, false},
+		"dynamic":         {dynamicpb.NewMessage(cycle.ProtoReflect().Descriptor()), false},
+		"cycle":           {cycle, false},
+		"many paths":      {manyPaths, false},
+		"empty map in a oneof": {
+			structpb.NewStructValue(&structpb.Struct{Fields: map[string]*structpb.Value{}}), false,
+		},
+	} {
+		v := reflect.ValueOf(c.message).Elem()
+		if got := isPlainMessage(planOf(v.Type()), v); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
