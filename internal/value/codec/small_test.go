@@ -80,7 +80,8 @@ func TestSmallMessagesHaveTheUsualEncoding(t *testing.T) {
 		"nil":              {new(*wrapperspb.Int64Value), false},
 		"large":            {new(wrapperspb.String(strings.Repeat("a", smallBytesMax))), false},
 		"invalid UTF-8":    {new(wrapperspb.String("\xff")), false},
-		"recursive":        {new(structpb.NewBoolValue(true)), false},
+		"recursive":        {new(structpb.NewBoolValue(true)), true},
+		"nil in a list":    {new(&structpb.ListValue{Values: []*structpb.Value{nil}}), false},
 		"lacking required": {new(&descriptorpb.UninterpretedOption_NamePart{}), false},
 	} {
 		t.Run(name, func(t *testing.T) {
