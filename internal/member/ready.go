@@ -18,6 +18,9 @@ func (m *Member) Ready(ctx context.Context) (raft.Index, error) {
 	// The request is the whole cost of a read, so sharing pays even for two callers. Traced callers
 	// share it, too.
 	if m.reads.Count() > 1 && ctx.Err() == nil {
+		if err := m.Client().InterceptSharedRead(ctx); err != nil {
+			return 0, err
+		}
 		if index, _, err := m.reads.Share(ctx, struct{}{}); index != 0 || err != nil {
 			return index, err
 		}

@@ -22,11 +22,15 @@ func (m *Machine) answerBatch(batch []byte) ([]byte, error) {
 	if requests == nil {
 		return nil, errUnknownRequest
 	}
+	prefix := requestAnswer
+	if m.IsLocalRead(batch) {
+		prefix = requestLocalAnswer
+	}
 	reply, start := querybatch.New(len(batch)), time.Now()
 	for _, request := range requests {
 		var answer []byte
-		if hasPrefix(request, requestAnswer) && time.Since(start) < batchWorkMax {
-			answer = m.answerBatched(callIn(request))
+		if hasPrefix(request, prefix) && time.Since(start) < batchWorkMax {
+			answer = m.answerBatched(request[len(prefix):])
 		}
 		reply = querybatch.Append(reply, "", answer)
 	}

@@ -14,7 +14,7 @@ func (*Machine) IsLocalRead(payload []byte) bool { return hasPrefix(payload, req
 func (m *Machine) IsEmpty() bool { return !m.isFilled.Load() }
 
 // isLocalAnswer reports whether a request is a requestAnswer within a requestLocal.
-func isLocalAnswer(payload []byte) bool { return hasPrefix(payload, requestLocal+requestAnswer) }
+func isLocalAnswer(payload []byte) bool { return hasPrefix(payload, requestLocalAnswer) }
 
 // answerLocally answers a requestAnswer within a requestLocal. An empty answer makes the client
 // fetch the state, and run the query itself.

@@ -33,8 +33,8 @@ func newBusyQueue(t *testing.T) *busyQueue {
 	return q
 }
 
-func (q *busyQueue) join(ctx context.Context, call int) {
-	go func() { _, _, _ = q.Share(ctx, call) }()
+func (q *busyQueue) join(ctx context.Context, calls ...int) {
+	go func() { _, _, _ = q.Share(ctx, calls...) }()
 	synctest.Wait()
 }
 
@@ -54,6 +54,21 @@ func TestQueueLetsNoCallJoinASentOrAbandonedRequest(t *testing.T) {
 		}
 		if !slices.Equal(got, []int{2}) {
 			t.Errorf("got the calls %v in new requests that go on, want only 2", got)
+		}
+	})
+}
+
+func TestQueueKeepsTheCallsOfACallerInOneRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newBusyQueue(t)
+		q.CallsMax = 4
+		q.join(t.Context(), 1, 2)
+		q.join(t.Context(), 3, 4, 5)
+		q.join(t.Context(), 6)
+		for _, want := range [][]int{{1, 2}, {3, 4, 5, 6}} {
+			if got := (<-q.sent).calls; !slices.Equal(got, want) {
+				t.Errorf("got a request with %v, want %v", got, want)
+			}
 		}
 	})
 }

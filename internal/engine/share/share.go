@@ -30,9 +30,9 @@ import (
 )
 
 const (
-	// aloneMax is the number of concurrent calls up to which each call makes its own request, and so
-	// does not wait for any other.
-	aloneMax = 4
+	// AloneMax is the number of concurrent calls up to which each call makes its own request, and
+	// so does not wait for any other.
+	AloneMax = 4
 	// holdMax limits the wait for the previous request, so that a slow route or a failover adds no
 	// more delay than that.
 	holdMax = time.Millisecond
@@ -100,7 +100,7 @@ func (c requestContext) Deadline() (time.Time, bool) { return c.deadline, !c.dea
 // Enter counts a call until Exit, and reports whether it should share a request. A traced call
 // needs its own request, whose retries become the events of its span.
 func (q *Queue[Call, Reply]) Enter(ctx context.Context) bool {
-	return q.Count() > aloneMax && ctx.Err() == nil && !tracing.IsTraced(ctx)
+	return q.Count() > AloneMax && ctx.Err() == nil && !tracing.IsTraced(ctx)
 }
 
 // Count counts a call until Exit, like Enter, but leaves it to the caller to decide whether to
@@ -113,12 +113,13 @@ func (q *Queue[Call, Reply]) Callers() int { return int(q.callers.Load()) }
 // Exit ends a call that has entered.
 func (q *Queue[Call, Reply]) Exit() { q.callers.Add(-1) }
 
-// Share returns the reply to a request that is sent after this call has begun, and the position of
-// the call in that request. It returns an error only when ctx is done.
+// Share returns the reply to a request that is sent after Share has begun, and the position of the
+// first of calls in that request. The others follow it, and must not exceed CallsMax. It returns an
+// error only when ctx is done.
 func (q *Queue[Call, Reply]) Share(
-	ctx context.Context, call Call,
+	ctx context.Context, calls ...Call,
 ) (reply Reply, position int, err error) {
-	r, position := q.join(ctx, call)
+	r, position := q.join(ctx, calls...)
 	select {
 	case <-r.done:
 		r.finishCall()
@@ -148,9 +149,8 @@ func (q *Queue[Call, Reply]) ShareUntil(
 // calls, which would then wait for it. Flush requires a queue that uses Start.
 func (q *Queue[Call, Reply]) Flush(ctx context.Context) {
 	q.mu.Lock()
-	if r := q.open; r != nil {
-		q.seal(r)
-		close(r.due)
+	if q.open != nil {
+		q.sendNow()
 	}
 	started := q.lastStarted
 	q.mu.Unlock()
@@ -179,16 +179,19 @@ func (q *Queue[Call, Reply]) abandon(r *request[Call, Reply], cause error) error
 }
 
 func (q *Queue[Call, Reply]) join(
-	ctx context.Context, call Call,
+	ctx context.Context, calls ...Call,
 ) (r *request[Call, Reply], position int) {
 	deadline, hasDeadline := ctx.Deadline()
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if q.open != nil && q.CallsMax > 0 && len(q.open.calls)+len(calls) > q.CallsMax {
+		q.sendNow()
+	}
 	if q.open == nil {
 		q.begin(deadline)
 	}
 	r = q.open
-	r.calls = append(r.calls, call)
+	r.calls = append(r.calls, calls...)
 	r.waiting.Add(1)
 	if !hasDeadline {
 		r.deadline = time.Time{}
@@ -196,10 +199,15 @@ func (q *Queue[Call, Reply]) join(
 		r.deadline = deadline
 	}
 	if len(r.calls) == q.CallsMax {
-		q.seal(r)
-		close(r.due)
+		q.sendNow()
 	}
-	return r, len(r.calls) - 1
+	return r, len(r.calls) - len(calls)
+}
+
+// sendNow ends the wait of the open request for the previous one. The caller holds mu.
+func (q *Queue[Call, Reply]) sendNow() {
+	close(q.open.due)
+	q.open = nil
 }
 
 func (q *Queue[Call, Reply]) leave(r *request[Call, Reply]) {

@@ -93,17 +93,19 @@ func simulate(t *testing.T, test func(*fixture)) {
 func (f *fixture) authorize(_ raftremote.Identity, r raftremote.Request) error {
 	query, _ := r.Message.(*raft.Query)
 	is := func(kind string) bool {
-		return bytes.HasPrefix(query.GetPayload(), []byte("\x00value\x00\x01"+kind))
+		payload, tag := query.GetPayload(), "\x00value\x00\x01"
+		return bytes.HasPrefix(payload, []byte(tag+kind)) ||
+			bytes.HasPrefix(payload, []byte(tag+"l"+tag+kind)) // a local read
 	}
 	switch {
-	case is("b"):
+	case is("b"), is("lb"):
 		f.batches.Add(1)
 	case is("q"):
 		f.queries.Add(1)
 	case is("s"):
 		f.fetches.Add(1)
 	}
-	if is("qsecret") || is("b") && f.deniesBatches.Load() {
+	if is("qsecret") || (is("b") || is("lb")) && f.deniesBatches.Load() {
 		return errors.New("not allowed")
 	}
 	return nil

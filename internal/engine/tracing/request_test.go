@@ -93,6 +93,34 @@ func TestEachCallOfAnActorIsBelowTheSpanOfItsMessage(t *testing.T) {
 	})
 }
 
+func TestEachOfAnActorsConcurrentReadsHasItsOwnSpan(t *testing.T) {
+	const count = 20
+	simulate(t, func(f *fixture) {
+		system, headers, done := f.processes[1].System, propagation.MapCarrier{}, make(chan error)
+		otel.GetTextMapPropagator().Inject(f.traced, headers)
+		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			if v, ok := ctx.Message().(*notes); ok {
+				for range count / 2 {
+					v.AskRead(ctx, func(_ *[]string, err error) { done <- err })
+					findNote.Ask(ctx, v, secret, func(_ bool, err error) { done <- err })
+				}
+			}
+		}))
+		defer system.Root.Stop(pid)
+		for _, v := range []*notes{f.members[1], f.connect()} {
+			f.exporter.Reset()
+			system.Root.Send(pid,
+				&actor.MessageEnvelope{Header: map[string]string(headers), Message: v})
+			for range count {
+				f.must(<-done)
+			}
+			if got := len(f.exporter.GetSpans()); got != count {
+				f.Errorf("got %d spans, want %d", got, count)
+			}
+		}
+	})
+}
+
 func TestAFailoverIsInTheSpan(t *testing.T) {
 	callers := map[string]func(*fixture) *notes{
 		"member": func(f *fixture) *notes { return f.members[1] },

@@ -95,6 +95,17 @@ func (m *RWMutex) RLockWithin(ctx context.Context) error {
 	return m.await(ctx, m.requestToRead())
 }
 
+// TryRLock locks the mutex for reading and returns true, unless a writer holds it or a caller
+// waits.
+func (m *RWMutex) TryRLock() bool {
+	m.readers.Add(1)
+	if !m.isBusy.Load() {
+		return true
+	}
+	m.RUnlock()
+	return false
+}
+
 func (m *RWMutex) giveUp(ctx context.Context, w *waiter) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -120,11 +131,9 @@ func (m *RWMutex) RUnlock() {
 // requestToRead takes a read lock and returns nil, or else returns the waiter that it has queued.
 // It locks mu only if a writer holds the lock or callers are waiting.
 func (m *RWMutex) requestToRead() *waiter {
-	m.readers.Add(1)
-	if !m.isBusy.Load() {
+	if m.TryRLock() {
 		return nil
 	}
-	m.RUnlock()
 	return m.request(false, false)
 }
 

@@ -38,6 +38,25 @@ func TestWaitersGetTheLockInOrderAndReadersTogether(t *testing.T) {
 	})
 }
 
+func TestTryRLockOvertakesNoWriter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var m RWMutex
+		if !m.TryRLock() {
+			t.Fatal("got no lock from a free mutex")
+		}
+		go m.Lock()
+		if synctest.Wait(); m.TryRLock() {
+			t.Fatal("got the lock while a writer waits")
+		}
+		m.RUnlock()
+		if synctest.Wait(); m.TryRLock() {
+			t.Fatal("got the lock beside a writer")
+		}
+		m.Unlock()
+		m.Lock() // the failed attempts hold nothing
+	})
+}
+
 func TestAReaderThatGivesUpHoldsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var m RWMutex

@@ -44,25 +44,36 @@ func OrderedCallback[T any](
 	if done == nil {
 		return nil, nil
 	}
-	i := Of(ctx)
-	if i.mover != nil {
-		done = announce(i, done)
-	}
-	c := &callback[T]{turn: turn{instance: i, order: order}, done: done}
-	c.awaited.Store(1)
-	i.pending++
+	c := newCallback(Of(ctx), order, done)
 	if order != nil {
-		c.follow(i.lastTurns[order])
-		i.lastTurns[order] = &c.turn
+		c.follow(c.instance.lastTurns[order])
+		c.instance.lastTurns[order] = &c.turn
 	}
-	if c.wakeUp == nil {
-		c.wakeUp = i.newWakeUp()
+	return c.expect(), c.instance
+}
+
+// UnorderedCallback is [Callback] for outcomes that tend to arrive together. The callbacks of an
+// actor share wake-ups, and so run in any order. It also returns the callback's instance. done must
+// not be nil.
+func UnorderedCallback[T any](
+	ctx actor.Context, done func(T, error),
+) (finish func(T, error), _ *Instance) {
+	i := Of(ctx)
+	if i.unordered == nil || !i.unordered.hasRoom() {
+		i.unordered = i.newWakeUp()
 	}
-	c.wakeUp.add(c)
-	if i.failures >= promptFailuresMax {
-		return c.finishRetry, i
+	c := newCallback(i, nil, done)
+	c.wakeUp = i.unordered
+	return c.expect(), i
+}
+
+// Outcome returns the result with which the instance's running callback was called. It returns the
+// zero value in any other turn, and if that result is not a T.
+func Outcome[T any](i *Instance) (result T) {
+	if c, ok := i.running.(*callback[T]); ok {
+		result = c.result
 	}
-	return c.finish, i
+	return result
 }
 
 // A callback is a function with the outcome that it will get.
@@ -74,6 +85,29 @@ type callback[T any] struct {
 	// handle cancels the report of err to OnUnhandled, which otherwise happens when the instance ends.
 	// It may be nil.
 	handle func() bool
+}
+
+func newCallback[T any](i *Instance, order *Order, done func(T, error)) *callback[T] {
+	if i.mover != nil {
+		done = announce(i, done)
+	}
+	c := &callback[T]{turn: turn{instance: i, order: order}, done: done}
+	c.awaited.Store(1)
+	i.pending++
+	return c
+}
+
+// expect adds the callback to its wake-up, or to a new one, and returns the function that takes its
+// outcome.
+func (c *callback[T]) expect() (finish func(T, error)) {
+	if c.wakeUp == nil {
+		c.wakeUp = c.instance.newWakeUp()
+	}
+	c.wakeUp.add(c)
+	if c.instance.failures >= promptFailuresMax {
+		return c.finishRetry
+	}
+	return c.finish
 }
 
 func (c *callback[T]) finish(result T, err error) {
@@ -129,6 +163,11 @@ func (c *callback[T]) call() {
 	}
 	i.pending--
 	defer i.stopIfDrained()
+	if i.unordered == c.wakeUp {
+		i.unordered = nil // an idle actor holds no wake-up
+	}
+	i.running = c
+	defer func() { i.running = nil }()
 	i.hasPanicked = true // stays true after a panic, even without a guard
 	c.done(c.result, c.err)
 	i.hasPanicked = false

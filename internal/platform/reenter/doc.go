@@ -24,5 +24,5 @@
 // The results of a series of commands arrive in order and in bursts, so their callbacks share one
 // wake-up: one system message to the actor. It is sent when the first outcome arrives, and tries
 // all callbacks. A callback whose outcome is still missing then waits again, with a wake-up of its
-// own.
+// own. The callbacks of reads share wake-ups in the same way, but keep no order.
 package reenter

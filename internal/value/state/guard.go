@@ -62,6 +62,18 @@ func (g *Guard) ReadWithin(ctx context.Context, see func(state any)) error {
 	return g.failure
 }
 
+// TryRead calls see with the state and returns true, unless [Guard.Read] would wait or fail.
+func (g *Guard) TryRead(see func(state any)) bool {
+	if !g.mu.TryRLock() {
+		return false
+	}
+	defer g.mu.RUnlock()
+	if g.failure == nil {
+		see(g.state)
+	}
+	return g.failure == nil
+}
+
 // Write calls change with exclusive access to the state. If change fails, the state may be half
 // changed, so all later reads and writes return that error.
 func (g *Guard) Write(change func(state any) error) error {

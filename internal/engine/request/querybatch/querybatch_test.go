@@ -19,6 +19,22 @@ func TestTheFormatStays(t *testing.T) {
 	}
 }
 
+func TestTheFormatOfALocalBatchStays(t *testing.T) {
+	const want = "\x00value\x00\x01lb\x01\x03abc"
+	got := Append(NewLocal(0), "a", []byte("bc"))
+	if string(got) != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if parts := Split(got); Len(got) != 1 || len(parts) != 1 || string(parts[0]) != "abc" {
+		t.Errorf("got the parts %q and the length %d, want only abc", parts, Len(got))
+	}
+	for end := range len(want) {
+		if parts := Split(got[:end]); parts != nil {
+			t.Errorf("%q: got %q, want nil", got[:end], parts)
+		}
+	}
+}
+
 func TestAMalformedBatchHasNoParts(t *testing.T) {
 	malformed := []string{
 		golden + "x",
