@@ -71,7 +71,7 @@ func (r *replica) next(ctx context.Context, c raft.Command) (any, error) {
 		return nil, fmt.Errorf("%w: the state has unknown fields", errOutdated)
 	}
 	r.origin = r.origin.After(c.Data)
-	command, err := r.reader.decodeCommand(c, r.origin)
+	command, err := r.reader.decodeStreamed(&c, r.origin, true)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errOutdated, err)
 	}

@@ -20,6 +20,7 @@ type Change struct {
 // Watch yields the current state, and then each command with its result. It returns nil when yield
 // has returned false.
 func (v *Value) Watch(ctx context.Context, yield func(Change) bool) error {
+	defer v.addStream()()
 	watch := func(ctx context.Context) error { return v.watch(ctx, yield) }
 	return v.source.whileCorrect(tracing.Without(ctx), watch)
 }
