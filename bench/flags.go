@@ -196,11 +196,12 @@ func (o options) validate() error {
 	case o.limit < 0 || o.firstWarmUp < 0:
 		return fmt.Errorf("-limit is %v and -first-warmup %v: positive times are wanted",
 			o.limit, o.firstWarmUp)
-	case o.profiles.any() && slices.ContainsFunc(o.cells(), cell.hasRows):
-		return errors.New("a profile is of this program: name one of the workloads W1 to W3 or R1 to R3")
+	case o.profiles.any() && slices.ContainsFunc(o.cells(), cell.lacksProfiles):
+		return errors.New("a profile is of this program: name one of the workloads W1 to W3, " +
+			"R1 to R3 or groups")
 	case o.profiles.any() && (len(o.contenders) != 1 || len(o.cells()) != 1 || o.rounds != 1):
-		return fmt.Errorf("a profile is of one turn: name one each with -contenders, -workloads, -payload and -concurrency, " +
-			"and give -rounds 1")
+		return errors.New("a profile is of one turn: name one each with -contenders, -workloads, " +
+			"-payload, -concurrency and -groups, and give -rounds 1")
 	}
 	return nil
 }

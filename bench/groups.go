@@ -14,6 +14,8 @@ import (
 var groupsRows = []row{
 	{"start", "start, until each process has written to each group", asTime},
 	{"rate", "operations per second", significant},
+	{"cpu", "CPU time per operation", asTime},
+	{"allocations", "allocations per operation", significant},
 	{"elections", "elections under load", asCount},
 	{"refused", "operations that have failed under load", asCount},
 	{"resume", "all write again after kill -9", asTime},
@@ -135,16 +137,20 @@ func (t *groupsTurn) idle(ctx context.Context) error {
 }
 
 // load has each process write to the groups that it leads, with their share of the commands in
-// flight.
+// flight. The first process writes the profiles.
 func (t *groupsTurn) load(ctx context.Context) error {
 	before, err := t.settledLeaders(ctx)
 	if err != nil {
 		return err
 	}
 	replies, err := t.ask(ctx, func(i int) hostRequest {
-		return hostRequest{
+		q := hostRequest{
 			What: hostLoad, Groups: before[i].Groups, WarmUp: t.WarmUp, Duration: t.Duration,
 		}
+		if i == 0 {
+			q.Profiles = t.Profiles
+		}
+		return q
 	})
 	if err != nil {
 		return err
@@ -153,12 +159,15 @@ func (t *groupsTurn) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var acknowledged uint64
+	var acknowledged, measured uint64
+	var used usage
 	for _, r := range replies {
 		t.Figures["rate"] += r.PerSecond
 		t.Figures["refused"] += float64(r.Refused)
-		acknowledged += r.Count
+		acknowledged, measured, used = acknowledged+r.Count, measured+r.Measured, used.add(r.Usage)
 	}
+	t.Figures["cpu"] = used.CPUSeconds / float64(max(1, measured))
+	t.Figures["allocations"] = float64(used.Allocations) / float64(max(1, measured))
 	t.Figures["elections"] = float64(after[0].Terms - before[0].Terms)
 	counts, err := t.askAll(ctx, hostCount)
 	if err != nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync/atomic"
@@ -47,16 +48,20 @@ type hostRequest struct {
 	// Groups take the commands of hostLoad.
 	Groups           []int
 	WarmUp, Duration time.Duration
+	Profiles         profiles
 }
 
 type hostReply struct {
+	// Usage is the process's total. After a load, it is the part of the measured time.
 	Usage usage
 	// Groups have their leaders here, and Terms is the sum of the terms of all groups.
 	Groups []int
 	Terms  uint64
 	// Count is the number of commands that a load has had acknowledged, or that all groups have.
 	Count, Refused uint64
-	PerSecond      float64
+	// Measured is the part of Count that a load has had acknowledged after its warm-up.
+	Measured  uint64
+	PerSecond float64
 }
 
 // hosting is the state of a host's process.
@@ -168,10 +173,34 @@ func (h *hosting) load(ctx context.Context, q hostRequest) (hostReply, error) {
 		})
 	}
 	pause(ctx, q.WarmUp)
-	before, begin := acknowledged.Load(), time.Now()
-	pause(ctx, q.Duration)
-	perSecond := float64(acknowledged.Load()-before) / time.Since(begin).Seconds()
+	a, err := measureLoad(ctx, q, &acknowledged)
 	isOver.Store(true)
-	err := writers.Wait()
-	return hostReply{Count: acknowledged.Load(), Refused: refused.Load(), PerSecond: perSecond}, err
+	err = errors.Join(err, writers.Wait())
+	a.Count, a.Refused = acknowledged.Load(), refused.Load()
+	return a, err
+}
+
+// measureLoad measures and profiles a running load, which counts its commands in acknowledged.
+func measureLoad(
+	ctx context.Context, q hostRequest, acknowledged *atomic.Uint64,
+) (a hostReply, err error) {
+	profiling, err := q.Profiles.begin()
+	if err != nil {
+		return a, err
+	}
+	defer func() { err = errors.Join(err, profiling.end()) }()
+	before, err := ownUsage()
+	if err != nil {
+		return a, err
+	}
+	count, begin := acknowledged.Load(), time.Now()
+	pause(ctx, q.Duration)
+	a.Measured = acknowledged.Load() - count
+	a.PerSecond = float64(a.Measured) / time.Since(begin).Seconds()
+	after, err := ownUsage()
+	a.Usage = usage{
+		CPUSeconds:  after.CPUSeconds - before.CPUSeconds,
+		Allocations: after.Allocations - before.Allocations,
+	}
+	return a, err
 }

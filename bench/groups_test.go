@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 )
 
@@ -16,4 +18,15 @@ func TestManyGroupsHaveAllRows(t *testing.T) {
 func TestATurnThatExceedsItsLimitIsShownAsSuch(t *testing.T) {
 	flags := "-workloads groups -groups 1 -settle 1h -turn-limit 200ms -contenders " + openJSON.name
 	wantTables(t, measured(t, flags), "| operations per second | turn over 200ms |")
+}
+
+func TestTheLoadOfManyGroupsHasProfiles(t *testing.T) {
+	cpu, memory := filepath.Join(t.TempDir(), "cpu"), filepath.Join(t.TempDir(), "memory")
+	measured(t, "-workloads groups -groups 3 -settle 0s -turn-limit 5m -contenders "+openJSON.name+
+		" -cpuprofile "+cpu+" -memprofile "+memory)
+	for _, name := range []string{cpu, memory} {
+		if data, err := os.ReadFile(name); len(data) == 0 {
+			t.Errorf("got no profile in %s: %v", name, err)
+		}
+	}
 }

@@ -16,6 +16,11 @@ type profiles struct {
 
 func (p profiles) any() bool { return p != profiles{} }
 
+// lacksProfiles reports whether the turns of a cell cannot be profiled.
+func (c cell) lacksProfiles() bool {
+	return c.hasRows() && workloadNamed(c.Workload).kind != inGroups
+}
+
 // profiling has the running profiles. Nil means none.
 type profiling struct {
 	profiles
