@@ -2,6 +2,7 @@ package envelope_test
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 
 	"example.com/raftactor/node"
@@ -61,4 +62,13 @@ func FuzzADecodedEnvelopeSurvivesItsEncoding(f *testing.F) {
 			t.Errorf("got %+v, %v, %v, want %+v, %v", got, gotRequests, err, want, wantRequests)
 		}
 	})
+}
+
+func TestAppendAllocatesTheEntriesOnce(t *testing.T) {
+	entries := slices.Repeat([]node.Entry{{Data: make([]byte, 10_000)}}, 50)
+	e := &node.PeerEnvelope{Messages: []node.Message{&node.AppendEntries{Entries: entries}}}
+	// A build with -race takes a further allocation for the buffer's growth.
+	if got := testing.AllocsPerRun(10, func() { envelope.Append(nil, e) }); got > 2 {
+		t.Errorf("got %v allocations, want at most 2", got)
+	}
 }

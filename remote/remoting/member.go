@@ -72,7 +72,7 @@ func (m *member) route(to node.ID, listed string) string {
 func (m *member) sendParts(p *peer, e *node.PeerEnvelope) {
 	encode := func(part node.PeerEnvelope, requests ...envelope.Request) []byte {
 		part.Group, part.From, part.To = e.Group, e.From, e.To
-		return envelope.Append(make([]byte, 0, 128), &part, requests...)
+		return envelope.Append(nil, &part, requests...)
 	}
 	send := func(isBulk bool, part node.PeerEnvelope) {
 		mayWait := len(part.Messages) > 0 && isCommitNotice(part.Messages[0])
