@@ -16,6 +16,7 @@ import (
 //   - ends a connection whose host has acknowledged nothing for 10 s, and a dial after 5 s, so that
 //     it reaches a host that was replaced under the same name,
 //   - sends a burst in frames that any peer accepts, and accepts frames of 32 MiB instead of 4 MiB,
+//   - receives with a fixed window of 16 MiB, instead of answering nearly each frame with a ping,
 //   - turns a message of an unknown type into a dead letter, instead of ending the process,
 //   - delivers a message to any spelling of its address, instead of forwarding it to itself, and
 //   - begins with a small queue for each peer, instead of 16 MB.
