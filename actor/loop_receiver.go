@@ -30,7 +30,10 @@ type connectivityChanged struct{}
 
 func (connectivityChanged) IgnoreDeadLetterLogging() {}
 
-var _ hooks.Receiver = peerReceiver{}
+var (
+	_ hooks.Receiver      = peerReceiver{}
+	_ hooks.BurstReceiver = peerReceiver{}
+)
 
 // A peerReceiver receives the transport's messages and reports, and passes them to the raft actor.
 // Any goroutine may call its methods.
@@ -75,6 +78,9 @@ func (p peerReceiver) NewForward(
 ) (node.ForwardedRequest, error) {
 	return request.DecodeForward(encoded, reply)
 }
+
+// AnswersBursts implements [hooks.BurstReceiver].
+func (peerReceiver) AnswersBursts() {}
 
 // Unreachable implements [node.Receiver].
 func (p peerReceiver) Unreachable(id node.ID) {

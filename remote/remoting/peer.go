@@ -44,7 +44,7 @@ type peer struct {
 	failure      error
 	isFailureNew bool
 	queue        queue
-	// requests are the forwarded requests without a reply, by number.
+	// requests are the forwarded requests without a complete reply, by number.
 	requests map[uint64]node.ForwardedRequest
 	// sent and acked are positions in the stream to the peer. Invariant: acked <= sent.
 	sent, acked uint64

@@ -77,20 +77,25 @@ func (p *peer) receivePiece(piece *wire.Piece) error {
 	}
 }
 
-func (p *peer) receiveReply(number uint64, data []byte) error {
+// receiveReply passes on the reply to a forwarded request, or a part of the answer to a burst.
+func (p *peer) receiveReply(number uint64, data []byte) (err error) {
 	p.mu.Lock()
 	request := p.requests[number]
-	delete(p.requests, number)
 	p.mu.Unlock()
 	switch {
 	case request == nil: // abandonRequests has removed it
 		return nil
 	case len(data) == 0:
 		request.Drop()
-		return nil
 	default:
-		return request.Answer(data)
+		if err = request.Answer(data); err == nil && awaitsAnswers(request) {
+			return nil
+		}
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.requests, number)
+	return err
 }
 
 func (p *peer) receiveEnvelope(data []byte) error {

@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -112,5 +113,59 @@ func TestAFullQueueReportsItsLoss(t *testing.T) {
 	a.peer.mu.Unlock()
 	if packets := a.send(entries(1)); len(packets) != 0 || a.losses != 1 {
 		t.Errorf("got %d packets and %d reports, want 0 and 1", len(packets), a.losses)
+	}
+}
+
+// A partedRequest awaits a number of answers, as a burst does, and rejects the answer "invalid".
+type partedRequest struct {
+	node.ForwardedRequest
+	awaited, answers int
+}
+
+func (*partedRequest) AppendRequest(b []byte) ([]byte, error) { return append(b, 1), nil }
+func (r *partedRequest) AwaitsAnswers() bool                  { return r.answers < r.awaited }
+func (*partedRequest) Drop()                                  {}
+
+func (r *partedRequest) Answer(data []byte) error {
+	if string(data) == "invalid" {
+		return errors.New("invalid answer")
+	}
+	r.answers++
+	return nil
+}
+
+func TestABurstIsKeptUntilItsLastAnswer(t *testing.T) {
+	for name, c := range map[string]struct {
+		replies     []string
+		wantAnswers int
+	}{
+		"all parts, and one more": {[]string{"a", "b", "c", "d"}, 3},
+		"no member":               {[]string{"", "a"}, 0},
+		"an invalid part":         {[]string{"a", "invalid", "b"}, 1},
+	} {
+		a, r := newEnd(t), &partedRequest{awaited: 3}
+		a.link.Send(1, a.peer.address, &node.PeerEnvelope{Forwards: []node.ForwardedRequest{r}})
+		for _, reply := range c.replies {
+			_ = a.peer.receiveReply(a.peer.lastRequest.Load(), []byte(reply))
+		}
+		if r.answers != c.wantAnswers || len(a.peer.requests) > 0 {
+			t.Errorf("%s: got %d answers and %d kept requests, want %d and 0", name, r.answers,
+				len(a.peer.requests), c.wantAnswers)
+		}
+	}
+}
+
+func TestAGapBetweenTheAnswersOfABurstIsReported(t *testing.T) {
+	a, b, r := newEnd(t), newEnd(t), &partedRequest{awaited: 3}
+	a.link.Configure(node.Configuration{Members: []node.Member{{ID: 2, Address: a.peer.address}}})
+	a.link.Send(2, a.peer.address, &node.PeerEnvelope{Forwards: []node.ForwardedRequest{r}})
+	var parts []*wire.Packet
+	for range r.awaited {
+		b.peer.reply(a.peer.lastRequest.Load(), []byte("part"))
+		parts = append(parts, b.send()...)
+	}
+	a.receive(t, parts[0], parts[2])
+	if r.answers != 1 || a.losses != 1 {
+		t.Errorf("got %d answers and %d reports, want 1 and 1", r.answers, a.losses)
 	}
 }

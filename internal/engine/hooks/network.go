@@ -69,6 +69,14 @@ func CarriesBursts(link node.Link) bool {
 	return ok && l.CarriesBursts()
 }
 
+// A BurstReceiver is a [node.Receiver] that may answer a forwarded request several times. A link
+// carries bursts only for such an inbox. It does not unwrap the inbox, because a wrapper sees the
+// answers, and may expect exactly one.
+type BurstReceiver interface {
+	// AnswersBursts only marks the type, and has no effect.
+	AnswersBursts()
+}
+
 // A ForwardedBurst is a [node.ForwardedRequest] that may contain several commands.
 type ForwardedBurst interface {
 	// AuthorizeEach calls authorize with each command, and rejects those for which it returns an

@@ -140,7 +140,8 @@ type Piece struct {
 	// The lane. The records of a lane follow each other, and the two lanes interleave.
 	IsBulk bool `protobuf:"varint,1,opt,name=is_bulk,json=isBulk,proto3" json:"is_bulk,omitempty"`
 	// The number of the request that the record answers, or 0 for an envelope. An empty reply means
-	// that no member has received the request.
+	// that no member has received the request. A burst of commands gets one or more replies, as
+	// remote/PROTOCOL.md specifies.
 	ReplyTo uint64 `protobuf:"fixed64,2,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"`
 	// The size of the record, and the offset of data in the record.
 	Size          uint32 `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`
