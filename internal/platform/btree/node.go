@@ -6,8 +6,9 @@ import (
 )
 
 // A node is split when it has itemsMax items, and joined with a neighbor when it has fewer than
-// itemsMin. itemsMin is well below half of itemsMax, so that one deletion does not undo a split.
-const itemsMin, itemsMax = 24, 64
+// itemsMin. A split leaves at least itemsSplitMin in each part, so that one deletion does not undo
+// it.
+const itemsMin, itemsSplitMin, itemsMax = 24, 26, 64
 
 // A node is a leaf, or has one child more than items. The keys of child i lie between those of the
 // items i-1 and i. Only its owner may change a node, so a writer calls ownedBy first.
@@ -15,6 +16,8 @@ type node[K cmp.Ordered, V any] struct {
 	owner    *owner
 	items    []item[K, V]
 	children []*node[K, V]
+	// heads belongs to this node alone. It may be nil.
+	heads *heads
 }
 
 type item[K cmp.Ordered, V any] struct {
@@ -37,6 +40,10 @@ func (n *node[K, V]) child(i int) *node[K, V] {
 // has the key.
 func (n *node[K, V]) search(key K) (index int, isFound bool) {
 	low, high := 0, len(n.items)
+	if n.heads != nil {
+		low, high = n.narrow(text(key))
+	}
+	end := high
 	for low < high {
 		if middle := (low + high) / 2; n.items[middle].key < key {
 			low = middle + 1
@@ -44,7 +51,7 @@ func (n *node[K, V]) search(key K) (index int, isFound bool) {
 			high = middle
 		}
 	}
-	return low, low < len(n.items) && n.items[low].key == key
+	return low, low < end && n.items[low].key == key
 }
 
 // ownedBy returns n if it belongs to o, and otherwise a copy that does.
@@ -53,7 +60,9 @@ func (n *node[K, V]) ownedBy(o *owner) *node[K, V] {
 		return n
 	}
 	items := append(make([]item[K, V], 0, cap(n.items)), n.items...)
-	return &node[K, V]{owner: o, items: items, children: slices.Clone(n.children)}
+	return &node[K, V]{
+		owner: o, items: items, children: slices.Clone(n.children), heads: n.heads.clone(),
+	}
 }
 
 func (n *node[K, V]) ownedChild(i int) *node[K, V] {
@@ -63,6 +72,26 @@ func (n *node[K, V]) ownedChild(i int) *node[K, V] {
 	return n.children[i]
 }
 
+// insertItem grows a large array by half, which leaves less room unused than doubling.
+func (n *node[K, V]) insertItem(i int, added item[K, V]) {
+	if count := len(n.items); count == cap(n.items) && count >= itemsMin {
+		n.items = append(arrayFor[K, V](min(count+count/2, itemsMax)), n.items...)
+	}
+	n.items = slices.Insert(n.items, i, added)
+	n.insertHead(i)
+}
+
+func (n *node[K, V]) deleteItem(i int) {
+	n.items = slices.Delete(n.items, i, i+1)
+	n.deleteHead(i)
+}
+
+// arrayFor returns an empty slice with room for at least count items. Its capacity includes the
+// room that the allocator adds.
+func arrayFor[K cmp.Ordered, V any](count int) []item[K, V] {
+	return slices.Grow([]item[K, V](nil), count)
+}
+
 // set may leave n full.
 func (n *node[K, V]) set(added item[K, V]) (former V, ok bool) {
 	switch i, isFound := n.search(added.key); {
@@ -70,7 +99,7 @@ func (n *node[K, V]) set(added item[K, V]) (former V, ok bool) {
 		former, ok = n.items[i].value, true
 		n.items[i] = added
 	case n.isLeaf():
-		n.items = slices.Insert(n.items, i, added)
+		n.insertItem(i, added)
 	default:
 		child := n.ownedChild(i)
 		if former, ok = child.set(added); child.isFull() {
@@ -88,9 +117,10 @@ func (n *node[K, V]) delete(key K) (former V, ok bool) {
 	}
 	switch {
 	case n.isLeaf() && isFound:
-		n.items = slices.Delete(n.items, i, i+1)
+		n.deleteItem(i)
 	case isFound:
-		n.items[i] = n.ownedChild(i).deleteLast()
+		n.deleteItem(i)
+		n.insertItem(i, n.ownedChild(i).deleteLast())
 		n.refill(i)
 	case !n.isLeaf():
 		former, ok = n.ownedChild(i).delete(key)
@@ -104,7 +134,7 @@ func (n *node[K, V]) deleteLast() (last item[K, V]) {
 	end := len(n.items)
 	if n.isLeaf() {
 		last = n.items[end-1]
-		n.items = slices.Delete(n.items, end-1, end)
+		n.deleteItem(end - 1)
 		return last
 	}
 	last = n.ownedChild(end).deleteLast()
@@ -112,19 +142,22 @@ func (n *node[K, V]) deleteLast() (last item[K, V]) {
 	return last
 }
 
-// split moves the first half of child i into a new child, and its middle item into n. The new child
-// has no spare room, which ascending keys would never use.
+// split moves about the first half of child i into a new child, and the next item into n. The new
+// child fills its array, because ascending keys would never use spare room.
 func (n *node[K, V]) split(i int) {
 	left, right := &node[K, V]{owner: n.owner}, n.ownedChild(i)
-	middle := len(right.items) / 2
-	n.items = slices.Insert(n.items, i, right.items[middle])
+	array := arrayFor[K, V](len(right.items) / 2)
+	middle := min(cap(array), len(right.items)-1-itemsSplitMin)
+	n.insertItem(i, right.items[middle])
 	n.children = slices.Insert(n.children, i, left)
-	left.items = slices.Clone(right.items[:middle])
+	left.items = append(array, right.items[:middle]...)
 	right.items = slices.Delete(right.items, 0, middle+1)
 	if !right.isLeaf() {
 		left.children = slices.Clone(right.children[:middle+1])
 		right.children = slices.Delete(right.children, 0, middle+1)
 	}
+	left.resetHeads()
+	right.resetHeads()
 }
 
 // refill joins child i with a neighbor if it has too few items, and splits the result if that is
@@ -137,7 +170,9 @@ func (n *node[K, V]) refill(i int) {
 	left, right := n.ownedChild(i), n.children[i+1]
 	left.items = append(append(left.items, n.items[i]), right.items...)
 	left.children = append(left.children, right.children...)
-	n.items, n.children = slices.Delete(n.items, i, i+1), slices.Delete(n.children, i+1, i+2)
+	left.resetHeads()
+	n.deleteItem(i)
+	n.children = slices.Delete(n.children, i+1, i+2)
 	if left.isFull() {
 		n.split(i)
 	}
