@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/raftactortest"
 )
 
@@ -115,6 +116,47 @@ func TestCheckNamesEachKindOfFault(t *testing.T) {
 	} {
 		if (c.err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(c.err), c.want) {
 			t.Errorf("%s: got %v, want %q", name, c.err, c.want)
+		}
+	}
+}
+
+// A heavy state is so large that Check inspects only some of many commands.
+type heavy struct {
+	Ballast string
+	Noise   int
+	A, B    []int
+}
+
+func TestCheckNamesTheFaultyOneOfManyCommandsOnALargeState(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	const faulty = 299
+	commands := make([]int, 400)
+	for k := range commands {
+		commands[k] = k + 1
+	}
+	for name, c := range map[string]struct {
+		mistake func(*heavy)
+		want    string
+	}{
+		"a random state": {func(h *heavy) { h.Noise = rand.Int() }, "command 299, 299: members have"},
+		"a panic":        {func(*heavy) { panic("no") }, "command 299, 299: panic"},
+		"two slices of one array": {
+			func(h *heavy) { h.B = h.A[1:] }, "members have different states at",
+		},
+	} {
+		err := raftactortest.Check(raftactor.Options{}, func(h *heavy, n int) (int, error) {
+			switch n {
+			case 1:
+				h.Ballast, h.A = strings.Repeat("x", 40<<10), make([]int, 2)
+			case faulty:
+				c.mistake(h)
+			}
+			h.A[1]++
+			return n, nil
+		}, commands...)
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
 }
