@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -14,6 +15,8 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/raftactortest"
 )
 
@@ -119,36 +122,114 @@ func TestAnActorThatRepeatsARequestToAClosedMemberDoesNotSpin(t *testing.T) {
 // A numbered command is one of a series that must keep its order.
 type numbered struct{ Series, Number int }
 
+// A numberedLog lists its commands, and returns each as its result.
+type numberedLog = *raftactor.Value[[]numbered, numbered, numbered]
+
+// probedLog returns a program, and a probe that counts its bursts at the product's own threshold.
+func probedLog() (raftactortest.Program[numberedLog], *persystem.BurstProbe) {
+	probe := &persystem.BurstProbe{From: slices.Max(simtest.BurstThresholds)}
+	return func(_ context.Context, s *actor.ActorSystem, o raftactor.Options) (numberedLog, error) {
+		persystem.EdgesOf(s).Bursts = probe
+		o.NoPacing = o.ID == 2 // pacing holds back all but the first commands of a short series
+		return raftactor.Open(s, "log", o, func(all *[]numbered, c numbered) (numbered, error) {
+			*all = append(*all, c)
+			return c, nil
+		})
+	}, probe
+}
+
+// A sender has count commands in flight at once, and passes the outcome of each to done.
+type sender func(
+	ctx context.Context, l numberedLog, series, count int, done func(c, result numbered, err error),
+)
+
+func submitSeries(
+	ctx context.Context, l numberedLog, series, count int, done func(c, result numbered, err error),
+) {
+	proposals := make([]*raftactor.Proposal[numbered], count)
+	for k := range proposals {
+		proposals[k] = l.Submit(ctx, numbered{series, k + 1})
+	}
+	for k, p := range proposals {
+		result, err := p.Result()
+		done(numbered{series, k + 1}, result, err)
+	}
+}
+
+// proposeAtOnce promises no order, so each command has a series of its own.
+func proposeAtOnce(
+	ctx context.Context, l numberedLog, series, count int, done func(c, result numbered, err error),
+) {
+	var callers sync.WaitGroup
+	for k := range count {
+		callers.Go(func() {
+			c := numbered{series + k, 1}
+			result, err := l.Propose(ctx, c)
+			done(c, result, err)
+		})
+	}
+	callers.Wait()
+}
+
+// burstLength is a number of commands in flight at which a client forms bursts.
+const burstLength = 40
+
+func TestConcurrentCommandsFormBurstsAndKeepTheirOwnFates(t *testing.T) {
+	t.Parallel()
+	for name, send := range map[string]sender{"Submit": submitSeries, "Propose": proposeAtOnce} {
+		open, probe := probedLog()
+		raftactortest.Run(t, 3, open, func(t *testing.T, f *raftactortest.Fleet[numberedLog]) {
+			p := f.Process(2)
+			var losses atomic.Int64
+			done := func(c, result numbered, err error) {
+				if errors.Is(err, raft.ErrUnknown) {
+					losses.Add(1)
+				} else if err != nil || result != c {
+					t.Errorf("%s: got %v and %v, want %v", name, result, err, c)
+				}
+			}
+			send(t.Context(), p.App(), 0, 1, done) // opens the session
+			p.LoseReply()
+			send(t.Context(), p.App(), 1, burstLength, done)
+			if formed := probe.Formed.Load(); formed == 0 || losses.Load() != 1 {
+				t.Errorf("%s: got %d bursts and %d lost replies, want some and 1",
+					name, formed, losses.Load())
+			}
+		})
+	}
+}
+
 func TestFailedCommandsKeepTheirPromises(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	t.Parallel()
-	type log = *raftactor.Value[[]numbered, numbered, bool]
-	open := func(_ context.Context, s *actor.ActorSystem, o raftactor.Options) (log, error) {
-		return raftactor.Open(s, "log", o, func(all *[]numbered, c numbered) (bool, error) {
-			*all = append(*all, c)
-			return true, nil
-		})
-	}
-	raftactortest.Explore(t, 1, func(t *testing.T) raftactortest.Scenario[log] {
+	raftactortest.Explore(t, 1, func(t *testing.T) raftactortest.Scenario[numberedLog] {
 		var outcomes sync.Map
-		work := func(ctx context.Context, l log, random *rand.Rand) (err error) {
-			series, proposals := random.Int(), make([]*raftactor.Proposal[bool], 3)
-			for k := range proposals {
-				proposals[k] = l.Submit(ctx, numbered{series, k + 1})
+		open, probe := probedLog()
+		work := func(ctx context.Context, l numberedLog, random *rand.Rand) error {
+			send, count := submitSeries, 3
+			switch random.IntN(40) {
+			case 0:
+				count = burstLength
+			case 1:
+				send, count = proposeAtOnce, burstLength
 			}
-			for k, p := range proposals {
-				_, err = p.Result()
-				outcomes.Store(numbered{series, k + 1}, err)
-			}
-			return err
+			send(ctx, l, random.Int(), count, func(c, result numbered, err error) {
+				if outcomes.Store(c, err); err == nil && result != c {
+					t.Errorf("%v has got the result of %v", c, result)
+				}
+			})
+			return nil
 		}
-		check := func(f *raftactortest.Fleet[log]) {
+		check := func(f *raftactortest.Fleet[numberedLog]) {
 			see := func(all *[]numbered) { expectOutcomes(t, *all, &outcomes) }
 			if err := f.Process(1).App().Read(t.Context(), see); err != nil {
 				t.Error(err)
 			}
+			if probe.Formed.Load() == 0 {
+				t.Error("no burst was formed")
+			}
 		}
-		return raftactortest.Scenario[log]{Program: open, Work: work, Check: check}
+		return raftactortest.Scenario[numberedLog]{Program: open, Work: work, Check: check}
 	})
 }
 

@@ -64,7 +64,7 @@ type Request interface {
 	Kind() RequestKind
 	// Command returns the command's bytes, which are valid until the [ClientKit] method returns.
 	Command() []byte
-	// Start makes the first attempt.
+	// Start makes the first attempt, which may be a part of a burst.
 	Start() error
 	// Admit adds the request to the client's list without sending it, so that Fail can end it. With
 	// isInDoubt, the failure reports an unknown outcome. hasEnded is true if the request has already
