@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime"
 	"strings"
 
 	"example.com/raftactor/bench/internal/cloud"
+	"example.com/raftactor/bench/internal/page"
 )
 
 // errNoDisk is what durable workloads get where nothing is durable.
@@ -32,12 +32,12 @@ func makeBase(o options, host *cloud.Host, stderr io.Writer) (string, error) {
 		}
 	}
 	for _, place := range places {
-		if durable && inRAM(fileSystem(place)) && o.dir == "" {
+		if durable && inRAM(page.FileSystem(place)) && o.dir == "" {
 			continue
 		}
-		if durable && inRAM(fileSystem(place)) {
+		if durable && inRAM(page.FileSystem(place)) {
 			fmt.Fprintf(stderr, "WARNING: %s is on %s, in memory: the durable figures of this run are worth nothing\n",
-				place, fileSystem(place))
+				place, page.FileSystem(place))
 		}
 		base, err := os.MkdirTemp(place, "raftactor-bench-")
 		if err != nil && o.dir != "" {
@@ -52,36 +52,3 @@ func makeBase(o options, host *cloud.Host, stderr io.Writer) (string, error) {
 
 // inRAM reports whether a file system keeps nothing.
 func inRAM(name string) bool { return name == "tmpfs" || name == "ramfs" }
-
-// machineInfo is where a run was made.
-type machineInfo struct {
-	CPU        string
-	Cores      int
-	Kernel     string
-	FileSystem string
-	Go         string
-}
-
-func (m machineInfo) String() string {
-	return fmt.Sprintf("%s, %d cores; %s; %s; %s", m.CPU, m.Cores, m.Kernel, m.FileSystem, m.Go)
-}
-
-// describeMachine says where this run is made, and on which file system dir is.
-func describeMachine(dir string) machineInfo {
-	m := machineInfo{
-		CPU: runtime.GOARCH, Cores: runtime.GOMAXPROCS(0), Kernel: runtime.GOOS,
-		FileSystem: fileSystem(dir), Go: runtime.Version(),
-	}
-	if text, err := os.ReadFile("/proc/cpuinfo"); err == nil {
-		for line := range strings.Lines(string(text)) {
-			if name, value, found := strings.Cut(line, ":"); found && strings.TrimSpace(name) == "model name" {
-				m.CPU = strings.TrimSpace(value)
-				break
-			}
-		}
-	}
-	if text, err := os.ReadFile("/proc/sys/kernel/osrelease"); err == nil {
-		m.Kernel = "Linux " + strings.TrimSpace(string(text))
-	}
-	return m
-}

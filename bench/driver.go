@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/raftactor/bench/internal/cloud"
+	"example.com/raftactor/bench/internal/page"
 )
 
 // An outcome is how a turn has ended: in the words of its process.
@@ -319,7 +320,7 @@ func (d *driver) failures() []string {
 type report struct {
 	Command string
 	Commit  string `json:",omitempty"`
-	Machine machineInfo
+	Machine page.Machine
 	Model   *modelInfo `json:",omitempty"` // nil on real hardware
 	Series  []*series
 }

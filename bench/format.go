@@ -32,22 +32,6 @@ func writeAligned(w io.Writer, lines [][]string) {
 	fmt.Fprintln(w)
 }
 
-// pageColumns is the width of the documents.
-const pageColumns = 110
-
-// wrap breaks a paragraph between its words.
-func wrap(paragraph string) string {
-	var lines []string
-	for word := range strings.FieldsSeq(paragraph) {
-		if last := len(lines) - 1; last >= 0 && len(lines[last])+len(word) < pageColumns {
-			lines[last] += " " + word
-		} else {
-			lines = append(lines, word)
-		}
-	}
-	return strings.Join(lines, "\n")
-}
-
 // grouped writes 1024 as 1,024.
 func grouped(n int) string {
 	text := strconv.Itoa(n)

@@ -8,11 +8,11 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"strings"
 	"syscall"
 
 	"example.com/raftactor/bench/internal/cloud"
+	"example.com/raftactor/bench/internal/page"
 )
 
 // Exit codes.
@@ -96,8 +96,8 @@ func bench(
 	if err != nil {
 		return err
 	}
-	r := report{Command: strings.Join(append([]string{"go run ."}, args...), " "), Machine: describeMachine(base)}
-	r.Commit, r.Model = builtCommit(), model
+	r := report{Command: strings.Join(append([]string{"go run ."}, args...), " "), Machine: page.DescribeMachine(base)}
+	r.Commit, r.Model = page.BuiltCommit(), model
 	if model != nil {
 		r.Machine.FileSystem = "ext4 on modelled volumes"
 	}
@@ -113,23 +113,6 @@ func bench(
 		err = errors.Join(err, fmt.Errorf("%d contenders have failed", len(failures)))
 	}
 	return errors.Join(err, interrupted)
-}
-
-// builtCommit names the commit of this program, or returns "" if the build has not recorded it.
-// go build records it, and go run does so with -buildvcs=true.
-func builtCommit() (commit string) {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return ""
-	}
-	settings := map[string]string{}
-	for _, s := range info.Settings {
-		settings[s.Key] = s.Value
-	}
-	if commit = fmt.Sprintf("%.8s", settings["vcs.revision"]); settings["vcs.modified"] == "true" {
-		return commit + " with changes"
-	}
-	return commit
 }
 
 // show writes a report wherever the flags say.

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/raftactor/bench/internal/page"
 )
 
 func markdownReport() report {
@@ -15,7 +17,7 @@ func markdownReport() report {
 	large.Cell.PayloadBytes = 4096
 	failed := seriesOf("null", 1024, 1e9)
 	failed.Error = "lost"
-	return report{Command: "go run . -rounds 3", Machine: machineInfo{CPU: "Z80"}, Series: []*series{
+	return report{Command: "go run . -rounds 3", Machine: page.Machine{CPU: "Z80"}, Series: []*series{
 		seriesOf("floor-mem", 1, 1e6), seriesOf("null", 1, 2e6), seriesOf(ownName, 1, 400_000, 500_000, 450_000),
 		seriesOf("etcd-io/raft", 1, 300_000, 300_000, 310_000), seriesOf(ownName, 1024, 1e6, 1.2e6, 1.1e6),
 		seriesOf("etcd-io/raft", 1024, 1e6, 1.1e6, 1e6), failed, large, idle,

@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"example.com/raftactor/bench/internal/page"
 )
 
 // render shows all of a report, for a terminal.
@@ -38,13 +40,9 @@ func renderReport(w io.Writer, r report, ofLoads []metric) {
 		}
 	}
 	for _, note := range notes(r) {
-		fmt.Fprintf(w, "%s\n\n", wrap(note))
+		fmt.Fprintf(w, "%s\n\n", page.Wrap(note))
 	}
-	origin := fmt.Sprintf("`%s` on %v", r.Command, r.Machine)
-	if r.Commit != "" {
-		origin += "; commit " + r.Commit
-	}
-	fmt.Fprintln(w, wrap(origin+"."))
+	fmt.Fprintln(w, page.Origin(r.Command, r.Machine, r.Commit))
 }
 
 // renderList writes one table, with a row for each series and a column for each metric.
