@@ -36,24 +36,6 @@ func (n *node[K, V]) child(i int) *node[K, V] {
 	return n.children[i]
 }
 
-// search returns the index of the first item that is not below key, and reports whether that item
-// has the key.
-func (n *node[K, V]) search(key K) (index int, isFound bool) {
-	low, high := 0, len(n.items)
-	if n.heads != nil {
-		low, high = n.narrow(text(key))
-	}
-	end := high
-	for low < high {
-		if middle := (low + high) / 2; n.items[middle].key < key {
-			low = middle + 1
-		} else {
-			high = middle
-		}
-	}
-	return low, low < end && n.items[low].key == key
-}
-
 // ownedBy returns n if it belongs to o, and otherwise a copy that does.
 func (n *node[K, V]) ownedBy(o *owner) *node[K, V] {
 	if n.owner == o {
@@ -78,7 +60,9 @@ func (n *node[K, V]) insertItem(i int, added item[K, V]) {
 		n.items = append(arrayFor[K, V](min(count+count/2, itemsMax)), n.items...)
 	}
 	n.items = slices.Insert(n.items, i, added)
-	n.insertHead(i)
+	if !isNumber(added.key) {
+		n.insertHead(i)
+	}
 }
 
 func (n *node[K, V]) deleteItem(i int) {
