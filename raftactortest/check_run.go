@@ -21,9 +21,9 @@ type run[S, C, R any] struct {
 	apply   func(*S, C) (R, error)
 
 	// kept, busy and restored are the states of three simulated members. kept only applies the
-	// commands. busy applies each command while a snapshot is being written. restored is replaced by a
-	// restored snapshot of kept after each command. Snapshots are taken only around the commands
-	// that are inspected.
+	// commands. busy applies each command while a snapshot is being written. restored is replaced
+	// by a restored snapshot of kept after each command. Snapshots are taken only around the
+	// commands that are inspected.
 	kept, busy, restored *S
 	inspections          inspections
 

@@ -139,8 +139,10 @@ func TestCheckNamesTheFaultyOneOfManyCommandsOnALargeState(t *testing.T) {
 		mistake func(*heavy)
 		want    string
 	}{
-		"a random state": {func(h *heavy) { h.Noise = rand.Int() }, "command 299, 299: members have"},
-		"a panic":        {func(*heavy) { panic("no") }, "command 299, 299: panic"},
+		"a random state": {
+			func(h *heavy) { h.Noise = rand.Int() }, "command 299, 299: members have",
+		},
+		"a panic": {func(*heavy) { panic("no") }, "command 299, 299: panic"},
 		"two slices of one array": {
 			func(h *heavy) { h.B = h.A[1:] }, "members have different states at",
 		},

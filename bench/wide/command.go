@@ -56,7 +56,8 @@ func bytesAndProtobuf(g plainGroup, m *typepb.Type) load {
 	}))
 }
 
-// commandShapes has commands of 0.1 to 2 KB that are unlike an order, with the baseline of commands.
+// commandShapes has commands of 0.1 to 2 KB that are unlike an order, with the same kind of
+// baseline as in the suite commands.
 func commandShapes(t *table) {
 	plain := newPlainGroup(t, overLink)
 	addShape(t, plain, "union", union{Rename: &rename{"user00007919", "Ann Example"}})

@@ -10,11 +10,11 @@
 //
 // # Reading the output
 //
-// Each line is a row, with the cost of one operation: a call, a command that all subscribers get, or
-// an entry of a state. The function that adds the row explains its operation and its baseline. All
-// members and clients run in this process, in actor systems of their own, and talk over loopback. A
-// row's CPU time is therefore that of the whole group. It includes child processes such as raftctl,
-// but the allocations do not.
+// Each line is a row, with the cost of one operation: a call, a command that all subscribers get,
+// or an entry of a state. The function that adds the row explains its operation and its baseline.
+// All members and clients run in this process, in actor systems of their own, and talk over
+// loopback. A row's CPU time is therefore that of the whole group. It includes child processes such
+// as raftctl, but the allocations do not.
 //
 // A row and its baseline take turns, and a ratio is the median of the rounds' own ratios. Above 1,
 // the row costs more than its baseline. Allocations repeat well, and times do not: use eleven
@@ -23,13 +23,13 @@
 // rounds of a suite. The rows state/1000000/ take minutes.
 //
 // With -quick, each row runs once on a tiny input. That proves only that the row works. Any failed
-// call ends the program with a panic.
+// call ends the program with a panic, whose traceback names the row.
 //
 // # Adding a row
 //
 // A row is a name, the name of its baseline, and a load. Add it to the suite of its subject, and
-// keep each name stable, so that two commits can be compared. Whatever a load needs beforehand, such
-// as a group, is a fixture: it starts at its first use, and its cost does not count.
+// keep each name stable, so that two commits can be compared. Whatever a load needs beforehand,
+// such as a group, is a fixture: it starts at its first use, and its cost does not count.
 //
 // The harness:
 //
