@@ -54,11 +54,11 @@ func (t *Tree[K, V]) Get(key K) (value V, ok bool) {
 		return value, false
 	}
 	t.recordRead(span[K]{at(key), at(key)})
-	found, ok := t.items.Get(key)
-	if !ok {
-		return value, false
+	value, ok = t.items.Get(key)
+	if ok && t.mayChangeInPlace() {
+		value = t.lend(key, value)
 	}
-	return t.lend(key, found), true
+	return value, ok
 }
 
 // Set sets the value of a key.
@@ -117,7 +117,10 @@ func (t *Tree[K, V]) walk(from *K, direction int8, yield func(K, V) bool) {
 			if isResumed && key == last.key {
 				return true
 			}
-			if last = at(key); !yield(key, t.lend(key, found)) {
+			if t.mayChangeInPlace() {
+				found = t.lend(key, found)
+			}
+			if last = at(key); !yield(key, found) {
 				end = last
 				return false
 			}
@@ -139,13 +142,13 @@ func (t *Tree[K, V]) visitFrom(start bound[K], direction int8, visit func(K, V) 
 	}
 }
 
-// lend prepares a value for returning it to a caller. A writer may change the value in place, as
-// with a Go map. For a writer, lend therefore notifies the key's watchers, and makes sure that no
-// view is still reading the value.
+// mayChangeInPlace reports whether the caller may change the tree through a value that it gets, as
+// with a Go map.
+func (t *Tree[K, V]) mayChangeInPlace() bool { return t.hasReferences && t.access.mayWrite() }
+
+// lend prepares a value for a caller that may change it in place. It notifies the key's watchers,
+// and makes sure that no view is still reading the value.
 func (t *Tree[K, V]) lend(key K, value V) V {
-	if !t.hasReferences || !t.access.mayWrite() {
-		return value
-	}
 	if _, isOwned := t.owned[key]; !isOwned {
 		value = t.takeFromViews(key, value)
 	}
