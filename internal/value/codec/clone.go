@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -70,6 +71,7 @@ func isFlat(t reflect.Type) bool {
 type layout struct {
 	hasReferences bool
 	form          form
+	size          uintptr
 	fields        []fieldLayout // the fields of a struct that contain references
 	// elem returns the layout of the elements of a pointer, a slice, an array or a map.
 	elem func() *layout
@@ -86,7 +88,7 @@ func layoutOf(t reflect.Type) *layout {
 	if l, ok := layouts.Load(t); ok {
 		return l.(*layout)
 	}
-	l := &layout{form: formOf(t)}
+	l := &layout{form: formOf(t), size: t.Size()}
 	l.elem = sync.OnceValue(func() *layout { return layoutOf(t.Elem()) })
 	switch kind := t.Kind(); {
 	case isImmutable(t):
@@ -126,6 +128,8 @@ type cloner struct {
 	copies    map[source]unsafe.Pointer
 	// state is nil unless the cloner copies a state for an encoder.
 	state *stateCopy
+	// read, if not nil, records the memory behind each pointer and slice.
+	read *extents
 }
 
 // A source identifies the memory of which a cloner makes a copy. Unlike a reference, it is quick to
@@ -212,6 +216,7 @@ func (c *cloner) detachSlice(l *layout, v reflect.Value, depth int) {
 	if mayBeInCycle && c.reuse(o, v) {
 		return
 	}
+	c.read.add(o.address, uintptr(v.Len())*elem.size, false)
 	copied := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
 	reflect.Copy(copied, v)
 	if v.Set(copied); mayBeInCycle {
@@ -228,6 +233,9 @@ func (c *cloner) detachMap(l *layout, v reflect.Value, depth int) {
 		entries := entriesOf(v)
 		v.Set(c.state.standIn(t, entries))
 		c.record(o, v)
+		if kind := t.Elem().Kind(); kind == reflect.Pointer || kind == reflect.Map {
+			c.reserve(entries.values.Len())
+		}
 		c.detachElements(l.elem(), entries.values, depth)
 	default:
 		original := addressable(v)
@@ -248,6 +256,7 @@ func (c *cloner) detachPointer(l *layout, v reflect.Value, depth int) {
 	if c.reuse(o, v) {
 		return
 	}
+	c.read.add(o.address, l.elem().size, true)
 	original := v.Elem()
 	v.Set(reflect.New(original.Type()))
 	if c.record(o, v); l.elem().form == formMessage {
@@ -271,6 +280,16 @@ func (c *cloner) reuse(o source, v reflect.Value) bool {
 		c.state.hasShared = true
 	}
 	return true
+}
+
+// reserve makes room for a number of further copies, because growing a large map step by step takes
+// as long as filling it.
+func (c *cloner) reserve(count int) {
+	if count > len(c.copies) {
+		larger := make(map[source]unsafe.Pointer, len(c.copies)+count)
+		maps.Copy(larger, c.copies)
+		c.copies = larger
+	}
 }
 
 // record records that v refers to the copy of o.

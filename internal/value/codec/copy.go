@@ -40,14 +40,36 @@ func (all releases) call() {
 	}
 }
 
+// copyOrScan returns a copy of a state, or else how an encoder keeps the aliases of the state
+// itself. It fails like findSharing.
+func copyOrScan(p *plan, v reflect.Value, found func(Collection)) (*stateCopy, sharing, error) {
+	// A copy does not read the entries of a collection, so their extents would be missing.
+	if len(p.innerTargets()) > 0 && !p.holdsOwners() && !p.holdsCollections() {
+		var read extents
+		copied := copyState(p, v, sharing{}, found, &read)
+		if copied != nil && !read.hasOverlappingTarget() {
+			return copied, sharing{}, nil
+		}
+	}
+	s, err := findSharing(p, v, found)
+	if err != nil {
+		return nil, s, err
+	}
+	return copyState(p, v, s, found, nil), s, nil
+}
+
 // copyState returns a copy of a state, or nil if the state must be encoded at once. s and found are
-// the result and the argument of findSharing. The caller releases the copy's views.
-func copyState(p *plan, v reflect.Value, s sharing, found func(Collection)) *stateCopy {
+// the result and the argument of findSharing. read, if not nil, gets the memory that was copied.
+// The caller releases the copy's views.
+func copyState(
+	p *plan, v reflect.Value, s sharing, found func(Collection), read *extents,
+) *stateCopy {
 	if found == nil || len(s.linked)+len(s.pinned)+len(s.byFields) > 0 || !p.isCopyable() {
 		return nil
 	}
 	copied := &stateCopy{typedValue: typedValue{p, addressable(v)}, maps: copiedMaps{}, found: found}
-	c := cloner{state: copied}
+	read.add(v.Addr().UnsafePointer(), p.t.Size(), false)
+	c := cloner{state: copied, read: read}
 	c.detach(layoutOf(p.t), copied.value, 1)
 	return copied
 }

@@ -37,7 +37,8 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 		hash, err := hashAtOnce(p, v, nil, found)
 		return func() (uint64, error) { return hash, err }
 	}
-	if copied := copyState(p, v, sharing{linked: linkedIn(p), pinned: pinned}, found); copied != nil {
+	shared := sharing{linked: linkedIn(p), pinned: pinned}
+	if copied := copyState(p, v, shared, found, nil); copied != nil {
 		return func() (uint64, error) {
 			defer copied.views.call()
 			return hashAtOnce(p, copied.value, copied.maps, nil)
