@@ -96,7 +96,8 @@ func bench(
 	if err != nil {
 		return err
 	}
-	r := report{Command: strings.Join(append([]string{"go run ."}, args...), " "), Machine: page.DescribeMachine(base)}
+	command := strings.Join(append([]string{"go run ."}, args...), " ")
+	r := report{Command: command, Machine: page.DescribeMachine(base)}
 	r.Commit, r.Model = page.BuiltCommit(), model
 	if model != nil {
 		r.Machine.FileSystem = "ext4 on modelled volumes"

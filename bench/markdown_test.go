@@ -17,7 +17,8 @@ func markdownReport() report {
 	large.Cell.PayloadBytes = 4096
 	failed := seriesOf("null", 1024, 1e9)
 	failed.Error = "lost"
-	return report{Command: "go run . -rounds 3", Machine: page.Machine{CPU: "Z80"}, Series: []*series{
+	host := page.Machine{CPU: "Z80"}
+	return report{Command: "go run . -rounds 3", Machine: host, Series: []*series{
 		seriesOf("floor-mem", 1, 1e6), seriesOf("null", 1, 2e6), seriesOf(ownName, 1, 400_000, 500_000, 450_000),
 		seriesOf("etcd-io/raft", 1, 300_000, 300_000, 310_000), seriesOf(ownName, 1024, 1e6, 1.2e6, 1.1e6),
 		seriesOf("etcd-io/raft", 1024, 1e6, 1.1e6, 1e6), failed, large, idle,

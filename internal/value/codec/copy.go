@@ -67,7 +67,9 @@ func copyState(
 	if found == nil || len(s.linked)+len(s.pinned)+len(s.byFields) > 0 || !p.isCopyable() {
 		return nil
 	}
-	copied := &stateCopy{typedValue: typedValue{p, addressable(v)}, maps: copiedMaps{}, found: found}
+	copied := &stateCopy{
+		typedValue: typedValue{p, addressable(v)}, maps: copiedMaps{}, found: found,
+	}
 	read.add(v.Addr().UnsafePointer(), p.t.Size(), false)
 	c := cloner{state: copied, read: read}
 	c.detach(layoutOf(p.t), copied.value, 1)

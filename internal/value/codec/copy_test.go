@@ -196,11 +196,12 @@ func TestAStreamedCopyReportsEachFailure(t *testing.T) {
 		want    string
 	}{
 		"of the writer": {time.Time{}, errFull, "full"},
-		"of a zone": {time.Unix(1e9, 0).In(custom), nil, `encoding map[string]time.Time["a"]: the ` +
-			`time zone database has different rules for "Europe/Berlin": use a zone from ` +
+		"of a zone": {time.Unix(1e9, 0).In(custom), nil, `encoding map[string]time.Time["a"]: ` +
+			`the time zone database has different rules for "Europe/Berlin": use a zone from ` +
 			"time.LoadLocation or time.FixedZone, or UTC"},
 	} {
-		image, err := plainSettings.Capture(&map[string]time.Time{"a": c.at}, OriginNew, attachNothing)
+		state := &map[string]time.Time{"a": c.at}
+		image, err := plainSettings.Capture(state, OriginNew, attachNothing)
 		must(t, err)
 		_, err = image.WriteTo(writerFunc(func([]byte) error { return c.failure }))
 		if image.Release(); fmt.Sprint(err) != c.want {
@@ -212,5 +213,5 @@ func TestAStreamedCopyReportsEachFailure(t *testing.T) {
 // zoneWithTwoOffsets is a file of the time zone database. Its zone moves from +00:01 to +00:02 in
 // 1970.
 var zoneWithTwoOffsets = []byte("TZif" + string(make([]byte, 16+12)) +
-	"\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x02" + // one change, two offsets, two bytes of names
+	"\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x02" + // the counts of changes, offsets, names
 	"\x00\x00\x00\x01\x01" + "\x00\x00\x00\x3c\x00\x00" + "\x00\x00\x00\x78\x00\x00" + "A\x00")

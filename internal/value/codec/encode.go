@@ -61,7 +61,8 @@ type encoder struct {
 
 	// copiedMaps is nil unless the encoder reads a copy of a state.
 	copiedMaps copiedMaps
-	// followed lists the pointers and maps that package quick has met while recordsFollowed was true.
+	// followed lists the pointers and maps that package quick has met while recordsFollowed was
+	// true.
 	followed        []uintptr
 	recordsFollowed bool
 

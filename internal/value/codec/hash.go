@@ -20,8 +20,8 @@ func (d *digest) Write(data []byte) (int, error) {
 func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli) }
 
 // Hash starts hashing a state, which must not change during the call. Like [Settings.Capture], it
-// leaves as much of the work as possible to sum. Call sum exactly once, on any goroutine. found is as
-// in Capture.
+// leaves as much of the work as possible to sum. Call sum exactly once, on any goroutine. found is
+// as in Capture.
 //
 // The hash is the same in all processes of one program. It ignores the zones of times, whether an
 // empty map or slice is nil, and whether a pointer is shared.
@@ -32,8 +32,9 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 	}
 	pinned, ok := canFreeze(p, v, found)
 	if !ok {
-		// Hash everything before a command can take an entry. Even a brief view would do harm during a
-		// snapshot: writers would again get clones of the entries that they have shared since its start.
+		// Hash everything before a command can take an entry. Even a brief view would do harm
+		// during a snapshot: writers would again get clones of the entries that they have shared
+		// since its start.
 		hash, err := hashAtOnce(p, v, nil, found)
 		return func() (uint64, error) { return hash, err }
 	}

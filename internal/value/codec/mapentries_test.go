@@ -17,7 +17,9 @@ func TestKeysAreOrderedByTheirWholeTexts(t *testing.T) {
 		for i, rest := range rapid.SliceOfN(text, 1, 20).Draw(t, "texts") {
 			texts, want = append(texts, keyText{text: prefix + rest}), append(want, i)
 		}
-		slices.SortStableFunc(want, func(a, b int) int { return cmp.Compare(texts[a].text, texts[b].text) })
+		slices.SortStableFunc(want, func(a, b int) int {
+			return cmp.Compare(texts[a].text, texts[b].text)
+		})
 		for _, k := range orderOf(texts, cmp.Compare) {
 			got = append(got, k.index)
 		}

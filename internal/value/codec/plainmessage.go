@@ -3,7 +3,6 @@ package codec
 import (
 	"reflect"
 	"strings"
-	"sync"
 )
 
 // A message must be searched for blanks before it is stored (blanks.go), and for unknown fields
@@ -27,8 +26,8 @@ func isPlainMessage(p *plan, v reflect.Value) bool {
 
 // A messageShape lists the fields of a message, or of the wrapper of a oneof, that the walk reads.
 type messageShape struct {
-	// isOpaque is true if the struct's fields do not show the content of a message: it does not come
-	// from today's generator, or it decodes some fields lazily.
+	// isOpaque is true if the struct's fields do not show the content of a message: it does not
+	// come from today's generator, or it decodes some fields lazily.
 	isOpaque bool
 	// extras are the fields in which the runtime keeps unknown fields and extensions.
 	extras []int
@@ -53,8 +52,7 @@ func (p *plan) newMessageShape() *messageShape {
 			s.isOpaque = true
 		case messageFieldName(f) == "":
 		case innermost(t).Kind() == reflect.Struct:
-			inner := sync.OnceValue(func() *messageShape { return planOf(innermost(t)).messageShape() })
-			s.parts = append(s.parts, messagePart{index, inner})
+			s.parts = append(s.parts, messagePart{index, planOf(innermost(t)).messageShape})
 		case t.Kind() == reflect.Map || t.Kind() == reflect.Interface:
 			s.parts = append(s.parts, messagePart{index: index})
 		}

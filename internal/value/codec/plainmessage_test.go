@@ -21,6 +21,9 @@ func TestOnlyAMessageThatProtobufRestoresIsPlain(t *testing.T) {
 	inMap := func(v *structpb.Value) *structpb.Struct {
 		return &structpb.Struct{Fields: map[string]*structpb.Value{"a": v}}
 	}
+	inList := func(f *typepb.Field) *typepb.Type {
+		return &typepb.Type{Fields: []*typepb.Field{{}, f}, Oneofs: []string{"a"}}
+	}
 	cycle := inMap(nil)
 	cycle.Fields["a"] = structpb.NewStructValue(cycle)
 	manyPaths := structpb.NewNullValue()
@@ -35,13 +38,13 @@ func TestOnlyAMessageThatProtobufRestoresIsPlain(t *testing.T) {
 		want    bool
 	}{
 		"empty":           {new(typepb.Type), true},
-		"list":            {&typepb.Type{Fields: []*typepb.Field{{}, {}}, Oneofs: []string{"a"}}, true},
-		"map and oneof":   {inMap(structpb.NewStructValue(inMap(structpb.NewBoolValue(true)))), true},
-		"nil element":     {&typepb.Type{Fields: []*typepb.Field{{}, nil}}, false},
+		"list":            {inList(new(typepb.Field)), true},
+		"map and oneof":   {inMap(structpb.NewStructValue(inMap(new(structpb.Value)))), true},
+		"nil element":     {inList(nil), false},
 		"nil in a map":    {inMap(nil), false},
 		"nil wrapper":     {&structpb.Value{Kind: (*structpb.Value_ListValue)(nil)}, false},
 		"unknown field":   {withUnknownField(new(typepb.Type)), false},
-		"unknown in list": {&typepb.Type{Fields: []*typepb.Field{withUnknownField(&typepb.Field{})}}, false},
+		"unknown in list": {inList(withUnknownField(new(typepb.Field))), false},
 		"unknown in map":  {inMap(withUnknownField(new(structpb.Value))), false},
 		"extension":       {extended, false},
 		"dynamic":         {dynamicpb.NewMessage(cycle.ProtoReflect().Descriptor()), false},

@@ -86,7 +86,8 @@ func (w *writer) writeByte(c byte) { w.buf = append(w.buf, c) }
 func (w *writer) fits(bytes int) bool { return bytes < BytesLimit-len(w.buf) }
 
 // value writes the value at p. If isMarked is true, a value that only looks like zero is followed
-// by Mark. That is so for a field, if w.marks is true, and for the target of a pointer in that field.
+// by Mark. That is so for a field, if w.marks is true, and for the target of a pointer in that
+// field.
 func (w *writer) value(l *Layout, p unsafe.Pointer, isMarked bool) (ok bool) {
 	if l == nil {
 		return false
