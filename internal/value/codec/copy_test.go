@@ -2,6 +2,7 @@ package codec
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -215,3 +216,39 @@ func TestAStreamedCopyReportsEachFailure(t *testing.T) {
 var zoneWithTwoOffsets = []byte("TZif" + string(make([]byte, 16+12)) +
 	"\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x02" + // the counts of changes, offsets, names
 	"\x00\x00\x00\x01\x01" + "\x00\x00\x00\x3c\x00\x00" + "\x00\x00\x00\x78\x00\x00" + "A\x00")
+
+// A ballot has a method that reads its map, and so must never get a stand-in.
+type ballot map[int]int
+
+func (b ballot) MarshalJSON() ([]byte, error) { return json.Marshal(map[int]int(b)) }
+
+func TestAStateWhoseMethodReadsAMapIsNotCopied(t *testing.T) {
+	state := &struct{ Votes ballot }{ballot{}}
+	for n := range copiedMapEntriesMin {
+		state.Votes[n] = n
+	}
+	if checkCopyOf(t, state, func() { erase(state) }) {
+		t.Error("the state was copied")
+	}
+}
+
+func TestTheEntriesOfACopysCollectionAreVerified(t *testing.T) {
+	noon := time.Date(2027, 3, 27, 12, 0, 0, 0, time.FixedZone("", 3600))
+	twins := map[time.Time]int{noon: 1, noon.In(new(*noon.Location())): 2}
+	state := new(tableOf(map[int]map[time.Time]int{1: twins}))
+	image, err := plainSettings.Capture(state, OriginNew, attachNothing)
+	must(t, err)
+	defer image.Release()
+	if image.Verify(io.Discard) == nil {
+		t.Error("got no error for an entry whose two keys would become one")
+	}
+}
+
+func TestACopyReportsEachCollectionThatItFreezes(t *testing.T) {
+	state, count := new(tableOf(map[int][]int{1: {1}})), 0
+	image, err := plainSettings.Capture(state, OriginNew, func(Collection) { count++ })
+	must(t, err)
+	if image.Release(); count == 0 {
+		t.Error("the collection was frozen without a call of found")
+	}
+}

@@ -60,3 +60,12 @@ func TestOnlyAMessageThatProtobufRestoresIsPlain(t *testing.T) {
 		}
 	}
 }
+
+func TestAMessageWithAnUnknownFieldIsVerified(t *testing.T) {
+	state, kept := new(withUnknownField(new(typepb.Type))), new(KeptFields)
+	data, err := kept.Encode(Settings{}, state)
+	must(t, err)
+	if kept.Verify(Settings{}, data, state) == nil {
+		t.Error("got no error for a state that cannot be decoded")
+	}
+}
