@@ -348,3 +348,45 @@ func TestTheKitChoosesTheFateOfEachReadOfAnActor(t *testing.T) {
 		}
 	})
 }
+
+func TestTheQueriesOfSeveralTurnsGetTheirOwnAnswersFromOneRequest(t *testing.T) {
+	const turns, perTurn = 4, 10
+	simulate(t, func(f *fixture) {
+		a, ended := f.newAsker(f.own, f.client), make(chan error, turns*perTurn)
+		for turn := range turns { // the later turns wait together for the first request
+			f.own.System.Root.Send(a.pid, func(ctx actor.Context) {
+				for n := turn * perTurn; n < (turn+1)*perTurn; n++ {
+					plus.Ask(ctx, f.client, n, func(got int, err error) {
+						if err == nil && got != n {
+							err = fmt.Errorf("got %d, want %d", got, n)
+						}
+						ended <- err
+					})
+				}
+			})
+			synctest.Wait()
+		}
+		for range turns * perTurn {
+			f.must(<-ended)
+		}
+	})
+}
+
+func TestALinearizableReadSharesNothingWithALocalOneBeforeIt(t *testing.T) {
+	kinds := []askFunc{askReadLocal, askQueryLocal, askRead, askQuery}
+	forEachPlace(t, func(a *asker) {
+		a.expect(localAsks, 0)()
+		a.processes[0].Kill()
+		a.processes[2].Kill()
+		time.Sleep(10 * time.Second)
+		a.expect(localAsks, 0)() // the client finds the last member
+		a.begin(func(ctx actor.Context, n int, done func(error)) {
+			kinds[n%4](ctx, a.value, 0, func(_ int, err error) {
+				if n%4 >= 2 {
+					err = matchAll(err, raft.ErrNotApplied)
+				}
+				done(err)
+			})
+		})()
+	})
+}

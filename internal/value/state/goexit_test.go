@@ -19,4 +19,7 @@ func TestAWriteThatEndsItsGoroutineLeavesNoStateToRead(t *testing.T) {
 	if err := g.Read(func(any) { t.Error("got a state that may be half changed") }); err == nil {
 		t.Error("got no error")
 	}
+	if g.TryRead(func(any) { t.Error("TryRead has got that state") }) {
+		t.Error("got true from TryRead")
+	}
 }
