@@ -102,3 +102,31 @@ func TestAWatcherGetsNoCopyOfACodecsSlices(t *testing.T) {
 		t.Errorf("got %d decodings, want 3", count)
 	}
 }
+
+// The origin decides the zones of decoded times.
+func TestStreamsWithDifferentOriginsShareNoCommand(t *testing.T) {
+	count := 0
+	d, c := withStreams(t, countingCodec{count: &count}), &raft.Command{Data: []byte(listJSON)}
+	for _, origin := range []codec.Origin{codec.OriginOld, codec.OriginNew} {
+		if _, err := d.decodeStreamed(c, origin, false); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if count != 2 {
+		t.Errorf("got %d decodings, want 2", count)
+	}
+}
+
+func TestAStreamMayReuseItsBufferForADifferentCommand(t *testing.T) {
+	d, c := withStreams(t, nil), &raft.Command{Data: []byte(listJSON)}
+	for _, want := range []string{"the first name", "the other name"} {
+		copy(c.Data[len(`{"Names":["`):], want)
+		command, err := d.decodeStreamed(c, codec.OriginUnknown, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := command.Keep().(*listCommand).Names[0]; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
