@@ -67,7 +67,7 @@ func checkCopyOf(t *testing.T, state any, change func()) (isCopied bool) {
 	if got, err := sum(); err != nil || got != wantHash {
 		t.Errorf("got the hash %x, %v, want %x", got, err, wantHash)
 	}
-	return image.streamed != nil || image.encodeCopy != nil
+	return image.encodeCopy != nil
 }
 
 // largeState returns a pointer to a struct with large Go maps: in a field, in a small map and in an
@@ -182,7 +182,7 @@ func TestACopyIsVerifiedUnlessItsTypeIsLossless(t *testing.T) {
 	image, err := plainSettings.Capture(state, OriginNew, attachNothing)
 	must(t, err)
 	defer image.Release()
-	if must(t, image.Verify(io.Discard)); image.streamed != nil || len(image.pieces) == 0 {
+	if must(t, image.Verify(io.Discard)); len(image.pieces) == 0 {
 		t.Error("a state with floats as keys was not encoded for its verification")
 	}
 }
