@@ -95,7 +95,11 @@ func (g refusing) MemberStatus(ctx context.Context, id uint64) (*raft.Status, er
 
 func TestTheCauseOfASilenceNeedsPermission(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
-		g := refusing{openGroup(t, "bank")[0]}
+		first := openGroup(t, "bank")[0]
+		if err := first.TransferLeadership(t.Context(), 1); err != nil { // a silent leader is worse
+			t.Fatal(err)
+		}
+		g := refusing{first}
 		expect(t, "GET", serve(t, admin.Options{Authorize: anyone}, g)+"status", http.StatusOK,
 			`"cause_of_silence":"`+personal)
 		body := expect(t, "GET", serve(t, admin.Options{}, g)+"status", http.StatusOK,

@@ -5,6 +5,7 @@ import (
 	"os"
 	"regexp"
 	"testing"
+	"time"
 
 	"example.com/raftactor/internal/host"
 )
@@ -117,6 +118,9 @@ func TestAnIndexThatIsListedTwiceIsSkippedOnAllMembers(t *testing.T) {
 		all[1].restart(addOrPanic)
 		all[2].restart(addOrPanic)
 		must(t, all[0].v.TransferLeadership(patient(t), 1))
+		// The restarts may have sent the client to a follower, which would fail before its reply.
+		time.Sleep(time.Minute)
+		add(t, all[0].v, 0)
 		setting := all[0].addAndName(poison)
 		all[0].Options.Skip = setting
 		all[0].restart(addUp)
