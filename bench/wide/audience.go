@@ -69,7 +69,9 @@ func (a *audience) await() {
 	})
 }
 
-// fanOut sends a message n times to each of count plain actors.
+// fanOut sends a message n times to each of count plain actors. Like a subscriber, an actor
+// gets the messages of concurrent commands together. Single messages would cost up to five times as
+// much, depending on whether each of them happens to find its actor idle.
 func fanOut[M any](t *table, from, to *actor.ActorSystem, count, n int, message M) {
 	a := newAudience(t, to, count, n, listenFor[M]())
 	var pids []*actor.PID
@@ -77,9 +79,11 @@ func fanOut[M any](t *table, from, to *actor.ActorSystem, count, n int, message 
 		// A PID caches its process, which would let the messages bypass remoting.
 		pids = append(pids, actor.NewPID(pid.Address, pid.Id))
 	}
-	for range n {
+	for left := n; left > 0; left -= largeInFlight {
 		for _, pid := range pids {
-			from.Root.Send(pid, message)
+			for range min(left, largeInFlight) {
+				from.Root.Send(pid, message)
+			}
 		}
 	}
 	a.await()

@@ -110,11 +110,12 @@ func (s *largeState[S]) addBesideCommands(name, baseline string, job func(*loneM
 			defer close(over)
 			job(m)
 		}()
-		for {
+		// The first command comes early, so that it also meets a short capture.
+		for pause := time.Millisecond; ; pause = min(2*pause, 10*time.Millisecond) {
 			select {
 			case <-over:
 				return
-			case <-time.After(10 * time.Millisecond):
+			case <-time.After(pause):
 				began := time.Now()
 				must(m.Propose(background, fill{0, 1}))
 				s.t.longestCommand = max(s.t.longestCommand, time.Since(began))
