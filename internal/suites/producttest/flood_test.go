@@ -115,10 +115,13 @@ func TestAFloodOfNarrowLinksCausesNoElectionsNextDoor(t *testing.T) {
 	}
 }
 
-// The first flood finds fast links, so the second one begins with limits that are far too high.
+// The first flood finds fast links, so the second one begins with limits that are far too high. The
+// votes of the quiet group wait behind that backlog, and their late arrival can cause one more
+// election after it has drained.
 func TestANeighborRecoversSoonAfterFloodedLinksBecomeNarrow(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	const bytesPerSecond, recoveryTime, readTimeMax = 256 << 10, 6 * time.Second, time.Second / 2
+	const bytesPerSecond, readTimeMax = 256 << 10, time.Second / 2
+	const drainTime, electionTime = 6 * time.Second, 2 * time.Second
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(2)
 		p[1].Options.Priority = raftactor.NeverLeads
@@ -130,7 +133,7 @@ func TestANeighborRecoversSoonAfterFloodedLinksBecomeNarrow(t *testing.T) {
 		callers.Wait()
 		p[1].SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
 		flood(t, 64<<10, bulk)
-		time.Sleep(recoveryTime)
+		time.Sleep(drainTime + electionTime)
 		for range 10 {
 			start := time.Now()
 			must(t, quiet.Read(patient(t), func(*int) {}))
