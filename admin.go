@@ -11,10 +11,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/registry"
+	"example.com/raftactor/internal/contract/registry"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/member"
+	"example.com/raftactor/internal/resources"
 )
 
 // AddLearner adds a member that receives all commands, but does not vote. Start its process with
@@ -145,7 +145,7 @@ func Groups(system *actor.ActorSystem) []string { return registry.Of(system).Nam
 func GroupsAt(
 	ctx context.Context, system *actor.ActorSystem, address string, o Options,
 ) ([]string, error) {
-	addresses := host.SplitList(address)
+	addresses := resources.SplitList(address)
 	if len(addresses) != 1 || checkAddresses(address) != nil {
 		return nil, fmt.Errorf("raftactor: listing the groups at %q: want one HOST:PORT", address)
 	}
@@ -183,8 +183,8 @@ func StoredGroups(system *actor.ActorSystem, o Options) ([]string, error) {
 	var names []string
 	founders, _ := o.members() // Open reports invalid options
 	peers := o.peers(system, "", founders)
-	peers.Connect = func() (*host.Host, error) { return o.openClientHost(system) }
-	h, err := host.Open(system, host.Config{
+	peers.Connect = func() (*resources.Host, error) { return o.openClientHost(system) }
+	h, err := resources.Open(system, resources.Config{
 		Dir: o.Dir, Store: o.Store, Heal: o.Heal, Peers: peers, Logger: o.Logger,
 	})
 	if err == nil {

@@ -8,10 +8,10 @@ import (
 	"reflect"
 	"time"
 
-	"example.com/raftactor/internal/engine/session"
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/internal/value"
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/wire/session"
 )
 
 // ReadBackup returns the state in the backup of a [Value], which "raftctl backup" or the status

@@ -8,7 +8,7 @@ import (
 	"runtime/debug"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/value"
 	"example.com/raftactor/persist"
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/internal/engine/actortest"
-	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/contract/config"
+	"example.com/raftactor/internal/harness/actortest"
 	"example.com/raftactor/node"
 )
 

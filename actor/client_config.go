@@ -4,7 +4,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/client"
 )
 
 // ClientConfig configures a client. The zero value of a field means its default.

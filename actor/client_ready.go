@@ -5,7 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/client"
 )
 
 // Ready waits until a member is up to date. The member then knows a leader, and has applied all

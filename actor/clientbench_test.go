@@ -9,8 +9,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/actortest"
-	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/harness/actortest"
+	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/mailbox"
 )
 

@@ -1,7 +1,7 @@
 package raft
 
 import (
-	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/client"
 	"example.com/raftactor/raftpb"
 )
 

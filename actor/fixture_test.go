@@ -7,9 +7,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/actortest"
-	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/contract/actorname"
+	"example.com/raftactor/internal/contract/config"
+	"example.com/raftactor/internal/harness/actortest"
 	"example.com/raftactor/node"
 )
 
@@ -31,7 +31,7 @@ func spawnMember(f *actortest.Fixture, id node.ID) *raftActor {
 	if err != nil {
 		f.Fatal(err)
 	}
-	pid, err := f.System.Root.SpawnNamed(r.props(), process.MemberName("g", id))
+	pid, err := f.System.Root.SpawnNamed(r.props(), actorname.MemberName("g", id))
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/client"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/client"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // An [*UnhealthyError] may match these errors.

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"testing"
 
-	"example.com/raftactor/internal/engine/actortest"
-	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/process"
-	"example.com/raftactor/internal/engine/request"
+	"example.com/raftactor/internal/contract/actorname"
+	"example.com/raftactor/internal/contract/config"
+	"example.com/raftactor/internal/harness/actortest"
+	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/raftpb"
 )
@@ -35,7 +35,7 @@ func TestWhatWaitsForTheMachineTakesRoomAlsoWhenItsTimeIsUp(t *testing.T) {
 			f, _, members := spawnMembers(t, func(c *config.Config) {
 				c.PendingMax = pendingMax
 			}, 1)
-			f.Held[process.MemberName("g", 1)+"/applier"] = true
+			f.Held[actorname.MemberName("g", 1)+"/applier"] = true
 			outcomes := map[raftpb.Code]int{}
 			for range 50 {
 				for range 10 {
@@ -118,7 +118,7 @@ func TestRequestsUnderWayAreBoundedInBytes(t *testing.T) {
 func TestWhatRunsTheGroupHasRoomOfItsOwn(t *testing.T) {
 	f, leader, members := spawnMembers(t, func(c *config.Config) { c.PendingMax = 1 }, 1, 2, 3)
 	// the group commits, and nothing is applied here
-	f.Held[process.MemberName("g", leader)+"/applier"] = true
+	f.Held[actorname.MemberName("g", leader)+"/applier"] = true
 	f.Propose(leader, "all that may be pending")
 	refused := f.Propose(leader, "one too many")
 	f.Settle()

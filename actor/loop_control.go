@@ -1,14 +1,14 @@
 package raft
 
 import (
-	"example.com/raftactor/internal/engine/apply"
-	"example.com/raftactor/internal/engine/health/membership"
-	"example.com/raftactor/internal/engine/logread"
-	"example.com/raftactor/internal/engine/process"
-	"example.com/raftactor/internal/engine/request"
-	"example.com/raftactor/internal/engine/shared/core"
-	"example.com/raftactor/internal/engine/shared/peers"
-	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/actor/internal/apply"
+	"example.com/raftactor/actor/internal/belonging"
+	"example.com/raftactor/actor/internal/core"
+	"example.com/raftactor/actor/internal/logread"
+	"example.com/raftactor/actor/internal/peers"
+	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/contract/childactor"
+	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/node"
 )
 
@@ -27,7 +27,7 @@ func (r *raftActor) handleControl(message any) {
 			return
 		}
 		r.completeSync(*m)
-	case *process.Failed:
+	case *childactor.Failed:
 		r.fail(m.Err)
 	case *node.ResultChecksum:
 		r.divergence.OnResults(m)
@@ -52,8 +52,8 @@ func (r *raftActor) handleControl(message any) {
 		r.stepApplied()
 	case *apply.Restored:
 		r.step(&node.Restored{Index: m.Index, Bytes: m.Bytes})
-		r.feed.Work().Add(&subscribe.LogChunk{First: r.Storage.Log().FirstIndex()})
-		r.feed.ReadLogForHub()
+		r.applyQueue.Work().Add(&subscribe.LogChunk{First: r.Storage.Log().FirstIndex()})
+		r.applyQueue.ReadLogForHub()
 		r.snapshots.OnReport(m)
 	case *logread.Result:
 		if m.Err != nil {
@@ -63,7 +63,7 @@ func (r *raftActor) handleControl(message any) {
 		// A read without a requester is for the subscription hub. The result contains no entries if
 		// the log was compacted in the meantime.
 		if m.Event.Requester == node.None {
-			r.feed.Work().Add(&subscribe.LogChunk{From: m.Event.Lo, Entries: m.Event.Entries})
+			r.applyQueue.Work().Add(&subscribe.LogChunk{From: m.Event.Lo, Entries: m.Event.Entries})
 			return
 		}
 		r.step(&m.Event)
@@ -78,9 +78,9 @@ func (r *raftActor) handleControl(message any) {
 		r.requests.OnPeerUnreachable(m.id)
 	case *subscribe.LogRequest:
 		r.hub.Awaited.Store(uint64(m.From))
-		r.feed.ReadLogForHub()
-	case *membership.PeerStatus:
-		r.membership.OnPeerStatus(m, r.health.Group().PublicID)
+		r.applyQueue.ReadLogForHub()
+	case *belonging.PeerStatus:
+		r.belonging.OnPeerStatus(m, r.health.Group().PublicID)
 	default:
 		r.snapshots.OnReport(m)
 	}
@@ -89,9 +89,9 @@ func (r *raftActor) handleControl(message any) {
 // stepApplied reports the state machine's applied index to the node if the index has advanced. It
 // also reads the entries that the subscription hub was waiting for.
 func (r *raftActor) stepApplied() {
-	if index := r.feed.Applied(); index > r.applied.Index && !r.IsStopped() {
+	if index := r.applyQueue.Applied(); index > r.applied.Index && !r.IsStopped() {
 		r.applied.Index = index
 		r.step(&r.applied)
-		r.feed.ReadLogForHub()
+		r.applyQueue.ReadLogForHub()
 	}
 }

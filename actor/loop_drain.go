@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // If a member stops with a command in flight, the sender does not learn whether the command was
@@ -29,7 +29,7 @@ const drainBackoffMin, drainBackoffMax = 200 * time.Microsecond, 2 * time.Millis
 // stopped, or ctx is done. It runs on the caller's goroutine, as keeper.Started.FinishCommands.
 func (r *raftActor) finishCommands(ctx context.Context) {
 	reply := make(chan bool, 1)
-	for range async.Attempts(ctx, drainBackoffMin, drainBackoffMax) {
+	for range retry.Attempts(ctx, drainBackoffMin, drainBackoffMax) {
 		if r.IsHalted.Load() {
 			return
 		}

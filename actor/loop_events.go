@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/event"
-	"example.com/raftactor/internal/engine/shared/core"
-	"example.com/raftactor/internal/engine/stats"
+	"example.com/raftactor/actor/internal/core"
+	"example.com/raftactor/internal/observe/stats"
 	"example.com/raftactor/node"
 )
 

@@ -4,17 +4,17 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/engine/apply"
-	"example.com/raftactor/internal/engine/health/membership"
-	"example.com/raftactor/internal/engine/logread"
-	"example.com/raftactor/internal/engine/process"
-	"example.com/raftactor/internal/engine/request"
-	"example.com/raftactor/internal/engine/shared/core"
-	"example.com/raftactor/internal/engine/shared/peers"
-	"example.com/raftactor/internal/engine/snapshots"
-	"example.com/raftactor/internal/engine/stats"
-	"example.com/raftactor/internal/engine/subscribe"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
+	"example.com/raftactor/actor/internal/apply"
+	"example.com/raftactor/actor/internal/belonging"
+	"example.com/raftactor/actor/internal/core"
+	"example.com/raftactor/actor/internal/logread"
+	"example.com/raftactor/actor/internal/peers"
+	"example.com/raftactor/actor/internal/snapshots"
+	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/contract/childactor"
+	"example.com/raftactor/internal/observe/stats"
+	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -30,9 +30,9 @@ func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 				f.Drop() // the forwarding follower keeps the request for the next leader
 				return
 			}
-			async.SendDeadLetter(system, actor.NewPID(async.Address(system), self.Id), message)
+			delivery.SendDeadLetter(system, actor.NewPID(delivery.Address(system), self.Id), message)
 		},
-		Reply:         async.Send,
+		Reply:         delivery.Send,
 		EchoesHeaders: true,
 		Dropped:       func(any) { r.Stats.Count(stats.PeerDropped) },
 		PeerBytesMax:  r.Config.PeerBytesMax,
@@ -50,12 +50,12 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 	switch m := message.(type) {
 	case *node.PeerEnvelope:
 		return mailbox.Peer, envelopeBytes(m)
-	case peerSilent, membership.OtherGroupHeard:
+	case peerSilent, belonging.OtherGroupHeard:
 		return mailbox.Peer, envelopeBytes(&node.PeerEnvelope{})
-	case core.Wakeup, *peers.SyncDone, *process.Failed, drainRequested,
+	case core.Wakeup, *peers.SyncDone, *childactor.Failed, drainRequested,
 		*apply.Started, apply.Progressed, *apply.Found, *apply.EvictionDue, *node.ResultChecksum,
 		*logread.Result, *subscribe.LogRequest,
-		peerUnreachable, connectivityChanged, *request.Returned, *membership.PeerStatus:
+		peerUnreachable, connectivityChanged, *request.Returned, *belonging.PeerStatus:
 		return mailbox.Control, 0
 	case *request.Request:
 		return mailbox.Request, m.Bytes()

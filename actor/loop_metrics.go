@@ -5,10 +5,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/process"
-	"example.com/raftactor/internal/engine/shared/core"
-	"example.com/raftactor/internal/engine/stats"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
+	"example.com/raftactor/actor/internal/core"
+	"example.com/raftactor/internal/contract/actorname"
+	"example.com/raftactor/internal/observe/stats"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/raftpb"
 )
@@ -35,7 +35,7 @@ func (m *meter) start(status func() *raftpb.Status, clock stats.Clock) {
 			Provider: provider, Group: m.Config.Group, ID: m.Config.ID, Stats: &m.Stats,
 			Logger: m.Logger, Status: status, Clock: clock, Registry: meterRegistries.Of(m.System),
 		}
-	}), process.MemberName(m.Config.Group, m.Config.ID)+"/meter/")
+	}), actorname.MemberName(m.Config.Group, m.Config.ID)+"/meter/")
 }
 
 // stop stops the metrics actor, if there is one.
@@ -55,7 +55,7 @@ func (m *meter) recordFailure() {
 	if m.Keeper != nil {
 		until = m.Keeper.Present()
 	}
-	async.Post(m.System, m.pid, &stats.Failed{Until: until})
+	delivery.Post(m.System, m.pid, &stats.Failed{Until: until})
 	m.pid = nil // the metrics actor stops itself
 }
 

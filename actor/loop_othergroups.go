@@ -1,8 +1,8 @@
 package raft
 
 import (
-	"example.com/raftactor/internal/engine/health/membership"
-	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/actor/internal/belonging"
+	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/node"
 )
 
@@ -25,7 +25,7 @@ func (p peerReceiver) Admits(e *node.PeerEnvelope) bool {
 		From: e.FromAddress, Message: m, IsEmpty: group.IsLogEmpty, LogGroup: group.LoggedID,
 	})
 	if admission == keeper.Reject {
-		p.mailbox.PostUserMessage(membership.OtherGroupHeard{ID: e.From, Address: e.FromAddress})
+		p.mailbox.PostUserMessage(belonging.OtherGroupHeard{ID: e.From, Address: e.FromAddress})
 	}
 	return admission == keeper.Admit
 }
@@ -49,7 +49,7 @@ func (p peerReceiver) Vouches(e *node.PeerEnvelope) bool {
 func (p peerReceiver) Refused(e *node.PeerEnvelope) {
 	own := p.health.Group().ID
 	if m := firstMessage(e); m != nil && own != 0 && m.Head().Group != 0 && m.Head().Group != own {
-		p.mailbox.PostUserMessage(membership.OtherGroupHeard{ID: e.From, Address: e.FromAddress})
+		p.mailbox.PostUserMessage(belonging.OtherGroupHeard{ID: e.From, Address: e.FromAddress})
 	}
 }
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/actortest"
-	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/contract/actorname"
+	"example.com/raftactor/internal/contract/config"
+	"example.com/raftactor/internal/harness/actortest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -39,7 +39,7 @@ var bottlenecks = map[string]bottleneck{
 		configure: func(c *config.Config) { c.UnappliedBytesMax = 4 * perTick * loadCommandBytes },
 		begin: func(l *load) {
 			for id := range l.members {
-				l.f.Held[process.MemberName("g", id)+"/applier"] = true
+				l.f.Held[actorname.MemberName("g", id)+"/applier"] = true
 			}
 		},
 		pass: passMachine,
@@ -88,7 +88,7 @@ var bottlenecks = map[string]bottleneck{
 // less later.
 func passMachine(l *load) {
 	for _, id := range l.f.Others(0) {
-		name := process.MemberName("g", id) + "/applier"
+		name := actorname.MemberName("g", id) + "/applier"
 		l.credit[id] = min(l.credit[id], 0) + perTick/partsOfTick
 		for l.credit[id] > 0 {
 			before := l.applied(id)

@@ -3,11 +3,11 @@ package raft
 import (
 	"time"
 
-	"example.com/raftactor/internal/engine/health"
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/engine/keeper"
-	"example.com/raftactor/internal/engine/request"
-	"example.com/raftactor/internal/engine/shared/peers"
+	"example.com/raftactor/actor/internal/health"
+	"example.com/raftactor/actor/internal/peers"
+	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )

@@ -1,10 +1,10 @@
 package raft
 
 import (
-	"example.com/raftactor/internal/engine/health"
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/engine/shared/commandtime"
-	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/actor/internal/commandtime"
+	"example.com/raftactor/actor/internal/health"
+	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/node"
 )
 
@@ -21,7 +21,7 @@ func (r *raftActor) catchUpProgress() subscribe.CatchUp {
 	last := r.Storage.Log().Snapshot()
 	// If the log contained only the bootstrap entry at the start, subscriptions do not wait for the
 	// first leader.
-	isBootstrapping := r.feed.StartIndex() == 1
+	isBootstrapping := r.applyQueue.StartIndex() == 1
 	c := subscribe.CatchUp{
 		Commit:    r.health.NodeStatus().Commit,
 		Snapshot:  hooks.Position{Index: last.Index, Term: last.Term, Time: last.Time},

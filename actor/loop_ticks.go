@@ -3,8 +3,8 @@ package raft
 import (
 	"time"
 
-	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/subscribe"
+	"example.com/raftactor/internal/contract/config"
+	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/node"
 )
 
@@ -19,14 +19,14 @@ func (r *raftActor) handleTicks(elapsed, active int64) {
 	r.ActiveClock += active
 	r.stepApplied()
 	r.tick = node.Tick{Elapsed: int(elapsed), Collected: int(active - 1), Time: r.time.Now()}
-	if !r.membership.DelaysFounding() {
+	if !r.belonging.DelaysFounding() {
 		r.step(&r.tick)
 	}
 	r.requests.Tick(elapsed)
-	r.hub.Tick(r.Clock, r.Config.Ticks(subscribe.ProbeInterval))
+	r.hub.Tick(r.Clock, r.Config.Ticks(request.ProbeInterval))
 	r.divergence.Tick(r.catchUp.IsDone())
 	r.snapshots.Tick()
-	r.membership.Tick(active)
+	r.belonging.Tick(active)
 	r.notifier.tick()
 }
 
@@ -46,12 +46,12 @@ func (r *raftActor) ticksUntilDue() int64 {
 	// A member that slept until its next campaign would report a missing leader too late. For a
 	// while after losing its leader, it therefore wakes twice per election timeout.
 	reportsEnd := r.requests.LeaderWaitEnd() + 2*r.ElectionTicks()
-	if !hasLeader && (r.Clock < reportsEnd || r.membership.DelaysFounding()) {
+	if !hasLeader && (r.Clock < reportsEnd || r.belonging.DelaysFounding()) {
 		sleep = r.Config.ElectionTimeout / 2
 	}
 	due := min(r.ticksUntilNodeIsDue(), r.Ticks(sleep))
 	return max(1, min(due, requestsDue, r.health.TicksUntilDue(),
-		r.diskSpace.TicksUntilDue(), r.catchUp.TicksUntilDue(), r.membership.TicksUntilDue(),
+		r.diskSpace.TicksUntilDue(), r.catchUp.TicksUntilDue(), r.belonging.TicksUntilDue(),
 		r.snapshots.TicksUntilDue(), r.divergence.TicksUntilDue(r.health.NodeStatus().Applied)))
 }
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/ticker"
+	"example.com/raftactor/internal/contract/config"
+	"example.com/raftactor/internal/platform/ticker"
 	"example.com/raftactor/node"
 	"example.com/raftactor/timer"
 )

@@ -3,7 +3,7 @@ package raft_test
 import (
 	"testing"
 
-	"example.com/raftactor/internal/engine/actortest/testmain"
+	"example.com/raftactor/internal/harness/actortest/testmain"
 )
 
 func TestMain(m *testing.M) { testmain.Run(m) }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/harness/actortest"
 )
 
 // Proto.Actor puts every message of a context with sender middleware into an envelope.

@@ -1,7 +1,7 @@
 package raft
 
 import (
-	"example.com/raftactor/internal/engine/process"
+	"example.com/raftactor/internal/contract/actorname"
 )
 
 // Name returns the name of a member's actor, for actor.NewPID(address, name). A sender in another
@@ -10,5 +10,5 @@ import (
 //
 // Actor names of the form raft/GROUP/NUMBER, and the names below them, are reserved for members.
 func Name(group string, id ID) string {
-	return process.MemberName(group, id)
+	return actorname.MemberName(group, id)
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/actortest"
+	"example.com/raftactor/internal/harness/actortest"
 )
 
 // BenchmarkOverload asks a group of three, whose machines take 20 us of a processor for each command, for ten times

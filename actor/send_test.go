@@ -10,8 +10,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/actortest"
-	"example.com/raftactor/internal/engine/config"
+	"example.com/raftactor/internal/contract/config"
+	"example.com/raftactor/internal/harness/actortest"
 	"example.com/raftactor/node"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/config"
-	"example.com/raftactor/internal/engine/process"
-	"example.com/raftactor/internal/engine/registry"
+	"example.com/raftactor/internal/contract/actorname"
+	"example.com/raftactor/internal/contract/config"
+	"example.com/raftactor/internal/contract/registry"
 )
 
 // Spawning a member that is still running is a mistake, and fails at once. Spawning a member whose
@@ -28,7 +28,7 @@ type storageKey struct {
 // storageKeyOf returns the key of a member's storage. It returns false if the store is not
 // comparable, and therefore cannot be part of a map key.
 func storageKeyOf(c config.Config) (storageKey, bool) {
-	key := storageKey{c.Store, process.MemberName(c.Group, c.ID)}
+	key := storageKey{c.Store, actorname.MemberName(c.Group, c.ID)}
 	return key, reflect.ValueOf(c.Store).Comparable()
 }
 

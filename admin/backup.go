@@ -8,9 +8,9 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
-	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/printable"
 )
 
@@ -79,7 +79,7 @@ func checkBackup(ctx context.Context, g Group, withDetails bool) (*raft.Status, 
 // notices the loss of its quorum late, so a backup may pass the first check and then wait forever.
 // A timeout would not do, because the snapshot of a large state may take any time.
 func awaitLoss(ctx context.Context, g Group, withDetails bool) error {
-	for failures := 0; async.Sleep(ctx, time.Second) == nil; {
+	for failures := 0; retry.Sleep(ctx, time.Second) == nil; {
 		_, err := checkBackup(ctx, g, withDetails)
 		if err == nil || ctx.Err() != nil {
 			failures = 0

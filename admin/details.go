@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/rafterr"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/wire/rafterr"
 	"example.com/raftactor/raftpb"
 )
 

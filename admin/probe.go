@@ -13,13 +13,13 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/rafterr"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
 	local "example.com/raftactor/internal/member"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/platform/parallel"
 	"example.com/raftactor/internal/platform/printable"
+	"example.com/raftactor/internal/wire/rafterr"
 )
 
 const (
@@ -145,7 +145,7 @@ func (p *probe) failsProcess(ctx context.Context, g Group, hasPeers bool) bool {
 // staysUnready reports whether a member remains unready until ctx is done. Even among equally slow
 // members, one becomes ready a moment before the others, which must not fail their probes.
 func staysUnready(ctx context.Context, g Group) bool {
-	for range async.Attempts(ctx, group.PauseMin, comparisonTimeout/8) {
+	for range retry.Attempts(ctx, group.PauseMin, comparisonTimeout/8) {
 		if !errors.Is(g.Health(ctx), raft.ErrNotReady) {
 			return false
 		}

@@ -8,10 +8,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	local "example.com/raftactor/internal/member"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // statuses contains the statuses of one group's members. A status request bypasses the raft actor's

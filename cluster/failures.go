@@ -5,7 +5,7 @@ import (
 	"maps"
 	"time"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 const (
@@ -82,7 +82,7 @@ func (f *failures) record(a *activation, why purpose) {
 		f.byGrain = map[grainID]failure{}
 	}
 	earlier := f.byGrain[id].count
-	pause := async.Backoff(startPauseMin, startPauseMax, earlier)
+	pause := retry.Backoff(startPauseMin, startPauseMax, earlier)
 	f.byGrain[id] = failure{cause: cause, count: earlier + 1, until: now() + pause}
 }
 

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/cluster/internal/durable/memlimit"
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
 )

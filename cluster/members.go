@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // removeMember removes at most one member that has no lease, and has left or is silent. That frees

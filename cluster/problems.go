@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 var errUnconfigured = errors.New("the provider has no cluster: pass Provider.Configure to " +

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/harness/simtest"
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 )
 
 func TestTokensGrowAfterTheRestoreOfAnOldBackup(t *testing.T) {

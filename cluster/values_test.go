@@ -12,8 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/observe/raftstatus"
 	raftremote "example.com/raftactor/remote"
 )
 

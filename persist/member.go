@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/platform/disk"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/persist/internal/iobudget"
 	"example.com/raftactor/persist/internal/vfs"
 )

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/node"
 )
 

@@ -7,8 +7,8 @@ import (
 	"iter"
 	"path/filepath"
 
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/engine/hooks/block"
+	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/contract/hooks/block"
 	"example.com/raftactor/internal/platform/compress"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/archive"

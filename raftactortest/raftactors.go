@@ -11,8 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/engine/registry"
+	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/contract/registry"
 )
 
 // raftActors tracks the latest member of each group in one instance of a process, whether the

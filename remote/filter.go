@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/protoremote"
 	"example.com/raftactor/remote/internal/link"
 )
@@ -150,7 +150,7 @@ func (f *filter) check(b *remote.MessageBatch, e *remote.MessageEnvelope) error 
 	} else if err != nil {
 		return nil // package protoremote fails its call
 	}
-	if !async.IsLocal(f.running.system, target) { // never relay to another system
+	if !delivery.IsLocal(f.running.system, target) { // never relay to another system
 		target.Address = f.portAddress()
 	}
 	_, isSystem := kind.Zero().Interface().(actor.SystemMessage)
@@ -173,7 +173,7 @@ func (f *filter) check(b *remote.MessageBatch, e *remote.MessageEnvelope) error 
 	case f.port == membersPort:
 		return fmt.Errorf("%s for %.100q: this port only takes requests to members", name,
 			target.Id)
-	case async.IsToucher(target.Id) &&
+	case delivery.IsToucher(target.Id) &&
 		(name == "actor.Touched" || name == "actor.DeadLetterResponse"):
 		return f.denial // the answer of a subscriber that names no credit
 	case target.Id == transportName && f.running.cfg.TLS != nil && f.identity.System == "":

@@ -11,7 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/grpc"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/protoremote"
 	"example.com/raftactor/remote/internal/link"
 )
@@ -97,5 +97,5 @@ func (g *gateway) deliver(b *remote.MessageBatch, e *remote.MessageEnvelope) {
 			Sender: protoremote.SenderOf(b, e),
 		}
 	}
-	async.Post(g.running.system, g.running.system.NewLocalPID(name), message)
+	delivery.Post(g.running.system, g.running.system.NewLocalPID(name), message)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 )
 
 // Proto.Actor's remoting does not reply on the connection of a request. It dials the sender's
@@ -63,7 +63,7 @@ func (r *replyPaths) await(receiver *actor.PID, timeout time.Duration) bool {
 	if !hasAddress(receiver) {
 		return false
 	}
-	if process, exists := async.Find(r.system, receiver); !exists || !async.IsRemoting(process) {
+	if process, exists := delivery.Find(r.system, receiver); !exists || !delivery.IsRemoting(process) {
 		return exists
 	}
 	for deadline := time.Now().Add(timeout); ; {
@@ -75,7 +75,7 @@ func (r *replyPaths) await(receiver *actor.PID, timeout time.Duration) bool {
 		}
 		// The marker also reports an existing connection. Events are not enough for that, because
 		// remoting may have connected before the Remote started.
-		async.SendMarker(r.system, receiver.Address, path.setConnected)
+		delivery.SendMarker(r.system, receiver.Address, path.setConnected)
 		left := time.Until(deadline)
 		if left <= 0 {
 			return false
@@ -104,5 +104,5 @@ func (r *replyPaths) to(address string) *replyPath {
 // an actor that was spawned before its remoting started has no address, and would be taken for an
 // actor of this system.
 func hasAddress(pid *actor.PID) bool {
-	return pid.GetAddress() != "" && pid.GetAddress() != async.NoAddress
+	return pid.GetAddress() != "" && pid.GetAddress() != delivery.NoAddress
 }

@@ -59,7 +59,7 @@ func (all *remotes) checkCanStart(r *Remote, address string) error {
 // once. The transport belongs to t's Remote or, if that is nil, to a shared Remote of the actor
 // system. want.Advertise is the member's address, or empty for a client.
 //
-// Only package internal/host calls it. It is a method of this type to stay out of the API.
+// Only package internal/resources calls it. It is a method of this type to stay out of the API.
 func (t transport) Share(system *actor.ActorSystem, want Config) (
 	node.Transport, func(context.Context), error,
 ) {

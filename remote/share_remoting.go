@@ -15,7 +15,7 @@ import (
 // configuration of a remoting that listens for it at want's address. With a client's certificate,
 // the Remote has only clients, and the port serves only remoting. release must be called once.
 //
-// Only package internal/host calls it. It is a method of this type to stay out of the API.
+// Only package internal/resources calls it. It is a method of this type to stay out of the API.
 func (transport) SharePort(system *actor.ActorSystem, want Config) (
 	_ *remote.Config, release func(context.Context), _ error,
 ) {

@@ -10,7 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/platform/persystem"
 )
 
@@ -99,7 +99,7 @@ func (e *endpoint) connect(ctx context.Context) net.Conn {
 		if err == nil {
 			return conn
 		}
-		_ = async.Sleep(ctx, dialPause)
+		_ = retry.Sleep(ctx, dialPause)
 	}
 	return nil
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/rafterr"
-	"example.com/raftactor/internal/engine/raftstatus"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/wire/rafterr"
 	"example.com/raftactor/persist"
 )
 
@@ -91,7 +91,7 @@ func (g *Group) watchDisk(
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
 	watch.Go(func() {
-		for async.Sleep(ctx, backupPatience/3) == nil {
+		for retry.Sleep(ctx, backupPatience/3) == nil {
 			status, _ := g.ask(ctx, member) // the request for the snapshot reports any error
 			if status.GetUnsyncedMs() < patience.Milliseconds() {
 				continue

@@ -9,8 +9,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // A BackupSource is a member that may make a backup.

@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 const (
@@ -42,7 +42,7 @@ func (g *Group) AddVoter(ctx context.Context, id uint64, address string) error {
 			if attempt%attemptsPerCheck == 1 { // not at once: most members catch up first
 				conflict = g.reviewConflict(ctx, address, conflict)
 			}
-			if async.Sleep(ctx, promotionPause) == nil {
+			if retry.Sleep(ctx, promotionPause) == nil {
 				continue
 			}
 			err = fmt.Errorf("raftactor: member %d is only a learner: %w: %w", id, ctx.Err(), err)

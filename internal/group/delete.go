@@ -10,9 +10,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/rafterr"
-	"example.com/raftactor/internal/engine/raftstatus"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/wire/rafterr"
 	"example.com/raftactor/raftpb"
 )
 
@@ -177,7 +177,7 @@ func (d *Deletion) deleteLast(ctx context.Context) error {
 
 // repeatStep retries a step until it succeeds. If it returns an error, the deletion has failed.
 func (d *Deletion) repeatStep(ctx context.Context) (isDone bool, err error) {
-	for range async.Attempts(ctx, PauseMin, PauseMax) {
+	for range retry.Attempts(ctx, PauseMin, PauseMax) {
 		switch isDone, err := d.step(ctx); {
 		case isDone, err == nil:
 			return isDone, nil

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // diskFaults records what the members last reported about their disks. Each step of a deletion

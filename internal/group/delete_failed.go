@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // errTooFewDeleted is the error of a deletion in which too few members are known to have a

@@ -7,7 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/wire/rafterr"
 	"example.com/raftactor/raftpb"
 )
 

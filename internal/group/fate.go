@@ -12,8 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
+	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/raftpb"
 )
@@ -88,7 +88,7 @@ func (t Trace) Ask(ctx context.Context, system *actor.ActorSystem) Fate {
 func (t Trace) AskAfterElection(ctx context.Context, system *actor.ActorSystem) (fate Fate) {
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)
 	defer cancel()
-	for range async.Attempts(ctx, PauseMin, PauseMax) {
+	for range retry.Attempts(ctx, PauseMin, PauseMax) {
 		if fate = t.Ask(ctx, system); !fate.mayElect {
 			break
 		}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // An address does not identify a member. A leader does not record a member's new address while the

@@ -9,8 +9,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/client"
-	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/client"
+	"example.com/raftactor/internal/wire/rafterr"
 )
 
 // Statuses makes requests for the statuses of a group's members. [Group.Brief] returns one that

@@ -10,8 +10,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // A Survey asks members of a group for their status concurrently. Any of them may be down, silent,

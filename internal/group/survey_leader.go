@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 var errNoLeader = errors.New("raftactor: the group has no leader")
@@ -46,7 +46,7 @@ func (s Survey) Leader(
 			if ended := r.next(pause); ended == nil || ended == named && ended.Err != nil {
 				r.repeat()
 				repeats++
-				pause = async.Backoff(s.HeadStart, PauseMax, repeats)
+				pause = retry.Backoff(s.HeadStart, PauseMax, repeats)
 			}
 		case r.next(s.Patience) != nil:
 		case leader != nil:

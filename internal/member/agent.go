@@ -10,9 +10,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/platform/async"
-	"example.com/raftactor/internal/raftctl/grainadmin"
+	"example.com/raftactor/internal/platform/delivery"
+	"example.com/raftactor/internal/resources"
+	"example.com/raftactor/internal/wire/grainadmin"
 	"example.com/raftactor/raftpb"
 )
 
@@ -32,10 +32,10 @@ func (a *agent) receive(request any, sender *actor.PID) {
 	if sender == nil {
 		return
 	}
-	reply := func(message proto.Message) { async.Post(a.system, sender, message) }
+	reply := func(message proto.Message) { delivery.Post(a.system, sender, message) }
 	if a.inflight.Add(1) > agentInflightMax {
 		a.inflight.Add(-1)
-		async.Send(a.system, sender, rejected(raftpb.Code_OVERLOADED, "too many requests wait"))
+		delivery.Send(a.system, sender, rejected(raftpb.Code_OVERLOADED, "too many requests wait"))
 		return
 	}
 	go func() {
@@ -46,7 +46,7 @@ func (a *agent) receive(request any, sender *actor.PID) {
 		case *raftpb.DrainProcess:
 			reply(a.drain(r))
 		case *raftpb.GetDeletion:
-			tombstones := host.Tombstones(a.system, r.Group)
+			tombstones := resources.Tombstones(a.system, r.Group)
 			reply(&raftpb.Deletion{Deleted: isDeleted(tombstones, r.GroupId, r.Incarnation)})
 		case *raftpb.GetFailedMembers:
 			reply(a.failedMembers(r))

@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 )
 
 // exclusionDelay is how long streams of applied commands continue after the member has been removed
@@ -73,7 +73,7 @@ func (m *Member) setExclusion(p *raft.Problem) {
 	}
 	b.begin(m.Running())
 	// Build the PID here, because Spawn may not have returned it yet.
-	self := actor.NewPID(async.Address(m.system), raft.Name(m.Name(), m.id))
+	self := actor.NewPID(delivery.Address(m.system), raft.Name(m.Name(), m.id))
 	end, cause := b.end, &raft.UnhealthyError{Member: self, Problems: []*raft.Problem{p}}
 	if p.Kind != raft.Problem_DIVERGED && p.Kind != raft.Problem_GROUP_CONFLICT {
 		b.exclusion = time.AfterFunc(exclusionDelay, func() { end(cause) })

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/keeper"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/platform/retry"
+	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -194,7 +194,7 @@ func (c *choice) choose(answers ...*raft.Status) (chosen uint64, isAnswered bool
 // examine repeatedly asks the senders in strangers for their status, to find out whether they
 // belong to the member's group. It returns when none is left, or the member has a group.
 func (c *choice) examine(ctx context.Context) {
-	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
+	for range retry.Attempts(ctx, group.PauseMin, group.PauseMax) {
 		addresses := c.remainingStrangers()
 		if len(addresses) == 0 {
 			return

@@ -3,7 +3,7 @@ package member
 import (
 	"testing"
 
-	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/node"
 )
 

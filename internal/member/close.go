@@ -9,9 +9,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/platform/retry"
+	"example.com/raftactor/internal/client"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/parallel"
 )
 
@@ -105,7 +105,7 @@ func (m *Member) awaitFollowers(ctx context.Context) {
 			return
 		}
 		pid := actor.NewPID(p.Address, raft.Name(m.Name(), raft.ID(p.Id)))
-		for range async.Attempts(ctx, time.Millisecond, group.PauseMin) {
+		for range retry.Attempts(ctx, time.Millisecond, group.PauseMin) {
 			if s, err := c.BriefStatus(ctx, pid); err != nil {
 				return
 			} else if raft.ID(s.Leader) != m.id {

@@ -7,16 +7,16 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/client"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/client"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/resources"
 	"example.com/raftactor/persist"
 )
 
 // contacts returns the addresses at which other members may run.
 func (cfg Config) contacts() []string {
-	addresses := host.SplitList(cfg.Join)
+	addresses := resources.SplitList(cfg.Join)
 	for _, founder := range cfg.Founders {
 		if founder.Address != cfg.Address && !slices.Contains(addresses, founder.Address) {
 			addresses = append(addresses, founder.Address)

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
-	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/resources"
 )
 
 func TestAGroupWithoutItsFoundersAndContactsIsReported(t *testing.T) {
@@ -28,7 +28,7 @@ func TestAGroupWithoutItsFoundersAndContactsIsReported(t *testing.T) {
 		"no template":       {Config{Join: "a,b"}, grown, false},
 		"not yet a member":  {Config{Founders: founders, Join: "a,b"}, statusWith(nil, 2), false},
 	} {
-		member := &Member{host: &host.Host{Repair: new(host.Repair)}, shared: new(process)}
+		member := &Member{host: &resources.Host{Repair: new(resources.Repair)}, shared: new(process)}
 		problems := (&life{cfg: c.cfg, member: member}).Problems(c.own)
 		got := raftstatus.Has(&raft.Status{Problems: problems}, raft.Problem_LONE_FOUNDER)
 		if got != c.want {

@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // Delete deletes the group, and closes this member, which may have failed. It returns nil only if

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // probePauseMin and probePauseMax bound the backoff between the checks of a [deletionProbe].
@@ -83,7 +83,7 @@ func (p *deletionProbe) awaitTurn() *raft.Status {
 	defer func() { <-turn }()
 	own := p.leaderlessStatus()
 	if own != nil {
-		_ = async.Sleep(p.member.Present(), probeGap)
+		_ = retry.Sleep(p.member.Present(), probeGap)
 	}
 	return own
 }

@@ -10,8 +10,8 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
 )
 
@@ -22,7 +22,7 @@ const unopenedMax = 5
 // the program has not reopened that member. Stopping another process could then cost the group its
 // majority.
 func CheckReopened(system *actor.ActorSystem) error {
-	for _, r := range host.Repairs(system) {
+	for _, r := range resources.Repairs(system) {
 		if names := slices.DeleteFunc(slices.Clone(r.Unopened()), r.IsSilent); len(names) > 0 {
 			return fmt.Errorf("%w: %s", raft.ErrNotReady, describeUnopened(names))
 		}
@@ -33,9 +33,9 @@ func CheckReopened(system *actor.ActorSystem) error {
 // AwaitsSilentGroup reports whether a repair of the store has emptied the member whose status is
 // own, and its group has no majority from which the member could get the data.
 func AwaitsSilentGroup(system *actor.ActorSystem, own *raft.Status) bool {
-	isSilent := func(r *host.Repair) bool { return r.IsSilent(own.Group) }
+	isSilent := func(r *resources.Repair) bool { return r.IsSilent(own.Group) }
 	return own.LastIndex == 0 && own.Leader == 0 &&
-		slices.ContainsFunc(host.Repairs(system), isSilent)
+		slices.ContainsFunc(resources.Repairs(system), isSilent)
 }
 
 // repairProblem returns the problem REPAIRED if, after a repair of the store, the program still has

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
-	"example.com/raftactor/internal/host/tombstone"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/resources/tombstone"
 	"example.com/raftactor/node"
 )
 

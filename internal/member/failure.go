@@ -6,10 +6,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/keeper"
-	"example.com/raftactor/internal/engine/rafterr"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/wire/rafterr"
 )
 
 // onHalted records that the raft actor has halted. It runs in the raft actor, so the registry lists

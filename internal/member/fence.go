@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/client"
 )
 
 // A Fence proposes commands that can take effect only within one term in which this member leads.

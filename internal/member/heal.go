@@ -9,11 +9,11 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/host/rescue"
-	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/resources"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
 )
 
@@ -25,7 +25,7 @@ const (
 	majorityChecksMax = 32
 )
 
-// Peers implements [host.Peers] for a member that is about to start, or for a list of the stored
+// Peers implements [resources.Peers] for a member that is about to start, or for a list of the stored
 // groups.
 type Peers struct {
 	System *actor.ActorSystem
@@ -33,10 +33,10 @@ type Peers struct {
 	Config Config
 	// Connect opens temporary connections for one call. It is nil if the store's host already
 	// provides connections.
-	Connect func() (*host.Host, error)
+	Connect func() (*resources.Host, error)
 }
 
-// CheckHealing implements [host.Peers]. It returns nil if each group that would lose data in a
+// CheckHealing implements [resources.Peers]. It returns nil if each group that would lose data in a
 // repair of the store works without this process, or is deleted.
 func (p Peers) CheckHealing(loss rescue.Loss, kept []string) error {
 	release, err := p.connect()
@@ -59,7 +59,7 @@ func (p Peers) CheckHealing(loss rescue.Loss, kept []string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), majorityTimeout)
 	defer cancel()
-	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
+	for range retry.Attempts(ctx, group.PauseMin, group.PauseMax) {
 		if hidden := p.Hidden(ctx, known); len(hidden)+len(known) > 0 {
 			return p.awaitMajorities(hidden)
 		}
@@ -84,7 +84,7 @@ func (p Peers) awaitMajorities(lost []rescue.Survivor) error {
 func (p Peers) awaitMajority(ctx context.Context, trace group.Trace) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, majorityTimeout)
 	defer cancel()
-	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
+	for range retry.Attempts(ctx, group.PauseMin, group.PauseMax) {
 		silence := trace.Ask(ctx, p.System).Silence
 		if silence == nil || len(trace.Addresses) == 0 {
 			return silence

@@ -5,15 +5,15 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/resources"
 	"example.com/raftactor/node"
 )
 
 // identify sets the ID of a member that joins. It returns the founders, or nil if the member must
 // not found a group. The stored data takes precedence over the configuration.
-func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Member, err error) {
+func (m *Member) identify(cfg Config, stored resources.Stored) (founders []raft.Member, err error) {
 	if cfg.Dir != "" && cfg.Join != "" {
-		m.idFile = host.IDFile(cfg.Dir, m.Name())
+		m.idFile = resources.IDFile(cfg.Dir, m.Name())
 	}
 	if !cfg.isFounder() && cfg.ID != 0 && stored.IsNewSuccessor() { // just restored
 		return nil, m.keepID(m.id)
@@ -82,7 +82,7 @@ func (cfg Config) joinerID(successor raft.ID) (uint64, error) {
 	switch {
 	case successor == node.None:
 		return cfg.ID, nil
-	case isFounder && cfg.ID == 0 && containsID(host.IDFile(cfg.Dir, cfg.Name), successor):
+	case isFounder && cfg.ID == 0 && containsID(resources.IDFile(cfg.Dir, cfg.Name), successor):
 		return 0, nil // join reads the ID; setting cfg.ID would make this a founder
 	case isFounder, cfg.ID != 0 && raft.ID(cfg.ID) != successor:
 		return 0, fmt.Errorf("the data in the Dir %q was restored or recovered as member %d, and "+

@@ -11,12 +11,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/keeper"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/platform/retry"
+	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/host/tombstone"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/resources"
+	"example.com/raftactor/internal/resources/tombstone"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -130,7 +130,7 @@ func (l *life) OnEvent(event any) {
 }
 
 func (l *life) onNews(from string) {
-	l.member.SetLastHeard(host.SplitList(from)...)
+	l.member.SetLastHeard(resources.SplitList(from)...)
 	l.hasNews.Store(true)
 }
 
@@ -329,7 +329,7 @@ func (l *life) run(ctx context.Context) {
 			attempts = 0
 			continue
 		}
-		pause := async.Backoff(group.PauseMin, group.PauseMax, attempts)
+		pause := retry.Backoff(group.PauseMin, group.PauseMax, attempts)
 		attempts++
 		select {
 		case <-l.woken:

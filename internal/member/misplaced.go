@@ -8,7 +8,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/keeper"
+	"example.com/raftactor/internal/contract/keeper"
 )
 
 // misplacedFounders are the founders that send from a different address than the one in this

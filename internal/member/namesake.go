@@ -6,8 +6,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
-	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/resources"
 )
 
 // options contains the parts of a member's configuration that help to identify its group.
@@ -35,7 +35,7 @@ func optionsOf(cfg Config) options {
 		founders: slices.DeleteFunc(slices.Clone(cfg.Founders), func(f raft.Member) bool {
 			return isOwn(f.Address)
 		}),
-		startsEmpty: len(cfg.Founders) > 0 || host.IsRepaired(cfg.Dir),
+		startsEmpty: len(cfg.Founders) > 0 || resources.IsRepaired(cfg.Dir),
 		patience:    patienceTimeouts * cmp.Or(cfg.Limits.ElectionTimeout, electionTimeout),
 	}
 }

@@ -3,8 +3,8 @@ package member
 import (
 	"sync/atomic"
 
-	"example.com/raftactor/internal/engine/keeper"
-	"example.com/raftactor/internal/engine/registry"
+	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/contract/registry"
 )
 
 // A phase is a stage in the lifecycle of a member. The raft actor, the program, other processes and

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/share"
+	"example.com/raftactor/internal/client/share"
 )
 
 // sharedReads lets concurrent callers of Ready share a request. Its reply is the member's index, or

@@ -2,7 +2,7 @@ package member
 
 import (
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // votersMax is the number of voters at which further members stay learners. More voters would make

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/keeper"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/platform/descriptors"
 	"example.com/raftactor/internal/platform/synced"
 )

@@ -11,8 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/platform/async"
 )
 
 // stopTimeout limits how long an actor that does not stop can delay its successor.
@@ -55,7 +55,7 @@ func (m *Member) keepAlive(f *Fence, props func(*Fence) *actor.Props) {
 		if time.Since(start) > group.PauseMax {
 			ends = 0
 		}
-		_ = async.Sleep(f.leading, async.Backoff(group.PauseMin, group.PauseMax, ends))
+		_ = retry.Sleep(f.leading, retry.Backoff(group.PauseMin, group.PauseMax, ends))
 	}
 }
 

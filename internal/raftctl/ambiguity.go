@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // The addresses in --at may lead to two different groups with the same name, and raftctl cannot

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/synced"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/host/tombstone"
+	"example.com/raftactor/internal/resources/tombstone"
 	"example.com/raftactor/persist"
 )
 

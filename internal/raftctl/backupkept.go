@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/node"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/platform/parallel"
-	"example.com/raftactor/internal/raftctl/grainadmin"
+	"example.com/raftactor/internal/wire/grainadmin"
 )
 
 // The durable grains of module cluster are stored in several groups, their partitions, which send

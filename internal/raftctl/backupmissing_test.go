@@ -11,7 +11,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )

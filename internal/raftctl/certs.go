@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/remote/certs"
 )
 
@@ -31,7 +31,7 @@ type certsCommand struct {
 }
 
 func (c *certsCommand) Run(out *printer) error {
-	c.Hosts, c.Clients = host.SplitList(c.Hosts...), host.SplitList(c.Clients...)
+	c.Hosts, c.Clients = resources.SplitList(c.Hosts...), resources.SplitList(c.Clients...)
 	if len(c.Hosts) == 0 {
 		return errors.New("missing hosts, for example: db1 db2 db3")
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
-	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/resources"
+	"example.com/raftactor/internal/wire/rafterr"
 	raftremote "example.com/raftactor/remote"
 )
 
@@ -68,8 +68,8 @@ type selection struct {
 	All   bool   `required:"" xor:"groups" help:"All open groups, instead of --group."`
 }
 
-func (c credentials) tls() host.TLS {
-	return host.TLS{
+func (c credentials) tls() resources.TLS {
+	return resources.TLS{
 		Name: c.TLS, Cert: c.TLSCert, Key: c.TLSKey, CA: c.TLSCA, Members: c.TLSMembers,
 		Clients: c.TLSClients, Cluster: c.TLSCluster,
 	}
@@ -101,7 +101,7 @@ func (c connection) patience() time.Duration { return min(c.Timeout/4, 5*time.Se
 
 // connect calls a function with connections to the processes, which all groups share.
 func (c connection) connect(do func(*processes) error) (err error) {
-	c.At = host.SplitList(c.At...)
+	c.At = resources.SplitList(c.At...)
 	if len(c.At) == 0 {
 		return errors.New("--at needs an address")
 	}

@@ -14,10 +14,10 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/host/groupfile"
-	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/osfile"
 	"example.com/raftactor/internal/platform/synced"
+	"example.com/raftactor/internal/resources/groupfile"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/node"
 )
 

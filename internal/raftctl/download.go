@@ -11,7 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/client"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/node"
 )

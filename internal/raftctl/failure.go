@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/wire/rafterr"
 )
 
 // adviseSkip prints the setting that skips the command at which a group has failed. A member's

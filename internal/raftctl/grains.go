@@ -5,7 +5,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"example.com/raftactor/internal/raftctl/grainadmin"
+	"example.com/raftactor/internal/wire/grainadmin"
 )
 
 // grainsFlags contains the flags that all commands for durable grains share.

@@ -10,8 +10,8 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/raftpb"
 )
@@ -52,7 +52,7 @@ func (c *storedGroupsCommand) Run(out *printer) error {
 			names = append(names, m.Group)
 		}
 	}
-	if host.IsRepaired(c.Dir) {
+	if resources.IsRepaired(c.Dir) {
 		loss := rescue.OpenLoss(c.Dir)
 		if loss.HiddenIn != "" {
 			out.note("groups may be missing: the corruption in %s may hide names", loss.HiddenIn)

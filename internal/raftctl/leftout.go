@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/platform/printable"
 	"example.com/raftactor/internal/value/codec"
 	"example.com/raftactor/internal/value/result"

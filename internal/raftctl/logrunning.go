@@ -8,8 +8,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/client"
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/client"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/node"
 )

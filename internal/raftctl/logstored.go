@@ -3,9 +3,9 @@ package raftctl
 import (
 	"fmt"
 
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/engine/jump"
-	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/contract/jump"
+	"example.com/raftactor/internal/wire/session"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )

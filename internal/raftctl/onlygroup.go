@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // errMissingGroup reports that --group is needed because several groups run. It counts as a usage
@@ -68,7 +68,7 @@ func (p *processes) awaitOnlyGroup(out *printer) (string, error) {
 	noteReason := out.waitNotes()
 	for {
 		name, err := newProcesses(p.connection, p.system).onlyGroup() // asks all processes again
-		if err == nil || errors.Is(err, errMissingGroup) || async.Sleep(ctx, waitPause) != nil {
+		if err == nil || errors.Is(err, errMissingGroup) || retry.Sleep(ctx, waitPause) != nil {
 			return name, err
 		}
 		noteReason(err)

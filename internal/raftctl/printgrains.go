@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"example.com/raftactor/internal/platform/printable"
-	"example.com/raftactor/internal/raftctl/grainadmin"
+	"example.com/raftactor/internal/wire/grainadmin"
 )
 
 // A grainPrinter shows grains and messages. Their texts come from the program's users, so it

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
 )
 

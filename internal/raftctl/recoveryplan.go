@@ -7,7 +7,7 @@ import (
 	"slices"
 	"syscall"
 
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )

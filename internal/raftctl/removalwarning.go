@@ -5,8 +5,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // slowRemoval is the duration from which a removal counts as slow. The remaining quorum has to

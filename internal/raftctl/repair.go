@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
 )
 

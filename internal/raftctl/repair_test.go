@@ -16,7 +16,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/resources"
 )
 
 // flipInLog damages the first occurrence of a text in the only segment of a store.
@@ -49,7 +49,7 @@ func (h *tenantHost) expectReadiness(code int, want string) {
 
 func (h *tenantHost) expectMarker(want bool) {
 	h.t.Helper()
-	if got := host.IsRepaired(h.options.Dir); got != want {
+	if got := resources.IsRepaired(h.options.Dir); got != want {
 		h.t.Errorf("the store has the marker of a repair: got %t, want %t", got, want)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 )
 
 // restoreAll restores all groups in a directory of backups, or none. With --partial, it restores

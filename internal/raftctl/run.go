@@ -12,7 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/willabides/kongplete"
 
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/platform/printable"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )

@@ -3,7 +3,7 @@ package raftctl
 import (
 	"slices"
 
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/node"
 )
 

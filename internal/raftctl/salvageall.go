@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 )
 
 // describeSalvages prints a line for each group, and returns the salvaged logs from which groups

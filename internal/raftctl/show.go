@@ -8,8 +8,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"example.com/raftactor/internal/engine/session"
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/wire/session"
 	"example.com/raftactor/persist"
 )
 

@@ -9,10 +9,10 @@ import (
 	"io"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/client"
-	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/internal/client"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/value/paging"
+	"example.com/raftactor/internal/wire/session"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -11,8 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // fakeGroup returns a client, and the statuses by address. Member 2 leads. Members without a status

@@ -12,8 +12,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
+	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 

@@ -11,10 +11,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/resources/rescue"
+	"example.com/raftactor/internal/wire/rafterr"
 )
 
 // rejoinAdvice ends the refusal to recover a group that works.

@@ -13,10 +13,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/rafterr"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/wire/rafterr"
 )
 
 // statusesAtOnce limits the groups whose status is requested at a time. It is above groupsAtOnce,

@@ -8,7 +8,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/resources"
 )
 
 // readVariablesAsMembersDo makes the parser trim environment variables as a member does. raftctl
@@ -43,9 +43,9 @@ func (m variableMapper) Decode(ctx *kong.DecodeContext, target reflect.Value) er
 
 // variable returns the value of a variable as raftactor.OptionsFromEnv reads it.
 func variable(name string) string {
-	value := host.Trim(os.Getenv(name))
+	value := resources.Trim(os.Getenv(name))
 	if name == "RAFTACTOR_TLS_MEMBERS" || name == "RAFTACTOR_TLS_CLIENTS" {
-		return host.WithoutComments(value)
+		return resources.WithoutComments(value)
 	}
 	return value
 }

@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
-	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/compress"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )

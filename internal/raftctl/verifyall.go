@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/node"
 )
 

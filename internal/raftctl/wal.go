@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"example.com/raftactor/internal/engine/session"
+	"example.com/raftactor/internal/wire/session"
 	"example.com/raftactor/persist"
 )
 

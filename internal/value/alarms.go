@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/platform/async"
@@ -119,7 +120,7 @@ func (a *alarms) step(ctx context.Context) {
 	if a.trials.machine.cfg.HasSkip && !a.trials.allows(ctx, next, a.commandOf(ctx, next)) {
 		// Poll instead of waiting for the watcher: a command may fix the state without changing
 		// anything that Alarm reads.
-		_ = async.Sleep(ctx, clockCheck)
+		_ = retry.Sleep(ctx, clockCheck)
 		return
 	}
 	if !next.equals(a.last) {
@@ -128,7 +129,7 @@ func (a *alarms) step(ctx context.Context) {
 	_, err = a.group.Client().Propose(ctx, next.encoded)
 	var pause time.Duration
 	if a.repeats > 0 {
-		pause = async.Backoff(repeatPauseMin, repeatPauseMax, a.repeats-1)
+		pause = retry.Backoff(repeatPauseMin, repeatPauseMax, a.repeats-1)
 	}
 	if err == nil && pause == repeatPauseMax {
 		err = fmt.Errorf("the command for %v has not ended its alarm", next.at)
@@ -137,7 +138,7 @@ func (a *alarms) step(ctx context.Context) {
 		a.report(err)
 	}
 	if pause > 0 {
-		_ = async.Sleep(ctx, pause)
+		_ = retry.Sleep(ctx, pause)
 	}
 	a.repeats++
 }

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/raftactor/internal/engine/client"
-	"example.com/raftactor/internal/engine/request/querybatch"
+	"example.com/raftactor/internal/client"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/wire/querybatch"
 )
 
 // A goroutine, a context and a timer cost ten times as much as a read that shares its request. The

@@ -3,9 +3,9 @@ package value
 import (
 	"context"
 
-	"example.com/raftactor/internal/engine/client"
-	"example.com/raftactor/internal/engine/share"
-	"example.com/raftactor/internal/engine/tracing"
+	"example.com/raftactor/internal/client"
+	"example.com/raftactor/internal/client/share"
+	"example.com/raftactor/internal/observe/tracing"
 )
 
 // mayShare implements [source]. As in [member.Member.Ready], sharing pays even for two asks, and

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/value/codec"
 	"example.com/raftactor/internal/value/result"
 )

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/tracing"
+	"example.com/raftactor/internal/observe/tracing"
 )
 
 var errLeft = errors.New("the caller has left its loop")

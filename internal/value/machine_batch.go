@@ -3,7 +3,7 @@ package value
 import (
 	"time"
 
-	"example.com/raftactor/internal/engine/request/querybatch"
+	"example.com/raftactor/internal/wire/querybatch"
 )
 
 const (

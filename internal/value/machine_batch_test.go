@@ -3,7 +3,7 @@ package value
 import (
 	"testing"
 
-	"example.com/raftactor/internal/engine/request/querybatch"
+	"example.com/raftactor/internal/wire/querybatch"
 )
 
 // A member that replays its log rejects only the requests that IsLocalRead reports.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/client"
+	"example.com/raftactor/internal/client"
 )
 
 // A client can outlive its group: after a deletion or a recovery, its calls go to the new group of

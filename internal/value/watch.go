@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/tracing"
+	"example.com/raftactor/internal/observe/tracing"
 )
 
 // A Change is a raftactor.Change without its types. State and Command are pointers. Command and

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 func TestTheOnlyFounderOnAnEmptyDiskBootstrapsNoSecondGroup(t *testing.T) {

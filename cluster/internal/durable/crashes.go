@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/internal/platform/async"
 )
 
 // A stack overflow or running out of memory kills the process. No failure is recorded, so the next
@@ -80,7 +80,7 @@ func (pl *partitionLeader) reviewMark(key store.LetterKey, mark store.Mark) {
 	letter.LostTurns++
 	pause := crashPauseMin
 	if isBlamed(letter) {
-		pause = async.Backoff(crashPauseMin, crashPauseMax, int(letter.Failure.Count))
+		pause = retry.Backoff(crashPauseMin, crashPauseMax, int(letter.Failure.Count))
 	} else if !mark.IsAlone {
 		pl.pending.PutLetter(key, letter)
 		return

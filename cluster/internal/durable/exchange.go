@@ -11,8 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"go.opentelemetry.io/otel/trace"
 
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/internal/platform/async"
 )
 
 // ErrInDoubt means that a request may have taken effect. ErrDiscarded means that the leader has
@@ -117,7 +117,7 @@ func refusalPause(earlier int) time.Duration {
 	if earlier == 0 {
 		return 0
 	}
-	return async.Backoff(refusalPauseMin, refusalPauseMax, earlier-1)
+	return retry.Backoff(refusalPauseMin, refusalPauseMax, earlier-1)
 }
 
 // await waits for the outcome after send, and retries as needed. It returns a failure in the
@@ -151,7 +151,7 @@ func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 			}
 			if len(e.unansweredAttempts) > 0 {
 				resends++
-				resendPause = async.Backoff(resendPauseMin, resendPauseMax, resends)
+				resendPause = retry.Backoff(resendPauseMin, resendPauseMax, resends)
 			} else if c, isCall := e.subject.(*Call); isCall && e.service.IsOrdinary(c.to.Kind) {
 				return nil, ErrOrdinary
 			}

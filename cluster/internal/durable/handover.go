@@ -7,7 +7,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 )
 
 // If a turn is running when its leader stops, the next leader runs it again, which repeats its

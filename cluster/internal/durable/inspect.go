@@ -16,7 +16,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/internal/raftctl/grainadmin"
+	"example.com/raftactor/internal/wire/grainadmin"
 )
 
 // raftctl inspects grains by reading the partition's rows. No grain code runs, so this works even

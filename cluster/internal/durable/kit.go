@@ -3,7 +3,7 @@ package durable
 import (
 	"slices"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 )
 
 // intercept lets the test kit replace the error of a turn whose code has run.

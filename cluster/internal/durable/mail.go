@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/internal/raftctl/grainadmin"
+	"example.com/raftactor/internal/wire/grainadmin"
 )
 
 // A letter for a grain in a different partition is committed to an outbox, with an increasing

@@ -6,7 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/cluster/internal/durable/store"
-	"example.com/raftactor/internal/raftctl/grainadmin"
+	"example.com/raftactor/internal/wire/grainadmin"
 )
 
 // An operator's change must not wait for a turn, which may hang forever. Go cannot kill the turn's

@@ -14,7 +14,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/internal/engine/tracing"
+	"example.com/raftactor/internal/observe/tracing"
 )
 
 // Calls follow OpenTelemetry's conventions for RPCs: a call has a span at its caller, and each of

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // A Note is a fact about a member that an operator should know, although it may be intended. Unlike

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // CheckReady returns an error unless the group works, and all its members are ready. Any other

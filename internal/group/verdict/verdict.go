@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/rafterr"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/wire/rafterr"
 	"example.com/raftactor/raftpb"
 )
 

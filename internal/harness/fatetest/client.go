@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/raftpb"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 )
 
 // A request to a member that has closed fails at once, so an actor that retries it would spin on a
@@ -121,7 +121,7 @@ func (c *callback[T]) finish(result T, err error) {
 		}
 	}
 	if i := c.instance; c.release() && i.life.Err() == nil {
-		async.AfterSent(i.system, i.watcher, c.wakeUp.process, c.wakeUp.complete)
+		delivery.AfterSent(i.system, i.watcher, c.wakeUp.process, c.wakeUp.complete)
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // A panic suspends the actor's mailbox until its supervisor decides. But this package's callbacks
@@ -61,7 +61,7 @@ func (g *guard) afterResume(ctx context.Context, checks int, f func()) {
 	switch {
 	case ctx.Err() != nil:
 	case g.isSuspended():
-		pause := async.Backoff(time.Millisecond, resumePauseMax, checks)
+		pause := retry.Backoff(time.Millisecond, resumePauseMax, checks)
 		time.AfterFunc(pause, func() { g.afterResume(ctx, checks+1, f) })
 	default:
 		f()

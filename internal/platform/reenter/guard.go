@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/private"
 )
 
@@ -74,7 +74,7 @@ func (g *guard) InvokeUserMessage(message any) {
 	switch i := g.instance; {
 	case hasEnvelope && envelope.Message == pill:
 		g.isDraining = true
-		async.Post(i.system, envelope.Sender, &actor.Touched{Who: i.ctx.Self()})
+		delivery.Post(i.system, envelope.Sender, &actor.Touched{Who: i.ctx.Self()})
 	case g.isDraining && !i.isStopping():
 		if r, ok := g.MessageInvoker.(Refuser); ok {
 			r.RefuseUserMessage(message)

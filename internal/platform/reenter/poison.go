@@ -9,7 +9,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 )
 
 // pill is the poison pill that Poison sends. An actor that has never requested a callback has no
@@ -22,7 +22,7 @@ const shutdownGuide = "docs/programming/proposing.md#graceful-shutdown"
 
 // Poison implements raftactor.Poison.
 func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) error {
-	if !async.IsLocal(system, pid) {
+	if !delivery.IsLocal(system, pid) {
 		return errors.New("the actor is in another actor system: call Poison there")
 	}
 	found, exists := system.ProcessRegistry.GetLocal(pid.Id)
@@ -66,7 +66,7 @@ func (p *poisoning) run() error {
 	p.begin()
 	defer p.end()
 	var remove func()
-	p.self, remove = async.Callback(p.receive).Register(p.all.system, "poison")
+	p.self, remove = delivery.Callback(p.receive).Register(p.all.system, "poison")
 	defer remove()
 	p.process.SendSystemMessage(p.pid, &actor.Watch{Watcher: p.self})
 	go p.sendPill() // a bounded mailbox may block

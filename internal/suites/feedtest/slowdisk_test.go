@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/engine/hooks/block"
+	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/contract/hooks/block"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
 	"example.com/raftactor/node"

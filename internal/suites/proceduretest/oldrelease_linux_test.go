@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/suites/proceduretest"
 	"example.com/raftactor/raftpb"
 )

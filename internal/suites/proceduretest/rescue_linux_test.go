@@ -167,7 +167,7 @@ func TestAStartEndsAtAnErrorThatCannotEnd(t *testing.T) {
 func TestAStartAfterARecoveryEndsWithTheReportOfAFailedJump(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	const report = "the indices have not jumped after the recovery"
-	source := filepath.Join(proceduretest.Root(t), "internal/engine/snapshots/jump.go")
+	source := filepath.Join(proceduretest.Root(t), "actor/internal/snapshots/jump.go")
 	if !strings.Contains(proceduretest.Script(source).Text(t), `"`+report) {
 		t.Fatalf("%s lacks %q, for which the scripts look", source, report)
 	}

@@ -13,9 +13,9 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/client"
-	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/client"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/wire/rafterr"
 )
 
 // shards are groups that each have a member in each of three processes.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // BenchmarkCallers calls three members on loopback, with 256 calls in flight for each processor.

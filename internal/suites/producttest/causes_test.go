@@ -9,9 +9,9 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // shownProblems returns the kinds that a report on the group shows for each member.

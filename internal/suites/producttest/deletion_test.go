@@ -10,8 +10,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/registry"
-	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/contract/registry"
+	"example.com/raftactor/internal/resources"
 	"example.com/raftactor/raftpb"
 )
 
@@ -110,7 +110,7 @@ func TestTheFilesOfAProgramInDirAreNeitherReadNorChanged(t *testing.T) {
 				s.expectTotal("a", 1, 1)
 				must(t, s.values["a"].Delete(patient(t)))
 				s.expectStored()
-				if got := host.Tombstones(s.system, "a"); len(got) != 1 {
+				if got := resources.Tombstones(s.system, "a"); len(got) != 1 {
 					t.Errorf("got the tombstones %v, want one", got)
 				}
 				s.open("a")

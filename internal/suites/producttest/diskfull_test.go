@@ -15,9 +15,9 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 type textValue = raftactor.Value[string, string, int]

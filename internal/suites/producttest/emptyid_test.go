@@ -7,8 +7,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/host/groupfile"
+	"example.com/raftactor/internal/resources"
+	"example.com/raftactor/internal/resources/groupfile"
 )
 
 // Release 0.9 did not sync the file with the ID of a member that has joined. After a power cut, the
@@ -26,7 +26,7 @@ func newJoinedFleet(t *testing.T) *fleet {
 }
 
 func (f *fleet) loseID(k int, text string) {
-	f.must(os.WriteFile(host.IDFile(f.options[k].Dir, "sum"), []byte(text), 0o600))
+	f.must(os.WriteFile(resources.IDFile(f.options[k].Dir, "sum"), []byte(text), 0o600))
 }
 
 func (f *fleet) awaitVoters(count int) {

@@ -16,7 +16,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/registry"
+	"example.com/raftactor/internal/contract/registry"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/persist"
 )

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 func TestAnIdleMemberReportsTheStallOfItsStore(t *testing.T) {

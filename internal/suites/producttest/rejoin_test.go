@@ -8,10 +8,10 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // joinAtAnOldLeader has member 4 join at a leader that is cut off, with it, from the majority. It

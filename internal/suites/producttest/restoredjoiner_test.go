@@ -11,8 +11,8 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
 )
 
@@ -147,7 +147,7 @@ func TestARecoveredJoinerDoesNotRewriteItsID(t *testing.T) {
 		f.start(0, 1, 2, 3)
 		closeSums(t, f.values...)
 		f.recover(3)
-		file, written := host.IDFile(o.Dir, "sum"), time.Unix(1000, 0)
+		file, written := resources.IDFile(o.Dir, "sum"), time.Unix(1000, 0)
 		f.must(os.Chtimes(file, written, written))
 		f.start(3)
 		info, err := os.Stat(file)

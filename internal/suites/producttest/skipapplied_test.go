@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/resources"
 )
 
 const skipRefusal = "this member has applied that command"
@@ -80,7 +80,7 @@ func TestSkipIgnoresAFailureThatRelease011HasRecorded(t *testing.T) {
 		r := all[0]
 		earlier, failed := r.poisonAndCrash()
 		r.Options.Skip = earlier + "," + failed
-		file := string(host.FailureFileOf(r.Options.Dir, "sum"))
+		file := string(resources.FailureFileOf(r.Options.Dir, "sum"))
 		data, err := os.ReadFile(file)
 		must(t, err)
 		must(t, os.WriteFile(file, regexp.MustCompile(`,"Skips":\[]`).ReplaceAll(data, nil), 0o600))
@@ -94,7 +94,7 @@ func TestACommandThatEndsTheProcessCanBeSkipped(t *testing.T) {
 		r := all[0]
 		r.addHundreds(1)
 		_, r.Options.Skip = r.poisonAndCrash()
-		must(t, os.Remove(string(host.FailureFileOf(r.Options.Dir, "sum"))))
+		must(t, os.Remove(string(resources.FailureFileOf(r.Options.Dir, "sum"))))
 		r.start(addOrPanic)
 		r.expect(200, false)
 	})

@@ -7,8 +7,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/raftstatus"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // A slowReader has a snapshot of eight bytes, and pauses after each byte that it restores.

@@ -13,7 +13,7 @@ import (
 var guarantees = map[string][]string{
 	"An acknowledged command is on the disks": {
 		"persist TestNoCrashLosesWhatWasAcknowledged",
-		"internal/engine/client TestHistoriesAreLinearizable",
+		"internal/client TestHistoriesAreLinearizable",
 		"internal/suites/scenariotest TestDeploymentsLoseNothing",
 	},
 	"The commands of `Submit` and `Ask` are applied": {
@@ -25,8 +25,8 @@ var guarantees = map[string][]string{
 		"internal/suites/producttest TestLocalReadsNeedNoMajority",
 	},
 	"An error says whether": {
-		"internal/engine/client TestEveryErrorOfARequestMatchesOneOutcome",
-		"internal/engine/client TestTheOutcomeIsThatOfAllAttempts",
+		"internal/client TestEveryErrorOfARequestMatchesOneOutcome",
+		"internal/client TestTheOutcomeIsThatOfAllAttempts",
 	},
 	"A snapshot replaces the log only": {
 		"internal/suites/producttest TestADamagedSnapshotDoesNotReplaceTheLog",
@@ -35,7 +35,7 @@ var guarantees = map[string][]string{
 	"Members compare their results": {
 		"internal/suites/producttest TestAnOutvotedMemberServesNothing",
 		"internal/suites/producttest TestAnOutvotedMemberOnlyPassesItsLogOn",
-		"internal/suites/enginetest TestOtherResultsWithAnEqualStateOnlyWarn",
+		"actor/internal/enginetest TestOtherResultsWithAnEqualStateOnlyWarn",
 	},
 	"Corrupted data is never used": {
 		"persist TestDamageIsNeverSilent",

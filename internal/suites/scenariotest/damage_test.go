@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/engine/hooks/block"
+	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/contract/hooks/block"
 	"example.com/raftactor/node"
 )
 

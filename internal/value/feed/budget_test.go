@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 )
 
 const testBytes = 1 << 20

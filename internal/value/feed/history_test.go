@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 )
 
 func TestAnInstalledSnapshotMakesTheCommandsBeforeItDurable(t *testing.T) {

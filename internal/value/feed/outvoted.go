@@ -1,7 +1,7 @@
 package feed
 
 import (
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 )
 
 // SetOutvoted implements [hooks.Results].

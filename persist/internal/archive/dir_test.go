@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/simfs"
 )

@@ -4,8 +4,8 @@ import (
 	"iter"
 	"sort"
 
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/engine/hooks/block"
+	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/contract/hooks/block"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/vfs"
 )

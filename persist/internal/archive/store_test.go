@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/machine"
-	"example.com/raftactor/internal/engine/hooks/block"
+	"example.com/raftactor/internal/contract/hooks/block"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/iobudget"
 	"example.com/raftactor/persist/internal/simfs"

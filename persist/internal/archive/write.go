@@ -4,8 +4,8 @@ import (
 	"errors"
 	"path/filepath"
 
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/engine/hooks/block"
+	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/contract/hooks/block"
 	"example.com/raftactor/persist/internal/iobudget"
 	"example.com/raftactor/persist/internal/vfs"
 )

@@ -10,7 +10,7 @@ import (
 	"os"
 	"time"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/platform/tcpdial"
 )
@@ -29,7 +29,7 @@ func dialPause(failures int, mayBeEnding bool) time.Duration {
 	if failures == 1 && mayBeEnding {
 		return 0
 	}
-	pause := async.Backoff(dialPauseMin, dialPauseMax, failures-1)
+	pause := retry.Backoff(dialPauseMin, dialPauseMax, failures-1)
 	return pause + rand.N(pause)
 }
 

@@ -3,7 +3,7 @@
 //
 //	member ─> outbound ─> queue ─> conn ══════> conn ─> member     (control, entries, snapshots)
 //	client ─> remoteActor ─> outbound ═══════> caller ─> raft actor
-//	client <─ async <──────────────── conn <══ caller <─ raft actor
+//	client <─ delivery <───────────── conn <══ caller <─ raft actor
 //
 // A [Transport] has a peer for each other system, and a peer has an outbound for each kind of
 // connection. An outbound dials its connection, and drops its queued messages if dialing fails.

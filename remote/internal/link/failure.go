@@ -3,7 +3,7 @@ package link
 import (
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/wire/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/harness/proxytest"
-	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 )
 
@@ -44,14 +44,14 @@ func startSystem(t testing.TB, change func(*Config)) *testSystem {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(slog.DiscardHandler)
 	}))
-	async.Start(system)
+	delivery.Start(system)
 	s := &testSystem{proxy: proxy, events: make(chan any, 1000)}
 	cfg := Config{
 		System: address, Address: address,
 		Authorize:     func(Identity, Request) error { return nil },
 		QueueBytesMax: 16 << 20, CommandBytesMax: 1 << 20, MembersMax: 1000, ClientsMax: 1000,
 		PeerTimeout: time.Second, Actors: system, Logger: hclog.NewNullLogger(), Metrics: &Metrics{},
-		Send: func(to *actor.PID, message any) { async.Send(system, to, message) },
+		Send: func(to *actor.PID, message any) { delivery.Send(system, to, message) },
 		Publish: func(event any) {
 			select {
 			case s.events <- event:

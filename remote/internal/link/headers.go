@@ -1,6 +1,8 @@
 package link
 
-import "example.com/raftactor/internal/platform/async"
+import (
+	"example.com/raftactor/internal/platform/delivery"
+)
 
 // headers are the encoded headers of an actor.MessageEnvelope: each key, followed by its value. A
 // message whose headers exceed a limit is sent without them.
@@ -8,10 +10,10 @@ type headers []byte
 
 // headersBytesMax limits the encoded headers. It allows two bytes for the length of each key and
 // value.
-const headersBytesMax = async.HeadersBytesMax + 4*async.HeadersMax
+const headersBytesMax = delivery.HeadersBytesMax + 4*delivery.HeadersMax
 
 func encodeHeaders(all map[string]string) headers {
-	if len(all) == 0 || !async.HeadersFit(all) {
+	if len(all) == 0 || !delivery.HeadersFit(all) {
 		return nil
 	}
 	var c coder
@@ -32,7 +34,7 @@ func (h headers) decode() map[string]string {
 		var key, value string
 		c.string(&key)
 		c.string(&value)
-		if all[key] = value; c.failed || len(all) > async.HeadersMax {
+		if all[key] = value; c.failed || len(all) > delivery.HeadersMax {
 			return nil
 		}
 	}

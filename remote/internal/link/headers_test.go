@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 )
 
 func TestHeadersBeyondALimitAreLeftOut(t *testing.T) {
 	all := map[string]string{}
 	var unchecked coder
-	for k := range async.HeadersMax + 1 {
+	for k := range delivery.HeadersMax + 1 {
 		if got := encodeHeaders(all).decode(); !maps.Equal(got, all) {
 			t.Errorf("got %v, want %v", got, all)
 		}
@@ -21,7 +21,7 @@ func TestHeadersBeyondALimitAreLeftOut(t *testing.T) {
 		unchecked.string(&key)
 		unchecked.string(&value)
 	}
-	large := map[string]string{"key": strings.Repeat("x", async.HeadersBytesMax)}
+	large := map[string]string{"key": strings.Repeat("x", delivery.HeadersBytesMax)}
 	if encodeHeaders(all) != nil || encodeHeaders(large) != nil {
 		t.Error("got an encoding of too many headers, or of too large ones")
 	}

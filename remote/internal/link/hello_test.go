@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 func TestAHelloNamesItsReleaseAndNeedsFragments(t *testing.T) {

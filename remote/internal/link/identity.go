@@ -4,7 +4,7 @@ import (
 	"crypto/x509"
 	"net"
 
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // An Identity is the verified identity of another system, from its certificate. It is empty without

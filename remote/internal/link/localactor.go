@@ -3,8 +3,8 @@ package link
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/engine/hooks"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/remote/internal/watches"
 )
 
@@ -63,7 +63,7 @@ type missingActor struct{ system *actor.ActorSystem }
 
 // SendUserMessage implements [actor.Process].
 func (m missingActor) SendUserMessage(pid *actor.PID, message any) {
-	async.SendDeadLetter(m.system, pid, message)
+	delivery.SendDeadLetter(m.system, pid, message)
 }
 
 // SendSystemMessage implements [actor.Process].

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/platform/tcpdial"
 )
 
@@ -131,7 +131,7 @@ type lookups struct {
 // LookupHost implements [resolver].
 func (l *lookups) LookupHost(ctx context.Context, host string) ([]string, error) {
 	l.mu.Lock()
-	pause := async.Backoff(lookupPauseMin, lookupPauseMax, l.failures-1)
+	pause := retry.Backoff(lookupPauseMin, lookupPauseMax, l.failures-1)
 	failure, isPausing := l.failure, l.failures > 0 && time.Since(l.failedAt) < pause
 	l.mu.Unlock()
 	if isPausing {

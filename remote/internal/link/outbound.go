@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/node"
 )
 
@@ -126,7 +126,7 @@ func (o *outbound) lose(reason error, hasFailed bool) {
 		p.endSubscriptions()
 		p.endWatches()
 		lost := &node.AddressUnreachable{Address: p.address}
-		async.Notices(p.t.cfg.Actors).Publish(lost)
+		delivery.Notices(p.t.cfg.Actors).Publish(lost)
 		p.t.cfg.Publish(lost)
 	}
 	if p.t.ctx.Err() != nil {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/raftactor/internal/engine/rafterr"
+	"example.com/raftactor/internal/wire/rafterr"
 )
 
 // A RefusedError is the reason why one of two systems refuses a connection.

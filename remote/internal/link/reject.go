@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -33,7 +33,7 @@ func Deny(request proto.Message, reason error) *raftpb.Rejected {
 func (t *Transport) rejectNil(to *actor.PID, posted any) {
 	_, request, sender := actor.UnwrapEnvelope(posted)
 	if sender == nil {
-		async.SendDeadLetter(t.cfg.Actors, to, posted)
+		delivery.SendDeadLetter(t.cfg.Actors, to, posted)
 		return
 	}
 	t.cfg.Send(sender, NewRejected(nil, raftpb.Code_INVALID, raftpb.Outcome_NOT_APPLIED,

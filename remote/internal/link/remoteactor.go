@@ -6,7 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/raftpb"
 )
 
@@ -19,7 +19,7 @@ func (r remoteActor) SendUserMessage(pid *actor.PID, posted any) {
 	_, message, sender := actor.UnwrapEnvelope(posted)
 	request, isProto := message.(proto.Message)
 	if !isProto {
-		async.SendDeadLetter(p.t.cfg.Actors, pid, posted)
+		delivery.SendDeadLetter(p.t.cfg.Actors, pid, posted)
 		return
 	}
 	if !request.ProtoReflect().IsValid() { // it would arrive as an empty request
@@ -32,13 +32,13 @@ func (r remoteActor) SendUserMessage(pid *actor.PID, posted any) {
 	}
 	m := &actorMessage{
 		to: pid.Id, from: p.t.senderName(from), requestID: from.GetRequestId(), posted: posted,
-		headers: encodeHeaders(async.HeadersOf(posted)),
+		headers: encodeHeaders(delivery.HeadersOf(posted)),
 	}
 	if err := m.encode(request); err != nil {
 		p.undelivered(m)
 		return
 	}
-	if isProbe := async.HeadersOf(posted)[async.ProbeHeader] != ""; isProbe != p.isProbed.Load() {
+	if isProbe := delivery.HeadersOf(posted)[delivery.ProbeHeader] != ""; isProbe != p.isProbed.Load() {
 		p.isProbed.Store(isProbe)
 	}
 	p.recordSubscription(m, request, sender)
@@ -100,8 +100,8 @@ func (p *peer) undelivered(m *actorMessage) {
 func (t *Transport) replyUndelivered(
 	to, target *actor.PID, code raftpb.Code, cause string, failure *raftpb.Failure,
 ) {
-	process, _ := async.Find(t.cfg.Actors, to)
-	if _, isClient := process.(async.DirectProcess); isClient && cause != "" {
+	process, _ := delivery.Find(t.cfg.Actors, to)
+	if _, isClient := process.(delivery.DirectProcess); isClient && cause != "" {
 		rejected := NewRejected(nil, code, raftpb.Outcome_NOT_APPLIED, shorten(cause))
 		rejected.Failure = failure
 		t.cfg.Send(to, rejected)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/raftpb"
 )
 
@@ -76,7 +76,7 @@ func (p *peer) sendBy(process actor.Process, m *actorMessage) {
 	if m.kind == userMessage {
 		p.takeReceivers(m.from, m.requestID)
 		if m.posted != nil {
-			async.SendRequest(p.t.cfg.Actors, to, process, p.t.track(to, m.posted))
+			delivery.SendRequest(p.t.cfg.Actors, to, process, p.t.track(to, m.posted))
 		}
 		return
 	}
@@ -85,17 +85,17 @@ func (p *peer) sendBy(process actor.Process, m *actorMessage) {
 }
 
 // track returns a request whose sender gets a reply if remoting cannot deliver it.
-func (t *Transport) track(to *actor.PID, posted any) *async.Tracked {
+func (t *Transport) track(to *actor.PID, posted any) *delivery.Tracked {
 	_, request, sender := actor.UnwrapEnvelope(posted)
-	headers, tag := async.HeadersOf(posted), uint64(0)
+	headers, tag := delivery.HeadersOf(posted), uint64(0)
 	if tagged, ok := request.(interface{ GetTag() uint64 }); ok {
 		tag = tagged.GetTag()
 	}
-	return &async.Tracked{
+	return &delivery.Tracked{
 		Message: posted,
 		OnUnreachable: func() {
 			if sender == nil {
-				async.SendDeadLetter(t.cfg.Actors, to, posted)
+				delivery.SendDeadLetter(t.cfg.Actors, to, posted)
 			} else {
 				t.cfg.Send(sender, &actor.DeadLetterResponse{Target: to})
 			}
@@ -108,7 +108,7 @@ func (t *Transport) track(to *actor.PID, posted any) *async.Tracked {
 			if wasSent {
 				rejected.Outcome = raftpb.Outcome_UNKNOWN
 			}
-			async.Send(t.cfg.Actors, sender, async.WithHeaders(rejected, headers))
+			delivery.Send(t.cfg.Actors, sender, delivery.WithHeaders(rejected, headers))
 		},
 	}
 }

@@ -3,7 +3,7 @@ package link
 import (
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/raftpb"
 )
 
@@ -26,7 +26,7 @@ func (p *peer) renewWhenHandled(name string, number uint32, m *raftpb.Applied) {
 		}
 		if s.toucher == nil {
 			send := func(touch any) { p.t.cfg.Send(s.subscriber, touch) }
-			s.toucher = async.NewToucher(p.t.cfg.Actors, s.subscriber, send,
+			s.toucher = delivery.NewToucher(p.t.cfg.Actors, s.subscriber, send,
 				func() { p.renew(name, number) })
 		}
 		s.used = m.Number

@@ -8,8 +8,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/engine/transfer/stream"
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
+	"example.com/raftactor/internal/wire/stream"
 	"example.com/raftactor/raftpb"
 )
 
@@ -44,7 +44,7 @@ func (r *caller) SendUserMessage(pid *actor.PID, posted any) {
 		size = proto.Size(message)
 	}
 	i := (&actorMessage{
-		to: pid.Id, requestID: pid.RequestId, headers: encodeHeaders(async.HeadersOf(posted)),
+		to: pid.Id, requestID: pid.RequestId, headers: encodeHeaders(delivery.HeadersOf(posted)),
 	}).item()
 	i.reply, i.bytes = message, i.bytes+size
 	r.put(i)
@@ -71,12 +71,12 @@ func (t *Transport) limitReplies(conns []*conn) {
 	}
 }
 
-var _ async.BoundedProcess = (*caller)(nil)
+var _ delivery.BoundedProcess = (*caller)(nil)
 
 // roomTimeout limits the time for which a subscription waits for its client.
 const roomTimeout = time.Minute
 
-// SendWhenRoom implements [async.BoundedProcess]. Subscriptions may queue at most one frame's worth
+// SendWhenRoom implements [delivery.BoundedProcess]. Subscriptions may queue at most one frame's worth
 // of data, so that they leave room for replies, and for other clients. A subscription with little
 // to send does not wait for subscriptions that flood the connection.
 func (r *caller) SendWhenRoom(pid *actor.PID, message any) {

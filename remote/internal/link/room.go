@@ -3,7 +3,7 @@ package link
 import (
 	"time"
 
-	"example.com/raftactor/internal/engine/transfer/stream"
+	"example.com/raftactor/internal/wire/stream"
 	"example.com/raftactor/node"
 )
 

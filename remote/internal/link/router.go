@@ -7,7 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/persystem"
 )
 
@@ -17,7 +17,7 @@ import (
 //
 //	client system                    member system
 //	sender ─> remoteActor ─────────> caller ─> raft actor
-//	sender <─ async <─────────────── caller <─ raft actor
+//	sender <─ delivery <──────────── caller <─ raft actor
 //
 // In the member's system, the sender has a PID with the address of its caller.
 
@@ -56,13 +56,13 @@ func (r *router) add(t *Transport) {
 		return
 	}
 	r.members.Store(t)
-	async.SetMemberAddress(r.system, t.cfg.Address)
+	delivery.SetMemberAddress(r.system, t.cfg.Address)
 }
 
 func (r *router) remove(t *Transport) {
 	r.clients.CompareAndSwap(t, nil)
 	if r.members.CompareAndSwap(t, nil) {
-		async.SetMemberAddress(r.system, "")
+		delivery.SetMemberAddress(r.system, "")
 	}
 }
 
@@ -70,7 +70,7 @@ func (r *router) resolve(pid *actor.PID) (actor.Process, bool) {
 	if strings.HasPrefix(pid.Address, callerPrefix) {
 		return r.caller(pid.Address), true
 	}
-	isOwn := async.IsMemberAddress(r.system, pid.Address)
+	isOwn := delivery.IsMemberAddress(r.system, pid.Address)
 	_, isMember := ParseName(pid.Id)
 	isRunning := r.members.Load() != nil || r.clients.Load() != nil
 	switch {
@@ -115,13 +115,13 @@ func (r *router) remoting(pid *actor.PID) (actor.Process, bool) {
 
 // route returns the process that reaches a raft actor now.
 func (r *router) route(pid *actor.PID) actor.Process {
-	if async.IsLocal(r.system, pid) {
+	if delivery.IsLocal(r.system, pid) {
 		return localActor{r}
 	}
 	if t := r.transportTo(pid.Address); t != nil {
 		return remoteActor{t.peer(pid.Address)}
 	}
-	if !async.IsMemberAddress(r.system, pid.Address) {
+	if !delivery.IsMemberAddress(r.system, pid.Address) {
 		if process, exists := r.remoting(pid); exists {
 			return process
 		}
@@ -164,7 +164,7 @@ type routedActor struct{ router *router }
 // SendUserMessage implements [actor.Process]. Remoting of 2024 forwards a message to any address,
 // and the link would add this system's certificate to it, so the message has to pass the gate.
 func (a routedActor) SendUserMessage(pid *actor.PID, message any) {
-	if !async.IsDenied(a.router.system, pid.Id, message) {
+	if !delivery.IsDenied(a.router.system, pid.Id, message) {
 		a.router.route(pid).SendUserMessage(pid, message)
 	}
 }
@@ -177,7 +177,7 @@ func (a routedActor) SendSystemMessage(pid *actor.PID, message any) {
 // Stop implements [actor.Process].
 func (a routedActor) Stop(pid *actor.PID) { a.router.route(pid).Stop(pid) }
 
-// MessageBytesMax implements [async.LimitedProcess].
+// MessageBytesMax implements [delivery.LimitedProcess].
 func (a routedActor) MessageBytesMax(pid *actor.PID) int {
 	remote, ok := a.router.route(pid).(remoteActor)
 	if !ok {

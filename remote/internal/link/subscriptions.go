@@ -7,7 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/raftpb"
 )
 
@@ -34,7 +34,7 @@ type subscription struct {
 	// renews is true while this side renews the credit (renewal.go). toucher is nil until the
 	// credit is first used up, and used is the Number of the message that has last used it up.
 	renews  bool
-	toucher *async.Toucher
+	toucher *delivery.Toucher
 	used    uint64
 }
 
@@ -124,13 +124,13 @@ func (p *peer) deliverReply(name string, requestID uint32, message proto.Message
 		}
 	})
 	if !isKnown {
-		p.t.cfg.Send(p.t.localPID(name, requestID), async.WithHeaders(message, h.decode()))
+		p.t.cfg.Send(p.t.localPID(name, requestID), delivery.WithHeaders(message, h.decode()))
 	}
 	if unsubscribe != nil { // send it before the subscriber can subscribe again
 		p.send(unsubscribe)
 	}
 	for _, to := range receivers {
-		p.t.cfg.Send(to, async.WithHeaders(message, h.decode()))
+		p.t.cfg.Send(to, delivery.WithHeaders(message, h.decode()))
 	}
 	if applied, ok := message.(*raftpb.Applied); ok {
 		p.renewWhenHandled(name, requestID, applied)

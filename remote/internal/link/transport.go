@@ -16,7 +16,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
 	"example.com/raftactor/remote/internal/watches"

@@ -9,7 +9,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/registry"
+	"example.com/raftactor/internal/contract/registry"
 	groups "example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/raftpb"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 )
 
 // A Table stores watches by their owner, which is a connection or a stream. It is safe for
@@ -77,10 +77,10 @@ func (t *Table) Add(owner any, watcher, known *actor.PID, name string) error {
 	if !isFirst {
 		return err
 	}
-	watched := actor.NewPID(async.NoAddress, name)
+	watched := actor.NewPID(delivery.NoAddress, name)
 	if process, exists := t.system.ProcessRegistry.GetLocal(name); exists {
 		process.SendSystemMessage(watched,
-			&actor.Watch{Watcher: actor.NewPID(async.NoAddress, t.self.Id)})
+			&actor.Watch{Watcher: actor.NewPID(delivery.NoAddress, t.self.Id)})
 	} else {
 		t.SendSystemMessage(t.self,
 			&actor.Terminated{Who: watched, Why: actor.TerminatedReason_NotFound})
@@ -141,7 +141,7 @@ func (t *Table) SendSystemMessage(_ *actor.PID, message any) {
 
 // Notify sends Terminated to a watcher, if that exists.
 func Notify(system *actor.ActorSystem, watcher, who *actor.PID, why actor.TerminatedReason) {
-	if process, exists := async.Find(system, watcher); exists {
+	if process, exists := delivery.Find(system, watcher); exists {
 		process.SendSystemMessage(watcher, &actor.Terminated{Who: who, Why: why})
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 )
 
 // A table can move its larger states to scratch files, and keep only their locations in memory. The

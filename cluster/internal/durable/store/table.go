@@ -10,9 +10,9 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/engine/hooks"
+	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/platform/locks"
-	"example.com/raftactor/internal/raftctl/grainadmin"
+	"example.com/raftactor/internal/wire/grainadmin"
 )
 
 // Each command of a table begins with one of these words.

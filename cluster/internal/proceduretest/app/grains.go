@@ -16,7 +16,7 @@ import (
 
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/internal/engine/raftstatus"
+	"example.com/raftactor/internal/observe/raftstatus"
 	raftremote "example.com/raftactor/remote"
 )
 

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/internal/suites/powertest/ledger"
 )
 

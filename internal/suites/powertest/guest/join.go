@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/host/groupfile"
+	"example.com/raftactor/internal/resources/groupfile"
 	"example.com/raftactor/internal/suites/powertest/ledger"
 )
 

@@ -1,0 +1,9 @@
+package client_test
+
+import (
+	"testing"
+
+	"example.com/raftactor/internal/harness/actortest/testmain"
+)
+
+func TestMain(m *testing.M) { testmain.Run(m) }

@@ -1,6 +1,0 @@
-//go:build !linux
-
-package host
-
-// CheckWritable returns nil, because the check of permissions is implemented only for Linux.
-func (*Host) CheckWritable() error { return nil }

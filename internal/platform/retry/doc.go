@@ -1,0 +1,2 @@
+// Package retry provides the pauses between the attempts of an operation.
+package retry
