@@ -29,7 +29,7 @@ var errNoView = errors.New("the partitions of durable grains are not known yet")
 
 // An arrival tracks a process that has started with an empty directory, until it is ready.
 type arrival struct {
-	*Process
+	*Manager
 	client *raft.Client
 	// replaced maps the address of each site that was marked as leaving to its actor system. A site
 	// that is still running removes the mark, and is then not marked again.
@@ -40,25 +40,25 @@ type arrival struct {
 }
 
 // arrive runs until the process is ready, or ctx ends.
-func (p *Process) arrive(ctx context.Context) {
-	a := &arrival{p, raft.NewClient(p.System), map[string]string{}, map[int]bool{}}
+func (m *Manager) arrive(ctx context.Context) {
+	a := &arrival{m, raft.NewClient(m.System), map[string]string{}, map[int]bool{}}
 	defer a.client.Close()
 	for ; ctx.Err() == nil; wait(ctx, arrivalPause, nil, nil) {
-		v := p.Cluster.View()
+		v := m.Cluster.View()
 		switch {
-		case !v.Running[p.Site.System], len(v.Partitions) == 0 && v.hasSeenData():
-			p.lack.Store(&errNoView)
+		case !v.Running[m.Site.System], len(v.Partitions) == 0 && v.hasSeenData():
+			m.lack.Store(&errNoView)
 		case len(v.Partitions) == 0: // not bootstrapped yet: let the deployment continue
-			p.lack.Store(nil)
+			m.lack.Store(nil)
 		default:
 			a.replaceAbsent(ctx, v)
 			err := a.checkPartitions(ctx, v)
 			if err == nil {
-				p.Cluster.RecordArrival()
-				p.lack.Store(nil)
+				m.Cluster.RecordArrival()
+				m.lack.Store(nil)
 				return
 			}
-			p.lack.Store(&err)
+			m.lack.Store(&err)
 		}
 	}
 }

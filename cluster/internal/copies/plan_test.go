@@ -49,7 +49,7 @@ func settle(t *testing.T, v *View, isLost func(string) bool) (load map[string]in
 	return load, moves
 }
 
-// votersAfterMove does what the keepers do: holders join, and others leave while three remain.
+// votersAfterMove does what the processes do: holders join, and others leave while three remain.
 func votersAfterMove(p Partition) []string {
 	voters := slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Voters, p.Holders))))
 	for _, voter := range p.Voters {

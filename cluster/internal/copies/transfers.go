@@ -17,7 +17,7 @@ import (
 // A transferWatch notices whether new copies of a process's partitions are receiving data. Only the
 // leader of a partition knows that. One goroutine uses the watch.
 type transferWatch struct {
-	process *Process
+	manager *Manager
 	client  *raft.Client
 	// smallest contains, for each partition, the smallest gap that was seen up to askedAt.
 	smallest []gap
@@ -37,10 +37,10 @@ func (g *gap) shrinkTo(now gap) bool {
 	return *g != former
 }
 
-func newTransferWatch(p *Process) *transferWatch {
+func newTransferWatch(m *Manager) *transferWatch {
 	return &transferWatch{
-		process: p, client: raft.NewClient(p.System),
-		smallest: slices.Repeat([]gap{{math.MaxUint64, math.MaxUint64}}, len(p.keepers)),
+		manager: m, client: raft.NewClient(m.System),
+		smallest: slices.Repeat([]gap{{math.MaxUint64, math.MaxUint64}}, len(m.replicas)),
 	}
 }
 
@@ -57,9 +57,9 @@ func (w *transferWatch) haveAdvanced(ctx context.Context) bool {
 	defer cancel()
 	var hasAdvanced atomic.Bool
 	var asking sync.WaitGroup
-	for _, k := range w.process.keepers {
+	for _, r := range w.manager.replicas {
 		asking.Go(func() {
-			if w.smallest[k.partition].shrinkTo(gapIn(w.leaderStatus(ctx, k))) {
+			if w.smallest[r.partition].shrinkTo(gapIn(w.leaderStatus(ctx, r))) {
 				hasAdvanced.Store(true)
 			}
 		})
@@ -69,15 +69,15 @@ func (w *transferWatch) haveAdvanced(ctx context.Context) bool {
 }
 
 // leaderStatus returns nil if the process has no copy of the partition, or if no leader answers.
-func (w *transferWatch) leaderStatus(ctx context.Context, k *keeper) *raft.Status {
-	m := k.member.Load()
+func (w *transferWatch) leaderStatus(ctx context.Context, r *replicaManager) *raft.Status {
+	m := r.member.Load()
 	if m == nil {
 		return nil
 	}
 	status, _ := m.Status(ctx)
 	for _, other := range status.GetMembers() {
 		if other.Id == status.Leader && other.Id != status.Id {
-			status, _ = w.client.Status(ctx, actor.NewPID(other.Address, raft.Name(k.group, 0)))
+			status, _ = w.client.Status(ctx, actor.NewPID(other.Address, raft.Name(r.group, 0)))
 			break
 		}
 	}

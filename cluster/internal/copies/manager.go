@@ -56,7 +56,7 @@ type Config struct {
 	System  *actor.ActorSystem
 	Service *durable.Service
 	Logger  *slog.Logger
-	// Site contains the constant fields of the process's site: see [Process.CurrentSite].
+	// Site contains the constant fields of the process's site: see [Manager.CurrentSite].
 	Site Site
 	// Options contains the options of the process's member in the cluster's group. In a founder, ID
 	// is set.
@@ -71,10 +71,10 @@ type Config struct {
 	ReplaceAfter, Patience time.Duration
 }
 
-// A Process manages the copies of one site. Its methods are safe for concurrent use.
-type Process struct {
+// A Manager manages the copies of one site. Its methods are safe for concurrent use.
+type Manager struct {
 	Config
-	keepers []*keeper
+	replicas []*replicaManager
 	// leaving is closed when the process begins a graceful shutdown, stopping when its members
 	// should stop, and stopped when they have stopped.
 	leaving, stopping, stopped chan struct{}
@@ -103,46 +103,46 @@ func GroupName(cluster string, partition, count int) string {
 
 // New returns a process that has not started. It fails if the store contains durable grains under a
 // different number of partitions, or only under a different name of the cluster.
-func New(c Config) (*Process, error) {
-	p := &Process{
+func New(c Config) (*Manager, error) {
+	m := &Manager{
 		Config: c, silent: map[string]time.Time{},
 		leaving: make(chan struct{}), stopping: make(chan struct{}), stopped: make(chan struct{}),
 	}
-	p.isRecorded = c.Cluster.HasRecordedData(c.Name)
-	hasSeenData, err := p.checkStore()
+	m.isRecorded = c.Cluster.HasRecordedData(c.Name)
+	hasSeenData, err := m.checkStore()
 	if err != nil {
 		return nil, err
 	}
-	p.hasSeenData.Store(hasSeenData)
+	m.hasSeenData.Store(hasSeenData)
 	for k := range c.Site.Partitions {
-		p.keepers = append(p.keepers, &keeper{
-			Process: p, partition: k, group: GroupName(c.Name, k, c.Site.Partitions),
+		m.replicas = append(m.replicas, &replicaManager{
+			Manager: m, partition: k, group: GroupName(c.Name, k, c.Site.Partitions),
 		})
 	}
-	isEmptied := func(k *keeper) bool { return p.repairOf(k.group) != nil }
-	p.IsNew = p.IsNew || !hasSeenData || slices.ContainsFunc(p.keepers, isEmptied)
-	if p.IsNew {
-		p.lack.Store(&errNoView)
+	isEmptied := func(r *replicaManager) bool { return m.repairOf(r.group) != nil }
+	m.IsNew = m.IsNew || !hasSeenData || slices.ContainsFunc(m.replicas, isEmptied)
+	if m.IsNew {
+		m.lack.Store(&errNoView)
 	}
-	return p, nil
+	return m, nil
 }
 
 // Run manages the copies until ctx ends, and then closes their members.
-func (p *Process) Run(ctx context.Context) error {
+func (m *Manager) Run(ctx context.Context) error {
 	var loops sync.WaitGroup
 	var failure error
-	loops.Go(func() { failure = p.runKeepers(ctx) })
-	loops.Go(func() { p.Service.Run(ctx) })
-	if p.IsNew {
-		loops.Go(func() { p.arrive(ctx) })
+	loops.Go(func() { failure = m.runReplicas(ctx) })
+	loops.Go(func() { m.Service.Run(ctx) })
+	if m.IsNew {
+		loops.Go(func() { m.arrive(ctx) })
 	}
 	for ctx.Err() == nil {
-		v, leaving := p.Cluster.View(), p.leaving
-		if p.isLeaving() {
+		v, leaving := m.Cluster.View(), m.leaving
+		if m.isLeaving() {
 			leaving = nil
 		}
-		if change, ok := p.nextChange(v); ok {
-			_ = p.propose(ctx, change) // the next view shows the outcome
+		if change, ok := m.nextChange(v); ok {
+			_ = m.propose(ctx, change) // the next view shows the outcome
 		} else {
 			wait(ctx, idlePause, v.Replaced, leaving)
 		}
@@ -151,34 +151,34 @@ func (p *Process) Run(ctx context.Context) error {
 	return failure
 }
 
-// runKeepers runs the keepers, and returns when all members are closed. They close at once when ctx
-// ends, and gracefully after Stop.
-func (p *Process) runKeepers(ctx context.Context) error {
-	defer close(p.stopped)
-	keeping, stop := context.WithCancel(ctx)
-	var keepers sync.WaitGroup
-	failures := make([]error, len(p.keepers))
-	for k, keeper := range p.keepers {
-		keepers.Go(func() {
-			keeper.run(keeping)
-			failures[k] = keeper.close(ctx)
+// runReplicas runs the replicas' managers, and returns when all members are closed. They close at
+// once when ctx ends, and gracefully after Stop.
+func (m *Manager) runReplicas(ctx context.Context) error {
+	defer close(m.stopped)
+	running, stop := context.WithCancel(ctx)
+	var loops sync.WaitGroup
+	failures := make([]error, len(m.replicas))
+	for k, replica := range m.replicas {
+		loops.Go(func() {
+			replica.run(running)
+			failures[k] = replica.close(ctx)
 		})
 	}
 	select {
-	case <-p.stopping:
+	case <-m.stopping:
 	case <-ctx.Done():
 	}
 	stop()
-	keepers.Wait()
+	loops.Wait()
 	return errors.Join(failures...)
 }
 
 // nextChange returns the next change that this process should propose: an update of its site, or a
 // plan.
-func (p *Process) nextChange(v View) (change Change, ok bool) {
-	p.observe(v)
-	p.recordData(v)
-	site := p.CurrentSite()
+func (m *Manager) nextChange(v View) (change Change, ok bool) {
+	m.observe(v)
+	m.recordData(v)
+	site := m.CurrentSite()
 	// The partitions were never bootstrapped, so a leaving process removes its own site. No other site
 	// may be left to do that later.
 	if site.IsLeaving && !site.HasSeenData && !v.IsFounded() {
@@ -188,42 +188,42 @@ func (p *Process) nextChange(v View) (change Change, ok bool) {
 	if !reflect.DeepEqual(v.site(site.Address), site) {
 		return Change{Site: &site}, true
 	}
-	if slices.Contains(p.Founders, site.Address) {
-		change.Plan = planFounding(v, p.Founders, site.Partitions)
+	if slices.Contains(m.Founders, site.Address) {
+		change.Plan = planFounding(v, m.Founders, site.Partitions)
 	}
 	first := slices.IndexFunc(v.Sites, func(s Site) bool { return v.Running[s.System] })
 	if change.Plan == nil && first >= 0 && v.Sites[first].Address == site.Address {
-		change.Plan = plan(v, p.isLost)
+		change.Plan = plan(v, m.isLost)
 	}
 	return change, change.Plan != nil
 }
 
 // CurrentSite returns the entry that the catalog should contain for this process.
-func (p *Process) CurrentSite() Site {
-	site := p.Site
-	site.Kinds, site.IsLeaving = p.Cluster.Kinds(), p.isLeaving()
-	site.HasSeenData = p.hasSeenData.Load()
+func (m *Manager) CurrentSite() Site {
+	site := m.Site
+	site.Kinds, site.IsLeaving = m.Cluster.Kinds(), m.isLeaving()
+	site.HasSeenData = m.hasSeenData.Load()
 	return site
 }
 
 // recordData stores that the partitions exist, once the catalog or a stored copy shows it. The
 // copies may move away, and the record then keeps a founder from bootstrapping them again.
-func (p *Process) recordData(v View) {
+func (m *Manager) recordData(v View) {
 	if slices.ContainsFunc(v.Partitions, func(p Partition) bool { return p.Voters != nil }) {
-		p.hasSeenData.Store(true)
+		m.hasSeenData.Store(true)
 	}
-	if p.hasSeenData.Load() && !p.isRecorded && time.Since(p.recordedAt) > recordPause {
-		p.isRecorded, p.recordedAt = p.Cluster.RecordData(), time.Now()
+	if m.hasSeenData.Load() && !m.isRecorded && time.Since(m.recordedAt) > recordPause {
+		m.isRecorded, m.recordedAt = m.Cluster.RecordData(), time.Now()
 	}
 }
 
 // observe measures how long the other sites have been down. While this process itself does not
 // count as running, it cannot judge that, and measures nothing.
-func (p *Process) observe(v View) {
+func (m *Manager) observe(v View) {
 	silent := map[string]time.Time{}
 	check := func(address string) {
-		if v.Running[p.Site.System] && !v.isRunning(address) {
-			if silent[address] = p.silent[address]; silent[address].IsZero() {
+		if v.Running[m.Site.System] && !v.isRunning(address) {
+			if silent[address] = m.silent[address]; silent[address].IsZero() {
 				silent[address] = time.Now()
 			}
 		}
@@ -236,31 +236,32 @@ func (p *Process) observe(v View) {
 			check(holder)
 		}
 	}
-	p.silent = silent
+	m.silent = silent
 }
 
-func (p *Process) isLost(address string) bool {
-	since, isSilent := p.silent[address]
-	return isSilent && time.Since(since) > p.ReplaceAfter
+func (m *Manager) isLost(address string) bool {
+	since, isSilent := m.silent[address]
+	return isSilent && time.Since(since) > m.ReplaceAfter
 }
 
 // propose proposes a change, and then pauses, so that two processes that disagree cannot flood the
 // cluster's group.
-func (p *Process) propose(ctx context.Context, c Change) error {
+func (m *Manager) propose(ctx context.Context, c Change) error {
 	defer wait(ctx, busyPause, nil, nil)
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	return p.Cluster.Propose(ctx, c)
+	return m.Cluster.Propose(ctx, c)
 }
 
 // CheckReady returns an error while stopping another process could cost a quorum. Each copy must
 // have caught up once since the start, or have no leader from which to catch up. A new process also
 // waits until all partitions have all their copies.
-func (p *Process) CheckReady() error {
-	if slices.ContainsFunc(p.keepers, func(k *keeper) bool { return !k.isCaughtUp.Load() }) {
+func (m *Manager) CheckReady() error {
+	isBehind := func(r *replicaManager) bool { return !r.isCaughtUp.Load() }
+	if slices.ContainsFunc(m.replicas, isBehind) {
 		return errors.New("the replicas of durable grains are catching up")
 	}
-	if lack := p.lack.Load(); lack != nil {
+	if lack := m.lack.Load(); lack != nil {
 		return *lack
 	}
 	return nil

@@ -19,10 +19,10 @@ import (
 // leaderlessTime is the time after which a member without a leader checks whether it was removed.
 const leaderlessTime = 5 * time.Second
 
-// A keeper manages this process's member of one partition. It opens the member when the process
-// needs a copy, and deletes it when the copy has moved away.
-type keeper struct {
-	*Process
+// A replicaManager manages this process's member of one partition. It opens the member when the
+// process needs a copy, and deletes it when the copy has moved away.
+type replicaManager struct {
+	*Manager
 	partition int
 	group     string
 	// member is nil if this process has no copy. failure is the error of the last step, or nil.
@@ -41,53 +41,53 @@ type keeper struct {
 	failingSince map[string]time.Time
 }
 
-func (k *keeper) run(ctx context.Context) {
-	k.mayHaveData, k.ledAt = true, time.Now()
+func (r *replicaManager) run(ctx context.Context) {
+	r.mayHaveData, r.ledAt = true, time.Now()
 	for ctx.Err() == nil {
-		v := k.Cluster.View()
+		v := r.Cluster.View()
 		var p Partition
-		if len(v.Partitions) == len(k.keepers) {
-			p = v.Partitions[k.partition]
+		if len(v.Partitions) == len(r.replicas) {
+			p = v.Partitions[r.partition]
 		}
-		err := k.step(ctx, v, p)
-		k.record(err)
+		err := r.step(ctx, v, p)
+		r.record(err)
 		switch {
 		case err != nil:
-			wait(ctx, idlePause/4, nil, k.Service.Changed(k.partition))
-		case p.IsMoving() && v.IsLed(p), !k.isCaughtUp.Load():
-			wait(ctx, busyPause, v.Replaced, k.Service.Changed(k.partition))
+			wait(ctx, idlePause/4, nil, r.Service.Changed(r.partition))
+		case p.IsMoving() && v.IsLed(p), !r.isCaughtUp.Load():
+			wait(ctx, busyPause, v.Replaced, r.Service.Changed(r.partition))
 		default:
-			wait(ctx, idlePause, v.Replaced, k.Service.Changed(k.partition))
+			wait(ctx, idlePause, v.Replaced, r.Service.Changed(r.partition))
 		}
 	}
 }
 
 // record stores the error of a step for the status. It ignores the errors of requests that may
 // succeed later: if a move never finishes, the catalog shows that anyway.
-func (k *keeper) record(err error) {
+func (r *replicaManager) record(err error) {
 	if err == nil || errors.Is(err, raft.ErrNotApplied) || errors.Is(err, raft.ErrUnknown) ||
 		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
-		k.failure.Store(nil)
-	} else if former := k.failure.Swap(&err); former == nil || (*former).Error() != err.Error() {
-		k.Logger.Warn("a copy of durable grains has a problem",
-			"partition", k.partition, "error", err)
+		r.failure.Store(nil)
+	} else if former := r.failure.Swap(&err); former == nil || (*former).Error() != err.Error() {
+		r.Logger.Warn("a copy of durable grains has a problem",
+			"partition", r.partition, "error", err)
 	}
 }
 
-func (k *keeper) step(ctx context.Context, v View, p Partition) error {
-	m := k.member.Load()
+func (r *replicaManager) step(ctx context.Context, v View, p Partition) error {
+	m := r.member.Load()
 	if m == nil {
-		hasMoved := v.Running[k.Site.System] && v.IsLed(p) &&
-			!slices.Contains(slices.Concat(p.Holders, p.Voters), k.Site.Address)
-		if r := k.repairOf(k.group); r != nil && hasMoved {
-			r.Resolve(k.group)
+		hasMoved := v.Running[r.Site.System] && v.IsLed(p) &&
+			!slices.Contains(slices.Concat(p.Holders, p.Voters), r.Site.Address)
+		if repair := r.repairOf(r.group); repair != nil && hasMoved {
+			repair.Resolve(r.group)
 		}
-		if p.Rival.System == k.Site.System { // no other process would end this report
-			_ = k.withdraw(ctx, p) // the next view shows the outcome
+		if p.Rival.System == r.Site.System { // no other process would end this report
+			_ = r.withdraw(ctx, p) // the next view shows the outcome
 		}
-		err := k.open(v, p)
-		if k.member.Load() == nil && k.needsNoCatchUp(v, p) {
-			k.isCaughtUp.Store(true)
+		err := r.open(v, p)
+		if r.member.Load() == nil && r.needsNoCatchUp(v, p) {
+			r.isCaughtUp.Store(true)
 		}
 		return err
 	}
@@ -95,8 +95,8 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 	defer cancel()
 	select {
 	case <-m.Done(): // open it again with its data, as after a restart
-		k.member.Store(nil)
-		k.mayHaveData = true
+		r.member.Store(nil)
+		r.mayHaveData = true
 		err := errors.Join(m.Err(), m.Close(ctx))
 		if wait(ctx, idlePause, nil, nil); err == nil { // whatever closed it has logged the cause
 			return nil
@@ -109,20 +109,20 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 		return err
 	}
 	if status.Leader != 0 {
-		k.ledAt = time.Now()
+		r.ledAt = time.Now()
 	}
-	isLeaderless := time.Since(k.ledAt) > leaderlessTime
+	isLeaderless := time.Since(r.ledAt) > leaderlessTime
 	if raftstatus.IsReady(status) || isLeaderless && !v.IsLed(p) {
-		k.isCaughtUp.Store(true)
+		r.isCaughtUp.Store(true)
 	}
-	if err := k.report(ctx, v, p, status); err != nil {
+	if err := r.report(ctx, v, p, status); err != nil {
 		return err
 	}
 	switch spare := spareIn(status, v, p); {
 	case raftstatus.Has(status, raft.Problem_REMOVED):
-		return k.end(m.Leave(ctx))
-	case isLeaderless && v.IsLed(p) && k.isLeftBehind(ctx, p, status):
-		return k.end(m.Discard(ctx))
+		return r.end(m.Leave(ctx))
+	case isLeaderless && v.IsLed(p) && r.isLeftBehind(ctx, p, status):
+		return r.end(m.Discard(ctx))
 	case spare != 0 && v.IsLed(p) && p.GroupID == status.GroupId:
 		return remove(ctx, m, status, spare)
 	}
@@ -143,60 +143,60 @@ func remove(ctx context.Context, m *raftactor.Member, own *raft.Status, id uint6
 
 // needsNoCatchUp reports whether a process without a member may count as caught up. That is the
 // case if it is known not to be a holder, or has waited in vain for the partition to have a leader.
-func (k *keeper) needsNoCatchUp(v View, p Partition) bool {
-	if !v.Running[k.Site.System] || v.IsLed(p) {
-		k.ledAt = time.Now()
+func (r *replicaManager) needsNoCatchUp(v View, p Partition) bool {
+	if !v.Running[r.Site.System] || v.IsLed(p) {
+		r.ledAt = time.Now()
 	}
-	isHolder := p.Holders == nil || slices.Contains(p.Holders, k.Site.Address)
-	return v.Running[k.Site.System] && !isHolder || time.Since(k.ledAt) > leaderlessTime
+	isHolder := p.Holders == nil || slices.Contains(p.Holders, r.Site.Address)
+	return v.Running[r.Site.System] && !isHolder || time.Since(r.ledAt) > leaderlessTime
 }
 
 // end is called with the result of deleting the member's data. After a success, it forgets the
 // member.
-func (k *keeper) end(err error) error {
+func (r *replicaManager) end(err error) error {
 	if err == nil {
-		k.member.Store(nil)
-		k.Logger.Info("a copy of durable grains has moved away", "partition", k.partition)
+		r.member.Store(nil)
+		r.Logger.Info("a copy of durable grains has moved away", "partition", r.partition)
 	}
 	return err
 }
 
 // open opens a stored copy, or a new one if this process is a holder.
-func (k *keeper) open(v View, p Partition) error {
-	o, hasData := k.Options, false
-	if k.mayHaveData {
+func (r *replicaManager) open(v View, p Partition) error {
+	o, hasData := r.Options, false
+	if r.mayHaveData {
 		var err error
-		if hasData, err = k.isStored(k.group); err != nil {
+		if hasData, err = r.isStored(r.group); err != nil {
 			return err
 		}
-		k.mayHaveData = hasData
+		r.mayHaveData = hasData
 	}
-	switch join := strings.Join(without(p.Voters, k.Site.Address), ","); {
-	case hasData && slices.Contains(k.Founders, k.Site.Address):
+	switch join := strings.Join(without(p.Voters, r.Site.Address), ","); {
+	case hasData && slices.Contains(r.Founders, r.Site.Address):
 	case hasData: // the copies may have moved away from the founders, so do not wait for them
 		o.Founders = ""
-	case !slices.Contains(p.Holders, k.Site.Address) || k.isLeaving():
+	case !slices.Contains(p.Holders, r.Site.Address) || r.isLeaving():
 		return nil
 	case p.IsNew:
 		o.Join = ""
 	case join == "": // without a voter to join, it would bootstrap an empty partition
 		return errors.New("its only replica was in this process, whose directory lacks it now")
-	case !v.isRunning(k.Site.Address) || v.site(k.Site.Address).System != k.Site.System:
+	case !v.isRunning(r.Site.Address) || v.site(r.Site.Address).System != r.Site.System:
 		// Joining turns an emptied voter into a learner. While the catalog does not show this process
 		// as running, the planner would take that for a move to a site that is down, and cancel it.
 		return nil
 	default: // join without Founders, so that the partition is never bootstrapped again
-		if err := k.Service.CheckBudget(); err != nil {
+		if err := r.Service.CheckBudget(); err != nil {
 			return fmt.Errorf("taking a replica: %w", err)
 		}
 		o.Founders, o.Join = "", join
 	}
-	m, err := k.Service.Open(k.partition, k.group, o)
+	m, err := r.Service.Open(r.partition, r.group, o)
 	if err != nil {
 		return err
 	}
-	k.member.Store(m)
-	k.ledAt = time.Now()
+	r.member.Store(m)
+	r.ledAt = time.Now()
 	return nil
 }
 
@@ -253,11 +253,11 @@ func hasNewHolder(leader *raft.Status, p Partition) bool {
 
 // isLeftBehind reports whether the partition has removed this member without the member learning of
 // it. That happens if all the other members that it knows have moved away, too.
-func (k *keeper) isLeftBehind(ctx context.Context, p Partition, own *raft.Status) bool {
-	client := raft.NewClient(k.System)
+func (r *replicaManager) isLeftBehind(ctx context.Context, p Partition, own *raft.Status) bool {
+	client := raft.NewClient(r.System)
 	defer client.Close()
-	for _, address := range without(p.Voters, k.Site.Address) {
-		other, _ := client.Status(ctx, actor.NewPID(address, raft.Name(k.group, 0)))
+	for _, address := range without(p.Voters, r.Site.Address) {
+		other, _ := client.Status(ctx, actor.NewPID(address, raft.Name(r.group, 0)))
 		if other.GetRole() != raft.Status_LEADER {
 			continue
 		}
