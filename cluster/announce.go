@@ -9,20 +9,20 @@ import (
 	"example.com/raftactor/cluster/internal/copies"
 )
 
-// announcePause is the time between two attempts of a herald. It is far below the election timeout
-// for which a new group grants no lease.
+// announcePause is the time between two attempts of an announcer. It is far below the election
+// timeout for which a new group grants no lease.
 const announcePause = 50 * time.Millisecond
 
-// A herald keeps empty founders from bootstrapping empty partitions beside this process's data.
+// An announcer keeps empty founders from bootstrapping empty partitions beside this process's data.
 //
 // If the cluster's group has no quorum, founders with empty directories bootstrap it again. They
 // bootstrap the partitions as soon as they have leases, unless their catalog lists a site that has
 // seen data. This process joins them only seconds later, because its own group might still elect a
-// leader. The herald therefore registers the site as a client. It begins while the founders still
-// listen for an existing group, so its command is among their first ones.
+// leader. The announcer therefore registers the site as a client. It begins while the founders
+// still listen for an existing group, so its command is among their first ones.
 //
-// The lookout's goroutine owns a herald.
-type herald struct {
+// The chooser's goroutine owns an announcer.
+type announcer struct {
 	provider *Provider
 	// address is the target of the announcement that has begun. Without one, cancel is nil.
 	address string
@@ -32,23 +32,23 @@ type herald struct {
 
 // announceTo begins to announce this process's site to the group at an address, unless it has
 // already begun that. An empty address ends the announcement.
-func (h *herald) announceTo(ctx context.Context, address string) {
-	switch p := h.provider; {
+func (a *announcer) announceTo(ctx context.Context, address string) {
+	switch p := a.provider; {
 	case address == "" || p.copies == nil || !p.copies.CurrentSite().HasSeenData:
-		h.stop()
-	case h.cancel == nil || address != h.address:
-		h.stop()
-		h.address = address
-		ctx, h.cancel = context.WithCancel(ctx)
-		h.running.Go(func() {
-			for h.announce(ctx, address) != nil && wait(ctx, announcePause, nil) {
+		a.stop()
+	case a.cancel == nil || address != a.address:
+		a.stop()
+		a.address = address
+		ctx, a.cancel = context.WithCancel(ctx)
+		a.running.Go(func() {
+			for a.announce(ctx, address) != nil && wait(ctx, announcePause, nil) {
 			}
 		})
 	}
 }
 
-func (h *herald) announce(ctx context.Context, address string) error {
-	p := h.provider
+func (a *announcer) announce(ctx context.Context, address string) error {
+	p := a.provider
 	g, err := raftactor.Connect(p.cluster.ActorSystem, p.cluster.Config.Name, address,
 		p.options.client(), apply)
 	if err != nil {
@@ -60,10 +60,10 @@ func (h *herald) announce(ctx context.Context, address string) error {
 	return err
 }
 
-func (h *herald) stop() {
-	if h.cancel != nil {
-		h.cancel()
-		h.running.Wait()
-		h.cancel = nil
+func (a *announcer) stop() {
+	if a.cancel != nil {
+		a.cancel()
+		a.running.Wait()
+		a.cancel = nil
 	}
 }

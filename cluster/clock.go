@@ -26,6 +26,7 @@ const originInstant = 100 * 365 * 24 * time.Hour
 
 var origin = time.Now()
 
+// now returns the current instant.
 func now() instant { return originInstant + time.Since(origin) }
 
 // wait blocks until d has passed, wake is ready or ctx is done. It reports whether ctx is still

@@ -16,7 +16,7 @@ import (
 	"example.com/raftactor/internal/harness/proxytest"
 )
 
-// BenchmarkDurable counts the allocations of a call, in its caller and in its grain's host. The
+// BenchmarkDurable counts the allocations of a call, in its caller and in its grain's process. The
 // cluster has one member and one partition, so that 64 callers share the cost of a commit.
 // cluster/bench/durable measures the time.
 func BenchmarkDurable(b *testing.B) {

@@ -107,7 +107,7 @@ func (m *reminderModel) operate() {
 	case 10:
 		_, _ = m.running()[0].call("ann", "cancel "+name+"; panic")
 	case 11:
-		m.proposeToPartitions("begin") // the next host takes over
+		m.proposeToPartitions("begin") // the next leader takes over
 	}
 }
 

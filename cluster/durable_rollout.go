@@ -55,12 +55,12 @@ func (p *Provider) durableKinds() (kinds []string) {
 // withdrawSite removes this process's site (its entry in the catalog of durable grains) after a
 // rollback to a program without durable kinds. When the last site is gone, all kinds are ordinary
 // again.
-func (s *steward) withdrawSite(ctx context.Context, address string) {
-	if len(s.options.Durable) > 0 {
+func (p *Provider) withdrawSite(ctx context.Context, g *group, address string) {
+	if len(p.options.Durable) > 0 {
 		return
 	}
-	if plan := s.router.current().copies.PlanWithdrawal(address); plan != nil {
+	if plan := p.router.current().copies.PlanWithdrawal(address); plan != nil {
 		withdrawal := command{Op: opCatalog, Change: &copies.Change{Plan: plan}}
-		_, _ = propose(ctx, s.group, s.options.Lease/2, withdrawal) // retried if the site remains
+		_, _ = propose(ctx, g, p.options.Lease/2, withdrawal) // retried if the site remains
 	}
 }

@@ -70,7 +70,8 @@ func TestADrainWhoseSuccessorPausesRepeatsNoTurn(t *testing.T) {
 	}
 }
 
-// A keeper's request to remove another member arrives like this if that member has just taken over.
+// A replica manager's request to remove another member arrives like this if that member has just
+// taken over.
 func TestALeaderThatLosesItsVoteRepeatsNoTurn(t *testing.T) {
 	for name, change := range map[string]func(*raft.Client, context.Context, raft.ID) error{
 		"removed": (*raft.Client).RemoveMember,

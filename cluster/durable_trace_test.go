@@ -24,7 +24,7 @@ import (
 	"example.com/raftactor/cluster/example/durable/bank"
 )
 
-// exporter has the spans of all tests, because the hosts use the global provider.
+// exporter has the spans of all tests, because the durable grains use the global provider.
 var exporter = sync.OnceValue(func() *tracetest.InMemoryExporter {
 	e := tracetest.NewInMemoryExporter()
 	otel.SetTracerProvider(sdk.NewTracerProvider(sdk.WithSyncer(e)))

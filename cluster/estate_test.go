@@ -112,7 +112,7 @@ func (e *estate) watch(ctx context.Context) {
 		e.mu.Lock()
 		var owners []string
 		for _, m := range e.machines {
-			if m.node != nil && !e.isSplit && m.node.serves(e.watched) {
+			if m.node != nil && !e.isSplit && m.node.provider.activator.serves(e.watched) {
 				owners = append(owners, m.Address)
 			}
 		}
@@ -122,13 +122,6 @@ func (e *estate) watch(ctx context.Context) {
 			return
 		}
 	}
-}
-
-func (n *node) serves(id shardID) bool {
-	h := n.provider.host
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.lease.isValid() && h.shards[id] != nil && !h.shards[id].isSealed
 }
 
 func (e *estate) setSplit(isSplit bool) {
@@ -310,7 +303,7 @@ func (e *estate) awaitHealth() {
 
 func (e *estate) leases() (leases []*lease) {
 	for _, n := range e.running() {
-		leases = append(leases, n.provider.host.newestLease())
+		leases = append(leases, n.provider.activator.newestLease())
 	}
 	return leases
 }

@@ -21,7 +21,7 @@ const stoppedInStart = "it stops right after its start"
 
 // failures records the grains whose last activation failed to start, so that their next activation
 // is delayed. A typical cause is a database that is down, and that should not be flooded with
-// attempts. The host's lock guards the fields.
+// attempts. The activator's lock guards the fields.
 type failures struct {
 	byGrain  map[grainID]failure
 	prunedAt instant

@@ -189,7 +189,7 @@ func (g *gate) endTurn() {
 func (g *gate) EscalateFailure(reason, message any) {
 	defer g.endTurn()
 	if !g.isStopping {
-		if g.activation.lastPanic.Store(new(textOf(reason))); g.isStarting {
+		if g.activation.lastPanic.Store(new(causeText(reason))); g.isStarting {
 			g.activation.failure.Store(g.activation.lastPanic.Load())
 		} else if caller := actor.UnwrapEnvelopeSender(message); isRouter(caller) {
 			g.activation.unanswered.remove(caller)

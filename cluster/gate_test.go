@@ -3,7 +3,6 @@ package raftcluster
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -45,7 +44,7 @@ func TestNoMessageStartsInACopyWhoseLeaseHasEnded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	held := n.provider.host.newestLease()
+	held := n.provider.activator.newestLease()
 	held.end()
 	close(proceed)
 	<-stopped
@@ -137,17 +136,6 @@ func TestABatchWhosePartsHaveRunIsNotRepeated(t *testing.T) {
 	}
 }
 
-func TestAGrainKeepsTheMailboxOfItsKind(t *testing.T) {
-	isUsed := false
-	newMailbox(actor.PropsFromFunc(nil, actor.WithMailbox(func() actor.Mailbox {
-		isUsed = true
-		return actor.Unbounded()()
-	})))
-	if !isUsed {
-		t.Error("the mailbox was replaced")
-	}
-}
-
 func TestAnActorThatIsNoGrainHasNoToken(t *testing.T) {
 	got := make(chan Token, 1)
 	actor.NewActorSystem().Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -203,91 +191,10 @@ func TestAGrainThatHangsDoesNotKeepItsShard(t *testing.T) {
 func TestAShardWithoutTokensGetsANewEpoch(t *testing.T) {
 	t.Parallel()
 	n := startAll(t, founders(t, 1, patience), newKind(nil))[0]
-	h := n.provider.host
-	h.mu.Lock()
-	s := h.shards[shardID{"k", shardOf("g")}]
-	s.activations = activationsMax
-	h.mu.Unlock()
-	if got := n.token(t, "g"); got.epoch() <= s.since || got != got.epoch().token(1) {
-		t.Errorf("got the token %d, want the first of an epoch after %d", got, s.since)
-	}
-}
-
-// Proto.Actor delivers these messages in the turn of another one, so they pass no mailbox.
-func TestNoMessageFollowsAStartThatHasOutlastedTheLease(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		// last is the message during which the lease ends, and count its occurrence.
-		last  string
-		count int
-		want  []string
-	}{
-		"ClusterInit": {"*actor.Started", 1, nil},
-		"a restart":   {"*actor.Restarting", 1, nil},
-		"the stash":   {"*cluster.ClusterInit", 2, []string{"*actor.Stopping", "*actor.Stopped"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			var late []string
-			held, seen := newLease(1, now()+time.Hour), 0
-			grain, stopped := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
-				message := fmt.Sprintf("%T", ctx.Message())
-				if !held.isValid() {
-					late = append(late, message)
-				} else if message == "string" {
-					ctx.Stash()
-					panic("restart")
-				} else if message == c.last {
-					if seen++; seen == c.count {
-						held.end()
-						ctx.Stop(ctx.Self())
-					}
-				}
-			}))
-			grain.post("text")
-			if <-stopped; !slices.Equal(late, c.want) {
-				t.Errorf("got %q after the end of the lease, want %q", late, c.want)
-			}
-		})
-	}
-}
-
-func TestNoMessageStartsInACopyThatHasLostItsShard(t *testing.T) {
-	t.Parallel()
-	held := newLease(1, now()+time.Hour)
-	grain, stopped := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
-		if ctx.Message() == "late" {
-			t.Error("a message has started")
-		}
-	}))
-	grain.revoke()
-	grain.post("late")
-	<-stopped
-}
-
-// activate starts a grain that no host knows. The channel is closed after its stop.
-func activate(t *testing.T, held *lease, props *actor.Props) (*activation, <-chan struct{}) {
-	n := start(t, founders(t, 1, patience)[0], cluster.NewKind("k", props))
-	stopped := make(chan struct{})
-	grain := newActivation(n.provider.host, destination{1, "k", "g"}, 1, held,
-		func(*actor.PID) { close(stopped) })
-	grain.start()
-	grain.open()
-	return grain, stopped
-}
-
-func TestWatchersSeeTheEndOfAGrainThatPanicsInItsStop(t *testing.T) {
-	t.Parallel()
-	for _, fatal := range []string{"*actor.Stopping", "*actor.Stopped"} {
-		held := newLease(1, now()+time.Hour)
-		grain, _ := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
-			if fmt.Sprintf("%T", ctx.Message()) == fatal {
-				panic(fatal)
-			}
-		}))
-		if err := grain.cluster.ActorSystem.Root.StopFuture(grain.pid).Wait(); err != nil {
-			t.Errorf("%s: got %v, want Terminated", fatal, err)
-		}
+	since := n.provider.activator.spendTokens(shardID{"k", shardOf("g")})
+	got := uint64(n.token(t, "g"))
+	if epochOf(got) <= since || got != epochOf(got).token(1) {
+		t.Errorf("got the token %d, want the first of an epoch after %d", got, since)
 	}
 }
 
@@ -322,33 +229,8 @@ func TestAMoveWaitsForTheChildThatHasARequest(t *testing.T) {
 	callers.Wait()
 }
 
-func TestARouterIsNoGrain(t *testing.T) {
-	t.Parallel()
-	for routees := range 3 { // a group has none, and a pool spawns them from the kind's props
-		spawn := func(
-			system *actor.ActorSystem, id string, props *actor.Props, parent actor.SpawnerContext,
-		) (*actor.PID, error) {
-			for i := range routees {
-				_, _ = actor.DefaultSpawner(system, fmt.Sprint(id, "/", i), props, parent)
-			}
-			return actor.DefaultSpawner(system, id, actor.PropsFromFunc(ignore), parent)
-		}
-		grain, stopped := activate(t, newLease(1, now()+time.Hour),
-			actor.PropsFromFunc(ignore, actor.WithSpawnFunc(spawn)))
-		if grain.pid != nil {
-			t.Fatalf("%d routees: got the grain %v, want none", routees, grain.pid)
-		}
-		<-stopped
-	}
-}
-
 func ignore(actor.Context) {}
 
 func (n *node) drainShardOf(identity string) {
-	h := n.provider.host
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if s := h.shards[shardID{"k", shardOf(identity)}]; s != nil { // nil without a lease
-		h.drain(s)
-	}
+	n.provider.activator.beginMove(shardID{"k", shardOf(identity)})
 }

@@ -10,6 +10,7 @@ import (
 // A lease is this process's right to start messages in its shards. Its end is final: a grain that
 // has missed a message must not get the next one. All methods are safe for concurrent use.
 type lease struct {
+	// id is the epoch in which the group has granted the lease.
 	id epoch
 	// until is the instant at which the lease expires, or zero once it has ended.
 	until atomic.Int64
@@ -18,6 +19,7 @@ type lease struct {
 	idle *idle.Gate
 }
 
+// newLease returns a lease that expires at an instant.
 func newLease(id epoch, until instant) *lease {
 	l := &lease{id: id}
 	l.until.Store(int64(until))
@@ -31,6 +33,7 @@ func leaseTime(gate *idle.Gate) instant { return now() - gate.Skipped() }
 // cannot be extended. A nil lease is invalid.
 func (l *lease) isValid() bool { return l.remaining() > 0 }
 
+// remaining returns the time until the lease expires, or zero if it is nil or has ended.
 func (l *lease) remaining() time.Duration {
 	for l != nil {
 		until := l.until.Load()
@@ -51,6 +54,7 @@ func (l *lease) extend(until instant) {
 	}
 }
 
+// end ends the lease, which may be nil.
 func (l *lease) end() {
 	if l != nil {
 		l.until.Store(0)

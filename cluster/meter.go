@@ -80,7 +80,7 @@ func (m *meter) collect(ctx context.Context, o metric.Observer) error {
 	p := m.provider
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	checkup := p.host.check()
+	checkup := p.activator.check()
 	status := p.status(ctx, checkup)
 	observe := func(gauge metric.Int64Observable, value int, more ...attribute.KeyValue) {
 		o.ObserveInt64(gauge, int64(value), metric.WithAttributes(append(more, m.name)...))
@@ -104,10 +104,10 @@ func (m *meter) collect(ctx context.Context, o metric.Observer) error {
 		return nil
 	}
 	held := 0
-	if p.host.newestLease().isValid() {
+	if p.activator.newestLease().isValid() {
 		held = 1
 	}
-	shards, _ := p.host.countShards()
+	shards, _ := p.activator.countShards()
 	observe(m.leaseHeld, held)
 	observe(m.shards, shards)
 	for _, name := range p.cluster.GetClusterKinds() {

@@ -106,12 +106,9 @@ func TestAMoveDoesNotWaitForAnAnswerThatHasArrived(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	h := nodes[1].provider.host
-	h.mu.Lock()
-	unanswered := &h.shards[shardID{"k", shardOf(grain)}].grains[grain].unanswered
-	h.mu.Unlock()
+	isAnyDue := nodes[1].provider.activator.watchUnanswered("k", grain)
 	nodes[1].drainShardOf(grain)
-	if !poll(patience/2, func() bool { return !unanswered.isAnyDue() }) {
+	if !poll(patience/2, func() bool { return !isAnyDue() }) {
 		t.Error("the grain waits for the timeouts of its callers")
 	}
 }
@@ -189,7 +186,8 @@ func TestAGrainWithEndlessWorkHasTimeForItsStop(t *testing.T) {
 				saved := make(chan bool, 1)
 				n = startAll(t, founders(t, 1, 0), newKind(handle, onStopping(func() {
 					time.Sleep(800 * time.Millisecond)
-					saved <- n.serves(shardID{"k", shardOf("g")}) && n.isMoving("g")
+					id := shardID{"k", shardOf("g")}
+					saved <- n.provider.activator.serves(id) && n.isMoving("g")
 				})))[0]
 				if _, err := n.RequestFuture("g", "k", wrapperspb.String("never")); err != nil {
 					t.Fatal(err)
@@ -205,10 +203,7 @@ func TestAGrainWithEndlessWorkHasTimeForItsStop(t *testing.T) {
 }
 
 func (n *node) isMoving(identity string) bool {
-	h := n.provider.host
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.shards[shardID{"k", shardOf(identity)}].move.hasBegun()
+	return n.provider.activator.isMoving(shardID{"k", shardOf(identity)})
 }
 
 func TestShardsMoveInBatches(t *testing.T) {

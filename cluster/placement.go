@@ -19,6 +19,7 @@ type shard struct {
 	IsMoving bool `json:",omitzero"`
 }
 
+// A shardID identifies a shard by its kind and its number.
 type shardID struct {
 	Kind  string
 	Index int

@@ -26,8 +26,8 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	case !p.isReady() && !p.reach.isCutOff():
 		problems = append(problems, "this process has no lease, so it runs no grains")
 	}
-	if o := p.outlook.Load(); o != nil && o.problem != "" {
-		problems = append(problems, o.problem)
+	if d := p.decision.Load(); d != nil && d.problem != "" {
+		problems = append(problems, d.problem)
 	}
 	problems = append(problems, p.reach.problems()...)
 	if p.copies != nil {
@@ -52,7 +52,7 @@ func (p *Provider) ownNotes(ctx context.Context) []string {
 	if err != nil { // ownProblems reports this error
 		return nil
 	}
-	return p.router.zoneNotes(status)
+	return zoneNotes(p.router, status)
 }
 
 // placementProblems returns the cluster-wide problems, which every process sees.

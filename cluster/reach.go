@@ -5,15 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/platform/persystem"
 )
 
 const (
@@ -33,7 +30,6 @@ const (
 // connections.
 type reach struct {
 	router *router
-	host   *host
 	// accepts reports whether a port accepts connections.
 	accepts func(address string) bool
 	// isLed reports whether the group works. If it does not, its state may list peers that no
@@ -43,29 +39,10 @@ type reach struct {
 	misses atomic.Int64
 }
 
-// knock tests whether a port accepts connections: it connects, and closes the connection.
-func (r *router) knock(ctx context.Context, address string, timeout time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	dial := persystem.EdgesOf(r.system).Dial
-	if dial == nil {
-		dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
-		}
-	}
-	conn, err := dial(ctx, address)
-	if err != nil {
-		return err
-	}
-	return conn.Close()
-}
-
-func (r *router) acceptsConnections(address string) bool {
-	return r.knock(context.Background(), address, probeTimeout) == nil
-}
-
+// isCutOff reports whether remoting has stopped reaching this process.
 func (r *reach) isCutOff() bool { return r.misses.Load() >= missesMax }
 
+// run probes the other processes until ctx is done.
 func (r *reach) run(ctx context.Context) {
 	for wait(ctx, probeTimeout, nil) {
 		if r.isLed() {
@@ -92,7 +69,7 @@ func (r *reach) round(ctx context.Context, v *view) {
 		isKnown := p.hasAnswered.Load() && p.zone.Load() != nil
 		if i == chosen || !isKnown || p.missedProbes.Load() > 0 {
 			probes.Go(func() {
-				zone, hasAnswered := r.router.askForZone(ctx, p.host)
+				zone, hasAnswered := r.router.askForZone(ctx, p.activator)
 				if !hasAnswered {
 					p.missedProbes.Add(1)
 					return
@@ -105,7 +82,7 @@ func (r *reach) round(ctx context.Context, v *view) {
 		}
 	}
 	probes.Wait()
-	isContacted := r.host.isContacted.Swap(false)
+	isContacted := r.router.isContacted.Swap(false)
 	if isContacted || isHeard.Load() || !r.isUnheard(ctx, r.witnesses(v.state)) {
 		r.misses.Store(0)
 	} else {
@@ -139,7 +116,7 @@ func (r *reach) isUnheard(ctx context.Context, witnesses []string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answers := func(address string) bool {
-		return r.router.answers(ctx, actor.NewPID(address, hostName))
+		return r.router.answers(ctx, actor.NewPID(address, activatorName))
 	}
 	return !holdsForAny(witnesses, answers) && ctx.Err() == nil &&
 		(len(witnesses) > 1 || holdsForAny(witnesses, r.accepts))
@@ -159,6 +136,7 @@ func holdsForAny(addresses []string, test func(string) bool) bool {
 	return false
 }
 
+// problems describes the processes that remoting does not reach, for the status.
 func (r *reach) problems() (problems []string) {
 	const remedy = "check the host in its remote.Configure, that all processes have " +
 		"compatible versions of protoactor-go (see docs/operating/upgrading.md), and the firewall"
@@ -171,7 +149,7 @@ func (r *reach) problems() (problems []string) {
 		p := v.peers[lease]
 		if p.missedProbes.Load() >= missesMax && r.isWitness(*v.process(lease)) {
 			problems = append(problems, fmt.Sprintf("remoting does not reach the process at %s: %s",
-				p.host.Address, remedy))
+				p.activator.Address, remedy))
 		}
 	}
 	return problems

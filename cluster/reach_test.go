@@ -27,7 +27,8 @@ func TestAProcessThatRemotingDoesNotReachGetsNoShards(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()
 			err, want := hidden.provider.Ready(ctx), "this process at "+hidden.ActorSystem.Address()
-			if !strings.Contains(fmt.Sprint(err), want) || hidden.provider.host.newestLease() != nil {
+			if !strings.Contains(fmt.Sprint(err), want) ||
+				hidden.provider.activator.newestLease() != nil {
 				t.Errorf("got %v, want no lease and %q", err, want)
 			}
 			group, _ := hidden.provider.Group(t.Context())

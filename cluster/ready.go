@@ -43,7 +43,7 @@ func (p *Provider) isReady() bool {
 		return false
 	}
 	v := p.router.current()
-	held := p.host.newestLease()
+	held := p.activator.newestLease()
 	if !p.isMember() {
 		return v.Epoch != 0
 	}
@@ -69,4 +69,4 @@ func (p *Provider) isOpen() bool {
 
 // isMember reports whether the process is a member, and not a client. It is valid once the group is
 // open.
-func (p *Provider) isMember() bool { return p.holder != nil }
+func (p *Provider) isMember() bool { return p.renewer != nil }

@@ -55,9 +55,10 @@ func (n *node) reaches(address string) *node {
 }
 
 type simulatedRemoting struct {
-	userMessagesOnly
 	from *node
 }
+
+func (simulatedRemoting) Stop(*actor.PID) {}
 
 func (r simulatedRemoting) SendUserMessage(pid *actor.PID, message any) {
 	if meddle := r.from.meddle.Load(); meddle != nil {

@@ -1,7 +1,6 @@
 package raftcluster
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -117,15 +116,15 @@ func TestARepeatedReleaseEndsNoNewerOwnership(t *testing.T) {
 func TestAForgottenProcessReturnsWithANameThatIsNotBlocked(t *testing.T) {
 	s, join := &state{}, joining(1, "k")
 	s.do(join)
-	first := s.members()[0].Id
+	first := s.Processes[0].Name
 	join.Applicant.Attempt, join.Applicant.IsReturning = 2, true
 	lease := s.do(join)
-	if got := s.members()[0].Id; got != first {
+	if got := s.Processes[0].Name; got != first {
 		t.Errorf("got the name %q with a new lease, want %q", got, first)
 	}
 	s.do(command{Op: opExpire, Lease: lease, Suspicion: s.do(command{Op: opSuspect, Lease: lease})})
 	s.do(command{Op: opForget, Lease: lease})
-	if s.do(join); s.members()[0].Id == first {
+	if s.do(join); s.Processes[0].Name == first {
 		t.Errorf("got the blocked name %q again", first)
 	}
 }
@@ -137,7 +136,7 @@ func TestTokensGrowAfterTheGroupHasLostCommands(t *testing.T) {
 	highest := (&state{}).do(join).token(activationsMax)
 	for name, c := range map[string]struct {
 		clock    time.Duration
-		minToken Token
+		minToken uint64
 	}{
 		"by the clock": {clock: time.Millisecond},
 		"by MinToken":  {clock: -time.Hour, minToken: highest},
@@ -187,39 +186,6 @@ func TestAShardLeavesALeaseOnlyByItsEndOrARelease(t *testing.T) {
 					t.Fatalf("step %d: shard %d of %q is %+v", step, i, kind, placed)
 				}
 			}
-		}
-	}
-}
-
-func TestAFenceRejectsLowerTokens(t *testing.T) {
-	var f Fence
-	if err := errors.Join(f.Admit(5), f.Admit(5), f.Admit(7)); err != nil {
-		t.Fatal(err)
-	}
-	if err := f.Admit(5); !errors.Is(err, ErrStale) || f != 7 {
-		t.Errorf("got %v and the fence %d, want ErrStale and 7", err, f)
-	}
-	if err := new(Fence).Admit(0); err == nil {
-		t.Error("the token zero was admitted")
-	}
-}
-
-func TestTheEndOfALeaseIsFinal(t *testing.T) {
-	l := newLease(1, now())
-	if l.extend(now() + time.Hour); l.isValid() {
-		t.Error("a lease was extended after its end")
-	}
-}
-
-func TestDestinationsKeepKindAndIdentityApart(t *testing.T) {
-	for _, want := range []destination{{7, "c", "a.b"}, {7, "b.c", "a"}, {1 << 40, "a 1 b", ""}} {
-		if got := parseDestination(want.String()); got != want {
-			t.Errorf("got %#v, want %#v", got, want)
-		}
-	}
-	for _, text := range []string{"", "1", "1 9 a", "1 -1 a", "? 1 a"} {
-		if got := parseDestination(text); got != (destination{}) {
-			t.Errorf("%q: got %#v, want none", text, got)
 		}
 	}
 }

@@ -72,14 +72,14 @@ func (p *Provider) Status(ctx context.Context) Status {
 	if p.cluster == nil {
 		return Status{Problems: []string{errUnconfigured.Error()}}
 	}
-	s := p.status(ctx, p.host.check())
+	s := p.status(ctx, p.activator.check())
 	p.addUsage(ctx, s.Partitions)
 	return s
 }
 
 func (p *Provider) status(ctx context.Context, grains checkup) Status {
 	v := p.router.current()
-	held := p.host.newestLease()
+	held := p.activator.newestLease()
 	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.copies)}
 	s.StoredBytes, s.StoredBytesMax = p.durable.Stored()
 	s.ScratchBytes = p.durable.ScratchBytes()
@@ -100,7 +100,8 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 		a := other.Applicant
 		status := ProcessStatus{
 			ID: other.Name, Address: a.Address, Member: a.Member, Kinds: slices.Clone(a.Kinds),
-			Lease: other.leaseState(), Token: other.Lease.token(0), Shards: owned[other.Lease],
+			Lease: leaseStateOf(other), Token: Token(other.Lease.token(0)),
+			Shards: owned[other.Lease],
 		}
 		if held != nil && held.id == other.Lease {
 			status.Remaining = held.remaining()
@@ -115,9 +116,9 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 	return s
 }
 
-func (p *Provider) countGrains() int { return p.host.countGrains() + p.durable.CountGrains() }
+func (p *Provider) countGrains() int { return p.activator.countGrains() + p.durable.CountGrains() }
 
-func (p process) leaseState() LeaseState {
+func leaseStateOf(p process) LeaseState {
 	switch {
 	case p.hasLeft():
 		return LeaseReleased

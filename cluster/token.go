@@ -3,10 +3,8 @@ package raftcluster
 import (
 	"errors"
 	"fmt"
-	"strconv"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/ctxext"
 )
 
 // A Token is the fencing token of an activation of a grain. It is higher than the tokens of all
@@ -24,11 +22,7 @@ var ErrStale = errors.New("raftcluster: a newer activation has the grain")
 
 // TokenOf returns the token of the grain that ctx belongs to. A restart by the supervisor keeps the
 // token. For an actor that is not an ordinary grain of a [Provider], the token is zero.
-func TokenOf(ctx actor.ExtensionContext) (token Token) {
-	defer func() { _ = recover() }() // Get panics for some extensions that were never set
-	extension, _ := ctx.Get(tokenID).(tokenExtension)
-	return Token(extension)
-}
+func TokenOf(ctx actor.ExtensionContext) (token Token) { return Token(tokenOf(ctx)) }
 
 // Admit raises the fence to token. If the fence is already higher, it returns an error that matches
 // [ErrStale]. A new activation must also call it when it loads its data, so that no predecessor can
@@ -43,30 +37,3 @@ func (f *Fence) Admit(token Token) error {
 	*f = Fence(token)
 	return nil
 }
-
-// An epoch is a logical time that increases with each command of the group. It identifies leases,
-// suspicions and ownerships.
-type epoch uint64
-
-const (
-	// activationBits is the number of a token's low bits that count activations. That leaves 42 bits
-	// for the epoch, enough for milliseconds until the year 2109.
-	activationBits = 21
-	// activationsMax is the number of tokens that one ownership can issue. When they run out, the
-	// owner releases the shard.
-	activationsMax = 1<<activationBits - 1
-	tokenMax       = 1<<63 - 1
-)
-
-func (e epoch) token(activation int) Token { return Token(e)<<activationBits | Token(activation) }
-
-func (e epoch) String() string { return strconv.FormatUint(uint64(e), 36) }
-
-func (t Token) epoch() epoch { return epoch(t >> activationBits) }
-
-type tokenExtension Token
-
-var tokenID = ctxext.NextContextExtensionID()
-
-// ExtensionID implements [ctxext.ContextExtension].
-func (tokenExtension) ExtensionID() ctxext.ContextExtensionID { return tokenID }

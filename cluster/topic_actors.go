@@ -12,7 +12,7 @@ import (
 )
 
 // A PID does not identify an actor for long: a new process at the same address gives the same IDs
-// to different actors. And the group does not know the clients. So the host in each member and
+// to different actors. And the group does not know the clients. So the activator in each member and
 // client answers a roll call, with the ID of its actor system and with the actors that have
 // stopped. It also passes a topic's batch on only if the batch names its actor system.
 
@@ -44,7 +44,7 @@ func (r *router) callRoll(
 	}
 	sender := r.newSender(timing{left: rollCallTimeout})
 	defer sender.close()
-	r.plain.RequestWithCustomSender(actor.NewPID(address, hostName), call, sender.pid)
+	r.plain.RequestWithCustomSender(actor.NewPID(address, activatorName), call, sender.pid)
 	select {
 	case reply := <-sender.replies:
 		stopped, isRoll := actor.UnwrapEnvelopeMessage(reply).(*cluster.Subscribers)
@@ -71,7 +71,7 @@ func (r *router) deliver(to subscriberProcess, batch *cluster.DeliverBatchReques
 		r.plain.Send(actor.NewPID(to.address, cluster.PubSubDeliveryName), batch)
 		return
 	}
-	r.plain.Send(actor.NewPID(to.address, hostName), &actor.MessageEnvelope{
+	r.plain.Send(actor.NewPID(to.address, activatorName), &actor.MessageEnvelope{
 		Header: map[string]string{systemHeader: to.system}, Message: batch,
 	})
 }
@@ -100,4 +100,16 @@ func (r *router) serveTopics(e *actor.MessageEnvelope) bool {
 		return !isRequest(e)
 	}
 	return false
+}
+
+// identityOf returns the subscriber of a subscription, in Proto.Cluster's form.
+func identityOf(s topics.Subscription) *cluster.SubscriberIdentity {
+	if s.Sort == topics.Actor {
+		return &cluster.SubscriberIdentity{
+			Identity: &cluster.SubscriberIdentity_Pid{Pid: actor.NewPID(s.Scope, s.Name)},
+		}
+	}
+	return &cluster.SubscriberIdentity{Identity: &cluster.SubscriberIdentity_ClusterIdentity{
+		ClusterIdentity: cluster.NewClusterIdentity(s.Name, s.Scope),
+	}}
 }

@@ -35,12 +35,12 @@ func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
 
 // update updates the member list to a view. It returns false if the update has to wait.
 func (t *topology) update(v *view) bool {
-	members := t.withLingering(v.members())
+	members := t.withLingering(membersIn(v.state))
 	// Any update removes the members on remoting's block list, and gossip may block a member as soon
 	// as it begins to leave. Postpone the update while a blocked member still has to be listed.
 	if slices.ContainsFunc(members, func(m *cluster.Member) bool {
 		return t.cluster.Remote.BlockList().IsBlocked(m.Id) &&
-			t.cluster.MemberList.ContainsMemberID(m.Id) && !v.hasExpired(m.Id)
+			t.cluster.MemberList.ContainsMemberID(m.Id) && !hasExpired(v.state, m.Id)
 	}) {
 		return false
 	}
@@ -78,15 +78,15 @@ func silenceGossip(c *cluster.Cluster) {
 	c.ActorSystem.Root.Send(gossip, &cluster.ClusterTopology{})
 }
 
-func (s *state) hasExpired(name string) bool {
+func hasExpired(s *state, name string) bool {
 	return slices.ContainsFunc(s.Processes, func(p process) bool {
 		return p.Name == name && p.HasEnded && !p.hasLeft()
 	})
 }
 
-// members returns the members for Proto.Cluster's list. It includes the processes whose leases have
-// expired, because they may return.
-func (s *state) members() (members cluster.Members) {
+// membersIn returns the members for Proto.Cluster's list. It includes the processes whose leases
+// have expired, because they may return.
+func membersIn(s *state) (members cluster.Members) {
 	for _, p := range s.Processes {
 		if p.hasLeft() || s.isReplaced(p) {
 			continue

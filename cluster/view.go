@@ -1,9 +1,7 @@
 package raftcluster
 
 import (
-	"fmt"
 	"maps"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -30,13 +28,15 @@ type view struct {
 	grownAt instant
 	// replaced is closed when there is a newer view.
 	replaced chan struct{}
-	copies   copies.View
+	// copies contains the catalog of durable grains.
+	copies copies.View
 }
 
 // A peer is the process that holds a lease, as the destination of requests for the lease's shards.
 type peer struct {
 	lease epoch
-	host  *actor.PID
+	// activator is the PID that receives the requests and the probes.
+	activator *actor.PID
 	// hasAnswered is true if the peer has answered a probe since its connection last broke.
 	hasAnswered atomic.Bool
 	// missedProbes counts the consecutive rounds of [reach] in which the peer has not answered.
@@ -71,7 +71,7 @@ func (v *view) next(s *state) *view {
 		suspicions = append(suspicions, p.Suspicion)
 		if next.peers[p.Lease] = v.peers[p.Lease]; next.peers[p.Lease] == nil {
 			next.peers[p.Lease] = &peer{
-				lease: p.Lease, host: actor.NewPID(p.Applicant.Address, hostName),
+				lease: p.Lease, activator: actor.NewPID(p.Applicant.Address, activatorName),
 				gone: make(chan struct{}),
 			}
 			next.grownAt = now()
@@ -88,31 +88,4 @@ func (v *view) next(s *state) *view {
 		}
 	}
 	return next
-}
-
-// owner returns the peer that serves a grain, or the reason why there is none.
-func (v *view) owner(kind, identity string) (*peer, error) {
-	shards := v.Shards[kind]
-	switch {
-	case v.Epoch == 0:
-		return nil, errNoState
-	case shards == nil:
-		return nil, fmt.Errorf("%w: add it to cluster.WithKinds, or use one of %q", ErrUnknownKind,
-			append(slices.Sorted(maps.Keys(v.Shards)), v.copies.Kinds()...))
-	}
-	switch owner := v.process(shards[shardOf(identity)].Owner); {
-	case owner == nil:
-		return nil, errNoOwner
-	case owner.Suspicion != 0:
-		return nil, fmt.Errorf("its process at %s is silent", owner.Applicant.Address)
-	default:
-		return v.peers[owner.Lease], nil
-	}
-}
-
-// isReplaced reports whether another process has joined later with the address of p.
-func (s *state) isReplaced(p process) bool {
-	return slices.ContainsFunc(s.Processes, func(other process) bool {
-		return other.Lease > p.Lease && other.Applicant.Address == p.Applicant.Address
-	})
 }

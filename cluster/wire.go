@@ -1,6 +1,8 @@
 package raftcluster
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"math"
 	"strconv"
@@ -11,13 +13,15 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 )
 
-// A request goes to the host in the process that owns the grain's shard, and names the grain in a
-// header. The grain replies to the request's sender, which the caller's router has created. The
-// protocol reuses two messages of Proto.Cluster: an ActivationRequest asks for a grain's PID, and
-// an ActivationResponse with Failed is a rejection.
+// A request goes to the activator in the process that owns the grain's shard, and names the grain
+// in a header. The grain replies to the request's sender, which the caller's router has created.
+// The protocol reuses two messages of Proto.Cluster: an ActivationRequest asks for a grain's PID,
+// and an ActivationResponse with Failed is a rejection.
 const (
-	hostName          = "raftcluster-host"
-	routerPrefix      = "raftcluster-router-"
+	// activatorName is the ID of the activator in each process.
+	activatorName = "raftcluster-host"
+	routerPrefix  = "raftcluster-router-"
+	// destinationHeader contains the [destination] of a request.
 	destinationHeader = "raftcluster-to"
 	// timingMark separates the [timing] that is appended to the sender's ID. That costs far less
 	// than another header.
@@ -28,7 +32,8 @@ const (
 	// causeHeader, in a rejection, gives the reason why the grain fails to start, or why a topic
 	// refuses the request.
 	causeHeader = "raftcluster-cause"
-	// refusedHeader marks the rejection of a [refusal], after which the caller does not retry.
+	// refusedHeader marks the rejection of a subscription that would get nothing, after which the
+	// caller does not retry.
 	refusedHeader = "raftcluster-refused"
 	// systemHeader names the actor system that answers a roll call, or that a topic's batch is for.
 	systemHeader = "raftcluster-system"
@@ -93,11 +98,13 @@ func parseDestination(text string) destination {
 	return destination{epoch(lease), names[:length], names[length:]}
 }
 
+// isRejection reports whether a reply, which may be in an envelope, is a rejection.
 func isRejection(message any) bool {
 	response, ok := actor.UnwrapEnvelopeMessage(message).(*cluster.ActivationResponse)
 	return ok && response.Failed
 }
 
+// isRouter reports whether a PID belongs to a sender that a router has created.
 func isRouter(pid *actor.PID) bool { return strings.HasPrefix(pid.GetId(), routerPrefix) }
 
 // reject sends a rejection for a request that no grain has seen. Any other message becomes a dead
@@ -140,12 +147,18 @@ func sendRejection(system *actor.ActorSystem, request *actor.MessageEnvelope, ca
 	system.Root.Send(request.Sender, reply)
 }
 
-// userMessagesOnly implements the methods of [actor.Process] that a host does not need. They do
-// nothing, so no other actor system can stop the host.
-type userMessagesOnly struct{}
+// wantsPID reports whether a message asks for the PID of a grain.
+func wantsPID(message any) bool {
+	_, ok := message.(*cluster.ActivationRequest)
+	return ok
+}
 
-// SendSystemMessage implements [actor.Process].
-func (userMessagesOnly) SendSystemMessage(*actor.PID, any) {}
+// causeBytesMax limits the length of a failure's text, which is sent with every rejection.
+const causeBytesMax = 512
 
-// Stop implements [actor.Process].
-func (userMessagesOnly) Stop(*actor.PID) {}
+// causeText returns the shortened text of an error or a panic value, as valid UTF-8, which remoting
+// requires.
+func causeText(reason any) string {
+	text := cmp.Or(fmt.Sprint(reason), "a panic without text")
+	return strings.ToValidUTF8(text[:min(len(text), causeBytesMax)], "\uFFFD")
+}

@@ -23,6 +23,7 @@ const (
 	// demotionDelay gives a new voter time to notice its promotion before it is demoted. Otherwise
 	// it would ask for a promotion again.
 	demotionDelay = time.Second
+	// zoneNoteDelay is how long a note about zones must apply before it is logged.
 	zoneNoteDelay = time.Minute
 )
 
@@ -34,34 +35,12 @@ type seat struct {
 	isVoter bool
 }
 
-// zoneOf returns the zone of a member's newest process. The zone is "" for a process that must not
-// vote. isKnown is false until the process has answered a probe.
-func (r *router) zoneOf(v *view, member uint64) (zone string, isKnown bool) {
-	for _, p := range slices.Backward(v.Processes) {
-		if !p.isMember(member) || p.HasEnded {
-			continue
-		}
-		if p.Applicant.System == r.system.ID {
-			return r.zone, true
-		}
-		for _, site := range v.copies.Sites { // the catalog knows a zone before any probe
-			if site.System == p.Applicant.System {
-				return site.Zone, true
-			}
-		}
-		if zone := v.peers[p.Lease].zone.Load(); zone != nil {
-			return *zone, true
-		}
-	}
-	return "", false
-}
-
 // seatOf returns the seat of a member, and reports whether the leader can rely on the member: it is
 // up to date, holds a lease, has a known zone, and may vote.
-func (s *steward) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (seat, bool) {
-	zone, isKnown := s.router.zoneOf(v, m.Id)
+func (mgr *voterManager) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (seat, bool) {
+	zone, isKnown := mgr.router.zoneOf(v, m.Id)
 	stays := slices.ContainsFunc(v.Processes, func(p process) bool {
-		return p.isMember(m.Id) && p.leaseState() == LeaseHeld
+		return p.isMember(m.Id) && !p.HasEnded && !p.IsLeaving && p.Suspicion == 0
 	})
 	return seat{m.Id, zone, m.Voter},
 		isKnown && stays && (m.Voter || zone != "") && raftstatus.IsUpToDate(leader, m)
@@ -69,10 +48,10 @@ func (s *steward) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (seat
 
 // seats returns the seats of the leader, the other voters, and the reliable learners, in this
 // order. It returns nil if any voter is not reliable.
-func (s *steward) seats(v *view, leader *raft.Status) []seat {
+func (mgr *voterManager) seats(v *view, leader *raft.Status) []seat {
 	var voters, learners []seat
 	for _, m := range leader.Members {
-		switch next, isReliable := s.seatOf(v, leader, m); {
+		switch next, isReliable := mgr.seatOf(v, leader, m); {
 		case !isReliable && m.Voter:
 			return nil
 		case !isReliable:
@@ -88,27 +67,27 @@ func (s *steward) seats(v *view, leader *raft.Status) []seat {
 }
 
 // moveVote promotes or demotes one member, if that spreads the voters better across the zones.
-func (s *steward) moveVote(ctx context.Context, v *view, leader *raft.Status) {
+func (mgr *voterManager) moveVote(ctx context.Context, v *view, leader *raft.Status) {
 	fewest := votersMin
-	if s.options.PreferFiveVoters {
+	if mgr.prefersFive {
 		fewest = votersMax
 	}
-	next, isDue := nextVoteChange(s.seats(v, leader), fewest)
-	s.misplaced = s.misplaced.next([]seat{next})
-	if !isDue || next.isVoter && s.misplaced.elapsed(next) < demotionDelay {
+	next, isDue := nextVoteChange(mgr.seats(v, leader), fewest)
+	mgr.misplaced = mgr.misplaced.next([]seat{next})
+	if !isDue || next.isVoter && mgr.misplaced.elapsed(next) < demotionDelay {
 		return
 	}
-	s.misplaced = nil
-	ctx, cancel := context.WithTimeout(ctx, s.options.Lease/2)
+	mgr.misplaced = nil
+	ctx, cancel := context.WithTimeout(ctx, mgr.leaseDuration/2)
 	defer cancel()
-	client := raft.NewClient(s.router.system, s.group.PID())
+	client := raft.NewClient(mgr.router.system, mgr.group.PID())
 	defer client.Close()
 	change := client.Promote
 	if next.isVoter {
 		change = client.Demote
 	}
 	err := change(ctx, raft.ID(next.member))
-	s.logger.Info("proposed a change of a vote", "member", next.member, "zone", next.zone,
+	mgr.logger.Info("proposed a change of a vote", "member", next.member, "zone", next.zone,
 		"votes", !next.isVoter, "error", err)
 }
 
@@ -166,7 +145,7 @@ func vitalZones(voters []seat) []string {
 // zoneNotes returns a note for each zone whose loss would stop the group, unless the group has a
 // single voter. These are notes and not problems, because a deployment may have only one or two
 // zones.
-func (r *router) zoneNotes(status *raft.Status) (notes []string) {
+func zoneNotes(r *router, status *raft.Status) (notes []string) {
 	var voters []seat
 	for _, m := range raftstatus.Voters(status) {
 		zone, _ := r.zoneOf(r.current(), m.Id)
@@ -185,11 +164,11 @@ func (r *router) zoneNotes(status *raft.Status) (notes []string) {
 
 // logZoneNotes logs the first note about zones, once. It waits for zoneNoteDelay, so that a
 // temporary imbalance during a deployment is not logged.
-func (s *steward) logZoneNotes(leader *raft.Status) {
-	notes := s.router.zoneNotes(leader)
-	s.noted = s.noted.next(notes)
-	if len(notes) > 0 && !s.hasLoggedZones && s.noted.elapsed(notes[0]) >= zoneNoteDelay {
-		s.hasLoggedZones = true
-		s.logger.Warn("the cluster cannot lose every zone", "detail", notes[0])
+func (mgr *voterManager) logZoneNotes(leader *raft.Status) {
+	notes := zoneNotes(mgr.router, leader)
+	mgr.noted = mgr.noted.next(notes)
+	if len(notes) > 0 && !mgr.hasLoggedZones && mgr.noted.elapsed(notes[0]) >= zoneNoteDelay {
+		mgr.hasLoggedZones = true
+		mgr.logger.Warn("the cluster cannot lose every zone", "detail", notes[0])
 	}
 }

@@ -8,10 +8,10 @@ import (
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
-// A survey contains the statuses that the lookout has collected from members with the cluster's
+// answers contains the statuses that one round has collected from members with the cluster's
 // name. They may belong to different foundings (bootstraps of the group), or to none yet. The
-// lookout bases all its decisions on surveys.
-type survey struct {
+// chooser bases all its decisions on them.
+type answers struct {
 	own *raft.Status
 	// contacts contains the answers from the founders and from the addresses in Join, including own
 	// if this process is one of them. all also contains the answers from other addresses, and
@@ -24,8 +24,8 @@ type survey struct {
 // contact is a founder, and founders belong to the newest founding, because each bootstrap needs
 // all of them. A member without a leader does not count, because it may be the last survivor of its
 // founding.
-func (s survey) precedent() (lowest *raft.Status) {
-	for _, c := range s.contacts {
+func (a answers) precedent() (lowest *raft.Status) {
+	for _, c := range a.contacts {
 		if hasLeader(c) && (lowest == nil ||
 			cmp.Or(cmp.Compare(c.Id, lowest.Id), cmp.Compare(c.GroupId, lowest.GroupId)) < 0) {
 			lowest = c
@@ -36,15 +36,15 @@ func (s survey) precedent() (lowest *raft.Status) {
 
 // isRival reports whether other, which may be nil, belongs to a different founding than this
 // member.
-func (s survey) isRival(other *raft.Status) bool {
-	return s.own.GroupId != 0 && other.GetGroupId() != 0 && other.GroupId != s.own.GroupId
+func (a answers) isRival(other *raft.Status) bool {
+	return a.own.GroupId != 0 && other.GetGroupId() != 0 && other.GroupId != a.own.GroupId
 }
 
 // withLeader returns a member other than this one that has the given group ID and knows a leader,
 // or nil.
-func (s survey) withLeader(groupID uint64) *raft.Status {
-	for _, other := range s.all {
-		if other != s.own && other.GroupId == groupID && hasLeader(other) {
+func (a answers) withLeader(groupID uint64) *raft.Status {
+	for _, other := range a.all {
+		if other != a.own && other.GroupId == groupID && hasLeader(other) {
 			return other
 		}
 	}
@@ -55,10 +55,10 @@ func (s survey) withLeader(groupID uint64) *raft.Status {
 // but does not list it. It then returns a member of that group, and otherwise nil. This happens if
 // the member was removed before it received its first entry, or got its ID from a founding that has
 // ended.
-func (s survey) withoutThisMember() *raft.Status {
-	contact := s.precedent()
-	if s.own.GroupId != 0 || contact == nil ||
-		raftstatus.Member(contact, s.own.Id).GetAddress() == s.own.Address {
+func (a answers) withoutThisMember() *raft.Status {
+	contact := a.precedent()
+	if a.own.GroupId != 0 || contact == nil ||
+		raftstatus.Member(contact, a.own.Id).GetAddress() == a.own.Address {
 		return nil
 	}
 	return contact
@@ -67,18 +67,18 @@ func (s survey) withoutThisMember() *raft.Status {
 // uninformed returns the address of a contact that may bootstrap the partitions of durable grains
 // without knowing of this process, or "". That contact is empty, or its founding has precedence. A
 // group with a leader needs no such search, because it adds the empty founders (see guests).
-func (s survey) uninformed() string {
-	if hasLeader(s.own) {
+func (a answers) uninformed() string {
+	if hasLeader(a.own) {
 		return ""
 	}
-	if precedent := s.precedent(); precedent != nil {
-		if s.isRival(precedent) {
+	if precedent := a.precedent(); precedent != nil {
+		if a.isRival(precedent) {
 			return precedent.Address
 		}
 		return ""
 	}
-	for _, c := range s.contacts {
-		if c != s.own && c.GroupId == 0 {
+	for _, c := range a.contacts {
+		if c != a.own && c.GroupId == 0 {
 			return c.Address
 		}
 	}
@@ -90,17 +90,17 @@ func hasLeader(s *raft.Status) bool { return s.GroupId != 0 && s.Leader != 0 && 
 // guests returns the members that this group should add, so that its leader contacts them. There
 // are two kinds. Founders that are waiting to bootstrap then join this group instead. Members of a
 // different founding then report GROUP_CONFLICT, even if they know no address of this group.
-func (s survey) guests() (guests []*raft.MemberInfo) {
-	for _, other := range s.all {
+func (a answers) guests() (guests []*raft.MemberInfo) {
+	for _, other := range a.all {
 		switch {
-		case s.isRival(other):
+		case a.isRival(other):
 			guests = append(guests, &raft.MemberInfo{Id: other.Id, Address: other.Address})
 		case other.GroupId != 0:
 		case len(other.Members) == 0 && other.Id <= founderIDMax:
 			// This founder has started empty while another one still had data. It waits for that
 			// group, and cannot find it if all founders have discarded their data since.
 			guests = append(guests, &raft.MemberInfo{Id: other.Id, Address: other.Address})
-		case raftstatus.Member(s.own, other.Id) == nil,
+		case raftstatus.Member(a.own, other.Id) == nil,
 			raftstatus.Has(other, raft.Problem_GROUP_CONFLICT):
 			// A waiting founder joins at once if the group lists all founders, so add them all.
 			// Until then, it may ignore even a group that lists it.
@@ -108,13 +108,13 @@ func (s survey) guests() (guests []*raft.MemberInfo) {
 		}
 	}
 	return slices.DeleteFunc(guests, func(guest *raft.MemberInfo) bool {
-		return slices.ContainsFunc(s.own.Members, func(m *raft.MemberInfo) bool {
+		return slices.ContainsFunc(a.own.Members, func(m *raft.MemberInfo) bool {
 			return m.Id == guest.Id || m.Address == guest.Address
 		})
 	})
 }
 
-// A rollCall summarizes the founders' answers in a survey.
+// A rollCall summarizes the founders' answers.
 type rollCall struct {
 	areAllUp, isAnyEmpty bool
 	// isOwnTurn is true if this member may discard its data now. Founders that are not voters go
@@ -123,40 +123,40 @@ type rollCall struct {
 	isOwnTurn bool
 }
 
-func (s survey) rollCall(founders map[uint64]string) rollCall {
-	call, longest, areOthersDone := rollCall{areAllUp: true}, s.longest(), true
+func (a answers) rollCall(founders map[uint64]string) rollCall {
+	call, longest, areOthersDone := rollCall{areAllUp: true}, a.longest(), true
 	for id := range founders {
-		k := slices.IndexFunc(s.contacts, func(c *raft.Status) bool { return c.Id == id })
+		k := slices.IndexFunc(a.contacts, func(c *raft.Status) bool { return c.Id == id })
 		if k < 0 {
 			return rollCall{}
 		}
-		isEmpty := s.contacts[k].GroupId == 0
+		isEmpty := a.contacts[k].GroupId == 0
 		call.isAnyEmpty = call.isAnyEmpty || isEmpty
 		// If the founders belong to two foundings, the one with the higher group ID goes first.
-		goesLater := s.isRival(s.contacts[k]) && s.contacts[k].GroupId < s.own.GroupId
-		areOthersDone = areOthersDone && (isEmpty || goesLater || s.votesIn(longest, s.contacts[k]))
+		goesLater := a.isRival(a.contacts[k]) && a.contacts[k].GroupId < a.own.GroupId
+		areOthersDone = areOthersDone && (isEmpty || goesLater || a.votesIn(longest, a.contacts[k]))
 	}
-	call.isOwnTurn = areOthersDone || !s.votesIn(longest, s.own)
+	call.isOwnTurn = areOthersDone || !a.votesIn(longest, a.own)
 	return call
 }
 
-func (s survey) votesIn(group, member *raft.Status) bool {
-	return member.GroupId == s.own.GroupId && !isRemoved(member) &&
+func (a answers) votesIn(group, member *raft.Status) bool {
+	return member.GroupId == a.own.GroupId && !isRemoved(member) &&
 		raftstatus.Member(group, member.Id).GetVoter()
 }
 
 // longest returns the member of this group with the longest log.
-func (s survey) longest() *raft.Status {
-	longest := s.own
-	for _, other := range s.all {
-		if other.GroupId == s.own.GroupId && other.LastIndex > longest.LastIndex {
+func (a answers) longest() *raft.Status {
+	longest := a.own
+	for _, other := range a.all {
+		if other.GroupId == a.own.GroupId && other.LastIndex > longest.LastIndex {
 			longest = other
 		}
 	}
 	return longest
 }
 
-// A prospect predicts, from a survey, whether a group can elect a leader.
+// A prospect predicts, from the answers, whether a group can elect a leader.
 type prospect int
 
 const (
@@ -170,26 +170,26 @@ const (
 
 // prospect returns the prospect of this member's group. It takes the voters from the member with
 // the longest log.
-func (s survey) prospect() prospect {
-	var voters, up, emptied int
-	for _, m := range s.longest().Members {
+func (a answers) prospect() prospect {
+	var total, up, emptied int
+	for _, m := range a.longest().Members {
 		if !m.Voter {
 			continue
 		}
-		voters++
-		k := slices.IndexFunc(s.all, func(o *raft.Status) bool { return o.Address == m.Address })
+		total++
+		k := slices.IndexFunc(a.all, func(o *raft.Status) bool { return o.Address == m.Address })
 		switch {
-		case k < 0 || isRemoved(s.all[k]):
-		case m.Incarnation == 0 || m.Incarnation == s.all[k].Incarnation:
+		case k < 0 || isRemoved(a.all[k]):
+		case m.Incarnation == 0 || m.Incarnation == a.all[k].Incarnation:
 			up++
-		case s.all[k].Id == m.Id: // a member with a different ID has only reused the address
+		case a.all[k].Id == m.Id: // a member with a different ID has only reused the address
 			emptied++
 		}
 	}
 	switch {
-	case 2*up > voters:
+	case 2*up > total:
 		return electing
-	case 2*emptied >= voters:
+	case 2*emptied >= total:
 		return lost
 	}
 	return waiting

@@ -29,7 +29,7 @@ func TestTheProspectOfAGroupFollowsFromItsVoters(t *testing.T) {
 	} {
 		own := answer(1, 1, 1)
 		own.GroupId, own.Members = 1, members
-		if got := (survey{own: own, all: append(c.others, own)}).prospect(); got != c.want {
+		if got := (answers{own: own, all: append(c.others, own)}).prospect(); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
 	}

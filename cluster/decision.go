@@ -19,9 +19,9 @@ const (
 	strandedTimeouts = 6
 )
 
-// An outlook contains the decisions that the lookout has drawn from a survey: whether the process
+// A decision is what a [chooser] concludes from the answers of one round: whether the process
 // may ask for a lease, which problem to report, and whether to replace its member.
-type outlook struct {
+type decision struct {
 	allowsLease, isLeader bool
 	problem               string
 	// isObsolete is true if the member must discard its data and start again. If join is set, it
@@ -39,47 +39,47 @@ func since(former instant, holds bool) instant {
 	return cmp.Or(former, now())
 }
 
-func (l *lookout) judge(s survey) outlook {
-	rival := slices.IndexFunc(s.all, s.isRival)
-	l.ledSince, l.rivalSince = since(l.ledSince, hasLeader(s.own)), since(l.rivalSince, rival >= 0)
-	if precedent := l.precedentIn(s); precedent != nil {
-		return l.yield(s, precedent)
+func (c *chooser) decide(a answers) decision {
+	rival := slices.IndexFunc(a.all, a.isRival)
+	c.ledSince, c.rivalSince = since(c.ledSince, hasLeader(a.own)), since(c.rivalSince, rival >= 0)
+	if precedent := c.precedentIn(a); precedent != nil {
+		return c.yield(a, precedent)
 	}
-	l.yieldedSince = 0
-	due, patience := l.strand(s)
-	if l.strandedSince = since(l.strandedSince, patience > 0); patience > 0 {
-		if now()-l.strandedSince < patience {
-			return outlook{}
+	c.yieldedSince = 0
+	due, patience := c.strand(a)
+	if c.strandedSince = since(c.strandedSince, patience > 0); patience > 0 {
+		if now()-c.strandedSince < patience {
+			return decision{}
 		}
 		return due
 	}
-	o := outlook{
-		allowsLease: l.ledSince != 0 && now()-l.ledSince >= l.timeout && now() >= l.yieldsUntil,
-		isLeader:    s.own.Role == raft.Status_LEADER,
+	d := decision{
+		allowsLease: c.ledSince != 0 && now()-c.ledSince >= c.timeout && now() >= c.yieldsUntil,
+		isLeader:    a.own.Role == raft.Status_LEADER,
 	}
 	if rival >= 0 {
 		// The rival may have lost its quorum just now, so wait until its leases have expired.
-		o.allowsLease = o.allowsLease && now()-l.rivalSince > l.provider.options.Lease
-		o.problem = fmt.Sprintf("a process of another cluster of this name runs at %s: unless it "+
+		d.allowsLease = d.allowsLease && now()-c.rivalSince > c.leaseDuration
+		d.problem = fmt.Sprintf("a process of another cluster of this name runs at %s: unless it "+
 			"joins this one by itself, start it with a new directory, and keep the old one, "+
-			"which may have durable grains or values", s.all[rival].Address)
+			"which may have durable grains or values", a.all[rival].Address)
 	}
-	return o
+	return d
 }
 
 // precedentIn returns a member of a different founding (bootstrap of the group) to which this
 // process has to yield, or nil. If that founding takes precedence while the local group has a
 // leader, it keeps the precedence for as long as any of its members answers. Even a member without
 // a leader counts, because it may only be partitioned from the others, which still run grains.
-func (l *lookout) precedentIn(s survey) *raft.Status {
-	if precedent := s.precedent(); s.isRival(precedent) {
-		if hasLeader(s.own) {
-			l.superior = precedent.GroupId
+func (c *chooser) precedentIn(a answers) *raft.Status {
+	if precedent := a.precedent(); a.isRival(precedent) {
+		if hasLeader(a.own) {
+			c.superior = precedent.GroupId
 		}
 		return precedent
 	}
-	for _, other := range s.all {
-		if s.isRival(other) && other.GroupId == l.superior {
+	for _, other := range a.all {
+		if a.isRival(other) && other.GroupId == c.superior {
 			return other
 		}
 	}
@@ -87,17 +87,17 @@ func (l *lookout) precedentIn(s survey) *raft.Status {
 }
 
 // yield stops the grains of this process at once, because a different cluster has precedence. The
-// outlook that it returns makes the process join that cluster, possibly after a delay.
-func (l *lookout) yield(s survey, precedent *raft.Status) outlook {
-	if held := l.provider.host.newestLease(); held.isValid() {
+// decision that it returns makes the process join that cluster, possibly after a delay.
+func (c *chooser) yield(a answers, precedent *raft.Status) decision {
+	if held := c.newestLease(); held.isValid() {
 		held.end()
-		l.yieldedSince = now()
+		c.yieldedSince = now()
 	}
-	l.yieldsUntil = now() + l.provider.options.Lease
-	isReporting := l.yieldedSince != 0 && now()-l.yieldedSince < conflictTime && hasLeader(s.own)
+	c.yieldsUntil = now() + c.leaseDuration
+	isReporting := c.yieldedSince != 0 && now()-c.yieldedSince < conflictTime && hasLeader(a.own)
 	// Wait for an election in progress: with a leader, this founding might take precedence.
-	isElecting := !hasLeader(s.own) && now()-l.rivalSince < l.patience()
-	return outlook{
+	isElecting := !hasLeader(a.own) && now()-c.rivalSince < c.patience()
+	return decision{
 		problem: fmt.Sprintf("another cluster of this name runs at %s, among the founders or in "+
 			"Join: this process runs no grains, and is about to join it", precedent.Address),
 		isObsolete: !isReporting && !isElecting, join: precedent.Address,
@@ -105,55 +105,55 @@ func (l *lookout) yield(s survey, precedent *raft.Status) outlook {
 }
 
 // patience is the time after which an election counts as failed.
-func (l *lookout) patience() time.Duration {
-	return strandedTimeouts * l.provider.options.electionTimeout()
+func (c *chooser) patience() time.Duration {
+	return strandedTimeouts * c.electionTimeout
 }
 
 // strand decides what to do if the member keeps waiting for a leader in vain. It returns the
-// outlook that then applies, and how long to wait before applying it. patience is zero if the
+// decision that then applies, and how long to wait before applying it. patience is zero if the
 // member has a leader, or should keep waiting.
-func (l *lookout) strand(s survey) (due outlook, patience time.Duration) {
-	if contact := s.withoutThisMember(); contact != nil {
-		return outlook{isObsolete: true, join: contact.Address}, l.patience()
+func (c *chooser) strand(a answers) (due decision, patience time.Duration) {
+	if contact := a.withoutThisMember(); contact != nil {
+		return decision{isObsolete: true, join: contact.Address}, c.patience()
 	}
-	if slices.ContainsFunc(s.all, hasLeader) {
-		return outlook{}, 0
+	if slices.ContainsFunc(a.all, hasLeader) {
+		return decision{}, 0
 	}
-	if s.own.GroupId == 0 {
+	if a.own.GroupId == 0 {
 		// A founder that has been contacted by a group no longer bootstraps one. That group may be
 		// gone by now, so the founder has to start again.
-		if l.isFounder && raftstatus.Has(s.own, raft.Problem_INCARNATION_REJECTED) {
-			return outlook{isObsolete: true}, l.patience()
+		if c.isFounder && raftstatus.Has(a.own, raft.Problem_INCARNATION_REJECTED) {
+			return decision{isObsolete: true}, c.patience()
 		}
-		return outlook{}, 0
+		return decision{}, 0
 	}
 	// Wait for at least one lease, because a partitioned process may still hold one.
-	patience = max(l.patience(), l.provider.options.Lease)
-	switch prospect := s.prospect(); {
+	patience = max(c.patience(), c.leaseDuration)
+	switch prospect := a.prospect(); {
 	case prospect == lost:
-		return outlook{isObsolete: true}, patience
-	case prospect == waiting && l.isFounder:
-		return l.strandFounder(s.rollCall(l.founders), patience)
+		return decision{isObsolete: true}, patience
+	case prospect == waiting && c.isFounder:
+		return c.strandFounder(a.rollCall(c.founders), patience)
 	}
-	return outlook{}, 0
+	return decision{}, 0
 }
 
 // strandFounder is strand for a founder whose group has no quorum because voters do not answer.
 // Those voters may only be partitioned, and may still run grains. The founders therefore abandon
 // the group only if all of them were restarted deliberately, and not if all of them have crashed.
-func (l *lookout) strandFounder(
+func (c *chooser) strandFounder(
 	founders rollCall, patience time.Duration,
-) (outlook, time.Duration) {
+) (decision, time.Duration) {
 	switch {
-	case !founders.areAllUp && l.strandedSince == 0:
-		return outlook{}, 0
+	case !founders.areAllUp && c.strandedSince == 0:
+		return decision{}, 0
 	case !founders.areAllUp: // a founder may be replacing its member right now
-		return outlook{}, patience
-	case founders.isOwnTurn && l.provider.host.newestLease() == nil &&
-		(l.hasStoppedInOrder || founders.isAnyEmpty):
-		return outlook{isObsolete: true}, patience
+		return decision{}, patience
+	case founders.isOwnTurn && c.newestLease() == nil &&
+		(c.hasStoppedInOrder || founders.isAnyEmpty):
+		return decision{isObsolete: true}, patience
 	}
-	return outlook{problem: "all founders run, but they are not a quorum of the voters: " +
+	return decision{problem: "all founders run, but they are not a quorum of the voters: " +
 		"start the others; if those are gone for good, shut the founders down and start them " +
-		"again, so that they bootstrap the cluster anew"}, l.patience()
+		"again, so that they bootstrap the cluster anew"}, c.patience()
 }

@@ -23,29 +23,29 @@ const (
 
 // isBatchDue reports whether the next batch should begin: shards are queued, and the draining
 // shards are nearly done or make no progress.
-func (h *host) isBatchDue() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+func (act *activator) isBatchDue() bool {
+	act.mu.Lock()
+	defer act.mu.Unlock()
 	left := 0
-	for _, s := range h.draining {
+	for _, s := range act.draining {
 		if !s.isGone {
 			left += 1 + len(s.grains)
 		}
 	}
-	return len(h.queued) > 0 && (left <= batchSize/4 || now()-h.lastProgress >= batchPatience)
+	return len(act.queued) > 0 && (left <= batchSize/4 || now()-act.lastProgress >= batchPatience)
 }
 
-func (h *host) beginBatch() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+func (act *activator) beginBatch() {
+	act.mu.Lock()
+	defer act.mu.Unlock()
 	busy := map[string]int{}
-	for _, s := range h.draining {
+	for _, s := range act.draining {
 		if !s.isSealed && s.move.age() < s.move.usualTime() {
 			busy[s.id.Kind]++
 		}
 	}
 	room := batchSize
-	h.queued = slices.DeleteFunc(h.queued, func(s *ownedShard) bool {
+	act.queued = slices.DeleteFunc(act.queued, func(s *ownedShard) bool {
 		switch {
 		case s.isGone:
 			return true
@@ -54,74 +54,74 @@ func (h *host) beginBatch() {
 		}
 		room -= 1 + len(s.grains)
 		busy[s.id.Kind] += min(len(s.grains), 1)
-		h.drain(s)
+		act.drain(s)
 		return true
 	})
 }
 
 // drain begins the move of a shard: its grains finish their work, and stop. The caller holds mu.
-func (h *host) drain(s *ownedShard) {
+func (act *activator) drain(s *ownedShard) {
 	if s.move.hasBegun() {
 		return
 	}
-	s.move = move{began: now(), timeout: h.options.DrainTimeout}
-	h.draining = append(h.draining, s)
+	s.move = move{began: now(), timeout: act.drainTimeout}
+	act.draining = append(act.draining, s)
 	for _, grain := range s.grains {
 		grain.drain(s.move)
 	}
-	h.onProgress(s)
+	act.onProgress(s)
 }
 
 // onProgress is called when a shard's move begins, and when one of its grains stops. It seals a
 // moving shard that has no grains left, so that the shard accepts no more requests and can be
 // released.
-func (h *host) onProgress(s *ownedShard) {
+func (act *activator) onProgress(s *ownedShard) {
 	if !s.move.hasBegun() {
 		return
 	}
-	if h.lastProgress = now(); len(s.grains) == 0 {
+	if act.lastProgress = now(); len(s.grains) == 0 {
 		s.isSealed = true
-		h.wake()
+		act.wake()
 	}
 }
 
 // release proposes the release of the shards whose grains have stopped.
-func (h *host) release(ctx context.Context, g *group) error {
-	release, sealed := h.sweep()
+func (act *activator) release(ctx context.Context, g *group) error {
+	release, sealed := act.sweep()
 	if len(sealed) == 0 {
 		return nil
 	}
-	if _, err := propose(ctx, g, h.options.Lease/2, release); err != nil {
+	if _, err := propose(ctx, g, act.releaseTimeout, release); err != nil {
 		return err
 	}
-	h.mu.Lock()
+	act.mu.Lock()
 	for _, s := range sealed {
 		s.isGone = true
 	}
-	h.mu.Unlock()
+	act.mu.Unlock()
 	for _, s := range sealed {
-		h.meter.onMove(s.id.Kind, s.move.age())
+		act.onMove(s.id.Kind, s.move.age())
 	}
-	h.wake() // more shards may be ready for their release
+	act.wake() // more shards may be ready for their release
 	return nil
 }
 
 // sweep revokes the grains of the shards that have exceeded DrainTimeout. It returns the shards
 // that are ready for their release, and the command for it.
-func (h *host) sweep() (release command, sealed []*ownedShard) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.failures.prune()
-	h.lost = slices.DeleteFunc(h.lost, func(s *ownedShard) bool { return len(s.grains) == 0 })
-	h.draining = slices.DeleteFunc(h.draining, func(s *ownedShard) bool { return s.isGone })
-	if !h.lease.isValid() {
-		h.dropShards()
+func (act *activator) sweep() (release command, sealed []*ownedShard) {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	act.failures.prune()
+	act.lost = slices.DeleteFunc(act.lost, func(s *ownedShard) bool { return len(s.grains) == 0 })
+	act.draining = slices.DeleteFunc(act.draining, func(s *ownedShard) bool { return s.isGone })
+	if !act.lease.isValid() {
+		act.dropShards()
 		return command{}, nil
 	}
-	release = command{Op: opRelease, Lease: h.lease.id}
-	for _, s := range h.draining {
+	release = command{Op: opRelease, Lease: act.lease.id}
+	for _, s := range act.draining {
 		if !s.isSealed && s.move.age() > s.move.timeout {
-			h.logger.Warn("a shard moves although its grains have not stopped within DrainTimeout",
+			act.logger.Warn("a shard moves although its grains have not stopped within DrainTimeout",
 				"kind", s.id.Kind, "grains", len(s.grains))
 			s.revoke()
 		}

@@ -27,17 +27,17 @@ func addAilment(byKind map[string]ailment, id grainID, detail string) {
 
 // check inspects all grains. It holds the lock for one shard at a time, so that it delays requests
 // only briefly.
-func (h *host) check() checkup {
+func (act *activator) check() checkup {
 	c := checkup{stuck: map[string]ailment{}, failing: map[string]ailment{}}
-	h.mu.Lock()
-	shards := slices.Clone(h.lost)
-	for _, s := range h.shards {
+	act.mu.Lock()
+	shards := slices.Clone(act.lost)
+	for _, s := range act.shards {
 		if len(s.grains) > 0 {
 			shards = append(shards, s)
 		}
 	}
-	for id, last := range h.failures.byGrain {
-		s := h.shards[shardID{id.kind, shardOf(id.identity)}]
+	for id, last := range act.failures.byGrain {
+		s := act.shards[shardID{id.kind, shardOf(id.identity)}]
 		if s == nil || !last.isProblem() {
 			continue
 		}
@@ -46,20 +46,20 @@ func (h *host) check() checkup {
 			addAilment(c.failing, id, last.cause)
 		}
 	}
-	h.mu.Unlock()
+	act.mu.Unlock()
 	for _, s := range shards {
-		h.checkShard(s, c)
+		act.checkShard(s, c)
 	}
 	return c
 }
 
-func (h *host) checkShard(s *ownedShard, c checkup) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+func (act *activator) checkShard(s *ownedShard, c checkup) {
+	act.mu.Lock()
+	defer act.mu.Unlock()
 	at := now()
 	for identity, a := range s.grains {
 		id := grainID{s.id.Kind, identity}
-		if age := a.turnAge(at); age > h.options.DrainTimeout {
+		if age := a.turnAge(at); age > act.drainTimeout {
 			addAilment(c.stuck, id, age.Truncate(time.Second/10).String())
 		}
 		if cause := a.cause(); cause != "" {
@@ -68,6 +68,7 @@ func (h *host) checkShard(s *ownedShard, c checkup) {
 	}
 }
 
+// problems describes the stuck and the failing grains, for the status.
 func (c checkup) problems() (problems []string) {
 	for _, kind := range slices.Sorted(maps.Keys(c.stuck)) {
 		a := c.stuck[kind]

@@ -18,8 +18,8 @@ func TestALeaseExpiresAfterOneSuspicionHasLastedForItsDuration(t *testing.T) {
 		p := process{Lease: 1, Suspicion: 2, Applicant: applicant{Duration: time.Hour}}
 		before := &view{suspicions: stopwatch[epoch]{c.seen: now() - c.age}}
 		v := before.next(&state{Processes: []process{p}})
-		s := &steward{options: Options{Lease: time.Second}} // the holder's duration counts
-		if _, got := s.dueCommand(t.Context(), v, p, nil); got != c.isDue {
+		e := &expirer{timeout: time.Second} // the process's own duration counts
+		if _, got := e.dueCommand(t.Context(), v, p, nil); got != c.isDue {
 			t.Errorf("%s: got an expiry: %t, want %t", name, got, c.isDue)
 		}
 	}

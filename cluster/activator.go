@@ -1,0 +1,264 @@
+package raftcluster
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/cluster/internal/durable/chain"
+)
+
+// activatorConfig contains the parts of the provider that an [activator] uses.
+type activatorConfig struct {
+	cluster *cluster.Cluster
+	router  *router
+	logger  *slog.Logger
+	chains  *chain.Tracker
+	// drainTimeout limits the move of a shard, and releaseTimeout the proposal of its release.
+	drainTimeout, releaseTimeout time.Duration
+	// singletons lists the grains that stay active without requests.
+	singletons []*cluster.ClusterIdentity
+
+	// onCount is called with each new number of activations, under the activator's lock.
+	onCount func(activations int)
+	// onSpawn is called after the spawn of a grain, with the start of its activation.
+	onSpawn func(kind string, began instant)
+	// onMove is called after the release of a shard.
+	onMove func(kind string, took time.Duration)
+}
+
+// An activator runs the ordinary grains of this process, and receives their requests. It is an
+// [actor.Process] and not an actor, because a mailbox would unpack a batch or obey a PoisonPill
+// that is meant for a grain. All methods are safe for concurrent use.
+type activator struct {
+	userMessagesOnly
+	activatorConfig
+	// changed wakes run.
+	changed chan struct{}
+	// lastRejection is the instant at which the activator last rejected a message: a probe, a
+	// request from a caller with an outdated view, or a request for a grain that fails to start.
+	lastRejection atomic.Int64
+
+	mu sync.Mutex // guards the fields below, and the shards
+	// lease is the newest lease, or nil. state is updated independently, so it may not list this lease
+	// yet, or may already show its end.
+	lease  *lease
+	state  *state
+	shards map[shardID]*ownedShard
+	// queued lists the shards that wait for their move, and draining the shards whose move has
+	// begun. lost lists the shards that this process no longer owns, but whose grains have not all
+	// stopped.
+	queued, draining, lost []*ownedShard
+	// lastProgress is the last instant at which a move began, or a moving grain stopped.
+	lastProgress instant
+	// active counts the activations, including those in lost shards.
+	active   int
+	failures failures
+}
+
+// newActivator returns an activator without a lease, and registers it in the actor system.
+func newActivator(config activatorConfig) *activator {
+	act := &activator{
+		activatorConfig: config, changed: make(chan struct{}, 1),
+		state: &state{}, shards: map[shardID]*ownedShard{},
+	}
+	config.cluster.ActorSystem.ProcessRegistry.Add(act, activatorName)
+	return act
+}
+
+// SendUserMessage implements [actor.Process].
+func (act *activator) SendUserMessage(_ *actor.PID, message any) {
+	request, ok := message.(*actor.MessageEnvelope)
+	if !ok || act.router.serveTopics(request) || request.Sender == nil {
+		return
+	}
+	system := act.cluster.ActorSystem
+	act.router.recordContact(request.Sender)
+	grain, cause := act.find(request)
+	switch {
+	case grain == nil:
+		act.lastRejection.Store(int64(now()))
+		if !isRequest(request) && act.router.zone != "" {
+			request = &actor.MessageEnvelope{Sender: request.Sender}
+			request.SetHeader(zoneHeader, act.router.zone)
+		}
+		sendRejection(system, request, cause)
+	case wantsPID(request.Message):
+		go func() {
+			if pid := grain.awaitPID(); pid != nil {
+				system.Root.Send(request.Sender, &cluster.ActivationResponse{Pid: pid})
+			} else {
+				sendRejection(system, request, grain.cause())
+			}
+		}()
+	default:
+		grain.post(request)
+	}
+	if grain != nil && grain.move.hasBegun() && !grain.isDraining.Swap(true) {
+		grain.drain(grain.move)
+	}
+}
+
+// ReceiveUnknown implements [protoremote.UnknownReceiver].
+func (act *activator) ReceiveUnknown(request *actor.MessageEnvelope, reason string) {
+	if request.Sender != nil {
+		request.SetHeader(undecodedHeader, reason)
+		sendRejection(act.cluster.ActorSystem, request, "")
+	}
+}
+
+// find returns the activation for a request, and activates the grain if necessary. It returns nil
+// if the request must be rejected, together with the cause if the grain fails to start.
+func (act *activator) find(request *actor.MessageEnvelope) (grain *activation, cause string) {
+	to := parseDestination(request.GetHeader(destinationHeader))
+	id := shardID{to.kind, shardOf(to.identity)}
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	s := act.shards[id]
+	if s == nil || s.isSealed || to.lease != act.lease.id {
+		return nil, ""
+	}
+	grain = s.grains[to.identity]
+	switch {
+	case s.move.hasBegun() && !s.move.admits(timingOf(request, act.cluster), grain != nil):
+		return nil, ""
+	case grain == nil && wantsPID(request.Message):
+		return act.activate(s, to, forPID)
+	case grain == nil:
+		return act.activate(s, to, forRequest)
+	case grain.isFailing() && grain.turnBegan.Load() != 0: // the grain is restarting
+		return nil, grain.cause()
+	}
+	return grain, ""
+}
+
+// activate starts a new activation of a grain. It returns nil if the lease has ended or the shard
+// has run out of tokens. While the grain backs off after a failed start, it returns nil and the
+// cause. The caller holds mu.
+func (act *activator) activate(
+	s *ownedShard, to destination, why purpose,
+) (grain *activation, cause string) {
+	if s.activations == activationsMax {
+		act.drain(s)
+		return nil, ""
+	}
+	if cause := act.failures.pausing(to); cause != "" || !act.lease.isValid() {
+		return nil, cause
+	}
+	s.activations++
+	act.active++
+	act.onCount(act.active)
+	var a *activation
+	a = newActivation(act, to, s.since.token(s.activations), act.lease, func(pid *actor.PID) {
+		act.onStopped(s, a, why)
+		if pid != nil {
+			act.announce(&cluster.ActivationTerminated{Pid: pid, ClusterIdentity: a.grain})
+		}
+	})
+	if s.grains == nil {
+		s.grains = map[string]*activation{}
+	}
+	s.grains[to.identity] = a
+	a.move = s.move
+	go func() {
+		a.start()
+		act.onSpawn(to.kind, a.began)
+		a.open()
+	}()
+	return a, ""
+}
+
+func (act *activator) onStopped(s *ownedShard, a *activation, why purpose) {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	act.active--
+	act.onCount(act.active)
+	delete(s.grains, a.grain.Identity)
+	act.failures.record(a, why)
+	act.onProgress(s)
+}
+
+// announce publishes an event about a stopped grain, as Proto.Cluster's disthash lookup does. The
+// event goes to this process, and to every other process whose lease is neither suspected nor
+// ended.
+func (act *activator) announce(event *cluster.ActivationTerminated) {
+	system := act.cluster.ActorSystem
+	for _, p := range act.router.current().Processes {
+		if !p.HasEnded && p.Suspicion == 0 && p.Applicant.Address != system.Address() {
+			system.Root.Send(actor.NewPID(p.Applicant.Address, "eventstream"), event)
+		}
+	}
+	go system.EventStream.Publish(event) // the program's handlers may take any time
+}
+
+// run moves shards, and keeps singletons active. isCutOff reports whether remoting has stopped
+// reaching this process.
+func (act *activator) run(ctx context.Context, g *group, isCutOff func() bool) {
+	for wait(ctx, tick, act.changed) {
+		// If a release has failed, do not begin to move another batch of shards: they could not be
+		// released either.
+		if act.release(ctx, g) == nil && act.isBatchDue() {
+			if !isCutOff() {
+				// Let remoting send the ActivationTerminated events of the last batch first, or requests would
+				// queue behind them.
+				act.router.flush(ctx)
+			}
+			act.beginBatch()
+		}
+		act.activateSingletons()
+	}
+}
+
+func (act *activator) activateSingletons() {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	for _, grain := range act.singletons {
+		s := act.shards[shardID{grain.Kind, shardOf(grain.Identity)}]
+		if s != nil && !s.move.hasBegun() && s.grains[grain.Identity] == nil {
+			to := destination{act.lease.id, grain.Kind, grain.Identity}
+			act.activate(s, to, forSingleton)
+		}
+	}
+}
+
+// newestLease returns nil before the first lease, and after Close.
+func (act *activator) newestLease() *lease {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	return act.lease
+}
+
+// countShards returns the number of shards that this process owns, and how many of them wait for
+// their move.
+func (act *activator) countShards() (all, queued int) {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	return len(act.shards), len(act.queued)
+}
+
+// countGrains returns the number of activations, including those that are stopping.
+func (act *activator) countGrains() int {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	return act.active
+}
+
+// sinceRejection returns the time since the activator last rejected a message.
+func (act *activator) sinceRejection() time.Duration {
+	return now() - instant(act.lastRejection.Load())
+}
+
+// userMessagesOnly implements the methods of [actor.Process] that an activator does not need. They
+// do nothing, so no other actor system can stop the activator.
+type userMessagesOnly struct{}
+
+// SendSystemMessage implements [actor.Process].
+func (userMessagesOnly) SendSystemMessage(*actor.PID, any) {}
+
+// Stop implements [actor.Process].
+func (userMessagesOnly) Stop(*actor.PID) {}

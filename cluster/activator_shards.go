@@ -1,0 +1,120 @@
+package raftcluster
+
+// An ownedShard is a shard that this process owns, from its assignment to its release.
+type ownedShard struct {
+	id          shardID
+	since       epoch
+	activations int
+	grains      map[string]*activation
+	move        move
+	// isQueued: the shard was queued for a move. isSealed: no further message may start in it.
+	// isGone: the group has committed the release, or this process has lost the shard.
+	isQueued, isSealed, isGone bool
+}
+
+// setLease stops the grains of the former lease, and takes the shards of l, which may be nil.
+func (act *activator) setLease(l *lease) {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	act.dropShards()
+	act.lease = l
+	act.reconcile(&state{})
+}
+
+// setState takes, moves and drops shards as a newer state demands. s must not change afterwards.
+func (act *activator) setState(s *state) {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	if former := act.state; s.Epoch > former.Epoch { // an older state could bring a shard back
+		act.state = s
+		act.reconcile(former)
+	}
+}
+
+// reset ends the lease, and forgets the state, so that the activator accepts the states of a new
+// group.
+func (act *activator) reset() {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	act.lease.end()
+	act.dropShards()
+	act.state = &state{}
+}
+
+// reconcile updates act.shards to the shards that the state assigns to this process's lease. It
+// visits only the kinds that differ from the former state, or all kinds if minEpoch has changed.
+// The caller holds mu.
+func (act *activator) reconcile(former *state) {
+	if !act.lease.isValid() {
+		act.dropShards()
+		return
+	}
+	minEpoch := act.state.minEpoch()
+	isWhole := minEpoch != former.minEpoch()
+	for kind, all := range act.state.Shards {
+		if before := former.Shards[kind]; isWhole || before == nil || &before[0] != &all[0] {
+			for i, placed := range all {
+				act.reconcileShard(shardID{kind, i}, placed, minEpoch)
+			}
+		}
+	}
+	for kind, all := range former.Shards {
+		if act.state.Shards[kind] == nil {
+			for i := range all {
+				act.reconcileShard(shardID{kind, i}, shard{}, minEpoch)
+			}
+		}
+	}
+}
+
+func (act *activator) reconcileShard(id shardID, placed shard, minEpoch epoch) {
+	s := act.shards[id]
+	if s != nil && (placed.Owner != act.lease.id || placed.Since != s.since) {
+		act.drop(s)
+		s = nil
+	}
+	if placed.Owner != act.lease.id {
+		return
+	}
+	if s == nil {
+		s = &ownedShard{id: id, since: placed.Since}
+		act.shards[id] = s
+	}
+	// If the shard's tokens are below MinToken, release the shard. Its next assignment has a higher
+	// epoch, and therefore higher tokens.
+	if (placed.IsMoving || placed.Since <= minEpoch) && !s.isQueued {
+		s.isQueued = true
+		act.queued = append(act.queued, s)
+		act.wake()
+	}
+}
+
+func (act *activator) dropShards() {
+	for _, s := range act.shards {
+		act.drop(s)
+	}
+}
+
+func (act *activator) drop(s *ownedShard) {
+	s.revoke()
+	s.isGone = true
+	delete(act.shards, s.id)
+	if len(s.grains) > 0 {
+		act.lost = append(act.lost, s)
+	}
+}
+
+// revoke makes a shard reject all further messages, and stops its grains without waiting for them.
+func (s *ownedShard) revoke() {
+	s.isSealed = true
+	for _, grain := range s.grains {
+		grain.revoke()
+	}
+}
+
+func (act *activator) wake() {
+	select {
+	case act.changed <- struct{}{}:
+	default:
+	}
+}

@@ -1,0 +1,251 @@
+package raftcluster
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/observe/raftstatus"
+)
+
+const (
+	// roundPause is the time between two rounds of questions. An empty founder waits four election
+	// timeouts for an existing cluster to contact it, which by default is ten times as long.
+	roundPause = 200 * time.Millisecond
+	// founderIDMax is the highest ID that the chooser assumes to belong to a founder. A member that
+	// joins without an ID in its options gets a higher ID.
+	founderIDMax = 3
+)
+
+// chooserConfig describes a member to a [chooser].
+type chooserConfig struct {
+	group  *group
+	router *router
+	logger *slog.Logger
+	// latest receives each decision.
+	latest *atomic.Pointer[decision]
+
+	// contacts lists the addresses in Founders and Join. founders maps the founders' IDs to their
+	// addresses.
+	contacts []string
+	founders map[uint64]string
+	// hasStoppedInOrder is true if the previous run of this process has shut down cleanly.
+	isFounder, hasStoppedInOrder bool
+
+	leaseDuration, electionTimeout time.Duration
+	// timeout limits the wait for an answer. It is also the delay between an election and a new
+	// lease, which gives the processes of an older founding time to end their leases.
+	timeout time.Duration
+
+	// storeFounder stores the address of a founder for later starts. storedFounder is the last
+	// stored address, or "".
+	storeFounder  func(address string)
+	storedFounder string
+	// newestLease returns nil before the first lease of the process.
+	newestLease func() *lease
+	// isLeaving reports whether the process is closing.
+	isLeaving func() bool
+	// announceTo is called in each round, with the address of a contact that must learn of this
+	// process's durable grains, or with "". It must not wait for that contact.
+	announceTo func(ctx context.Context, address string)
+}
+
+// A chooser chooses the founding that this process follows. It keeps the processes with the same
+// cluster name from splitting into two clusters. The Raft group cannot prevent that: it contacts
+// only its members, and it removes founders that are down, so they could bootstrap a second group
+// when they return. Each process therefore asks its contacts (the addresses in Founders and Join)
+// for their status regularly. Depending on their answers, it
+//
+//   - adds the founders that are about to bootstrap a second cluster to its group,
+//   - announces its durable grains to those founders, if its group has no leader to add them,
+//   - abandons its group if the contacts belong to a different one,
+//   - abandons its group if the voters have lost their data or, in a founder, if the voters have
+//     not returned after an orderly stop, and
+//   - adds its own member again after a removal.
+//
+// A founding is one bootstrap of the group, and is identified by its group ID. A rival is a member
+// of a different founding. The fields are owned by run.
+type chooser struct {
+	chooserConfig
+	client *raft.Client
+
+	// founder is the address of a founder that this process has seen, or "". It serves as a contact
+	// if the options name no founder.
+	founder string
+	// Each of these is the instant since which a condition has held, or zero. ledSince: the member
+	// knows a leader. rivalSince: a member of a different founding answers. yieldedSince: the process
+	// has ended its lease in favor of that founding. strandedSince: the member waits for a leader in
+	// vain.
+	ledSince, rivalSince, yieldedSince, strandedSince instant
+	// superior is the group ID of a founding that has taken precedence over this one, or zero.
+	// Leases of that founding may last until yieldsUntil.
+	superior    uint64
+	yieldsUntil instant
+}
+
+// newChooser returns a chooser. The caller must call [chooser.run], which releases its resources.
+func newChooser(config chooserConfig) *chooser {
+	return &chooser{
+		chooserConfig: config, client: raft.NewClient(config.router.system),
+		founder: config.storedFounder,
+	}
+}
+
+// run asks the contacts until ctx ends or the member's data is obsolete. join is then the
+// address of the cluster to join, if there is one.
+func (c *chooser) run(ctx context.Context) (join string, isObsolete bool) {
+	defer c.client.Close()
+	var changes sync.WaitGroup
+	defer changes.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	isIdle := make(chan struct{}, 1) // a slow membership change must not delay the rounds
+	for isRunning := true; isRunning; isRunning = wait(ctx, c.pause(), nil) {
+		a, err := c.askContacts(ctx)
+		if err != nil || c.isLeaving() {
+			continue
+		}
+		c.announceTo(ctx, a.uninformed())
+		d := c.decide(a)
+		if former := c.latest.Swap(&d); d.problem != "" &&
+			(former == nil || former.problem != d.problem) {
+			c.logger.Warn(d.problem)
+		}
+		if d.isObsolete && ctx.Err() == nil {
+			level := slog.LevelWarn
+			if a.own.GroupId == 0 { // an empty member has no data to lose
+				level = slog.LevelInfo
+			}
+			c.logger.Log(ctx, level, "this member begins again without its data",
+				"join", d.join)
+			return d.join, true
+		}
+		select {
+		case isIdle <- struct{}{}:
+			changes.Go(func() {
+				c.addMembers(ctx, a)
+				<-isIdle
+			})
+		default:
+		}
+	}
+	return "", false
+}
+
+// pause returns the time until the next round. It is shortened so that a round begins as soon as
+// the process may ask for its lease.
+func (c *chooser) pause() time.Duration {
+	if left := c.ledSince + c.timeout - now(); c.ledSince != 0 && left > 0 {
+		return min(left, roundPause)
+	}
+	return roundPause
+}
+
+// askContacts runs one round. While this process has a leader and a lease, and sees no rival, it
+// skips the contacts that hold a lease in its own group.
+func (c *chooser) askContacts(ctx context.Context) (answers, error) {
+	own, err := c.group.Status(ctx)
+	if err != nil {
+		return answers{}, err
+	}
+	c.recordFounder(own)
+	contacts := append(slices.Clone(c.contacts), c.founder)
+	if hasLeader(own) && c.newestLease().isValid() {
+		v := c.router.current()
+		isKnown := func(address string) bool { return hasLeaseAt(v.state, own, address) }
+		a := c.ask(ctx, own, slices.DeleteFunc(slices.Clone(contacts), isKnown), nil)
+		if !slices.ContainsFunc(a.all, a.isRival) {
+			return a, nil
+		}
+	}
+	var voters []string
+	for _, m := range own.Members {
+		if m.Voter && !hasLeader(own) {
+			voters = append(voters, m.Address)
+		}
+	}
+	return c.ask(ctx, own, contacts, voters), nil
+}
+
+// recordFounder stores the address of a founder on disk, if the options name no founders.
+func (c *chooser) recordFounder(own *raft.Status) {
+	isFounder := func(m *raft.MemberInfo) bool { return m.Id <= founderIDMax }
+	k := slices.IndexFunc(own.Members, isFounder)
+	if len(c.founders) == 0 && k >= 0 && own.Members[k].Address != c.founder {
+		c.founder = own.Members[k].Address
+		c.storeFounder(c.founder)
+	}
+}
+
+// hasLeaseAt reports whether the member at an address has a lease that is not suspected.
+func hasLeaseAt(current *state, own *raft.Status, address string) bool {
+	return slices.ContainsFunc(current.Processes, func(p process) bool {
+		return !p.HasEnded && p.Suspicion == 0 &&
+			raftstatus.Member(own, p.Applicant.Member).GetAddress() == address
+	})
+}
+
+func (c *chooser) ask(ctx context.Context, own *raft.Status, contacts, others []string) answers {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	addresses := slices.Concat(contacts, others)
+	replies := make([]*raft.Status, len(addresses))
+	var asking sync.WaitGroup
+	for i, address := range addresses {
+		if address != "" && address != own.Address && slices.Index(addresses, address) == i {
+			asking.Go(func() { replies[i], _ = c.client.Status(ctx, c.memberAt(address)) })
+		}
+	}
+	asking.Wait()
+	a := answers{own: own, all: []*raft.Status{own}}
+	if slices.Contains(c.contacts, own.Address) || own.Address == c.founder {
+		a.contacts = append(a.contacts, own)
+	}
+	for i, answer := range replies {
+		if answer == nil {
+			continue
+		}
+		if a.all = append(a.all, answer); i < len(contacts) {
+			a.contacts = append(a.contacts, answer)
+		}
+	}
+	return a
+}
+
+func (c *chooser) memberAt(address string) *actor.PID {
+	return actor.NewPID(address, raft.Name(c.group.Name(), 0))
+}
+
+// addMembers adds the members that [answers.guests] returns to the group. If this member was
+// removed, it asks the leader to add this member again instead.
+func (c *chooser) addMembers(ctx context.Context, a answers) {
+	via, guests := a.own, a.guests()
+	if !hasLeader(a.own) {
+		// Wait until this member knows of its removal. A voter that had missed its removal would
+		// mistake its return as a learner for a demotion by an operator.
+		mayReturn := isRemoved(a.own) || c.newestLease() == nil
+		via = a.withLeader(a.own.GroupId)
+		if !mayReturn || via == nil || raftstatus.Member(via, a.own.Id) != nil {
+			return
+		}
+		guests = []*raft.MemberInfo{{Id: a.own.Id, Address: a.own.Address}}
+	}
+	if len(guests) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.leaseDuration/2)
+	defer cancel()
+	client := raft.NewClient(c.router.system, c.memberAt(via.Address))
+	defer client.Close()
+	for _, guest := range guests {
+		err := client.AddMember(ctx, raft.ID(guest.Id), guest.Address)
+		c.logger.Info("asked the raft group to add a member", "member", guest.Id,
+			"address", guest.Address, "error", err)
+	}
+}

@@ -1,0 +1,100 @@
+package raftcluster
+
+import (
+	"context"
+	"log/slog"
+	"syscall"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/platform/oserror"
+)
+
+// leasesUntilForgotten is how long a process stays in Proto.Cluster's member list after its lease
+// has ended, in lease durations. A topic kind that builds on cluster.TopicActor then drops the
+// subscriptions of the process's actors.
+const leasesUntilForgotten = 10
+
+// An expirer ends the leases of silent processes, while the local member leads. Its commands are
+// safe even if the member has lost the leadership meanwhile. One goroutine at a time uses it.
+type expirer struct {
+	group  *group
+	router *router
+	logger *slog.Logger
+	// timeout limits each proposal.
+	timeout time.Duration
+	// takesOverWhenRefused ends a suspected lease at once if the port of its process is closed.
+	takesOverWhenRefused bool
+
+	ended   stopwatch[epoch]
+	stalled stopwatch[progress]
+}
+
+// A progress is the match index of a lagging member. If it stays the same, the member is stalled.
+type progress struct{ member, match uint64 }
+
+// observe records which leases have ended, and which members lag. status is empty unless the local
+// member leads.
+func (e *expirer) observe(v *view, status *raft.Status) {
+	var ended []epoch
+	for _, p := range v.Processes {
+		if p.HasEnded {
+			ended = append(ended, p.Lease)
+		}
+	}
+	var stalled []progress
+	for _, m := range status.Members {
+		if m.Lag > 0 {
+			stalled = append(stalled, progress{m.Id, m.MatchIndex})
+		}
+	}
+	e.ended = e.ended.next(ended)
+	e.stalled = e.stalled.next(stalled)
+}
+
+// proposeDue proposes the suspicions, expiries and removals of leases that are due. leader is the
+// status of the local member.
+func (e *expirer) proposeDue(ctx context.Context, v *view, leader *raft.Status) {
+	for _, p := range v.Processes {
+		if c, ok := e.dueCommand(ctx, v, p, raftstatus.Member(leader, p.Applicant.Member)); ok {
+			_, err := propose(ctx, e.group, e.timeout, c)
+			e.logger.Info("proposed a change of a lease", "change", c.Op,
+				"process", p.Applicant.Address, "error", err)
+		}
+	}
+}
+
+// dueCommand returns the command that the leader should propose for a process, if any. member is
+// nil if the process's member was removed.
+func (e *expirer) dueCommand(
+	ctx context.Context, v *view, p process, member *raft.MemberInfo,
+) (c command, isDue bool) {
+	duration := p.Applicant.Duration
+	switch {
+	case p.HasEnded:
+		c.Op = opForget
+		isDue = p.hasLeft() && member == nil ||
+			e.ended.elapsed(p.Lease) > leasesUntilForgotten*duration
+	case p.Suspicion != 0:
+		c.Op, c.Suspicion = opExpire, p.Suspicion
+		isDue = v.suspicions.elapsed(p.Suspicion) > duration ||
+			e.takesOverWhenRefused && e.hasExited(ctx, v, p)
+	case member == nil || member.Contact == raft.MemberInfo_UNREACHABLE:
+		c.Op, isDue = opSuspect, true
+	default: // a member that answers but gets no entries cannot renew its lease
+		at := progress{member.Id, member.MatchIndex}
+		c.Op, isDue = opSuspect, e.stalled.elapsed(at) > duration
+		if isDue {
+			delete(e.stalled, at)
+		}
+	}
+	c.Lease = p.Lease
+	return c, isDue
+}
+
+// hasExited reports whether a process's port is closed, or belongs to a newer process.
+func (e *expirer) hasExited(ctx context.Context, v *view, p process) bool {
+	return v.isReplaced(p) ||
+		oserror.Is(e.router.knock(ctx, p.Applicant.Address, tick), syscall.ECONNREFUSED)
+}

@@ -1,0 +1,43 @@
+package raftcluster
+
+// The methods in this file serve the tests of package raftcluster, which run whole clusters.
+
+// serves reports whether requests can start in a shard.
+func (act *activator) serves(id shardID) bool {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	return act.lease.isValid() && act.shards[id] != nil && !act.shards[id].isSealed
+}
+
+// beginMove begins the move of a shard, if this process owns it.
+func (act *activator) beginMove(id shardID) {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	if s := act.shards[id]; s != nil {
+		act.drain(s)
+	}
+}
+
+// isMoving reports whether the move of an owned shard has begun.
+func (act *activator) isMoving(id shardID) bool {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	return act.shards[id].move.hasBegun()
+}
+
+// spendTokens uses up the tokens of an owned shard, and returns the epoch of its ownership.
+func (act *activator) spendTokens(id shardID) epoch {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	act.shards[id].activations = activationsMax
+	return act.shards[id].since
+}
+
+// watchUnanswered returns a function that reports whether a caller waits for the current activation
+// of a grain. The function stays valid after the grain has stopped.
+func (act *activator) watchUnanswered(kind, identity string) (isAnyDue func() bool) {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	id := shardID{kind, shardOf(identity)}
+	return act.shards[id].grains[identity].unanswered.isAnyDue
+}

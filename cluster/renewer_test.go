@@ -1,0 +1,108 @@
+package raftcluster
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	"example.com/raftactor/internal/harness/simtest"
+)
+
+const waitMax = time.Minute
+
+// An idleUser records its newest lease, and has no shards.
+type idleUser struct{ newest atomic.Pointer[lease] }
+
+func (u *idleUser) setLease(l *lease) { u.newest.Store(l) }
+
+func (*idleUser) countShards() (all, queued int) { return 0, 0 }
+
+func TestASuspectedLeaseIsNotRenewed(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		r, held := startRenewer(t, time.Second, func(s *state, c command) (epoch, error) {
+			if c.Op == opResume {
+				return 0, errors.New("lost")
+			}
+			return apply(s, c)
+		})
+		if _, err := r.group.Propose(t.Context(),
+			command{Op: opSuspect, Lease: held.id}); err != nil {
+			t.Fatal(err)
+		}
+		if !poll(waitMax, func() bool { return !held.isValid() }) {
+			t.Error("the lease lasts")
+		}
+	})
+}
+
+func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
+	t.Parallel()
+	const duration = time.Hour
+	applying, proceed := make(chan struct{}), make(chan struct{})
+	r, held := startRenewer(t, duration, func(s *state, c command) (epoch, error) {
+		if c.Op == opDrain { // it holds up the read
+			applying <- struct{}{}
+			<-proceed
+		}
+		return apply(s, c)
+	})
+	var got, limit instant
+	isEarly := poll(waitMax, func() bool { // on a busy host, the read may begin after the pause
+		before := held.until.Load()
+		go func() { _, _ = r.group.Propose(t.Context(), command{Op: opDrain}) }()
+		<-applying
+		r.router.update(&state{})
+		time.Sleep(100 * time.Millisecond)
+		limit = now() + duration - duration/100
+		proceed <- struct{}{}
+		poll(waitMax, func() bool { return held.until.Load() != before })
+		got = instant(held.until.Load())
+		return got < limit
+	})
+	if !isEarly {
+		t.Errorf("the lease lasts until %v, want less than %v", got, limit)
+	}
+}
+
+// startRenewer runs a renewer without an expirer, and waits for its first lease.
+func startRenewer(
+	t *testing.T, duration time.Duration, apply func(*state, command) (epoch, error),
+) (*renewer, *lease) {
+	var system *actor.ActorSystem
+	if w := simtest.Of(t); w != nil {
+		system = w.System()
+	} else {
+		system = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+			return slog.New(slog.DiscardHandler)
+		}))
+	}
+	user := &idleUser{}
+	g, err := raftactor.Open(system, "test", raftactor.Options{}, apply)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &renewer{
+		group: g, router: newRouter(system, nil), user: user,
+		logger: slog.New(slog.DiscardHandler), onLost: func() {},
+		mayJoin: func(context.Context) bool { return true }, isCutOff: func() bool { return false },
+		applicant: applicant{Duration: duration},
+	}
+	var running sync.WaitGroup
+	running.Go(func() { r.run(t.Context()) })
+	t.Cleanup(func() {
+		running.Wait()
+		_ = g.Close(context.Background())
+	})
+	var held *lease
+	if !poll(waitMax, func() bool { held = user.newest.Load(); return held != nil }) {
+		t.Fatal("got no lease")
+	}
+	return r, held
+}

@@ -1,0 +1,49 @@
+package raftcluster
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A voterManager promotes, demotes and removes the members of the cluster's group, while the local
+// member leads. Its changes are safe even if the member has lost the leadership meanwhile. One
+// goroutine at a time uses it.
+type voterManager struct {
+	group  *group
+	router *router
+	logger *slog.Logger
+	// leaseDuration is the time after which a silent member without a lease counts as gone.
+	leaseDuration   time.Duration
+	electionTimeout time.Duration
+	// prefersFive keeps five voters even if one zone then has most of them.
+	prefersFive bool
+
+	silent stopwatch[uint64]
+	// misplaced measures how long the next promotion or demotion of a member has been due.
+	misplaced stopwatch[seat]
+	// noted measures how long each note about zones has applied.
+	noted          stopwatch[string]
+	hasLoggedZones bool
+}
+
+// observe records which members are silent. status is empty unless the local member leads.
+func (mgr *voterManager) observe(status *raft.Status) {
+	var silent []uint64
+	for _, m := range status.Members {
+		if m.Contact == raft.MemberInfo_UNREACHABLE {
+			silent = append(silent, m.Id)
+		}
+	}
+	mgr.silent = mgr.silent.next(silent)
+}
+
+// proposeDue changes at most one vote, and removes at most one member. leader is the status of the
+// local member.
+func (mgr *voterManager) proposeDue(ctx context.Context, v *view, leader *raft.Status) {
+	mgr.moveVote(ctx, v, leader)
+	mgr.logZoneNotes(leader)
+	mgr.removeMember(ctx, v, leader)
+}
